@@ -1,9 +1,15 @@
-//! The functions of the browser that the lab calls. Tests without a browser use stand-ins.
+//! The browser APIs that the lab calls. Native tests use the fakes in `stand_in`.
 
 #[cfg(not(target_arch = "wasm32"))]
-pub use stand_in::{CLOCK, date, remove, report_panics, saved, saved_names, seed, store};
+pub(crate) use stand_in::{
+    CLOCK, current_date_time, delete_item, install_panic_hook, random_seed, read_item, storage_keys,
+    write_item,
+};
 #[cfg(target_arch = "wasm32")]
-pub use web::{CLOCK, date, remove, report_panics, saved, saved_names, seed, store};
+pub(crate) use web::{
+    CLOCK, current_date_time, delete_item, install_panic_hook, random_seed, read_item, storage_keys,
+    write_item,
+};
 
 #[cfg(target_arch = "wasm32")]
 mod web {
@@ -13,7 +19,7 @@ mod web {
     use wasm_bindgen::prelude::*;
 
     /// New seeds are below this number, so that a lecturer can read them out.
-    const SEEDS: f64 = 1_000_000.0;
+    const SEED_LIMIT: f64 = 1_000_000.0;
 
     #[wasm_bindgen]
     extern "C" {
@@ -23,7 +29,7 @@ mod web {
         fn error(text: &str);
         #[wasm_bindgen(js_namespace = Math, js_name = random)]
         fn random() -> f64;
-        // A page in a sandbox has no storage: each call throws.
+        // A sandboxed page has no storage, so each of these calls can throw.
         #[wasm_bindgen(catch, js_namespace = localStorage, js_name = getItem)]
         fn get_item(key: &str) -> Result<Option<String>, JsValue>;
         #[wasm_bindgen(catch, js_namespace = localStorage, js_name = setItem)]
@@ -40,9 +46,9 @@ mod web {
         fn to_locale_string(this: &Date, locale: &str) -> String;
     }
 
-    /// Returns the local date and time, to the minute.
-    pub fn date() -> String {
-        // Swedish writes dates as ISO 8601 does.
+    /// Returns the local date and time, e.g. `2026-12-26 09:41`.
+    pub(crate) fn current_date_time() -> String {
+        // The Swedish locale writes dates in the order of ISO 8601. Cut off the seconds.
         Date::new()
             .to_locale_string("sv")
             .chars()
@@ -50,37 +56,40 @@ mod web {
             .collect()
     }
 
-    pub fn remove(name: &str) {
+    /// Removes a key from `localStorage`.
+    pub(crate) fn delete_item(key: &str) {
         // A page without storage has nothing to remove.
-        let _ = remove_item(name);
+        let _ = remove_item(key);
     }
 
-    pub const CLOCK: Clock = Clock(|| Duration::try_from_secs_f64(now() / 1_000.0).unwrap_or_default());
+    pub(crate) const CLOCK: Clock =
+        Clock(|| Duration::try_from_secs_f64(now() / 1_000.0).unwrap_or_default());
 
     /// Writes panics to the browser's console.
-    pub fn report_panics() {
+    pub(crate) fn install_panic_hook() {
         std::panic::set_hook(Box::new(|panic| error(&panic.to_string())));
     }
 
-    pub fn seed() -> u64 {
-        // A number below SEEDS fits.
-        Duration::try_from_secs_f64(random() * SEEDS)
+    /// Returns a random number below [`SEED_LIMIT`].
+    pub(crate) fn random_seed() -> u64 {
+        // `Duration` rounds the float down to a `u64` without a cast. The number always fits.
+        Duration::try_from_secs_f64(random() * SEED_LIMIT)
             .unwrap_or_default()
             .as_secs()
     }
 
-    /// Returns the text that the browser keeps under this name.
-    pub fn saved(name: &str) -> Option<String> {
-        get_item(name).ok().flatten()
+    /// Returns the value of a key in `localStorage`.
+    pub(crate) fn read_item(key: &str) -> Option<String> {
+        get_item(key).ok().flatten()
     }
 
-    /// Keeps a text in the browser. Returns false if the browser refuses.
-    pub fn store(name: &str, text: &str) -> bool {
-        set_item(name, text).is_ok()
+    /// Writes a value to `localStorage`. Returns false if the browser refuses.
+    pub(crate) fn write_item(key: &str, text: &str) -> bool {
+        set_item(key, text).is_ok()
     }
 
-    /// Returns all names in the browser's storage, those of other programs too.
-    pub fn saved_names() -> Vec<String> {
+    /// Returns all keys in `localStorage`, including those of other programs on the same site.
+    pub(crate) fn storage_keys() -> Vec<String> {
         (0..).map_while(|index| key_at(index).ok().flatten()).collect()
     }
 }
@@ -92,36 +101,36 @@ mod stand_in {
 
     use raft_play_screen::cluster::clock::Clock;
 
-    pub const CLOCK: Clock = Clock::STOPPED;
+    pub(crate) const CLOCK: Clock = Clock::STOPPED;
 
     thread_local! {
         static STORAGE: RefCell<BTreeMap<String, String>> = const { RefCell::new(BTreeMap::new()) };
     }
 
-    pub fn report_panics() {}
+    pub(crate) fn install_panic_hook() {}
 
-    pub fn date() -> String {
+    pub(crate) fn current_date_time() -> String {
         "2026-12-26 09:41".to_owned()
     }
 
-    pub fn remove(name: &str) {
-        STORAGE.with_borrow_mut(|storage| storage.remove(name));
+    pub(crate) fn delete_item(key: &str) {
+        STORAGE.with_borrow_mut(|storage| storage.remove(key));
     }
 
-    pub fn seed() -> u64 {
+    pub(crate) fn random_seed() -> u64 {
         42
     }
 
-    pub fn saved(name: &str) -> Option<String> {
-        STORAGE.with_borrow(|storage| storage.get(name).cloned())
+    pub(crate) fn read_item(key: &str) -> Option<String> {
+        STORAGE.with_borrow(|storage| storage.get(key).cloned())
     }
 
-    pub fn store(name: &str, text: &str) -> bool {
-        STORAGE.with_borrow_mut(|storage| storage.insert(name.to_owned(), text.to_owned()));
+    pub(crate) fn write_item(key: &str, text: &str) -> bool {
+        STORAGE.with_borrow_mut(|storage| storage.insert(key.to_owned(), text.to_owned()));
         true
     }
 
-    pub fn saved_names() -> Vec<String> {
+    pub(crate) fn storage_keys() -> Vec<String> {
         STORAGE.with_borrow(|storage| storage.keys().cloned().collect())
     }
 }

@@ -2,11 +2,12 @@
 
 use raft_play_screen::input::key::{KeyCode, KeyPress, Modifiers};
 
-/// The key with this name, or `None` if the screen has no use for it.
+/// Parses a key name such as `a`, `ArrowUp` or `F5`. Returns `None` for keys that the screen does
+/// not use, e.g. `Shift`.
 pub fn press(name: &str, modifiers: Modifiers, shift: bool) -> Option<KeyPress> {
-    let mut letters = name.chars();
-    let code = match (letters.next(), letters.next()) {
-        (Some(letter), None) => KeyCode::Char(letter),
+    let mut characters = name.chars();
+    let code = match (characters.next(), characters.next()) {
+        (Some(only_character), None) => KeyCode::Char(only_character),
         _ => match name {
             "Enter" => KeyCode::Enter,
             "Escape" => KeyCode::Esc,
@@ -34,14 +35,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_have_the_names_of_the_web_standard() {
+    fn parses_key_names_of_the_web_standard() {
         let code = |name, shift| press(name, Modifiers::NONE, shift).map(|press| press.code);
         assert_eq!(code("c", false), Some(KeyCode::Char('c')));
         assert_eq!(code("ü", false), Some(KeyCode::Char('ü')));
         assert_eq!(code("F5", false), Some(KeyCode::F(5)));
         assert_eq!(code("Tab", true), Some(KeyCode::BackTab));
-        for nothing in ["Shift", "Fn", "AudioVolumeUp", "Dead", ""] {
-            assert_eq!(code(nothing, false), None, "{nothing}");
+        for unused_key in ["Shift", "Fn", "AudioVolumeUp", "Dead", ""] {
+            assert_eq!(code(unused_key, false), None, "{unused_key}");
         }
     }
 }

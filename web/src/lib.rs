@@ -11,7 +11,7 @@
 //!                            to sleep until the next input.
 //! lab.view(first)            the moment as JSON, for the graphical view (`raft_play_screen::hosts::page`).
 //!                            `first` is the first log column. Without it, the newest are included
-//! lab.rows()                 the changed rows of the text screen as JSON, see `paint::Changes`
+//! lab.rows()                 the changed rows of the text screen as JSON, see `paint::PaintChanges`
 //! lab.repaint()              makes the next `rows()` return all rows
 //! lab.command(text)          runs a command of the palette, for example "crash leader". Returns the
 //!                            message that the screen shows, or ""
@@ -179,12 +179,12 @@ enum PageActionRequest {
     },
 }
 
-/// The longest that the cluster is worked on between two frames.
+/// Maximum time spent on simulating the cluster between two frames.
 const WORK_LIMIT: Duration = Duration::from_millis(12);
-/// The servers of a new cluster.
-const NODES: u64 = 5;
+/// Number of servers in a new cluster.
+const DEFAULT_NODE_COUNT: u64 = 5;
 
-/// raft-play in a page.
+/// The playground as a JavaScript class. The module documentation lists its methods.
 #[wasm_bindgen]
 pub struct Lab {
     app: App<NarratedWorld<KeyValue>>,
@@ -202,17 +202,22 @@ impl Lab {
     /// Starts a cluster, or opens a scene or a share code.
     #[wasm_bindgen(constructor)]
     pub fn new(options: &str) -> Result<Lab, String> {
-        browser::report_panics();
-        keymap::install(keys()?);
+        browser::install_panic_hook();
+        keymap::install(browser_key_overrides()?);
         let options: PageStartOptions = serde_json::from_str(options).map_err(|error| error.to_string())?;
-        let opening = options.opening()?;
-        let place = options.place(&opening);
-        let (requests, uploads) = (PageActionRequests::default(), UploadedFiles::default());
+        let opening = options.parse_opening()?;
+        let start_slide = options.find_start_slide(&opening);
+
+        // The lab shares the request queue and the uploads with the app's store.
+        let requests = PageActionRequests::default();
+        let uploads = UploadedFiles::default();
         uploads.borrow_mut().extend(options.files);
         let store = BrowserStore {
             requests: Rc::clone(&requests),
             uploads: Rc::clone(&uploads),
         };
+
+        // Create the app.
         let desk = Desk {
             student: options.student.filter(|name| check_student(name).is_ok()),
             ..blank_desk(store, HostKind::Inline)
@@ -226,19 +231,27 @@ impl Lab {
             },
             ..Start::default()
         };
-        let history = (!options.embedded).then(|| Arc::new(BrowserHistorySlots) as Arc<dyn Slots>);
+        let history: Option<Arc<dyn Slots>> = if options.embedded {
+            None
+        } else {
+            Some(Arc::new(BrowserHistorySlots))
+        };
         let mut app =
             App::showing(opening, (desk, history), None, start).map_err(|error| error.to_string())?;
-        if let Some(place) = place {
-            show_place(&mut app, place)?;
+        if let Some(slide) = start_slide {
+            show_place(&mut app, slide)?;
         }
+
+        // Set the limit first, because the search for `possible` needs it.
         app.limit_work(WORK_LIMIT, browser::CLOCK);
-        if let Some(question) = options.possible.filter(|_| options.resume.is_none()) {
-            // The search needs the limit.
+        if options.resume.is_none()
+            && let Some(question) = options.possible
+        {
             app.update(Action::Possible(question.parse()?));
-            // The address names all this already.
+            // Discard the navigation, because the URL already names this question.
             app.take_navigation();
         }
+
         let terminal = Terminal::new(TestBackend::new(options.columns, options.rows));
         let mut lab = Self {
             app,
@@ -254,15 +267,20 @@ impl Lab {
         Ok(lab)
     }
 
-    /// Lets the cluster run. Returns the milliseconds until the next frame, or -1.
+    /// Advances the cluster to the real time `now_ms`. Returns the milliseconds until the next
+    /// frame, or -1 to sleep until the next input.
     pub fn tick(&mut self, now_ms: f64) -> f64 {
         self.app.catch_up();
+
         let now = Duration::try_from_secs_f64(now_ms / 1_000.0).unwrap_or_default();
-        let last = self.last_tick.replace(now).unwrap_or(now);
-        self.app.tick(now.saturating_sub(last));
-        self.app
-            .rests_for()
-            .map_or(-1.0, |rest| rest.as_secs_f64() * 1_000.0)
+        let previous_tick = self.last_tick.unwrap_or(now);
+        self.last_tick = Some(now);
+        self.app.tick(now.saturating_sub(previous_tick));
+
+        match self.app.rests_for() {
+            Some(delay) => delay.as_secs_f64() * 1_000.0,
+            None => -1.0,
+        }
     }
 
     /// Adds a file that the user dropped on the page or chose. Returns true if it is a lecture. Its
@@ -275,30 +293,31 @@ impl Lab {
         is_lecture
     }
 
-    /// Opens an added file.
+    /// Opens a file from `addFile`, and returns the message that the screen shows.
     #[wasm_bindgen(js_name = openFile)]
     pub fn open_file(&mut self, name: String) -> String {
-        // A teacher drops a lesson, and the class gets its link.
-        let is_presented = self
+        // A lesson is presented at once, so that the teacher can give its link to the class.
+        let is_lesson_file = self
             .uploads
             .borrow()
             .get(&name)
             .is_some_and(|text| is_lesson(&name, text));
-        self.app.update(if is_presented {
+        let action = if is_lesson_file {
             Action::Lecture(name)
         } else {
             Action::Open(name)
-        });
+        };
+        self.app.update(action);
         self.message()
     }
 
-    /// Keeps the cluster in the browser as `last`, because the page may be closed now.
+    /// Saves the cluster in the browser as `last`, because the page may be about to close.
     pub fn leave(&mut self) {
         // There is no time left to show an error.
         let _ = self.app.leave();
     }
 
-    /// From now on, keeps the cluster in the browser after each action.
+    /// Turns on saving the cluster in the browser after each action.
     #[wasm_bindgen(js_name = saveAutomatically)]
     pub fn save_automatically(&mut self) {
         self.app.save_automatically(browser::CLOCK);
@@ -310,12 +329,12 @@ impl Lab {
         self.app.changed_run()?.text(BYTES_MAX).ok()
     }
 
-    /// Returns the parts of the address that follow the screen, as JSON.
+    /// Returns the URL parameters that track what the screen shows, as JSON.
     pub fn position(&self) -> String {
-        json(&self.app.position())
+        to_json(&self.app.position())
     }
 
-    /// True if the user's work is in no save, because saving fails.
+    /// True if closing the page would lose work, because saving fails.
     #[wasm_bindgen(js_name = isUnsaved)]
     pub fn is_unsaved(&self) -> bool {
         self.app.unsaved().is_some()
@@ -327,12 +346,13 @@ impl Lab {
         raft_play_files::lecture::note_position(scene, number)
     }
 
-    /// The moment on the screen, for the graphical view.
-    pub fn view(&self, first: Option<u32>) -> String {
-        json(&self.app.facts(first.map(u64::from)))
+    /// Returns the current state as JSON, for the graphical view. `first_log_column` scrolls the
+    /// logs. Without it, the newest entries are included.
+    pub fn view(&self, first_log_column: Option<u32>) -> String {
+        to_json(&self.app.facts(first_log_column.map(u64::from)))
     }
 
-    /// The changed rows of the text screen.
+    /// Draws the text screen, and returns the changes since the last call as JSON.
     pub fn rows(&mut self) -> String {
         let ink = match self.theme {
             Theme::Light => Ink {
@@ -344,20 +364,22 @@ impl Lab {
                 text: "#e0e0e0",
             },
         };
-        let (app, help) = (&self.app, &self.help);
-        let frame = self.terminal.draw(|frame| app.draw(help, frame));
+        let frame = self.terminal.draw(|frame| self.app.draw(&self.help, frame));
         let mut changes = match frame {
             Ok(frame) => self.painter.changes(frame.buffer, ink),
             // A buffer in memory has no errors.
             Err(error) => match error {},
         };
+
+        // Show the cursor only while the user is typing.
         if self.types() {
-            let place = self.terminal.backend_mut().get_cursor_position();
-            changes.cursor = place.ok().map(|place| (place.x, place.y));
+            let cursor = self.terminal.backend_mut().get_cursor_position();
+            changes.cursor = cursor.ok().map(|position| (position.x, position.y));
         }
-        let news = self.app.scene().story.last();
-        changes.news = news.map_or_else(String::new, |line| line.long.clone());
-        json(&changes)
+        if let Some(latest_line) = self.app.scene().story.last() {
+            changes.news.clone_from(&latest_line.long);
+        }
+        to_json(&changes)
     }
 
     /// Makes the next call of `rows` return all rows.
@@ -371,26 +393,27 @@ impl Lab {
         self.message()
     }
 
-    /// Says what is amiss with the form of an answer to a question of the task. Empty if nothing is.
+    /// Checks the format of an answer to a task's question. Returns a hint, or "" if it is fine.
     pub fn remark(&self, question: usize, text: &str) -> String {
         self.app.remark_on(question, text).unwrap_or_default()
     }
 
     /// Explains an event of the story. `event` is its ID in the view.
     pub fn why(&mut self, event: u32) {
-        if let Some(line) = self.line_of(event) {
+        if let Some(line) = self.find_story_line(event) {
             self.app.update(Action::WhyLine(line));
         }
     }
 
     /// Goes to an event of the story, and explains it.
     pub fn visit(&mut self, event: u32) {
-        if let Some(line) = self.line_of(event) {
+        if let Some(line) = self.find_story_line(event) {
             visit(&mut self.app, line);
         }
     }
 
-    fn line_of(&self, event: u32) -> Option<usize> {
+    /// Returns the index of the last story line for the event with this ID.
+    fn find_story_line(&self, event: u32) -> Option<usize> {
         let mut lines = self.app.scene().story.iter();
         lines.rposition(|line| line.ordinal == u64::from(event))
     }
@@ -398,20 +421,27 @@ impl Lab {
     /// Lets the cluster run up to a virtual time at once, unless it stops before.
     #[wasm_bindgen(js_name = runTo)]
     pub fn run_to(&mut self, milliseconds: f64) {
-        // In slow motion, a long tick lasts less than `NEAR` of virtual time.
-        const LONG: Duration = Duration::from_millis(20);
-        const SHORT: Duration = Duration::from_micros(500);
-        const NEAR: Duration = Duration::from_millis(3);
+        // In slow motion, a long tick lasts less than `NEAR_TARGET` of virtual time.
+        const LONG_TICK: Duration = Duration::from_millis(20);
+        const SHORT_TICK: Duration = Duration::from_micros(500);
+        const NEAR_TARGET: Duration = Duration::from_millis(3);
 
-        let time = Duration::try_from_secs_f64(milliseconds / 1_000.0).unwrap_or_default();
-        let goal = VirtualTime::default().after(time);
-        while self.app.runs() && self.app.scene().snapshot.now < goal {
-            let is_near = goal.since(self.app.scene().snapshot.now) < NEAR;
-            self.app.tick(if is_near { SHORT } else { LONG });
+        let since_start = Duration::try_from_secs_f64(milliseconds / 1_000.0).unwrap_or_default();
+        let target = VirtualTime::default().after(since_start);
+
+        // Use short ticks near the target, so that the cluster does not overshoot it by much.
+        while self.app.runs() && self.app.scene().snapshot.now < target {
+            let remaining = target.since(self.app.scene().snapshot.now);
+            let tick = if remaining < NEAR_TARGET {
+                SHORT_TICK
+            } else {
+                LONG_TICK
+            };
+            self.app.tick(tick);
         }
     }
 
-    /// The message that the screen shows now, or "".
+    /// Returns the message that the screen shows, or "".
     pub fn message(&self) -> String {
         let toast = self.app.scene().view.toast.as_ref();
         toast.map_or_else(String::new, |toast| toast.text.clone())
@@ -420,27 +450,24 @@ impl Lab {
     /// True if the message on the screen is an error.
     #[wasm_bindgen(js_name = isError)]
     pub fn is_error(&self) -> bool {
-        self.app
-            .scene()
-            .view
-            .toast
-            .as_ref()
-            .is_some_and(|toast| toast.is_error)
+        let toast = self.app.scene().view.toast.as_ref();
+        toast.is_some_and(|toast| toast.is_error)
     }
 
-    /// The hash of the trace up to this moment. Equal hashes mean equal runs.
+    /// Returns the hash of the trace up to this moment. Equal hashes mean equal runs.
     #[wasm_bindgen(js_name = traceHash)]
     pub fn trace_hash(&self) -> String {
-        hash_text(self.app.scene().snapshot.trace_hash)
+        format_trace_hash(self.app.scene().snapshot.trace_hash)
     }
 
-    /// Goes to a time of the cluster.
+    /// Moves the timeline to a virtual time.
     pub fn seek(&mut self, seconds: f64) {
-        let at = Duration::try_from_secs_f64(seconds).unwrap_or_default();
-        self.app.update(Action::GoTo(VirtualTime::default().after(at)));
+        let since_start = Duration::try_from_secs_f64(seconds).unwrap_or_default();
+        let target = VirtualTime::default().after(since_start);
+        self.app.update(Action::GoTo(target));
     }
 
-    /// A key press. Returns false if the browser should handle it.
+    /// Handles a key press. Returns false if the browser should handle it instead.
     pub fn key(&mut self, name: &str, ctrl: bool, alt: bool, shift: bool) -> bool {
         let modifiers = Modifiers {
             control: ctrl,
@@ -451,12 +478,14 @@ impl Lab {
             return false;
         };
 
-        // This key clears a search, although the help has no binding for it.
+        // Ctrl-U clears the search in the help, which has no binding for it. Look it up in another
+        // mode, so that it is not left to the browser.
         let mode = match self.app.mode() {
             Mode::Help if ctrl && name == "u" => Mode::Open,
             mode => mode,
         };
         match keymap::action(mode, press) {
+            // These actions only make sense in a terminal.
             Some(Action::Leave(_) | Action::Suspend | Action::Repaint) => return false,
             // Shortcuts of the browser, such as Ctrl-T and F5.
             None if ctrl || alt || matches!(press.code, KeyCode::F(_)) => return false,
@@ -465,48 +494,50 @@ impl Lab {
         true
     }
 
-    /// A click on a server: selects it, or answers the question that is open.
+    /// Handles a click on a server: selects it, or answers the open prompt with it.
     pub fn tap(&mut self, server: u32) {
         let id = NodeId::new(u64::from(server));
-        self.app.update(match self.app.mode() {
+        let action = match self.app.mode() {
             Mode::Partition => Action::MoveIntoGroup(id),
             Mode::Link => Action::LinkTo(id),
             Mode::Messages => Action::ListOnly(id),
             _ => Action::Pick(id),
-        });
+        };
+        self.app.update(action);
     }
 
-    /// Pasted text.
+    /// Inserts pasted text, if the screen accepts text at the moment.
     pub fn paste(&mut self, text: &str) {
         if raft_play_screen::__private::takes_text(&self.app) {
             self.app.update(Action::Paste(text.to_owned()));
         }
     }
 
-    /// The mouse or a finger on the text screen.
-    /// Returns true while something is dragged.
+    /// Handles a mouse or touch event on the text screen. Returns true while something is dragged.
     pub fn pointer(&mut self, kind: &str, column: u16, row: u16) -> bool {
         let place = Place { column, row };
-        self.app.update(match kind {
+        let action = match kind {
             "down" => Action::Press(place),
             "move" => Action::Drag(place),
             "up" => Action::Release(place),
             "back" => Action::Wheel(place, Step::Back),
             "forward" => Action::Wheel(place, Step::Forward),
             _ => return false,
-        });
+        };
+        self.app.update(action);
         self.app.is_dragging()
     }
 
     /// Changes the size of the text screen.
     pub fn resize(&mut self, columns: u16, rows: u16) {
-        let (width, height) = (columns.clamp(1, SIDE_MAX), rows.clamp(1, SIDE_MAX));
+        let width = columns.clamp(1, SIDE_MAX);
+        let height = rows.clamp(1, SIDE_MAX);
         self.terminal.backend_mut().resize(width, height);
         self.painter.clear();
         self.app.update(Action::Resize(Size { width, height }));
     }
 
-    /// True if keys type text now.
+    /// True if the screen is waiting for typed text, so that a phone should show its keyboard.
     pub fn types(&self) -> bool {
         self.app.mode().types()
     }
@@ -516,30 +547,35 @@ impl Lab {
     pub fn take_request(&mut self) -> Option<String> {
         if let Some(navigation) = self.app.take_navigation() {
             let left = navigation.left.and_then(|run| run.text(BYTES_MAX).ok());
-            return Some(json(&PageActionRequest::Navigate {
+            return Some(to_json(&PageActionRequest::Navigate {
                 address: navigation.address,
                 left,
             }));
         }
+
         if let Some(request) = self.requests.borrow_mut().pop_front() {
-            let exported = take_export(&mut self.app);
-            return Some(json(&match request {
-                PageActionRequest::Download { name, text } if exported.as_ref() == Some(&name) => {
+            // The store queues a screenshot like any other download. The page must know the
+            // difference, because it may export its graphical view instead.
+            let screenshot_name = take_export(&mut self.app);
+            let request = match request {
+                PageActionRequest::Download { name, text } if screenshot_name.as_ref() == Some(&name) => {
                     PageActionRequest::Export { name, text }
                 }
                 request => request,
-            }));
+            };
+            return Some(to_json(&request));
         }
+
         match self.app.take_request()? {
             AppRequest::Copy(code) => {
                 let is_lesson = unpack_lesson(&code).is_some();
-                Some(json(&PageActionRequest::Copy { code, is_lesson }))
+                Some(to_json(&PageActionRequest::Copy { code, is_lesson }))
             }
             AppRequest::Repaint => {
                 self.repaint();
                 None
             }
-            // A page can neither end nor sleep.
+            // A page can neither quit nor be suspended.
             AppRequest::Leave(_) | AppRequest::Suspend => None,
         }
     }
@@ -549,21 +585,27 @@ impl Lab {
 const SIDE_MAX: u16 = 500;
 
 impl PageStartOptions {
-    /// Returns the slide to go to, if the opening does not name it already.
-    fn place(&self, opening: &Opening) -> Option<SlideAddress> {
-        let is_needed = match opening {
+    /// Returns the slide to go to after opening, unless `opening` already leads there.
+    fn find_start_slide(&self, opening: &Opening) -> Option<SlideAddress> {
+        let needs_jump = match opening {
+            // A lecture opens at `from` by itself, but does not play that note.
             Opening::Lecture(..) => self.played,
             Opening::Code(_) => true,
             _ => false,
         };
-        let numbers = self.from.filter(|_| is_needed)?;
+        if !needs_jump {
+            return None;
+        }
+
         Some(SlideAddress {
-            numbers,
+            numbers: self.from?,
             is_played: self.played,
         })
     }
 
-    fn opening(&self) -> Result<Opening, String> {
+    /// Returns what the page opens first: the run in `resume`, or else the content that `open`
+    /// names, e.g. `scene=figure-8`, or else a new cluster.
+    fn parse_opening(&self) -> Result<Opening, String> {
         if let Some(text) = &self.resume {
             let run = SavedRun::parse(text, "your run").map_err(|error| error.to_string())?;
             return Ok(Opening::Run(Box::new(run)));
@@ -571,20 +613,22 @@ impl PageStartOptions {
         let Some(open) = &self.open else {
             return Ok(Opening::New(self.nodes, self.seed));
         };
-        let (kind, what) = open.split_once('=').unwrap_or((open, ""));
-        let given = Some(what).filter(|what| !what.is_empty());
+
+        let (kind, value) = open.split_once('=').unwrap_or((open, ""));
         Ok(match kind {
-            "scene" => Opening::Name(what.to_owned()),
-            "task" => Opening::Name(format!("task {what}")),
-            "share" => Opening::Code(what.to_owned()),
-            "lecture" => Opening::Lecture(what.to_owned(), self.from.unwrap_or((1, 1))),
-            "learn" => Opening::Course(given.map(str::to_owned)),
+            "scene" => Opening::Name(value.to_owned()),
+            "task" => Opening::Name(format!("task {value}")),
+            "share" => Opening::Code(value.to_owned()),
+            "lecture" => Opening::Lecture(value.to_owned(), self.from.unwrap_or((1, 1))),
+            "learn" if value.is_empty() => Opening::Course(None),
+            "learn" => Opening::Course(Some(value.to_owned())),
+            "quiz" if value.is_empty() => Opening::Quiz(None, quiz::EXERCISES),
             "quiz" => {
-                let plan = given.map(str::parse).transpose()?;
-                Opening::Quiz(plan, plan.map_or(quiz::EXERCISES, usual_count))
+                let plan = value.parse()?;
+                Opening::Quiz(Some(plan), usual_count(plan))
             }
-            "without" => Opening::Story(what.to_owned()),
-            "logs" => Opening::Logs(what.parse()?, None),
+            "without" => Opening::Story(value.to_owned()),
+            "logs" => Opening::Logs(value.parse()?, None),
             other => {
                 return Err(format!(
                     "This page can't open `{other}`. A link ends with #scene=, #lecture=, #task=, #learn or #share="
@@ -594,19 +638,20 @@ impl PageStartOptions {
     }
 }
 
-/// The keys that differ from a terminal. A page can't quit, and F5 belongs to the browser.
-fn keys() -> Result<UserKeys, String> {
-    let line = |words: &str, keys: Vec<keymap::Key>| UserLine {
-        words: words.to_owned(),
+/// Returns the key bindings that differ from a terminal. A page can't quit, and F5 belongs to the
+/// browser.
+fn browser_key_overrides() -> Result<UserKeys, String> {
+    let bind = |command: &str, keys: Vec<keymap::Key>| UserLine {
+        words: command.to_owned(),
         keys,
     };
     UserKeys::new(vec![
-        line("quit", Vec::new()),
-        line("presenter", vec![keymap::Key::Char('P')]),
+        bind("quit", Vec::new()),
+        bind("presenter", vec![keymap::Key::Char('P')]),
     ])
 }
 
-/// The names of the scenes that come with the program.
+/// Returns the names of the built-in scenes.
 #[wasm_bindgen(js_name = sceneNames)]
 pub fn scene_names() -> Vec<String> {
     store::shipped()
@@ -616,14 +661,17 @@ pub fn scene_names() -> Vec<String> {
         .collect()
 }
 
-/// The rules that can be broken, as JSON: the word of each, what it says, and its source.
+/// Returns the Raft rules that the user can break, as JSON. Each has a keyword, a description and a
+/// source.
 #[wasm_bindgen]
 pub fn rules() -> String {
-    let row = |rule: AnyRule| [rule.word(), rule.sentence(), rule.section()];
-    json(&AnyRule::all().map(row).collect::<Vec<_>>())
+    let rows: Vec<_> = AnyRule::all()
+        .map(|rule| [rule.word(), rule.sentence(), rule.section()])
+        .collect();
+    to_json(&rows)
 }
 
-/// The names of the lectures that come with the program.
+/// Returns the names of the built-in lectures.
 #[wasm_bindgen(js_name = lectureNames)]
 pub fn lecture_names() -> Vec<String> {
     raft_play_files::__private::slides::lecture_names()
@@ -635,29 +683,28 @@ pub fn lecture_names() -> Vec<String> {
 /// must get the same one: `raft-play run --format json`.
 #[wasm_bindgen(js_name = runHash)]
 pub fn run_hash(scene: Option<String>, seed: u32, seconds: u32) -> Result<String, String> {
-    let begun = scene.map_or(
-        Begun::Fresh {
-            nodes: NODES,
+    let origin = match scene {
+        Some(name) => Begun::Shipped(name),
+        None => Begun::Fresh {
+            nodes: DEFAULT_NODE_COUNT,
             seed: u64::from(seed),
         },
-        Begun::Shipped,
-    );
-    let world = cluster_at(&begun).map_err(|error| error.to_string())?;
+    };
+    let world = cluster_at(&origin).map_err(|error| error.to_string())?;
     let mut session = Session::new(world);
-    let end = session
-        .snapshot()
-        .now
-        .after(Duration::from_secs(u64::from(seconds)));
+
+    let duration = Duration::from_secs(u64::from(seconds));
+    let end = session.snapshot().now.after(duration);
     session.replay(&[], end, u32::MAX)?;
-    Ok(hash_text(session.snapshot().trace_hash))
+    Ok(format_trace_hash(session.snapshot().trace_hash))
 }
 
-/// As in the reports of `raft-play run`.
-fn hash_text(hash: u128) -> String {
+/// Formats a hash as 32 hex digits, like the reports of `raft-play run`.
+fn format_trace_hash(hash: u128) -> String {
     format!("{hash:032x}")
 }
 
-fn json(value: &impl Serialize) -> String {
+fn to_json(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("the page's data have string keys")
 }
 

@@ -9,8 +9,8 @@ use serde::Serialize;
 /// Changes that the page has to paint.
 #[derive(Debug, Default, Serialize)]
 pub struct PaintChanges {
-    /// Looks that occur for the first time, as CSS declarations. They are numbered in this order,
-    /// over all calls.
+    /// Styles that occur for the first time, as CSS declarations. Their IDs count up in this order,
+    /// across all calls.
     looks: Vec<String>,
     /// The changed rows: the number of the row, then its runs.
     rows: Vec<(usize, Vec<StyledCellRun>)>,
@@ -20,47 +20,56 @@ pub struct PaintChanges {
     pub news: String,
 }
 
-/// Cells with the same look: the number of the look, the number of columns, and the text.
+/// Adjacent cells with the same style: the style's ID, the number of columns, and the text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct StyledCellRun(usize, u32, String);
 
 /// Remembers what the page shows.
 #[derive(Debug, Default)]
 pub struct PagePainter {
-    looks: BTreeMap<String, usize>,
+    /// The ID of each style that the page has received, by its CSS declarations.
+    style_ids: BTreeMap<String, usize>,
     rows: Vec<Vec<StyledCellRun>>,
 }
 
 impl PagePainter {
-    /// Forgets the rows: the page is empty.
+    /// Forgets what the page shows, so that all rows count as changed.
     pub fn clear(&mut self) {
         self.rows.clear();
     }
 
-    /// Returns what differs from the last call.
+    /// Returns the rows and styles that differ from the last call, and remembers them.
     pub fn changes(&mut self, buffer: &Buffer, ink: Ink<'_>) -> PaintChanges {
         let mut changes = PaintChanges::default();
-        for (number, row) in picture::styled(buffer, ink).into_iter().enumerate() {
-            let runs: Vec<StyledCellRun> = row
-                .into_iter()
-                .map(|run| StyledCellRun(self.look(run.css, &mut changes.looks), run.columns, run.text))
-                .collect();
-            if self.rows.get(number) == Some(&runs) {
+        for (row_index, row) in picture::styled(buffer, ink).into_iter().enumerate() {
+            let runs = row.into_iter().map(|run| {
+                let style_id = self.intern_style(run.css, &mut changes.looks);
+                StyledCellRun(style_id, run.columns, run.text)
+            });
+            let runs: Vec<StyledCellRun> = runs.collect();
+            if self.rows.get(row_index) == Some(&runs) {
                 continue;
             }
-            changes.rows.push((number, runs.clone()));
-            self.rows.resize_with(self.rows.len().max(number + 1), Vec::new);
-            self.rows[number] = runs;
+
+            changes.rows.push((row_index, runs.clone()));
+            if self.rows.len() <= row_index {
+                self.rows.resize_with(row_index + 1, Vec::new);
+            }
+            self.rows[row_index] = runs;
         }
         changes
     }
 
-    fn look(&mut self, css: String, new: &mut Vec<String>) -> usize {
-        let next = self.looks.len();
-        *self.looks.entry(css).or_insert_with_key(|css| {
-            new.push(css.clone());
-            next
-        })
+    /// Returns the ID of a style. A new style gets the next ID, and is added to `new_styles`.
+    fn intern_style(&mut self, css: String, new_styles: &mut Vec<String>) -> usize {
+        if let Some(&id) = self.style_ids.get(&css) {
+            return id;
+        }
+
+        let id = self.style_ids.len();
+        new_styles.push(css.clone());
+        self.style_ids.insert(css, id);
+        id
     }
 }
 
@@ -72,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_new_looks_and_changed_rows_are_told() {
+    fn reports_only_new_styles_and_changed_rows() {
         let ink = Ink {
             ground: "#000",
             text: "#fff",
@@ -84,6 +93,7 @@ mod tests {
         assert_eq!((first.looks.len(), first.rows.len()), (2, 2));
         assert_eq!(first.rows[0].1[0], StyledCellRun(0, 2, "ab".to_owned()));
         assert!(painter.changes(&buffer, ink).rows.is_empty());
+
         buffer.set_string(0, 1, "new", Style::new());
         let second = painter.changes(&buffer, ink);
         assert_eq!((second.looks.len(), second.rows.len()), (0, 1));

@@ -1,23 +1,23 @@
-//! The search for the page's own menu. These are no methods, because those would be public.
+//! Search for the page's menu. These are free functions, because methods of `Lab` would be public.
 
 use raft_play_screen::__private::{notice_for, open_result, results_for};
 use wasm_bindgen::prelude::*;
 
-use crate::{Lab, json};
+use crate::{Lab, to_json};
 
-/// Returns the results for a question, as JSON.
+/// Returns the search results for a query, as JSON.
 #[wasm_bindgen]
 pub fn search(lab: &Lab, question: &str) -> String {
-    json(&results_for(&lab.app, question))
+    to_json(&results_for(&lab.app, question))
 }
 
-/// Says which words of a question were corrected, and which are unknown.
+/// Returns a notice about the words of a query that were corrected or are unknown.
 #[wasm_bindgen(js_name = searchNotice)]
 pub fn search_notice(question: &str) -> Option<String> {
     notice_for(question)
 }
 
-/// Opens the link of a result.
+/// Opens a search result, given its link.
 #[wasm_bindgen(js_name = lookUp)]
 pub fn look_up(lab: &mut Lab, line: String) {
     open_result(&mut lab.app, line);

@@ -1,4 +1,5 @@
-//! The functions for slides that the page's scripts import. They are no methods, because those would be public.
+//! Slide functions for the page's scripts. These are free functions, because methods of `Lab` would
+//! be public.
 
 use std::rc::Rc;
 
@@ -15,19 +16,21 @@ pub fn slide_text(lab: &Lab) -> String {
     slide_html(&lab.app)
 }
 
-/// Returns the current lecture as a page for printing. `page` is the address for its links.
+/// Returns the current lecture as a printable HTML handout. Its links point to `page_url`.
 #[wasm_bindgen]
-pub fn printable(lab: &Lab, page: &str) -> Result<String, String> {
-    let opening = lecture_on(&lab.app).ok_or("Open a lecture first.")?;
+pub fn printable(lab: &Lab, page_url: &str) -> Result<String, String> {
+    let lecture = lecture_on(&lab.app).ok_or("Open a lecture first.")?;
     let store = BrowserStore {
         uploads: Rc::clone(&lab.uploads),
         ..BrowserStore::default()
     };
-    let handout = handout(opening, blank_desk(store, HostKind::Inline), page);
-    Ok(handout.map_err(|error| error.to_string())?.page())
+    let desk = blank_desk(store, HostKind::Inline);
+
+    let document = handout(lecture, desk, page_url).map_err(|error| error.to_string())?;
+    Ok(document.page())
 }
 
-/// Says if the page lays out the slides. Otherwise `PgDn` goes through a long one in screenfuls.
+/// Sets whether the page lays out the slides. If not, `PgDn` scrolls a long slide screen by screen.
 #[wasm_bindgen(js_name = layOutSlides)]
 pub fn lay_out_slides(lab: &mut Lab, is_by_page: bool) {
     lay_out_by_host(&mut lab.app, is_by_page);

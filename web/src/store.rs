@@ -1,4 +1,4 @@
-//! Files in a page: the browser keeps saves, and the page downloads everything else.
+//! File access in a web page. Saves go to `localStorage`, and all other files are downloaded.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -20,26 +20,28 @@ use raft_play_screen::store::simulated::Store;
 use crate::PageActionRequest;
 use crate::browser;
 
-/// The browser's storage belongs to all pages of a site. Our names begin with this.
-const SAVES: &str = "raft-play/saves/";
-const PROGRESS: &str = "raft-play/course";
-/// The date and the name of each save that the user has named, one on a line, the latest first.
-const DATES: &str = "raft-play/dates";
+/// All pages of a site share `localStorage`, so the keys of our saves have this prefix.
+const SAVE_KEY_PREFIX: &str = "raft-play/saves/";
+const COURSE_PROGRESS_KEY: &str = "raft-play/course";
+/// Its value has a line for each save that the user has named, newest first. A line is the date, a
+/// tab and the name.
+const SAVE_DATES_KEY: &str = "raft-play/dates";
+/// The save of the cluster that was open when the user left the page.
 const LAST: &str = "last";
 /// The save of the cluster that the user left by opening another one.
 const PREVIOUS: &str = "previous";
-/// The row of the list that shows the browser's file dialog.
-const CHOOSE: &str = "file";
+/// The name of the row in the list of saves that opens the browser's file dialog.
+const FILE_DIALOG_ROW: &str = "file";
 const EXTENSION: &str = "ron";
 
 /// Requests to the page, oldest first.
 pub type PageActionRequests = Rc<RefCell<VecDeque<PageActionRequest>>>;
 
-/// The files that the user dropped on the page or chose in the file dialog: their texts by name. The text of
-/// a picture is an address that contains it.
+/// The contents of the files that the user dropped on the page or chose in the file dialog, by
+/// name. A picture is stored as a data URL.
 pub type UploadedFiles = Rc<RefCell<BTreeMap<String, String>>>;
 
-/// The store of a page.
+/// A [`Store`] on top of `localStorage`, uploads and downloads.
 #[derive(Debug, Default)]
 pub struct BrowserStore {
     pub requests: PageActionRequests,
@@ -47,70 +49,84 @@ pub struct BrowserStore {
 }
 
 impl BrowserStore {
-    fn uploaded(&self, name: &str) -> Option<String> {
+    fn read_upload(&self, name: &str) -> Option<String> {
         self.uploads.borrow().get(name).cloned()
+    }
+
+    /// Returns a row for each save in `localStorage`. The user's saves come first, newest first,
+    /// and the automatic saves last.
+    fn list_browser_saves(&self) -> Vec<OpenRow> {
+        let mut names: Vec<String> = browser::storage_keys()
+            .iter()
+            .filter_map(|key| key.strip_prefix(SAVE_KEY_PREFIX).map(str::to_owned))
+            .collect();
+
+        // Saves of earlier releases have no date, and follow those that have one.
+        let dates = read_save_dates();
+        let find_date_index = |name: &str| dates.iter().position(|entry| entry.name == name);
+        names.sort_by_cached_key(|name| {
+            let age_rank = find_date_index(name).unwrap_or(usize::MAX);
+            (is_automatic_save(name), age_rank, name.clone())
+        });
+
+        let mut rows = Vec::new();
+        for name in names {
+            let origin = match find_date_index(&name) {
+                Some(index) => dates[index].date.as_str(),
+                None => describe_undated_save(&name),
+            };
+            let text = browser::read_item(&storage_key_for_save(&name)).unwrap_or_default();
+            let description = description_of(&text, &name, self.__private_played());
+            let title = description.unwrap_or_else(|error| error.to_string());
+            rows.push(OpenRow {
+                name,
+                title,
+                origin: origin.to_owned(),
+            });
+        }
+        rows
     }
 }
 
 impl Store for BrowserStore {
+    /// Lists the saves in the browser, then the built-in scenes, then a row for the file dialog.
     fn list(&self) -> Vec<OpenRow> {
-        let row = |name: &str, title: String, origin: &str| OpenRow {
-            name: name.to_owned(),
-            title,
-            origin: origin.to_owned(),
-        };
-        let mut names: Vec<String> = browser::saved_names()
-            .iter()
-            .filter_map(|name| name.strip_prefix(SAVES).map(str::to_owned))
-            .collect();
-        // Saves of earlier releases have no date, and follow the others.
-        let dates = dates();
-        let place_of = |name: &str| dates.iter().position(|(_, own)| own == name);
-        names.sort_by_cached_key(|name| {
-            (
-                is_automatic(name),
-                place_of(name).unwrap_or(usize::MAX),
-                name.clone(),
-            )
-        });
+        let mut rows = self.list_browser_saves();
 
-        let own = names.iter().map(|name| {
-            let origin = match (name.as_str(), place_of(name)) {
-                (_, Some(place)) => dates[place].0.as_str(),
-                (LAST, _) => "when you left",
-                (name, _) if name.starts_with(UNFINISHED) => "unfinished task",
-                (name, _) if is_automatic(name) => "opened before",
-                _ => "this browser",
+        for scene in shipped().list() {
+            let title = match scene.title {
+                Ok(title) => title.unwrap_or_default(),
+                Err(error) => error.to_string(),
             };
-            let text = browser::saved(&place(name)).unwrap_or_default();
-            let description = description_of(&text, name, self.__private_played());
-            row(
-                name,
-                description.unwrap_or_else(|error| error.to_string()),
-                origin,
-            )
+            rows.push(OpenRow {
+                name: scene.name,
+                title,
+                origin: "included".to_owned(),
+            });
+        }
+
+        rows.push(OpenRow {
+            name: FILE_DIALOG_ROW.to_owned(),
+            title: "Choose a file on this computer".to_owned(),
+            origin: "upload".to_owned(),
         });
-        let choose = row(CHOOSE, "Choose a file on this computer".to_owned(), "upload");
-        let shipped = shipped().list().into_iter().map(|listed| {
-            let title = listed.title.map(Option::unwrap_or_default);
-            row(
-                &listed.name,
-                title.unwrap_or_else(|error| error.to_string()),
-                "included",
-            )
-        });
-        own.chain(shipped).chain([choose]).collect()
+        rows
     }
 
     fn load(&self, name: &str) -> Result<Save, String> {
         self.load_run(name, &Watcher::default()).map(|run| run.save)
     }
 
+    /// Loads an upload, or else a save in the browser, or else a built-in scene.
     fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
-        if name == CHOOSE {
+        if name == FILE_DIALOG_ROW {
             return Err("Enter shows the files of this computer".to_owned());
         }
-        let loaded = match self.uploaded(name).or_else(|| browser::saved(&place(name))) {
+
+        let text = self
+            .read_upload(name)
+            .or_else(|| browser::read_item(&storage_key_for_save(name)));
+        let run = match text {
             Some(text) => SavedRun::parse(&text, name),
             None if Path::new(name).extension().is_some() => {
                 return Err(format!(
@@ -119,7 +135,8 @@ impl Store for BrowserStore {
             }
             None => shipped().load_run(name),
         };
-        loaded.map_err(|error| match error {
+
+        run.map_err(|error| match error {
             // The page lists its scenes itself.
             SaveError::Unknown { name, hint, .. } => {
                 format!("There is no scene called `{name}`.{hint} “Scenes” shows all.")
@@ -128,38 +145,52 @@ impl Store for BrowserStore {
         })
     }
 
-    /// An upload can be a task.
+    /// Returns the uploaded file with this name, if it is a task.
     fn task(&self, name: &str) -> Option<TaskText> {
-        let text = self.uploaded(name).filter(|text| homework::is_task(text))?;
+        let text = self.read_upload(name).filter(|text| homework::is_task(text))?;
         Some(TaskText::of(text, name))
     }
 
+    /// Parses the uploaded file with this name, if it is a lecture.
     fn lecture(&self, name: &str) -> Option<Result<Lecture, DocumentError>> {
-        let mut lecture = Lecture::in_text(&self.uploaded(name)?, name)?;
-        // A lecture can name its scenes without the extension of their files.
-        for scene in lecture.iter_mut().flat_map(|lecture| &mut lecture.scenes) {
-            let file = format!("{}.{EXTENSION}", scene.name);
-            if self.uploads.borrow().contains_key(&file) {
-                scene.name = file;
+        let text = self.read_upload(name)?;
+        let mut parse_result = Lecture::in_text(&text, name)?;
+
+        // A lecture can name an uploaded scene without the extension of its file.
+        if let Ok(lecture) = &mut parse_result {
+            for scene in &mut lecture.scenes {
+                let file_name = format!("{}.{EXTENSION}", scene.name);
+                if self.uploads.borrow().contains_key(&file_name) {
+                    scene.name = file_name;
+                }
             }
         }
-        Some(lecture)
+        Some(parse_result)
     }
 
+    /// Returns the text of the uploaded file with this name, if it is a lesson.
     fn __private_lesson(&self, name: &str) -> Option<Result<String, String>> {
-        self.uploaded(name).filter(|text| is_lesson(name, text)).map(Ok)
+        self.read_upload(name)
+            .filter(|text| is_lesson(name, text))
+            .map(Ok)
     }
 
-    /// A browser tells only the name of a file, and not its folder.
+    /// Returns the bytes of an uploaded picture. The folders in `path` are ignored, because a
+    /// browser reveals only the name of an upload.
     fn __private_picture(&self, path: &Path) -> Result<Vec<u8>, PictureError> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        data_in(&self.uploaded(&name).ok_or(PictureError::NotDropped)?)
+        let data_url = self.read_upload(&name).ok_or(PictureError::NotDropped)?;
+        data_in(&data_url)
     }
 
+    /// Returns the name and a hash of the content, if `name` opens a save that the user has named.
     fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
-        // An upload hides the save with its name.
-        let is_own = !is_automatic(name) && self.uploaded(name).is_none();
-        let text = browser::saved(&place(name)).filter(|_| is_own)?;
+        // An upload hides the save with the same name.
+        if is_automatic_save(name) || self.read_upload(name).is_some() {
+            return None;
+        }
+
+        let text = browser::read_item(&storage_key_for_save(name))?;
         Some((name.to_owned(), digest(&text)))
     }
 
@@ -171,8 +202,10 @@ impl Store for BrowserStore {
         Ok(())
     }
 
+    /// Intercepts the row for the file dialog: asks the page to show the dialog, and returns a
+    /// prompt as the error.
     fn check_ready(&self, name: &str) -> Result<(), String> {
-        if name == CHOOSE {
+        if name == FILE_DIALOG_ROW {
             self.requests.borrow_mut().push_back(PageActionRequest::Open);
             return Err("Choose a file. It opens at once.".to_owned());
         }
@@ -183,19 +216,22 @@ impl Store for BrowserStore {
         self.save_run(name, &save.clone().into(), overwrite)
     }
 
-    /// `name.ron` is downloaded, and a plain name stays in the browser.
+    /// Downloads the run if `name` looks like a file, e.g. `mine.ron`. Otherwise, saves it in the
+    /// browser.
     fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        let failed = |error: SaveError| Refusal::Failed(error.to_string());
-        let text = run.text(save::BYTES_MAX).map_err(failed)?;
-        let is_file = Path::new(name)
+        let to_refusal = |error: SaveError| Refusal::Failed(error.to_string());
+        let text = run.text(save::BYTES_MAX).map_err(to_refusal)?;
+
+        let has_save_extension = Path::new(name)
             .extension()
-            .is_some_and(|found| found == EXTENSION);
-        if is_file || name.contains('/') {
+            .is_some_and(|extension| extension == EXTENSION);
+        if has_save_extension || name.contains('/') {
             return self.write(Path::new(name), &text, overwrite);
         }
-        // Checks the name.
-        shipped().target(name).map_err(failed)?;
-        if overwrite == Overwrite::No && browser::saved(&place(name)).is_some() {
+
+        // `target` is only called to reject invalid and reserved names.
+        shipped().target(name).map_err(to_refusal)?;
+        if overwrite == Overwrite::No && browser::read_item(&storage_key_for_save(name)).is_some() {
             return Err(Refusal::Exists(PathBuf::from(name)));
         }
         if let Some(Err(reason)) = self.load_automatic(name) {
@@ -203,8 +239,9 @@ impl Store for BrowserStore {
                 "A save that can't be read is not replaced. {reason}"
             )));
         }
-        keep(&place(name), &text).map_err(Refusal::Failed)?;
-        note_date(name);
+
+        write_save(name, &text).map_err(Refusal::Failed)?;
+        record_save_date(name);
         Ok(PathBuf::from(name))
     }
 
@@ -217,14 +254,17 @@ impl Store for BrowserStore {
     }
 
     fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
-        Some(SavedRun::parse(&browser::saved(&place(name))?, name).map_err(|error| error.to_string()))
+        let text = browser::read_item(&storage_key_for_save(name))?;
+        Some(SavedRun::parse(&text, name).map_err(|error| error.to_string()))
     }
 
     fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
         let text = run.text(save::BYTES_MAX).map_err(|error| error.to_string())?;
-        keep(&place(name), &text).map(|()| name.into())
+        write_save(name, &text)?;
+        Ok(PathBuf::from(name))
     }
 
+    /// Returns `name` as a path, and adds `extension` if it has none.
     fn path(&self, name: &str, extension: &str) -> PathBuf {
         let path = PathBuf::from(name);
         if path.extension().is_some() {
@@ -234,6 +274,7 @@ impl Store for BrowserStore {
         }
     }
 
+    /// Asks the page to download the text as a file. The returned path is only for messages.
     fn write(&mut self, path: &Path, text: &str, _: Overwrite) -> Result<PathBuf, Refusal> {
         let name = path
             .file_name()
@@ -248,18 +289,19 @@ impl Store for BrowserStore {
     }
 
     fn course_progress(&self) -> Option<Result<String, String>> {
-        browser::saved(PROGRESS).map(Ok)
+        browser::read_item(COURSE_PROGRESS_KEY).map(Ok)
     }
 
     fn keep_course_progress(&mut self, text: &str) -> Result<(), String> {
-        let is_kept = browser::store(PROGRESS, text);
-        is_kept
-            .then_some(())
-            .ok_or_else(|| "this browser refuses. The address names your step".to_owned())
+        let is_written = browser::write_item(COURSE_PROGRESS_KEY, text);
+        if !is_written {
+            return Err("this browser refuses. The address names your step".to_owned());
+        }
+        Ok(())
     }
 
     fn seed(&self) -> u64 {
-        browser::seed()
+        browser::random_seed()
     }
 }
 
@@ -271,73 +313,111 @@ pub(crate) struct BrowserHistorySlots;
 
 impl Slots for BrowserHistorySlots {
     fn size(&self, name: &str) -> Option<u64> {
-        browser::saved(&place(name)).map(|text| text.len() as u64)
+        browser::read_item(&storage_key_for_save(name)).map(|text| text.len() as u64)
     }
 
-    fn read(&self, name: &str, most: usize) -> Option<String> {
-        let text = browser::saved(&place(name))?;
-        Some(String::from_utf8_lossy(&text.as_bytes()[..most.min(text.len())]).into_owned())
+    /// Returns up to the first `max_bytes` of a save.
+    fn read(&self, name: &str, max_bytes: usize) -> Option<String> {
+        let text = browser::read_item(&storage_key_for_save(name))?;
+        let prefix = &text.as_bytes()[..max_bytes.min(text.len())];
+        Some(String::from_utf8_lossy(prefix).into_owned())
     }
 
     fn write(&self, name: &str, text: &str) -> Result<(), String> {
-        keep(&place(name), text)
+        write_save(name, text)
     }
 
     fn rename(&self, from: &str, to: &str) -> Result<(), String> {
-        let text = browser::saved(&place(from)).ok_or("another tab has moved the save")?;
+        let text = browser::read_item(&storage_key_for_save(from)).ok_or("another tab has moved the save")?;
         self.write(to, &text)?;
         self.remove(from);
         Ok(())
     }
 
     fn remove(&self, name: &str) {
-        browser::remove(&place(name));
+        browser::delete_item(&storage_key_for_save(name));
     }
 
+    /// Returns the maximum sizes of one save and of the whole history, in bytes.
     fn limits(&self) -> (u64, u64) {
         (save::BYTES_MAX, HISTORY_BYTES_MAX)
     }
 
     fn date(&self) -> String {
-        browser::date()
+        browser::current_date_time()
     }
 }
 
-/// The saves that come with the program. There are no folders here.
+/// Returns a shelf with only the built-in saves, because a page has no folders.
 pub fn shipped() -> Shelf {
     Shelf::new("", None)
 }
 
-/// True for the names that only the program saves under.
-fn is_automatic(name: &str) -> bool {
+/// True for the names that are reserved for automatic saves, e.g. `last`.
+fn is_automatic_save(name: &str) -> bool {
     matches!(shipped().target(name), Err(SaveError::Reserved))
 }
 
-/// Returns the date and the name of the user's saves, the latest first.
-fn dates() -> Vec<(String, String)> {
-    let text = browser::saved(DATES).unwrap_or_default();
-    let lines = text.lines().filter_map(|line| line.split_once('\t'));
-    lines
-        .map(|(date, name)| (date.to_owned(), name.to_owned()))
+/// Returns what the list shows in place of a date, e.g. `when you left`.
+fn describe_undated_save(name: &str) -> &'static str {
+    if name == LAST {
+        "when you left"
+    } else if name.starts_with(UNFINISHED) {
+        "unfinished task"
+    } else if is_automatic_save(name) {
+        "opened before"
+    } else {
+        "this browser"
+    }
+}
+
+/// When the user last saved under a name.
+struct SaveDate {
+    date: String,
+    name: String,
+}
+
+/// Returns the dates of the user's saves, newest first.
+fn read_save_dates() -> Vec<SaveDate> {
+    let text = browser::read_item(SAVE_DATES_KEY).unwrap_or_default();
+    text.lines()
+        .filter_map(|line| line.split_once('\t'))
+        .map(|(date, name)| SaveDate {
+            date: date.to_owned(),
+            name: name.to_owned(),
+        })
         .collect()
 }
 
-/// Makes a save the latest one.
-fn note_date(name: &str) {
-    let others = dates().into_iter().filter(|(_, other)| other != name);
-    let all = [(browser::date(), name.to_owned())].into_iter().chain(others);
-    let lines: Vec<String> = all.map(|(date, name)| format!("{date}\t{name}")).collect();
+/// Gives a save the current date, and moves it to the top of the list.
+fn record_save_date(name: &str) {
+    let mut dates = read_save_dates();
+    dates.retain(|entry| entry.name != name);
+    let date = browser::current_date_time();
+    dates.insert(
+        0,
+        SaveDate {
+            date,
+            name: name.to_owned(),
+        },
+    );
 
-    // If there is no room, the save only lacks its date.
-    browser::store(DATES, &lines.join("\n"));
+    // A failed write is ignored, because the save then only lacks its date.
+    let lines: Vec<String> = dates
+        .iter()
+        .map(|SaveDate { date, name }| format!("{date}\t{name}"))
+        .collect();
+    browser::write_item(SAVE_DATES_KEY, &lines.join("\n"));
 }
 
-fn place(name: &str) -> String {
-    format!("{SAVES}{name}")
+fn storage_key_for_save(name: &str) -> String {
+    format!("{SAVE_KEY_PREFIX}{name}")
 }
 
-fn keep(name: &str, text: &str) -> Result<(), String> {
-    if browser::store(name, text) {
+/// Writes a save to `localStorage`. The error is a message for the user.
+fn write_save(name: &str, text: &str) -> Result<(), String> {
+    let is_written = browser::write_item(&storage_key_for_save(name), text);
+    if is_written {
         Ok(())
     } else {
         Err("This browser has no room for it. Save a file instead, for example as `cluster.ron`.".to_owned())
@@ -373,6 +453,8 @@ mod tests {
         store.uploads.borrow_mut().insert("other.ron".to_owned(), text);
         assert_eq!(store.load("other.ron").unwrap(), save);
         assert!(store.load("other").is_err());
+
+        // A lecture finds an uploaded scene without its extension.
         let lecture = "(scenes: [\"other\", \"election\"])";
         store
             .uploads
@@ -384,11 +466,11 @@ mod tests {
     }
 
     #[test]
-    fn own_saves_are_listed_newest_first_with_a_date() {
+    fn user_saves_are_listed_newest_first_with_a_date() {
         let mut store = BrowserStore::default();
         let save = store.load("figure-8").unwrap();
         store.save_last(&save).unwrap();
-        browser::store(&place("ancient"), "(nodes: 3)");
+        browser::write_item(&storage_key_for_save("ancient"), "(nodes: 3)");
         for name in ["b", "a", "c", "b"] {
             store.save(name, &save, Overwrite::Yes).unwrap();
         }
@@ -398,12 +480,12 @@ mod tests {
         assert_eq!(names[..5], ["b", "c", "a", "ancient", "last"]);
         assert_eq!(
             (rows[0].origin.clone(), Some(rows[0].title.clone())),
-            (browser::date(), save.title)
+            (browser::current_date_time(), save.title)
         );
         assert_eq!((&*rows[3].title, &*rows[3].origin), ("3 servers", "this browser"));
 
         let stamp = store.__private_stamp("ancient");
-        browser::store(&place("ancient"), "(nodes: 4)");
+        browser::write_item(&storage_key_for_save("ancient"), "(nodes: 4)");
         assert_ne!(store.__private_stamp("ancient"), stamp);
         assert_eq!(store.__private_stamp(LAST), None);
     }
@@ -411,18 +493,20 @@ mod tests {
     #[test]
     fn an_upload_can_be_a_task() {
         let store = BrowserStore::default();
-        let task = |text: &str| {
+        let upload_as_task = |text: &str| {
             let mut uploads = store.uploads.borrow_mut();
             uploads.insert("task.ron".to_owned(), text.to_owned());
             drop(uploads);
             store.task("task.ron")
         };
-        let found = task("(title: \"Lead\", start: (nodes: 3), goals: [\"a leader\"])");
-        let found = found.unwrap().task(None);
-        assert_eq!(found.unwrap().title, "Lead");
-        let broken = task("(title: \"Lead\", start: (nodes: 3), goals: [])");
+
+        let valid = upload_as_task("(title: \"Lead\", start: (nodes: 3), goals: [\"a leader\"])");
+        let task = valid.unwrap().task(None);
+        assert_eq!(task.unwrap().title, "Lead");
+
+        let broken = upload_as_task("(title: \"Lead\", start: (nodes: 3), goals: [])");
         assert!(broken.unwrap().task(None).is_err());
-        assert!(task("(nodes: 3)").is_none());
+        assert!(upload_as_task("(nodes: 3)").is_none());
     }
 
     #[test]

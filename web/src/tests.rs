@@ -1,11 +1,12 @@
 use super::*;
 
+/// A browser tab whose storage starts empty.
 struct Tab;
 
 impl Default for Tab {
     fn default() -> Self {
-        for name in browser::saved_names() {
-            browser::remove(&name);
+        for key in browser::storage_keys() {
+            browser::delete_item(&key);
         }
         Self
     }
@@ -19,9 +20,9 @@ impl pairs::Host for Tab {
     }
 
     fn saves(&self) -> Vec<String> {
-        browser::saved_names()
+        browser::storage_keys()
             .iter()
-            .filter_map(|name| browser::saved(name))
+            .filter_map(|key| browser::read_item(key))
             .collect()
     }
 }

@@ -1,9 +1,9 @@
 //! Benchmarks of whole clusters, for `raft-play bench`.
 //!
-//! In the first and the third mode, one client keeps a fixed number of commands open. A command is
-//! done when the client has its answer. The first 0.4 s, or the first tenth of the commands, are
-//! not counted. Every state machine keeps a digest of all commands in their order. If two digests
-//! differ at the end, the measurement fails.
+//! In the modes `threads` and `inline`, one client keeps a fixed number of commands in flight. A
+//! command is done when the client has its answer. The first 0.4 s, or the first tenth of the
+//! commands, are a warm-up and not counted. Every state machine keeps a digest of all commands in
+//! their order. If two digests differ at the end, the measurement fails.
 //!
 //! - **threads**: [servers](raft_server), each on its own thread, with logs in memory or in files.
 //! - **latency**: the same servers with one request at a time, at the leader and at a follower.
@@ -37,7 +37,7 @@ pub struct Workload {
     pub nodes: u64,
     /// Size of a command in bytes, at least 8.
     pub payload: usize,
-    /// Number of commands that are open at the same time.
+    /// Number of commands that are in flight at the same time.
     pub inflight: u64,
     /// Maximum number of measured commands. `None` means no limit.
     pub proposals: Option<u64>,
@@ -72,8 +72,7 @@ pub enum Storage {
 }
 
 impl Storage {
-    /// Returns the name in reports.
-    fn name(&self) -> &'static str {
+    fn name_in_report(&self) -> &'static str {
         match self {
             Self::Memory => "mem",
             Self::Files(_) => "file",
@@ -131,7 +130,7 @@ pub enum BenchError {
 ///
 /// If the cluster can't start, a request fails, or the leader changes.
 pub fn threads(work: &Workload) -> Result<Report, BenchError> {
-    threads::measure(work)
+    threads::measure_throughput(work)
 }
 
 /// Measures how long a single request takes at the leader and at a follower.
@@ -149,7 +148,7 @@ pub fn latency(work: &Workload) -> Result<LatencyReport, BenchError> {
 ///
 /// If the state machines differ at the end, which would be a bug.
 pub fn inline(work: &Workload) -> Result<Report, BenchError> {
-    inline::measure(work)
+    inline::measure_throughput(work)
 }
 
 /// Measures the consensus algorithm without clients. The leader sends ten heartbeats per simulated
@@ -159,7 +158,7 @@ pub fn inline(work: &Workload) -> Result<Report, BenchError> {
 ///
 /// If the leader changes, which would be a bug, because no message is lost.
 pub fn idle(nodes: u64, duration: Duration) -> Result<IdleReport, BenchError> {
-    inline::measure_idle(nodes, duration)
+    inline::measure_idle_speed(nodes, duration)
 }
 
 /// Measures the playground's world without clients, and with 1,000 commands per simulated second.
@@ -168,7 +167,7 @@ pub fn idle(nodes: u64, duration: Duration) -> Result<IdleReport, BenchError> {
 ///
 /// If the world can't start.
 pub fn simulated(nodes: u64, duration: Duration) -> Result<SimulatedReport, BenchError> {
-    simulated::measure(nodes, duration)
+    simulated::measure_simulation_speed(nodes, duration)
 }
 
 /// Measures the latency of requests and the memory while a server installs a large snapshot.
@@ -177,14 +176,14 @@ pub fn simulated(nodes: u64, duration: Duration) -> Result<SimulatedReport, Benc
 ///
 /// If a server can't start, or the new server does not catch up in time.
 pub fn snapshots(work: &SnapshotWork) -> Result<SnapshotReport, BenchError> {
-    snapshots::measure(work)
+    snapshots::measure_snapshot_install(work)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn work(nodes: u64, inflight: u64) -> Workload {
+    fn in_memory_workload(nodes: u64, inflight: u64) -> Workload {
         Workload {
             nodes,
             payload: 16,
@@ -201,13 +200,14 @@ mod tests {
     fn inline_measures_every_command_once() {
         for (nodes, inflight) in [(1, 1), (3, 64), (5, 1024)] {
             // 20,000 commands are enough to compact the logs.
-            let report = inline(&work(nodes, inflight)).unwrap();
+            let report = inline(&in_memory_workload(nodes, inflight)).unwrap();
             assert_eq!((report.proposals, report.mode), (20_000, "inline"));
         }
     }
 
-    /// On a busy machine, a late sync or heartbeat can depose the leader. That rightly ends a measurement.
-    fn with_one_leader(work: &Workload) -> Report {
+    /// Runs the `threads` benchmark up to five times. On a busy machine, a late sync or heartbeat
+    /// can depose the leader, which correctly ends a measurement.
+    fn measure_with_retries(work: &Workload) -> Report {
         let mut attempts = (0..5).map(|_| threads(work));
         let result = attempts.find(|result| !matches!(result, Err(BenchError::LeaderLost)));
         result.expect("a leader lasts in one of the attempts").unwrap()
@@ -215,17 +215,22 @@ mod tests {
 
     #[test]
     fn threads_measure_every_command_in_every_setting() {
-        let mut work = work(3, 64);
+        let mut work = in_memory_workload(3, 64);
         work.proposals = Some(1_000);
         for (client, wire) in [(Client::Single, Wire::Struct), (Client::Batch, Wire::Bytes)] {
-            (work.client, work.wire) = (client, wire);
-            assert_eq!(with_one_leader(&work).proposals, 1_000);
+            work.client = client;
+            work.wire = wire;
+            assert_eq!(measure_with_retries(&work).proposals, 1_000);
         }
+
+        // Log files are removed after the measurement.
         let directory = tempfile::tempdir().unwrap();
         work.storage = Storage::Files(directory.path().to_owned());
-        assert_eq!(with_one_leader(&work).proposals, 1_000);
+        assert_eq!(measure_with_retries(&work).proposals, 1_000);
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0);
-        (work.storage, work.proposals) = (Storage::Memory, Some(10));
+
+        work.storage = Storage::Memory;
+        work.proposals = Some(10);
         assert_eq!(latency(&work).unwrap().requests, 10);
     }
 }

@@ -1,6 +1,6 @@
 //! The measurements of `raft-play bench`.
 //!
-//! They have a crate of their own, because a release build does not optimise the command line.
+//! They are in a separate crate, because a release build does not optimise the command line.
 //!
 //! **This crate is internal to raft-play, and not meant for outside use.** Use its module through
 //! `raft_play`.

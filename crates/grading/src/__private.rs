@@ -1,6 +1,6 @@
-//! Items for the command line of raft-play. This module is no API: it can change in any release.
+//! Items for the command line of raft-play. They are not public API, and can change in any release.
 
-/// The homework of a class.
+/// Grading of a class's homework.
 pub mod grade {
     pub use crate::grade::*;
 }

@@ -1,4 +1,5 @@
-//! Grades the homework of a class: it finds the submissions and their students, and fills in a gradebook.
+//! Grades the homework of a class: finds the submissions, matches them to students, and fills in a
+//! gradebook.
 
 pub mod answers;
 pub mod copies;
@@ -16,7 +17,8 @@ use raft_play_files::save::scalar::neutralised;
 
 pub use self::error::GradeError;
 
-/// Returns a text of a student in one line, so that it can't look like a line of the output.
+/// Replaces line breaks and control characters in untrusted text, so that a student's input can't
+/// pose as a line of our output.
 pub fn line_of(text: &str) -> String {
     neutralised(text).replace('\n', " ")
 }

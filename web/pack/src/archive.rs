@@ -1,5 +1,6 @@
-//! The file with the program: the length of the decoder in four little-endian bytes, the decoder from
-//! `web/unpack`, and the compressed program. So the page can decompress the program while it arrives.
+//! Builds the file that contains the program. It has three parts: the length of the decoder in four
+//! little-endian bytes, the decoder from `web/unpack`, and the compressed program. This lets the
+//! page decompress the program during the download.
 
 use std::error::Error;
 use std::io::Write as _;
@@ -17,10 +18,12 @@ pub enum Effort {
     Most,
 }
 
+/// Compresses `program` with LZMA, and puts `unpacker` and its length in front.
 pub fn of(unpacker: &[u8], program: &[u8], effort: Effort) -> Result<Vec<u8>, Box<dyn Error>> {
     let options = match effort {
         Effort::Least => LzmaOptions::with_preset(1),
-        // Instructions have no alignment, so the position says nothing, and the previous byte says more.
+        // WebAssembly instructions are not aligned. So the model ignores the position (`pb`), and
+        // uses the whole previous byte as its context (`lc`).
         Effort::Most => LzmaOptions {
             dict_size: u32::try_from(program.len())?.min(DICTIONARY_MAX),
             pb: 0,
@@ -30,9 +33,11 @@ pub fn of(unpacker: &[u8], program: &[u8], effort: Effort) -> Result<Vec<u8>, Bo
             ..LzmaOptions::with_preset(9)
         },
     };
+
     let mut writer = LzmaWriter::new_use_header(Vec::new(), &options, Some(program.len() as u64))?;
     writer.write_all(program)?;
 
-    let length = u32::try_from(unpacker.len())?.to_le_bytes();
-    Ok([&length[..], unpacker, &writer.finish()?].concat())
+    let unpacker_length = u32::try_from(unpacker.len())?.to_le_bytes();
+    let compressed_program = writer.finish()?;
+    Ok([&unpacker_length[..], unpacker, &compressed_program].concat())
 }

@@ -1,10 +1,10 @@
 //! Sorts the functions of a module by name, and merges equal ones, so that it compresses better.
 //!
-//! wasm-bindgen sorts them by size. By name, the copies of a generic function follow each other, and most calls
-//! go to a function with a similar number.
+//! wasm-bindgen sorts them by size. Sorted by name, the instances of a generic function follow each
+//! other, and most calls go to a function with a similar index.
 //!
-//! The compiler leaves equal copies for types of the same layout. Their slots in the table stay distinct, so
-//! pointers to them still differ.
+//! The compiler leaves equal instances for types of the same layout. After merging, their slots in
+//! the function table stay distinct, so pointers to them still differ.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -17,190 +17,259 @@ use wasmparser::{
     OperatorsReader, Parser, Payload, TypeRef,
 };
 
-/// Copies of a function are ordered like the functions that they call. Each round settles one level of calls.
-const ROUNDS: usize = 6;
-/// A function with fewer instructions is sorted by those, because many with other names look the same.
-const BY_NAME_FROM: usize = 16;
+/// Instances of a function are ordered like the functions that they call. Each round of sorting
+/// settles one level of calls.
+const SORT_ROUNDS: usize = 6;
+/// A shorter function is sorted by its instructions instead of its name, because many functions
+/// with other names look the same.
+const MIN_INSTRUCTIONS_TO_SORT_BY_NAME: usize = 16;
 
 type Reencoded<T> = Result<T, reencode::Error<Infallible>>;
 
-/// Returns the module with sorted functions, and without custom sections such as their names.
+/// Returns the module with its functions merged and sorted. Drops custom sections, e.g. the names.
 pub fn sorted(module: &[u8]) -> Result<Vec<u8>, Box<dyn Error>> {
-    let mut sorted = Module::new();
-    Order::of(module)?.parse_core_module(&mut sorted, Parser::new(0), module)?;
-    Ok(sorted.finish())
+    let mut order = FunctionOrder::from_module(module)?;
+    let mut new_module = Module::new();
+    order.parse_core_module(&mut new_module, Parser::new(0), module)?;
+    Ok(new_module.finish())
 }
 
-/// The new order of a module's own functions. Imported functions keep their numbers, which come first.
-struct Order {
-    /// The old positions among the own functions, in the new order.
-    positions: Vec<usize>,
-    /// The new number for each old one.
-    numbers: BTreeMap<u32, u32>,
+/// The new order of the functions that a module defines. Imported functions come first in the index
+/// space, and keep their indices.
+struct FunctionOrder {
+    /// The old positions in the code section, in the new order.
+    old_positions: Vec<usize>,
+    /// The new function index for each old one.
+    new_indices: BTreeMap<u32, u32>,
 }
 
-impl Order {
-    fn of(module: &[u8]) -> Result<Self, Box<dyn Error>> {
-        let mut imported = 0;
-        let mut types = Vec::new();
+impl FunctionOrder {
+    fn from_module(module: &[u8]) -> Result<Self, Box<dyn Error>> {
+        let ModuleFunctions {
+            import_count,
+            mut functions,
+            names,
+        } = ModuleFunctions::parse(module)?;
+        let merges = merge_equal_functions(&mut functions);
+
+        // Sort repeatedly, because a sort key contains the callees' indices from the round before.
+        let mut old_indices: Vec<u32> = functions.keys().copied().collect();
+        let mut new_indices: BTreeMap<u32, u32> = BTreeMap::new();
+        for _ in 0..SORT_ROUNDS {
+            old_indices.sort_by_cached_key(|index| {
+                let function = &functions[index];
+                let is_sorted_by_name = function.opcodes.len() >= MIN_INSTRUCTIONS_TO_SORT_BY_NAME;
+                let name = if is_sorted_by_name { names.get(index) } else { None };
+                let callees = function
+                    .callees
+                    .iter()
+                    .map(|callee| new_indices.get(callee).copied());
+                (
+                    name,
+                    &function.opcodes,
+                    &function.code,
+                    callees.collect::<Vec<_>>(),
+                )
+            });
+            new_indices = old_indices.iter().copied().zip(import_count..).collect();
+        }
+
+        // A duplicate gets the index of its original. Go backwards, because that original may have
+        // been merged later.
+        for (duplicate, original) in merges.into_iter().rev() {
+            new_indices.insert(duplicate, new_indices[&original]);
+        }
+
+        let old_positions = old_indices
+            .iter()
+            .map(|index| (index - import_count) as usize)
+            .collect();
+        Ok(Self {
+            old_positions,
+            new_indices,
+        })
+    }
+}
+
+/// The functions that a module defines, and their names. The keys are function indices.
+struct ModuleFunctions<'m> {
+    /// Number of imported functions, and so the index of the first defined function.
+    import_count: u32,
+    functions: BTreeMap<u32, Function>,
+    names: BTreeMap<u32, &'m str>,
+}
+
+impl<'m> ModuleFunctions<'m> {
+    fn parse(module: &'m [u8]) -> wasmparser::Result<Self> {
+        let mut import_count = 0;
+        let mut type_indices = Vec::new();
         let mut functions = Vec::new();
         let mut names = BTreeMap::new();
         for payload in Parser::new(0).parse_all(module) {
             match payload? {
                 Payload::ImportSection(imports) => {
                     for import in imports.into_imports() {
-                        imported += u32::from(matches!(import?.ty, TypeRef::Func(_)));
+                        if matches!(import?.ty, TypeRef::Func(_)) {
+                            import_count += 1;
+                        }
                     }
                 }
-                Payload::FunctionSection(section) => types = section.into_iter().collect::<Result<_, _>>()?,
-                Payload::CodeSectionEntry(body) => {
-                    functions.push(Function::of(types[functions.len()], &body)?);
+                Payload::FunctionSection(section) => {
+                    type_indices = section.into_iter().collect::<Result<_, _>>()?;
                 }
-                Payload::CustomSection(section) => names.append(&mut function_names(&section)?),
+                Payload::CodeSectionEntry(body) => {
+                    // The bodies are in the order of the function section.
+                    let type_index = type_indices[functions.len()];
+                    functions.push(Function::parse(type_index, &body)?);
+                }
+                Payload::CustomSection(section) => names.append(&mut parse_function_names(&section)?),
                 _ => {}
             }
         }
 
-        let mut functions: BTreeMap<u32, Function> = (imported..).zip(functions).collect();
-        let merged = merge_equal(&mut functions);
-
-        let mut old: Vec<u32> = functions.keys().copied().collect();
-        let mut numbers: BTreeMap<u32, u32> = BTreeMap::new();
-        for _ in 0..ROUNDS {
-            old.sort_by_cached_key(|number| {
-                let function = &functions[number];
-                let callees = function.callees.iter().map(|callee| numbers.get(callee).copied());
-                (
-                    names
-                        .get(number)
-                        .filter(|_| function.opcodes.len() >= BY_NAME_FROM),
-                    &function.opcodes,
-                    &function.code,
-                    callees.collect::<Vec<_>>(),
-                )
-            });
-            numbers = old.iter().copied().zip(imported..).collect();
-        }
-
-        for (copy, original) in merged.into_iter().rev() {
-            numbers.insert(copy, numbers[&original]);
-        }
         Ok(Self {
-            positions: old.iter().map(|number| (number - imported) as usize).collect(),
-            numbers,
+            import_count,
+            functions: (import_count..).zip(functions).collect(),
+            names,
         })
     }
 }
 
-/// All that decides what a function does.
+/// Everything that determines a function's behaviour. Equal values can be merged.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Function {
-    signature: u32,
+    type_index: u32,
     /// The first byte of each instruction.
     opcodes: Vec<u8>,
-    /// Its locals, and its instructions other than calls.
+    /// The bytes of its locals, and of its instructions other than calls.
     code: Vec<u8>,
+    /// The function index of each call.
     callees: Vec<u32>,
 }
 
 impl Function {
-    fn of(signature: u32, body: &FunctionBody<'_>) -> wasmparser::Result<Self> {
+    /// Decodes a function body, and separates its calls from its other instructions.
+    fn parse(type_index: u32, body: &FunctionBody<'_>) -> wasmparser::Result<Self> {
         let bytes = body.as_bytes();
-        let position =
+        let offset_of =
             |reader: &OperatorsReader<'_>| bytes.len() - reader.get_binary_reader().bytes_remaining();
 
+        // The reader starts after the declarations of the locals.
         let mut reader = body.get_operators_reader()?;
+        let locals = &bytes[..offset_of(&reader)];
         let mut function = Self {
-            signature,
+            type_index,
             opcodes: Vec::new(),
-            code: bytes[..position(&reader)].to_vec(),
+            code: locals.to_vec(),
             callees: Vec::new(),
         };
+
         while !reader.eof() {
-            let start = position(&reader);
+            let start = offset_of(&reader);
             function.opcodes.push(bytes[start]);
             match reader.read()? {
                 Operator::Call { function_index } => function.callees.push(function_index),
-                _ => function.code.extend(&bytes[start..position(&reader)]),
+                _ => function.code.extend(&bytes[start..offset_of(&reader)]),
             }
         }
         Ok(function)
     }
 }
 
-/// Removes each function that equals another one, and returns both numbers. Their callers can then be equal.
-fn merge_equal(functions: &mut BTreeMap<u32, Function>) -> Vec<(u32, u32)> {
-    let mut merged = Vec::new();
+/// Removes each function that equals an earlier one, and redirects the calls to it. Returns the
+/// index pairs `(duplicate, original)` in the order of merging.
+fn merge_equal_functions(functions: &mut BTreeMap<u32, Function>) -> Vec<(u32, u32)> {
+    let mut merges = Vec::new();
+
+    // Redirecting calls can make the callers equal, so repeat until nothing changes.
     loop {
-        let mut originals = BTreeMap::new();
-        let mut copies = BTreeMap::new();
-        for (&number, function) in functions.iter() {
-            let original = *originals.entry(function).or_insert(number);
-            if original != number {
-                copies.insert(number, original);
-            }
-        }
-        if copies.is_empty() {
-            return merged;
+        let original_by_duplicate = find_duplicates(functions);
+        if original_by_duplicate.is_empty() {
+            return merges;
         }
 
-        functions.retain(|number, _| !copies.contains_key(number));
+        functions.retain(|index, _| !original_by_duplicate.contains_key(index));
         for callee in functions.values_mut().flat_map(|function| &mut function.callees) {
-            *callee = *copies.get(callee).unwrap_or(callee);
+            if let Some(&original) = original_by_duplicate.get(callee) {
+                *callee = original;
+            }
         }
-        merged.extend(copies);
+        merges.extend(original_by_duplicate);
     }
 }
 
-/// Returns the names without the hash at their end. So the copies of a generic function have equal names.
-fn function_names<'m>(section: &CustomSectionReader<'m>) -> wasmparser::Result<BTreeMap<u32, &'m str>> {
+/// Maps the index of each duplicate function to the index of the first function that equals it.
+fn find_duplicates(functions: &BTreeMap<u32, Function>) -> BTreeMap<u32, u32> {
+    let mut first_index_by_function = BTreeMap::new();
+    let mut original_by_duplicate = BTreeMap::new();
+    for (&index, function) in functions {
+        let first_index = *first_index_by_function.entry(function).or_insert(index);
+        if first_index != index {
+            original_by_duplicate.insert(index, first_index);
+        }
+    }
+    original_by_duplicate
+}
+
+/// Returns the function names in a name section by index. Other custom sections give an empty map.
+fn parse_function_names<'m>(section: &CustomSectionReader<'m>) -> wasmparser::Result<BTreeMap<u32, &'m str>> {
     let mut names = BTreeMap::new();
-    let KnownCustom::Name(parts) = section.as_known() else {
+    let KnownCustom::Name(subsections) = section.as_known() else {
         return Ok(names);
     };
 
-    for part in parts {
-        if let Name::Function(functions) = part? {
+    for subsection in subsections {
+        if let Name::Function(functions) = subsection? {
             for function in functions {
                 let function = function?;
-                let name = function
-                    .name
-                    .rsplit_once("::h")
-                    .map_or(function.name, |(name, _)| name);
-                names.insert(function.index, name);
+                names.insert(function.index, strip_symbol_hash(function.name));
             }
         }
     }
     Ok(names)
 }
 
-impl Reencode for Order {
+/// Turns e.g. `core::fmt::write::h1a2b3c` into `core::fmt::write`, so that all instances of a
+/// generic function have the same name.
+fn strip_symbol_hash(symbol: &str) -> &str {
+    symbol.rsplit_once("::h").map_or(symbol, |(name, _)| name)
+}
+
+impl Reencode for FunctionOrder {
     type Error = Infallible;
 
-    fn function_index(&mut self, old: u32) -> Reencoded<u32> {
-        Ok(self.numbers.get(&old).copied().unwrap_or(old))
+    /// Maps an old function index to the new one. Imported functions keep theirs.
+    fn function_index(&mut self, old_index: u32) -> Reencoded<u32> {
+        Ok(self.new_indices.get(&old_index).copied().unwrap_or(old_index))
     }
 
+    /// Writes the types of the functions in the new order.
     fn parse_function_section(
         &mut self,
-        new: &mut FunctionSection,
-        old: FunctionSectionReader<'_>,
+        new_section: &mut FunctionSection,
+        old_section: FunctionSectionReader<'_>,
     ) -> Reencoded<()> {
-        let types = old.into_iter().collect::<Result<Vec<_>, _>>()?;
-        for &position in &self.positions {
-            new.function(types[position]);
+        let type_indices = old_section.into_iter().collect::<Result<Vec<_>, _>>()?;
+        for &position in &self.old_positions {
+            new_section.function(type_indices[position]);
         }
         Ok(())
     }
 
-    fn parse_code_section(&mut self, new: &mut CodeSection, old: CodeSectionReader<'_>) -> Reencoded<()> {
-        let bodies = old.into_iter().collect::<Result<Vec<_>, _>>()?;
-        for position in self.positions.clone() {
-            self.parse_function_body(new, bodies[position].clone())?;
+    /// Writes the bodies of the functions in the new order.
+    fn parse_code_section(
+        &mut self,
+        new_section: &mut CodeSection,
+        old_section: CodeSectionReader<'_>,
+    ) -> Reencoded<()> {
+        let bodies = old_section.into_iter().collect::<Result<Vec<_>, _>>()?;
+        for position in self.old_positions.clone() {
+            self.parse_function_body(new_section, bodies[position].clone())?;
         }
         Ok(())
     }
 
+    /// Drops all custom sections.
     fn parse_custom_section(&mut self, _: &mut Module, _: CustomSectionReader<'_>) -> Reencoded<()> {
         Ok(())
     }

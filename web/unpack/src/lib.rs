@@ -1,6 +1,6 @@
-//! Decompresses the program of the page while it arrives.
+//! Decompresses the page's program during its download.
 //!
-//! Many hosts offer only gzip, which leaves the program half as large again as LZMA does. So `web/pack` appends
+//! Many hosts offer only gzip, whose output is 50% larger than that of LZMA. So `web/pack` appends
 //! the compressed program to this small module, and the page downloads both as one file.
 
 use lzma_rust2::{Action, LzmaStream, Status};
@@ -10,11 +10,11 @@ use wasm_bindgen::prelude::wasm_bindgen;
 const MEMORY_MAX_KIB: u32 = 256 << 10;
 const BUFFER_BYTES: usize = 64 << 10;
 
-/// Takes the compressed program in pieces.
+/// A streaming LZMA decoder, which takes the compressed program in pieces.
 #[wasm_bindgen]
 pub struct Unpacker {
     stream: LzmaStream,
-    /// `None` if the bytes are damaged.
+    /// The output so far. `None` if the input is damaged.
     program: Option<Vec<u8>>,
 }
 
@@ -38,18 +38,19 @@ impl Unpacker {
 
     /// Decompresses the next piece.
     pub fn push(&mut self, piece: &[u8]) {
-        self.program = self.extended(piece, Action::Run);
+        self.program = self.decompress_and_take_program(piece, Action::Run);
     }
 
     /// Returns the program, or `None` if its bytes were damaged or incomplete.
     #[must_use]
     pub fn finish(mut self) -> Option<Vec<u8>> {
-        self.extended(&[], Action::Finish)
-            .filter(|_| self.stream.is_finished())
+        let program = self.decompress_and_take_program(&[], Action::Finish)?;
+        self.stream.is_finished().then_some(program)
     }
 
-    /// Returns the program so far, followed by all that the stream can decompress with this piece.
-    fn extended(&mut self, mut piece: &[u8], action: Action) -> Option<Vec<u8>> {
+    /// Takes `self.program`, appends all output that `piece` yields, and returns it. Returns `None`
+    /// if this piece or an earlier one is damaged.
+    fn decompress_and_take_program(&mut self, mut piece: &[u8], action: Action) -> Option<Vec<u8>> {
         let mut program = self.program.take()?;
         let mut buffer = vec![0; BUFFER_BYTES];
         loop {

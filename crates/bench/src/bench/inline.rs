@@ -15,14 +15,14 @@ use raft_consensus::{
 };
 
 use super::report::{IdleReport, Report};
-use super::work::{Digest, LatencyMeter, command};
+use super::work::{Digest, LatencyMeter, build_command};
 use super::{BenchError, Workload};
 
 /// Number of entries after which the log is compacted again.
 const COMPACTION_INTERVAL: u64 = 1 << 12;
 
 /// Number of entries that a compaction keeps.
-const RETAINED: u64 = 1 << 12;
+const RETAINED_ENTRIES: u64 = 1 << 12;
 
 /// The election timers never expire, because every message arrives at once.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
@@ -31,26 +31,35 @@ const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Number of heartbeats between two readings of the real clock.
-const ROUNDS: u64 = 1_000;
+const HEARTBEATS_PER_CLOCK_CHECK: u64 = 1_000;
 
-pub(super) fn measure(work: &Workload) -> Result<Report, BenchError> {
+/// Index of the leader in [`SingleThreadCluster::members`].
+const LEADER: usize = 0;
+
+/// Warms up a cluster, and then measures its throughput and latency.
+pub(super) fn measure_throughput(work: &Workload) -> Result<Report, BenchError> {
     let mut cluster = SingleThreadCluster::new(work.nodes);
-    cluster.run_windows(work, LatencyMeter::warm_up(work))?;
-    let (elapsed, latencies) = cluster.run_windows(work, LatencyMeter::of(work))?.finish();
-    cluster.check()?;
-    Ok(Report::of(work, "inline", elapsed, &latencies))
+    cluster.propose_in_windows(work, LatencyMeter::for_warm_up(work))?;
+
+    let meter = cluster.propose_in_windows(work, LatencyMeter::for_measurement(work))?;
+    let (elapsed, latencies) = meter.finish();
+
+    cluster.check_machines_agree()?;
+    Ok(Report::new(work, "inline", elapsed, &latencies))
 }
 
-/// Measures a cluster without clients for at least `duration`.
-pub(super) fn measure_idle(nodes: u64, duration: Duration) -> Result<IdleReport, BenchError> {
+/// Measures the simulated seconds per second of a cluster without clients, for at least `duration`.
+pub(super) fn measure_idle_speed(nodes: u64, duration: Duration) -> Result<IdleReport, BenchError> {
     let mut cluster = SingleThreadCluster::new(nodes);
-    let (started, from) = (Instant::now(), cluster.now);
+    let started = Instant::now();
+    let simulated_start = cluster.now;
     while started.elapsed() < duration {
-        for _ in 0..ROUNDS {
-            cluster.pass_time()?;
+        for _ in 0..HEARTBEATS_PER_CLOCK_CHECK {
+            cluster.advance_to_next_timer()?;
         }
     }
-    let simulated = cluster.now.since(from);
+
+    let simulated = cluster.now.since(simulated_start);
     Ok(IdleReport {
         peer: "raft-play",
         mode: "idle",
@@ -65,26 +74,25 @@ struct SingleThreadNode {
     driver: Driver<MemoryStore>,
     machine: Digest,
     inbox: Vec<Envelope>,
-    out: Output,
-    /// True if the node has absorbed an input and must act on it.
-    has_input: bool,
-    /// When the election timer expires.
-    election: Option<LocalTime>,
-    /// When the heartbeat timer expires.
-    heartbeat: Option<LocalTime>,
+    output: Output,
+    /// True if the node has absorbed an input since its output was last processed.
+    needs_flush: bool,
+    election_deadline: Option<LocalTime>,
+    heartbeat_deadline: Option<LocalTime>,
 }
 
+/// Nodes that run in turn on one thread. Messages arrive at once.
 struct SingleThreadCluster {
     now: LocalTime,
+    /// The node with ID `n` has index `n - 1`.
     members: Vec<SingleThreadNode>,
-    /// Number of proposed commands.
-    proposed: u64,
+    proposed_count: u64,
     /// Number of proposals that the leader answered.
-    appended: u64,
+    answered_count: u64,
 }
 
 impl SingleThreadCluster {
-    /// Creates a cluster that is led by the first node.
+    /// Creates a cluster, and elects the first node.
     fn new(nodes: u64) -> Self {
         let now = LocalTime::default();
         let ids = || (1..=nodes).map(NodeId::new);
@@ -93,57 +101,63 @@ impl SingleThreadCluster {
             members: ids()
                 .map(|id| SingleThreadNode::new(id, Configuration::of_voters(ids())))
                 .collect(),
-            proposed: 0,
-            appended: 0,
+            proposed_count: 0,
+            answered_count: 0,
         };
-        cluster.members[0].absorb(now, Input::ElectionTimeout);
-        cluster.run();
+
+        cluster.members[LEADER].absorb(now, Input::ElectionTimeout);
+        cluster.run_until_idle();
         cluster
     }
 
-    fn run_windows(&mut self, work: &Workload, mut meter: LatencyMeter) -> Result<LatencyMeter, BenchError> {
-        let mut now = Instant::now();
+    /// Proposes `work.inflight` commands at a time, and runs the cluster until they are applied.
+    /// Repeats that until `meter` ends the measurement, and returns the meter with the latencies.
+    fn propose_in_windows(
+        &mut self,
+        work: &Workload,
+        mut meter: LatencyMeter,
+    ) -> Result<LatencyMeter, BenchError> {
+        let mut window_start = Instant::now();
         loop {
-            let window = meter.allows(work.inflight, now);
-            if window == 0 {
+            let window_size = meter.reserve_commands(work.inflight, window_start);
+            if window_size == 0 {
                 return Ok(meter);
             }
-            let sent = now;
-            let numbers = self.proposed..self.proposed + window;
+
+            let numbers = self.proposed_count..self.proposed_count + window_size;
             let input = Input::ProposeMany {
-                first: ProposalId::new(self.proposed),
-                commands: numbers.map(|number| command(number, work.payload)).collect(),
+                first: ProposalId::new(self.proposed_count),
+                commands: numbers
+                    .map(|number| build_command(number, work.payload))
+                    .collect(),
             };
-            self.members[0].absorb(self.now, input);
-            self.proposed += window;
-            self.run();
-            let leader = &self.members[0];
-            // The first entry of the leader is not a command.
-            let applied = leader.raft.state().volatile.applied.number() - 1;
-            if applied != self.proposed || self.appended != self.proposed {
+            self.members[LEADER].absorb(self.now, input);
+            self.proposed_count += window_size;
+            self.run_until_idle();
+
+            // The leader's first entry is not a command.
+            let applied_count = self.members[LEADER].raft.state().volatile.applied.number() - 1;
+            if applied_count != self.proposed_count || self.answered_count != self.proposed_count {
                 return Err(BenchError::LeaderLost);
             }
-            now = Instant::now();
-            meter.done(usize::try_from(window).unwrap_or(usize::MAX), sent, now);
+
+            let window_end = Instant::now();
+            let command_count = usize::try_from(window_size).unwrap_or(usize::MAX);
+            meter.record_latency(command_count, window_start, window_end);
+            window_start = window_end;
         }
     }
 
-    /// Delivers messages and lets the nodes act until no work is left.
-    fn run(&mut self) {
+    /// Delivers messages and processes the nodes' output until no work is left.
+    fn run_until_idle(&mut self) {
         loop {
             let mut is_idle = true;
-            for place in 0..self.members.len() {
-                let member = &mut self.members[place];
-                if !member.inbox.is_empty() {
-                    let mut inbox = std::mem::take(&mut member.inbox);
-                    for envelope in inbox.drain(..) {
-                        member.absorb(self.now, Input::Receive(Inbound::received(envelope)));
-                    }
-                    member.inbox = inbox;
-                }
-                while std::mem::take(&mut self.members[place].has_input) {
+            for index in 0..self.members.len() {
+                self.members[index].absorb_inbox(self.now);
+                while self.members[index].needs_flush {
+                    self.members[index].needs_flush = false;
+                    self.process_output(index);
                     is_idle = false;
-                    self.act(place);
                 }
             }
             if is_idle {
@@ -152,71 +166,91 @@ impl SingleThreadCluster {
         }
     }
 
-    /// Lets a node act, and delivers its messages to the inboxes of the others.
-    fn act(&mut self, place: usize) {
-        let member = &mut self.members[place];
-        let mut out = std::mem::take(&mut member.out);
-        member.raft.flush(&mut out);
-        self.appended += out.answers.len() as u64;
-        out.answers.clear();
-        let mut proof = None;
-        if let Some(write) = out.write.take() {
+    /// Flushes a node, and carries out its output: writes, messages, commits and timer changes.
+    fn process_output(&mut self, index: usize) {
+        let member = &mut self.members[index];
+        let mut output = std::mem::take(&mut member.output);
+        member.raft.flush(&mut output);
+        self.answered_count += output.answers.len() as u64;
+        output.answers.clear();
+
+        // Write to the log store.
+        let mut new_proof = None;
+        if let Some(write) = output.write.take() {
             let pending = member.driver.begin(&write).expect("memory does not fail");
-            proof = member
+            new_proof = member
                 .driver
                 .complete(pending.sync())
                 .expect("memory does not fail");
         }
-        let released = member.driver.proof();
-        for held in out.messages.drain(..) {
-            let envelope = held
-                .release(&released)
+
+        // Send the messages. Each is held back until the writes that it depends on are durable.
+        let latest_proof = member.driver.proof();
+        for message in output.messages.drain(..) {
+            let envelope = message
+                .release(&latest_proof)
                 .expect("the write is durable")
                 .into_inner();
-            let to = usize::try_from(envelope.to.number()).expect("a cluster has few nodes") - 1;
-            self.members[to].inbox.push(envelope);
+            let receiver = usize::try_from(envelope.to.number()).expect("a cluster has few nodes") - 1;
+            self.members[receiver].inbox.push(envelope);
         }
-        let is_single = self.members.len() == 1;
-        let member = &mut self.members[place];
-        if let Some(commit) = out.commit.take() {
-            member.apply(commit);
+
+        // Apply the committed entries.
+        let is_only_node = self.members.len() == 1;
+        let member = &mut self.members[index];
+        if let Some(commit) = output.commit.take() {
+            member.apply_entries_up_to(commit);
             member
                 .raft
                 .absorb(self.now, Input::Applied(commit), &mut NoopObserver);
-            member.compact(self.now);
+            member.snapshot_if_log_is_long(self.now);
         }
-        if let Some(proof) = proof {
-            // The leader counts its own copy when a response arrives. A single node gets no
-            // responses, so it must act again now.
+
+        // Report the finished write. The leader counts its own copy when a response arrives. A
+        // single node gets no responses, so it must be flushed again.
+        if let Some(proof) = new_proof {
             member
                 .raft
                 .absorb(self.now, Input::Durable(proof), &mut NoopObserver);
-            member.has_input |= is_single;
+            member.needs_flush |= is_only_node;
         }
-        member.out = out;
-        member.set_timers(self.now);
+
+        // Put the output back, so that its buffers are reused.
+        member.output = output;
+        member.apply_timer_changes(self.now);
     }
 
-    /// Advances the time to the next timer that expires, and processes the consequences.
-    fn pass_time(&mut self) -> Result<(), BenchError> {
-        let next = self.members.iter().filter_map(SingleThreadNode::next_timer).min();
-        self.now = next.ok_or(BenchError::LeaderLost)?;
+    /// Advances the time to the next timer, and runs the cluster. Fails if the leader is deposed.
+    fn advance_to_next_timer(&mut self) -> Result<(), BenchError> {
+        let deadlines = self.members.iter().filter_map(SingleThreadNode::next_deadline);
+        self.now = deadlines.min().ok_or(BenchError::LeaderLost)?;
+
         for member in &mut self.members {
             member.handle_expired_timers(self.now);
         }
-        self.run();
-        let is_led = self.members[0].raft.is_leader();
-        is_led.then_some(()).ok_or(BenchError::LeaderLost)
+        self.run_until_idle();
+
+        if !self.members[LEADER].raft.is_leader() {
+            return Err(BenchError::LeaderLost);
+        }
+        Ok(())
     }
 
-    /// Checks that all state machines have the same state.
-    fn check(&mut self) -> Result<(), BenchError> {
+    /// Lets the followers catch up, and checks that all state machines have the same state.
+    fn check_machines_agree(&mut self) -> Result<(), BenchError> {
         // The heartbeat tells the followers the last commit index.
-        self.members[0].absorb(self.now, Input::HeartbeatTimeout);
-        self.run();
-        let states = || self.members.iter().map(|member| member.machine.bytes());
-        let is_same = states().zip(states().skip(1)).all(|(one, next)| one == next);
-        is_same.then_some(()).ok_or(BenchError::Differing)
+        self.members[LEADER].absorb(self.now, Input::HeartbeatTimeout);
+        self.run_until_idle();
+
+        let leader_state = self.members[LEADER].machine.to_bytes();
+        if self
+            .members
+            .iter()
+            .any(|member| member.machine.to_bytes() != leader_state)
+        {
+            return Err(BenchError::Differing);
+        }
+        Ok(())
     }
 }
 
@@ -233,11 +267,12 @@ impl SingleThreadNode {
             drift_ppm: 0,
             limits: Limits {
                 entries_per_request: 8192,
-                compaction: Compaction::of(None, None, RETAINED),
+                compaction: Compaction::of(None, None, RETAINED_ENTRIES),
                 ..Limits::default()
             },
             rules: RuleSet::default(),
         };
+
         let (driver, _) = Driver::new(MemoryStore, id, settings.incarnation);
         let log = Log::after(LogPosition::GENESIS, configuration.into());
         let state = State::recovered(Metadata::default(), log, None);
@@ -246,73 +281,93 @@ impl SingleThreadNode {
             driver,
             machine: Digest::default(),
             inbox: Vec::new(),
-            out: Output::default(),
-            has_input: false,
-            election: None,
-            heartbeat: None,
+            output: Output::default(),
+            needs_flush: false,
+            election_deadline: None,
+            heartbeat_deadline: None,
         }
     }
 
-    /// Changes the timers as the algorithm asked for it.
-    fn set_timers(&mut self, now: LocalTime) {
-        let set = |timer: &mut Option<LocalTime>, change: Option<TimerChange>, timeout: Duration| match change
-        {
-            Some(TimerChange::Restart) => *timer = Some(now.after(timeout)),
-            Some(TimerChange::Stop) => *timer = None,
-            None => {}
+    /// Restarts or stops the timers, as the node's output requests.
+    fn apply_timer_changes(&mut self, now: LocalTime) {
+        let deadline_after = |change: TimerChange, timeout: Duration| match change {
+            TimerChange::Restart => Some(now.after(timeout)),
+            TimerChange::Stop => None,
         };
-        set(&mut self.election, self.out.election.take(), ELECTION_TIMEOUT);
-        set(&mut self.heartbeat, self.out.heartbeat.take(), HEARTBEAT_INTERVAL);
+        if let Some(change) = self.output.election.take() {
+            self.election_deadline = deadline_after(change, ELECTION_TIMEOUT);
+        }
+        if let Some(change) = self.output.heartbeat.take() {
+            self.heartbeat_deadline = deadline_after(change, HEARTBEAT_INTERVAL);
+        }
     }
 
     /// Returns when the next timer expires.
-    fn next_timer(&self) -> Option<LocalTime> {
-        self.election.into_iter().chain(self.heartbeat).min()
+    fn next_deadline(&self) -> Option<LocalTime> {
+        self.election_deadline
+            .into_iter()
+            .chain(self.heartbeat_deadline)
+            .min()
     }
 
     fn handle_expired_timers(&mut self, now: LocalTime) {
-        let has_expired = |timer: &mut LocalTime| *timer <= now;
-        if self.heartbeat.take_if(has_expired).is_some() {
+        let has_expired = |deadline: LocalTime| deadline <= now;
+        if self.heartbeat_deadline.is_some_and(has_expired) {
+            self.heartbeat_deadline = None;
             self.absorb(now, Input::HeartbeatTimeout);
         }
-        if self.election.take_if(has_expired).is_some() {
+        if self.election_deadline.is_some_and(has_expired) {
+            self.election_deadline = None;
             self.absorb(now, Input::ElectionTimeout);
         }
     }
 
+    /// Passes an input to Raft, and marks the node for a flush.
     fn absorb(&mut self, now: LocalTime, input: Input) {
         self.raft.absorb(now, input, &mut NoopObserver);
-        self.has_input = true;
+        self.needs_flush = true;
     }
 
-    fn apply(&mut self, commit: LogIndex) {
+    /// Passes all messages in the inbox to Raft.
+    fn absorb_inbox(&mut self, now: LocalTime) {
+        if self.inbox.is_empty() {
+            return;
+        }
+
+        let mut inbox = std::mem::take(&mut self.inbox);
+        for envelope in inbox.drain(..) {
+            self.absorb(now, Input::Receive(Inbound::received(envelope)));
+        }
+        // Put the empty vector back, so that its allocation is reused.
+        self.inbox = inbox;
+    }
+
+    /// Applies the commands up to `commit` that the state machine does not have yet.
+    fn apply_entries_up_to(&mut self, commit: LogIndex) {
         let state = self.raft.state();
-        let mut next = state.volatile.applied.next();
-        while next <= commit {
-            let run = state.persistent.log.run_from(next);
-            for (_, entry) in run.iter().take_while(|(index, _)| *index <= commit) {
+        let mut next_index = state.volatile.applied.next();
+        while next_index <= commit {
+            // The log hands out its entries in contiguous chunks.
+            let chunk = state.persistent.log.run_from(next_index);
+            for (_, entry) in chunk.iter().take_while(|(index, _)| *index <= commit) {
                 if let Some(command) = entry.payload.command() {
-                    self.machine.take(command);
+                    self.machine.add_command(command);
                 }
             }
-            next = run.last_index().next();
+            next_index = chunk.last_index().next();
         }
     }
 
-    /// Takes a snapshot if the log is long enough. The algorithm then compacts the log.
-    fn compact(&mut self, now: LocalTime) {
+    /// Takes a snapshot if the log is long enough. Raft then compacts the log.
+    fn snapshot_if_log_is_long(&mut self, now: LocalTime) {
         let state = self.raft.state();
-        if state.persistent.log.len() >= COMPACTION_INTERVAL + RETAINED {
-            let index = state.volatile.applied;
-            let data = bytes::Bytes::copy_from_slice(&self.machine.bytes());
-            self.absorb(
-                now,
-                Input::SnapshotTaken {
-                    index,
-                    data: data.into(),
-                },
-            );
+        if state.persistent.log.len() < COMPACTION_INTERVAL + RETAINED_ENTRIES {
+            return;
         }
+
+        let index = state.volatile.applied;
+        let data = bytes::Bytes::copy_from_slice(&self.machine.to_bytes()).into();
+        self.absorb(now, Input::SnapshotTaken { index, data });
     }
 }
 
@@ -326,19 +381,19 @@ mod tests {
     fn an_idle_cluster_sends_only_heartbeats() {
         for nodes in [1, 3, 5] {
             let mut cluster = SingleThreadCluster::new(nodes);
-            let from = cluster.now;
+            let start = cluster.now;
             // 50 heartbeats, ten per second.
             for _ in 0..50 {
-                cluster.pass_time().expect("the leader stays");
+                cluster.advance_to_next_timer().expect("the leader stays");
             }
-            assert_eq!(cluster.now.since(from), Duration::from_secs(5), "{nodes} nodes");
+            assert_eq!(cluster.now.since(start), Duration::from_secs(5), "{nodes} nodes");
             for member in &cluster.members {
                 assert_eq!(member.raft.state().persistent.metadata.term, Term::new(1));
             }
             // Every follower has just received a heartbeat, so its election timer was restarted.
             let restarted = Some(cluster.now.after(ELECTION_TIMEOUT));
             let mut followers = cluster.members.iter().skip(1);
-            assert!(followers.all(|member| member.election == restarted));
+            assert!(followers.all(|member| member.election_deadline == restarted));
         }
     }
 }

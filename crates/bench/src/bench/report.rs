@@ -81,28 +81,32 @@ pub struct LatencyReport {
 }
 
 impl LatencyReport {
-    /// Creates the report. `proposals` and `reads` contain the latencies at the leader, then those
-    /// at the follower.
-    pub(super) fn of(work: &Workload, proposals: [Vec<Duration>; 2], reads: [Vec<Duration>; 2]) -> Self {
-        let requests = proposals[0].len() as u64;
-        let median = |mut latencies: Vec<Duration>| {
-            latencies.sort_unstable();
-            latencies[latencies.len() / 2].as_secs_f64() * 1e6
-        };
-        let [leader_propose_us, follower_propose_us] = proposals.map(median);
-        let [leader_read_us, follower_read_us] = reads.map(median);
+    /// Creates the report from the latencies at each server. No list may be empty.
+    pub(super) fn new(work: &Workload, leader: RequestLatencies, follower: RequestLatencies) -> Self {
         Self {
             peer: "raft-play",
             mode: "latency",
             nodes: work.nodes,
-            storage: work.storage.name(),
-            requests,
-            leader_propose_us,
-            follower_propose_us,
-            leader_read_us,
-            follower_read_us,
+            storage: work.storage.name_in_report(),
+            requests: leader.proposals.len() as u64,
+            leader_propose_us: median_in_micros(leader.proposals),
+            follower_propose_us: median_in_micros(follower.proposals),
+            leader_read_us: median_in_micros(leader.reads),
+            follower_read_us: median_in_micros(follower.reads),
         }
     }
+}
+
+/// The latencies of single requests at one server.
+#[derive(Default)]
+pub(super) struct RequestLatencies {
+    pub(super) proposals: Vec<Duration>,
+    pub(super) reads: Vec<Duration>,
+}
+
+fn median_in_micros(mut latencies: Vec<Duration>) -> f64 {
+    latencies.sort_unstable();
+    latencies[latencies.len() / 2].as_secs_f64() * 1e6
 }
 
 /// Speed of the consensus algorithm without clients.
@@ -143,33 +147,40 @@ pub struct SnapshotReport {
     pub memory_per_state: f64,
 }
 
+/// The raw results of the benchmark `snapshots`.
+pub(super) struct SnapshotMeasurements {
+    pub(super) answered_writes: u64,
+    pub(super) install_duration: Duration,
+    pub(super) slowest_write_ms: f64,
+    pub(super) slowest_status_ms: f64,
+    pub(super) new_terms: u64,
+    /// The largest increase of the resident memory.
+    pub(super) memory_bytes: u64,
+}
+
 impl SnapshotReport {
-    pub(super) fn of(
-        work: &SnapshotWork,
-        writes: u64,
-        install: Duration,
-        [slowest_write_ms, slowest_status_ms]: [f64; 2],
-        terms: u64,
-        memory: u64,
-    ) -> Self {
+    pub(super) fn new(work: &SnapshotWork, measurements: &SnapshotMeasurements) -> Self {
+        const BYTES_PER_MIB: u64 = 1 << 20;
+        const SERVER_COUNT: u64 = 3;
+
         Self {
             peer: "raft-play",
             mode: "snapshots",
-            state_mib: as_float(work.state_bytes) / as_float(1 << 20),
+            state_mib: to_f64(work.state_bytes) / to_f64(BYTES_PER_MIB),
             every: work.every,
-            writes,
-            install_s: install.as_secs_f64(),
-            slowest_write_ms,
-            slowest_status_ms,
-            terms,
-            memory_per_state: as_float(memory) / as_float(3 * work.state_bytes),
+            writes: measurements.answered_writes,
+            install_s: measurements.install_duration.as_secs_f64(),
+            slowest_write_ms: measurements.slowest_write_ms,
+            slowest_status_ms: measurements.slowest_status_ms,
+            terms: measurements.new_terms,
+            memory_per_state: to_f64(measurements.memory_bytes) / to_f64(SERVER_COUNT * work.state_bytes),
         }
     }
 }
 
 impl Report {
     /// Creates the report. `latencies` are in nanoseconds and in ascending order.
-    pub(super) fn of(work: &Workload, mode: &'static str, elapsed: Duration, latencies: &[u64]) -> Self {
+    pub(super) fn new(work: &Workload, mode: &'static str, elapsed: Duration, latencies: &[u64]) -> Self {
         let proposals = latencies.len() as u64;
         Self {
             peer: "raft-play",
@@ -177,7 +188,7 @@ impl Report {
             nodes: work.nodes,
             payload: work.payload,
             inflight: work.inflight,
-            storage: work.storage.name(),
+            storage: work.storage.name_in_report(),
             client: match work.client {
                 Client::Single => "single",
                 Client::Batch => "batch",
@@ -188,25 +199,27 @@ impl Report {
             },
             proposals,
             seconds: elapsed.as_secs_f64(),
-            commits_per_s: as_float(proposals) / elapsed.as_secs_f64(),
-            p50_us: micros_at(latencies, 50),
-            p99_us: micros_at(latencies, 99),
+            commits_per_s: to_f64(proposals) / elapsed.as_secs_f64(),
+            p50_us: percentile_in_micros(latencies, 50),
+            p99_us: percentile_in_micros(latencies, 99),
         }
     }
 }
 
-fn micros_at(ascending: &[u64], percent: usize) -> f64 {
-    let place = (ascending.len() * percent).div_ceil(100).saturating_sub(1);
-    ascending
-        .get(place)
-        .map_or(0.0, |&nanos| as_float(nanos) / 1_000.0)
+/// Returns a percentile by the nearest-rank method, or 0 for an empty list.
+fn percentile_in_micros(sorted_nanos: &[u64], percent: usize) -> f64 {
+    let rank = (sorted_nanos.len() * percent).div_ceil(100);
+    match sorted_nanos.get(rank.saturating_sub(1)) {
+        Some(&nanos) => to_f64(nanos) / 1_000.0,
+        None => 0.0,
+    }
 }
 
 #[expect(
     clippy::cast_precision_loss,
     reason = "measured values have fewer significant digits"
 )]
-fn as_float(number: u64) -> f64 {
+fn to_f64(number: u64) -> f64 {
     number as f64
 }
 
@@ -217,7 +230,12 @@ mod tests {
     #[test]
     fn percentiles_are_elements_of_the_list() {
         let nanos: Vec<u64> = (1..=100).map(|number| number * 1_000).collect();
-        assert_eq!((micros_at(&nanos, 50), micros_at(&nanos, 99)), (50.0, 99.0));
-        assert_eq!((micros_at(&nanos[..1], 99), micros_at(&[], 50)), (1.0, 0.0));
+        let p50 = percentile_in_micros(&nanos, 50);
+        let p99 = percentile_in_micros(&nanos, 99);
+        assert_eq!((p50, p99), (50.0, 99.0));
+
+        let of_one_element = percentile_in_micros(&nanos[..1], 99);
+        let of_empty_list = percentile_in_micros(&[], 50);
+        assert_eq!((of_one_element, of_empty_list), (1.0, 0.0));
     }
 }

@@ -12,38 +12,47 @@ use super::report::SimulatedReport;
 const COMMAND_INTERVAL: Duration = Duration::from_millis(1);
 
 /// Simulated time between two readings of the real clock.
-const STEP: Duration = Duration::from_millis(100);
+const STEP_DURATION: Duration = Duration::from_millis(100);
 
 /// Real time for which one world runs before the next one does. The worlds take turns, so that
 /// other work on the machine affects all of them alike.
-const TURN: Duration = Duration::from_millis(20);
+const TURN_DURATION: Duration = Duration::from_millis(20);
 
-pub(super) fn measure(nodes: u64, duration: Duration) -> Result<SimulatedReport, BenchError> {
+/// Measures four worlds: idle and busy, each with and without the safety checks.
+pub(super) fn measure_simulation_speed(
+    nodes: u64,
+    duration: Duration,
+) -> Result<SimulatedReport, BenchError> {
     let mut worlds = [
         MeasuredWorld::new(nodes, ClientLoad::Idle)?,
         MeasuredWorld::new(nodes, ClientLoad::Idle)?.without_checks(),
         MeasuredWorld::new(nodes, ClientLoad::Busy)?,
         MeasuredWorld::new(nodes, ClientLoad::Busy)?.without_checks(),
     ];
+
     let started = Instant::now();
     while started.elapsed() < duration {
-        worlds.iter_mut().for_each(MeasuredWorld::take_turn);
+        for world in &mut worlds {
+            world.run_for_one_turn();
+        }
     }
-    let [idle, idle_unchecked, busy, busy_unchecked] = worlds.map(|world| world.rate());
+
+    let [idle, idle_unchecked, busy, busy_unchecked] =
+        worlds.map(|world| world.simulated_seconds_per_second());
     Ok(SimulatedReport {
         peer: "raft-play",
         mode: "sim",
         nodes,
         idle_s_per_s: idle,
-        idle_oracles_percent: additional_percent(idle, idle_unchecked),
+        idle_oracles_percent: overhead_percent(idle, idle_unchecked),
         busy_s_per_s: busy,
-        busy_oracles_percent: additional_percent(busy, busy_unchecked),
+        busy_oracles_percent: overhead_percent(busy, busy_unchecked),
     })
 }
 
-/// Returns how much longer the same work takes at `rate` than at `higher_rate`, in per cent.
-fn additional_percent(rate: f64, higher_rate: f64) -> f64 {
-    (higher_rate / rate - 1.0) * 100.0
+/// Returns how much longer the same work takes at `speed` than at `baseline_speed`, in per cent.
+fn overhead_percent(speed: f64, baseline_speed: f64) -> f64 {
+    (baseline_speed / speed - 1.0) * 100.0
 }
 
 /// Work of the clients.
@@ -55,13 +64,13 @@ enum ClientLoad {
     Busy,
 }
 
+/// A simulated cluster with its client, and the real time that it has used.
 struct MeasuredWorld {
     world: World<KeyValue>,
     load: ClientLoad,
-    /// Number of commands so far.
-    commands: u64,
+    command_count: u64,
     /// Real time for which the world has run.
-    spent: Duration,
+    real_time: Duration,
 }
 
 impl MeasuredWorld {
@@ -77,8 +86,8 @@ impl MeasuredWorld {
         Ok(Self {
             world,
             load,
-            commands: 0,
-            spent: Duration::ZERO,
+            command_count: 0,
+            real_time: Duration::ZERO,
         })
     }
 
@@ -87,35 +96,38 @@ impl MeasuredWorld {
         self
     }
 
-    fn take_turn(&mut self) {
+    fn run_for_one_turn(&mut self) {
         let started = Instant::now();
-        while started.elapsed() < TURN {
-            self.step();
+        while started.elapsed() < TURN_DURATION {
+            self.simulate_step();
         }
-        self.spent += started.elapsed();
+        self.real_time += started.elapsed();
     }
 
-    fn step(&mut self) {
-        let until = self.world.now().after(STEP);
+    /// Advances the world by [`STEP_DURATION`] of simulated time.
+    fn simulate_step(&mut self) {
+        let step_end = self.world.now().after(STEP_DURATION);
         match self.load {
-            ClientLoad::Idle => self.world.run_into(until, u32::MAX),
+            ClientLoad::Idle => self.world.run_into(step_end, u32::MAX),
             ClientLoad::Busy => {
-                while self.world.now() < until {
-                    self.commands += 1;
-                    let command = format!("x={}", self.commands);
-                    // Fails if the cluster has no leader at the moment. Then this command is
-                    // skipped.
-                    drop(self.world.command(Command::Propose { to: None, command }));
-                    let next = self.world.now().after(COMMAND_INTERVAL).min(until);
-                    self.world.run_into(next, u32::MAX);
+                while self.world.now() < step_end {
+                    self.propose_next_command();
+                    let next_command_time = self.world.now().after(COMMAND_INTERVAL);
+                    self.world.run_into(next_command_time.min(step_end), u32::MAX);
                 }
             }
         }
     }
 
-    /// Returns the simulated seconds per second.
-    fn rate(&self) -> f64 {
+    fn propose_next_command(&mut self) {
+        self.command_count += 1;
+        let command = format!("x={}", self.command_count);
+        // This fails if the cluster has no leader at the moment. The command is then skipped.
+        drop(self.world.command(Command::Propose { to: None, command }));
+    }
+
+    fn simulated_seconds_per_second(&self) -> f64 {
         let simulated = Duration::from_nanos(self.world.now().nanos());
-        simulated.as_secs_f64() / self.spent.as_secs_f64()
+        simulated.as_secs_f64() / self.real_time.as_secs_f64()
     }
 }

@@ -17,14 +17,14 @@ use raft_consensus::{Compaction, RoleName};
 use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
 use raft_server::{Begin, ClusterError, LocalNetwork, Server, ServerOptions};
 
-use super::report::SnapshotReport;
-use super::work::command;
+use super::report::{SnapshotMeasurements, SnapshotReport};
+use super::work::build_command;
 use super::{BenchError, SnapshotWork};
 
 /// Bytes in one block of the state. A command replaces one block.
-const BLOCK: usize = 4096;
-/// Time between two calls of `status()`.
-const STATUS_INTERVAL: Duration = Duration::from_millis(3);
+const BLOCK_BYTES: usize = 4096;
+/// Time between two calls of `status()`, and between two attempts of a write.
+const POLL_INTERVAL: Duration = Duration::from_millis(3);
 /// Time between two measurements of the memory.
 const MEMORY_INTERVAL: Duration = Duration::from_millis(10);
 /// The measurement fails if one of its steps takes longer than this.
@@ -33,11 +33,17 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(300);
 const RETRY_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the client writes before the third server starts, and after it has caught up.
 const MARGIN: Duration = Duration::from_secs(3);
+/// The ID of the server that starts late, and installs the snapshot.
+const LATE_SERVER: u64 = 3;
+/// The late server has caught up when it is fewer than this many entries behind the leader.
+const CAUGHT_UP_LAG: u64 = 100;
+/// Distance between the blocks of consecutive writes. A prime spreads them over all blocks.
+const WRITE_STRIDE: u64 = 7919;
 
 /// A state machine whose state consists of blocks. A snapshot shares the blocks with the state.
 #[derive(Clone, Debug, Default)]
 struct BlockStateMachine {
-    state: Vec<Bytes>,
+    blocks: Vec<Bytes>,
     snapshot: Option<(LogIndex, Vec<Bytes>)>,
     /// True if the state was restored from a snapshot.
     is_restored: Arc<AtomicBool>,
@@ -45,10 +51,12 @@ struct BlockStateMachine {
 
 impl BlockStateMachine {
     fn new(state_bytes: u64) -> Self {
-        let count = usize::try_from(state_bytes).unwrap_or(usize::MAX) / BLOCK;
-        let blocks = (0_u64..).take(count.max(1)).map(|number| command(number, BLOCK));
+        let block_count = usize::try_from(state_bytes).unwrap_or(usize::MAX) / BLOCK_BYTES;
+        let block_numbers = (0_u64..).take(block_count.max(1));
         Self {
-            state: blocks.collect(),
+            blocks: block_numbers
+                .map(|number| build_command(number, BLOCK_BYTES))
+                .collect(),
             snapshot: None,
             is_restored: Arc::default(),
         }
@@ -56,33 +64,37 @@ impl BlockStateMachine {
 }
 
 impl StateMachine for BlockStateMachine {
+    /// Stores the command as a block. The number in its first 8 bytes selects the block.
     fn apply(&mut self, command: &[u8]) -> Bytes {
         let number = command
             .first_chunk()
-            .map_or(0, |number| u64::from_le_bytes(*number));
-        let place = usize::try_from(number).unwrap_or_default() % self.state.len();
-        self.state[place] = Bytes::copy_from_slice(command);
+            .map_or(0, |bytes| u64::from_le_bytes(*bytes));
+        let block_index = usize::try_from(number).unwrap_or_default() % self.blocks.len();
+        self.blocks[block_index] = Bytes::copy_from_slice(command);
         Bytes::new()
     }
 
+    /// Returns the checksum of the whole state.
     fn query(&self, _: &[u8]) -> Bytes {
-        let checksum = |sum, block: &Bytes| crc32c::crc32c_append(sum, block);
-        let sum = self.state.iter().fold(0, checksum);
-        Bytes::copy_from_slice(&sum.to_le_bytes())
+        let mut checksum = 0;
+        for block in &self.blocks {
+            checksum = crc32c::crc32c_append(checksum, block);
+        }
+        Bytes::copy_from_slice(&checksum.to_le_bytes())
     }
 
     fn snapshot(&self) -> Option<MachineSnapshot> {
         let (last_applied, blocks) = self.snapshot.clone()?;
         let reader = Box::new(BlockReader {
             blocks: blocks.into_iter(),
-            rest: Bytes::new(),
+            current_block: Bytes::new(),
         });
         Some(MachineSnapshot { last_applied, reader })
     }
 
     fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
-        for block in &mut self.state {
-            let mut bytes = vec![0; BLOCK];
+        for block in &mut self.blocks {
+            let mut bytes = vec![0; BLOCK_BYTES];
             reader.read_exact(&mut bytes)?;
             *block = bytes.into();
         }
@@ -91,7 +103,7 @@ impl StateMachine for BlockStateMachine {
     }
 
     fn perform_snapshot(&mut self, index: LogIndex) -> SnapshotTask {
-        self.snapshot = Some((index, self.state.clone()));
+        self.snapshot = Some((index, self.blocks.clone()));
         SnapshotTask::ready(Ok(()))
     }
 
@@ -103,16 +115,17 @@ impl StateMachine for BlockStateMachine {
 /// Reads blocks one after the other.
 struct BlockReader {
     blocks: std::vec::IntoIter<Bytes>,
-    rest: Bytes,
+    /// The unread part of the current block.
+    current_block: Bytes,
 }
 
 impl Read for BlockReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.rest.is_empty() {
-            self.rest = self.blocks.next().unwrap_or_default();
+        if self.current_block.is_empty() {
+            self.current_block = self.blocks.next().unwrap_or_default();
         }
-        let count = buffer.len().min(self.rest.len());
-        buffer[..count].copy_from_slice(&self.rest.split_to(count));
+        let count = buffer.len().min(self.current_block.len());
+        buffer[..count].copy_from_slice(&self.current_block.split_to(count));
         Ok(count)
     }
 }
@@ -127,132 +140,187 @@ impl LongestDuration {
         self.0.fetch_max(micros, Ordering::Relaxed);
     }
 
-    fn millis(&self) -> f64 {
+    fn as_millis(&self) -> f64 {
         Duration::from_micros(self.0.load(Ordering::Relaxed)).as_secs_f64() * 1_000.0
     }
 }
 
-pub(super) fn measure(work: &SnapshotWork) -> Result<SnapshotReport, BenchError> {
-    let directory = tempfile::tempdir_in(&work.under)?;
-    let network = LocalNetwork::new();
-    let is_restored = Arc::new(AtomicBool::new(false));
-    let start = |node| {
-        let mut machine = BlockStateMachine::new(work.state_bytes);
-        if node == 3 {
-            machine.is_restored = Arc::clone(&is_restored);
-        }
-        start(node, work, &network, directory.path(), machine)
-    };
-    let memory_before = resident_bytes();
-    let servers = [start(1)?, start(2)?];
-    let leader = wait_for_leader(&servers)?;
-    let term = leader.status()?.term;
-    let (is_over, written) = (AtomicBool::new(false), AtomicU64::new(0));
-    let (slowest_write, slowest_status, most_memory) = (
-        LongestDuration::default(),
-        LongestDuration::default(),
-        AtomicU64::new(0),
-    );
-    let watch_status = |server: &Server| {
-        while !is_over.load(Ordering::Relaxed) {
-            let asked = Instant::now();
-            let answer = server.status();
-            slowest_status.record(asked.elapsed());
-            if answer.is_err() {
+/// The state that the threads of the measurement share.
+#[derive(Default)]
+struct Monitor {
+    /// Tells all threads to stop.
+    is_stopped: AtomicBool,
+    answered_writes: AtomicU64,
+    slowest_write: LongestDuration,
+    slowest_status: LongestDuration,
+    peak_memory_bytes: AtomicU64,
+}
+
+impl Monitor {
+    fn stop(&self) {
+        self.is_stopped.store(true, Ordering::Relaxed);
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.is_stopped.load(Ordering::Relaxed)
+    }
+
+    /// Polls a server's status, and records the slowest call. Ends early if a call fails.
+    fn time_status_calls(&self, server: &Server) {
+        while !self.is_stopped() {
+            let started = Instant::now();
+            let status = server.status();
+            self.slowest_status.record(started.elapsed());
+            if status.is_err() {
                 break;
             }
-            thread::sleep(STATUS_INTERVAL);
+            thread::sleep(POLL_INTERVAL);
         }
-    };
-    let write = || {
+    }
+
+    /// Writes one block after the other, and records the slowest write.
+    fn write_until_stopped(&self, leader: &Server) {
         for number in 0_u64.. {
-            let asked = Instant::now();
-            // Spreads the writes over all blocks.
-            let command = command(number.wrapping_mul(7919), BLOCK);
+            let started = Instant::now();
+            let command = build_command(number.wrapping_mul(WRITE_STRIDE), BLOCK_BYTES);
+
             // If the leader changes, the command is sent again. Its latency includes all attempts.
-            while !is_over.load(Ordering::Relaxed) {
+            while !self.is_stopped() {
                 let answer = leader
                     .propose_command(command.clone())
                     .wait_timeout(RETRY_TIMEOUT);
                 if matches!(answer, Ok(Ok(_))) {
-                    written.store(number + 1, Ordering::Relaxed);
+                    self.answered_writes.store(number + 1, Ordering::Relaxed);
                     break;
                 }
-                thread::sleep(STATUS_INTERVAL);
+                thread::sleep(POLL_INTERVAL);
             }
-            slowest_write.record(asked.elapsed());
-            if is_over.load(Ordering::Relaxed) {
+
+            self.slowest_write.record(started.elapsed());
+            if self.is_stopped() {
                 break;
             }
         }
-    };
-    let watch_memory = || {
-        while !is_over.load(Ordering::Relaxed) {
-            most_memory.fetch_max(resident_bytes(), Ordering::Relaxed);
+    }
+
+    fn track_peak_memory(&self) {
+        while !self.is_stopped() {
+            self.peak_memory_bytes
+                .fetch_max(read_resident_bytes(), Ordering::Relaxed);
             thread::sleep(MEMORY_INTERVAL);
         }
-    };
-    let (third, install) = thread::scope(|scope| {
-        scope.spawn(write);
-        scope.spawn(watch_memory);
-        for server in &servers {
-            scope.spawn(|| watch_status(server));
-        }
-        thread::sleep(MARGIN);
-        let compacted = wait_until(|| Ok(leader.status()?.snapshot.number() > work.every));
-        let third = compacted.and_then(|_| start(3)).and_then(|third| {
-            let install = thread::scope(|inner| {
-                let watcher = inner.spawn(|| {
-                    let caught_up = wait_until(|| {
-                        let lag = leader.status()?.commit.since(third.status()?.applied);
-                        Ok(is_restored.load(Ordering::Relaxed) && lag < 100)
-                    });
-                    thread::sleep(MARGIN);
-                    is_over.store(true, Ordering::Relaxed);
-                    caught_up
-                });
-                inner.spawn(|| watch_status(&third));
-                watcher.join().map_err(|_| BenchError::LeaderLost)?
-            });
-            Ok((third, install?))
-        });
-        is_over.store(true, Ordering::Relaxed);
-        third
-    })?;
-    let state_of = |server: &Server| Ok::<_, BenchError>(server.read("").wait()?.answer);
-    if state_of(leader)? != state_of(&third)? {
-        return Err(BenchError::Differing);
     }
-    let memory = most_memory.into_inner().saturating_sub(memory_before);
-    Ok(SnapshotReport::of(
-        work,
-        written.into_inner(),
-        install,
-        [slowest_write.millis(), slowest_status.millis()],
-        leader.status()?.term.number() - term.number(),
-        memory,
-    ))
+
+    /// Returns how long `late_server` takes to restore a snapshot and catch up with the leader.
+    /// Stops all threads [`MARGIN`] after that.
+    fn time_catch_up(
+        &self,
+        leader: &Server,
+        late_server: &Server,
+        has_restored_snapshot: &AtomicBool,
+    ) -> Result<Duration, BenchError> {
+        let has_caught_up = || {
+            let lag = leader.status()?.commit.since(late_server.status()?.applied);
+            Ok(has_restored_snapshot.load(Ordering::Relaxed) && lag < CAUGHT_UP_LAG)
+        };
+
+        thread::scope(|scope| {
+            let waiter = scope.spawn(|| {
+                let catch_up_duration = wait_until(has_caught_up);
+                thread::sleep(MARGIN);
+                self.stop();
+                catch_up_duration
+            });
+            scope.spawn(|| self.time_status_calls(late_server));
+            waiter.join().map_err(|_| BenchError::LeaderLost)?
+        })
+    }
 }
 
-fn start(
-    node: u64,
+/// Measures latencies and memory while a third server joins, and installs the leader's snapshot.
+pub(super) fn measure_snapshot_install(work: &SnapshotWork) -> Result<SnapshotReport, BenchError> {
+    let directory = tempfile::tempdir_in(&work.under)?;
+    let network = LocalNetwork::new();
+    let has_restored_snapshot = Arc::new(AtomicBool::new(false));
+    let start = |number| {
+        let mut machine = BlockStateMachine::new(work.state_bytes);
+        if number == LATE_SERVER {
+            machine.is_restored = Arc::clone(&has_restored_snapshot);
+        }
+        start_server(number, work, &network, directory.path(), machine)
+    };
+
+    // Start two of the three servers.
+    let memory_before = read_resident_bytes();
+    let servers = [start(1)?, start(2)?];
+    let leader = wait_for_leader(&servers)?;
+    let initial_term = leader.status()?.term;
+
+    // The third server starts once the leader has compacted its log, so that it needs a snapshot.
+    let monitor = Monitor::default();
+    let add_late_server = || -> Result<(Server, Duration), BenchError> {
+        thread::sleep(MARGIN);
+        wait_until(|| Ok(leader.status()?.snapshot.number() > work.every))?;
+        let late_server = start(LATE_SERVER)?;
+        let install_duration = monitor.time_catch_up(leader, &late_server, &has_restored_snapshot)?;
+        Ok((late_server, install_duration))
+    };
+
+    // Meanwhile, other threads write and measure.
+    let (late_server, install_duration) = thread::scope(|scope| {
+        scope.spawn(|| monitor.write_until_stopped(leader));
+        scope.spawn(|| monitor.track_peak_memory());
+        for server in &servers {
+            scope.spawn(|| monitor.time_status_calls(server));
+        }
+
+        // The scope waits for its threads, so they must be stopped after an error too.
+        let result = add_late_server();
+        monitor.stop();
+        result
+    })?;
+
+    let read_checksum = |server: &Server| Ok::<_, BenchError>(server.read("").wait()?.answer);
+    if read_checksum(leader)? != read_checksum(&late_server)? {
+        return Err(BenchError::Differing);
+    }
+
+    let measurements = SnapshotMeasurements {
+        answered_writes: monitor.answered_writes.into_inner(),
+        install_duration,
+        slowest_write_ms: monitor.slowest_write.as_millis(),
+        slowest_status_ms: monitor.slowest_status.as_millis(),
+        new_terms: leader.status()?.term.number() - initial_term.number(),
+        memory_bytes: monitor
+            .peak_memory_bytes
+            .into_inner()
+            .saturating_sub(memory_before),
+    };
+    Ok(SnapshotReport::new(work, &measurements))
+}
+
+/// Starts one server of the three-server cluster, with its files in a subfolder of `directory`.
+fn start_server(
+    number: u64,
     work: &SnapshotWork,
     network: &LocalNetwork,
     directory: &Path,
     machine: BlockStateMachine,
 ) -> Result<Server, BenchError> {
-    let ids = || (1..=3).map(NodeId::new);
+    let all_ids = || (1..=3).map(NodeId::new);
     let address_of = |node: NodeId| {
         Address::new(&format!("s{}", node.number())).expect("letters and digits are valid in an address")
     };
-    let node = NodeId::new(node);
+
+    let node = NodeId::new(number);
     let address = address_of(node);
     let mut options = ServerOptions::new(node, address.clone());
-    options.peers = ids().map(|id| (id, address_of(id))).collect();
+    options.peers = all_ids().map(|id| (id, address_of(id))).collect();
     options.limits.compaction = Compaction::of(Some(work.every), None, work.every);
-    let own = directory.join(address.text());
-    let begin = Begin::Found(Configuration::of_voters(ids()));
-    let server = Server::start(&options, begin, &own, machine, |mailbox| {
+
+    let data_directory = directory.join(address.text());
+    let begin = Begin::Found(Configuration::of_voters(all_ids()));
+    let server = Server::start(&options, begin, &data_directory, machine, |mailbox| {
         network.connect(address, mailbox);
         network.clone()
     });
@@ -267,7 +335,7 @@ fn wait_for_leader(servers: &[Server]) -> Result<&Server, BenchError> {
                 return Ok(server);
             }
         }
-        thread::sleep(STATUS_INTERVAL);
+        thread::sleep(POLL_INTERVAL);
     }
     Err(BenchError::LeaderLost)
 }
@@ -279,17 +347,20 @@ fn wait_until(mut condition: impl FnMut() -> Result<bool, BenchError>) -> Result
         if condition()? {
             return Ok(started.elapsed());
         }
-        thread::sleep(STATUS_INTERVAL);
+        thread::sleep(POLL_INTERVAL);
     }
     Err(BenchError::NotCaughtUp)
 }
 
 /// Returns the resident memory of this process in bytes. 0 on systems other than Linux.
-fn resident_bytes() -> u64 {
+fn read_resident_bytes() -> u64 {
+    // The line looks like `VmRSS:    1234 kB`.
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-    let kibibytes = line.and_then(|line| line.trim().trim_end_matches(" kB").parse::<u64>().ok());
-    kibibytes.unwrap_or_default() * 1024
+    let Some(value) = status.lines().find_map(|line| line.strip_prefix("VmRSS:")) else {
+        return 0;
+    };
+    let kibibytes: u64 = value.trim().trim_end_matches(" kB").parse().unwrap_or_default();
+    kibibytes * 1024
 }
 
 #[cfg(test)]
@@ -305,7 +376,7 @@ mod tests {
             every: 50,
             under: directory.path().to_owned(),
         };
-        let report = measure(&work).unwrap();
+        let report = measure_snapshot_install(&work).unwrap();
         assert!(report.writes > 0, "{report:?}");
     }
 }

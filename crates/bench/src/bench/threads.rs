@@ -9,8 +9,8 @@ use raft_server::node::{ClientAnswer, Sent};
 use raft_server::{ByteLinks, Cluster, LocalNetwork, Mailbox, Server, Stream, Transport};
 use tempfile::TempDir;
 
-use super::report::{LatencyReport, Report};
-use super::work::{Digest, LatencyMeter, command};
+use super::report::{LatencyReport, Report, RequestLatencies};
+use super::work::{Digest, LatencyMeter, build_command};
 use super::{BenchError, Client, Storage, Wire, Workload};
 
 /// The measurement fails if no answer arrives for this time.
@@ -18,74 +18,101 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time between two checks if a follower knows its leader.
 const LEADER_CHECK_INTERVAL: Duration = Duration::from_millis(5);
 
-pub(super) fn measure(work: &Workload) -> Result<Report, BenchError> {
-    let (cluster, directory) = start(work)?;
+/// Warms up a cluster, and then measures its throughput and latency.
+pub(super) fn measure_throughput(work: &Workload) -> Result<Report, BenchError> {
+    let (cluster, directory) = start_cluster(work)?;
     let leader = cluster.wait_for_leader();
     let mut client = LoadClient {
         work,
         stream: leader.stream(),
-        sent: VecDeque::new(),
+        send_times: VecDeque::new(),
     };
-    client.run(LatencyMeter::warm_up(work))?;
-    let (elapsed, latencies) = client.run(LatencyMeter::of(work))?.finish();
-    check(cluster.servers())?;
+    client.generate_load(LatencyMeter::for_warm_up(work))?;
+
+    let meter = client.generate_load(LatencyMeter::for_measurement(work))?;
+    let (elapsed, latencies) = meter.finish();
+
+    check_machines_agree(cluster.servers())?;
     cluster.shutdown();
     drop(directory);
-    Ok(Report::of(work, "threads", elapsed, &latencies))
+    Ok(Report::new(work, "threads", elapsed, &latencies))
 }
 
 /// Measures single requests at the leader and at a follower, one after the other.
 pub(super) fn measure_latency(work: &Workload) -> Result<LatencyReport, BenchError> {
-    let (cluster, directory) = start(work)?;
+    let (cluster, directory) = start_cluster(work)?;
     let leader = cluster.wait_for_leader();
     // A read is served once the leader's first entry is committed.
     leader.read("").wait()?;
-    let mut followers = cluster
+
+    // A cluster of one has no follower, so its leader is measured twice.
+    let follower = cluster
         .servers()
         .iter()
-        .filter(|server| server.id() != leader.id());
-    let follower = followers.next().unwrap_or(leader);
+        .find(|server| server.id() != leader.id())
+        .unwrap_or(leader);
     while follower.status()?.leader.is_none() {
         thread::sleep(LEADER_CHECK_INTERVAL);
     }
-    let [mut proposals, mut reads] = [[Vec::new(), Vec::new()], [Vec::new(), Vec::new()]];
-    let (started, limit) = (Instant::now(), work.proposals.unwrap_or(u64::MAX));
-    let mut number = 0;
-    while number == 0 || (number < limit && started.elapsed() < work.duration) {
-        for (place, server) in [leader, follower].into_iter().enumerate() {
-            let sent = Instant::now();
-            server.propose_command(command(number, work.payload)).wait()?;
-            proposals[place].push(sent.elapsed());
-            let sent = Instant::now();
-            server.read("").wait()?;
-            reads[place].push(sent.elapsed());
-        }
-        number += 1;
+
+    // Measure at least one round, so that there is a median.
+    let mut at_leader = RequestLatencies::default();
+    let mut at_follower = RequestLatencies::default();
+    let started = Instant::now();
+    let round_limit = work.proposals.unwrap_or(u64::MAX);
+    let mut round = 0;
+    while round == 0 || (round < round_limit && started.elapsed() < work.duration) {
+        time_proposal_and_read(leader, round, work.payload, &mut at_leader)?;
+        time_proposal_and_read(follower, round, work.payload, &mut at_follower)?;
+        round += 1;
     }
+
     cluster.shutdown();
     drop(directory);
-    Ok(LatencyReport::of(work, proposals, reads))
+    Ok(LatencyReport::new(work, at_leader, at_follower))
 }
 
-/// Starts the servers, and creates the directory of their logs if they have one.
-fn start(work: &Workload) -> Result<(Cluster, Option<TempDir>), BenchError> {
+/// Sends one command and then one read to `server`, and records the latency of each.
+fn time_proposal_and_read(
+    server: &Server,
+    command_number: u64,
+    command_size: usize,
+    latencies: &mut RequestLatencies,
+) -> Result<(), BenchError> {
+    let proposal_start = Instant::now();
+    server
+        .propose_command(build_command(command_number, command_size))
+        .wait()?;
+    latencies.proposals.push(proposal_start.elapsed());
+
+    let read_start = Instant::now();
+    server.read("").wait()?;
+    latencies.reads.push(read_start.elapsed());
+    Ok(())
+}
+
+/// Starts the servers. If their logs are in files, also returns the temporary directory, which must
+/// outlive the cluster.
+fn start_cluster(work: &Workload) -> Result<(Cluster, Option<TempDir>), BenchError> {
     let directory = match &work.storage {
         Storage::Memory => None,
-        Storage::Files(under) => Some(tempfile::tempdir_in(under)?),
+        Storage::Files(parent) => Some(tempfile::tempdir_in(parent)?),
     };
+
     let network = LocalNetwork::new();
     let cluster = Cluster::start(work.nodes, |options, begin| {
-        let (address, machine) = (options.address.clone(), Digest::default());
-        let own = directory
+        let address = options.address.clone();
+        let machine = Digest::default();
+        let data_directory = directory
             .as_ref()
             .map(|directory| directory.path().join(address.text()));
         let connect = |mailbox: Mailbox| {
             network.connect(address, mailbox.clone());
             TransportKind::new(work.wire, &network, mailbox)
         };
-        match own {
+        match data_directory {
             None => Server::start_in_memory(&options, begin, machine, connect),
-            Some(own) => Server::start(&options, begin, &own, machine, connect),
+            Some(path) => Server::start(&options, begin, &path, machine, connect),
         }
     })?;
     Ok((cluster, directory))
@@ -129,32 +156,34 @@ impl Transport for TransportKind {
     }
 }
 
-/// A client that keeps [`Workload::inflight`] commands open.
+/// A client that keeps [`Workload::inflight`] commands in flight.
 struct LoadClient<'a> {
     work: &'a Workload,
     stream: Stream,
-    /// When each open command was sent. Answers arrive in the same order.
-    sent: VecDeque<Instant>,
+    /// When each unanswered command was sent. Answers arrive in the same order.
+    send_times: VecDeque<Instant>,
 }
 
 impl LoadClient<'_> {
-    /// Sends commands until the meter allows no more, and waits for all answers.
-    fn run(&mut self, mut meter: LatencyMeter) -> Result<LatencyMeter, BenchError> {
+    /// Sends commands until `meter` allows no more, and waits for all answers. Returns the meter
+    /// with the latencies.
+    fn generate_load(&mut self, mut meter: LatencyMeter) -> Result<LatencyMeter, BenchError> {
         loop {
             let now = Instant::now();
-            let open = self.sent.len() as u64;
-            let more = meter.allows(self.work.inflight - open, now);
-            self.send(more, now);
-            if self.sent.is_empty() {
+            let free_slots = self.work.inflight - self.send_times.len() as u64;
+            let count = meter.reserve_commands(free_slots, now);
+            self.send_commands(count, now);
+
+            if self.send_times.is_empty() {
                 return Ok(meter);
             }
-            self.take_answers(&mut meter)?;
+            self.receive_answers(&mut meter)?;
         }
     }
 
-    fn send(&mut self, count: u64, now: Instant) {
+    fn send_commands(&mut self, count: u64, now: Instant) {
         let first = self.stream.next_token();
-        let commands = (first..first + count).map(|number| command(number, self.work.payload));
+        let commands = (first..first + count).map(|number| build_command(number, self.work.payload));
         match self.work.client {
             Client::Single => {
                 for command in commands {
@@ -167,38 +196,44 @@ impl LoadClient<'_> {
             }
             Client::Batch => {}
         }
-        self.sent.extend((0..count).map(|_| now));
+        self.send_times.extend((0..count).map(|_| now));
     }
 
-    /// Waits for at least one answer, and takes all that have arrived.
-    fn take_answers(&mut self, meter: &mut LatencyMeter) -> Result<(), BenchError> {
-        let first = self.stream.wait(ANSWER_TIMEOUT);
-        if first.is_empty() {
+    /// Waits for at least one answer, and records the latencies of all that have arrived.
+    fn receive_answers(&mut self, meter: &mut LatencyMeter) -> Result<(), BenchError> {
+        let first_answers = self.stream.wait(ANSWER_TIMEOUT);
+        if first_answers.is_empty() {
             return Err(BenchError::LeaderLost);
         }
-        let mut count = 0;
-        for answer in first
-            .into_iter()
-            .chain(self.stream.answers().try_iter().flatten())
-        {
+
+        let further_answers = self.stream.answers().try_iter().flatten();
+        let mut answer_count = 0;
+        for answer in first_answers.into_iter().chain(further_answers) {
             // Commands fail only if the leader changes.
             if !matches!(answer.end, ClientAnswer::Done { .. }) {
                 return Err(BenchError::LeaderLost);
             }
-            count += 1;
+            answer_count += 1;
         }
+
         let now = Instant::now();
-        self.sent.drain(..count).for_each(|sent| meter.done(1, sent, now));
+        for send_time in self.send_times.drain(..answer_count) {
+            meter.record_latency(1, send_time, now);
+        }
         Ok(())
     }
 }
 
 /// Checks that all state machines have the same state.
-fn check(servers: &[Server]) -> Result<(), BenchError> {
-    let mut states = servers.iter().map(|server| server.read("").wait());
-    let first = states.next().transpose()?;
-    for state in states {
-        if Some(state?.answer) != first.as_ref().map(|first| first.answer.clone()) {
+fn check_machines_agree(servers: &[Server]) -> Result<(), BenchError> {
+    let Some((first_server, other_servers)) = servers.split_first() else {
+        return Ok(());
+    };
+
+    let expected_state = first_server.read("").wait()?.answer;
+    for server in other_servers {
+        let state = server.read("").wait()?.answer;
+        if state != expected_state {
             return Err(BenchError::Differing);
         }
     }

@@ -12,9 +12,12 @@ use super::Workload;
 /// Maximum duration of the warm-up, which is not counted.
 const WARM_UP: Duration = Duration::from_millis(400);
 
-/// Creates a command of this size. It begins with the number, in 8 little-endian bytes.
-pub(super) fn command(number: u64, bytes: usize) -> Bytes {
-    let mut command = vec![0xa5; bytes.max(size_of::<u64>())];
+/// Creates a command of `size` bytes, but at least 8. It starts with `number` in little-endian
+/// order, and the rest is padding.
+pub(super) fn build_command(number: u64, size: usize) -> Bytes {
+    const PADDING: u8 = 0xa5;
+
+    let mut command = vec![PADDING; size.max(size_of::<u64>())];
     command[..size_of::<u64>()].copy_from_slice(&number.to_le_bytes());
     command.into()
 }
@@ -29,37 +32,39 @@ pub struct Digest {
 
 impl Digest {
     /// Adds a command to the digest.
-    pub(super) fn take(&mut self, command: &[u8]) {
+    pub(super) fn add_command(&mut self, command: &[u8]) {
         // Like FNV-1a, but with words of 8 bytes, which is faster.
         const PRIME: u64 = 0x0000_0100_0000_01b3;
-        let (words, rest) = command.as_chunks::<8>();
+
+        let (words, trailing_bytes) = command.as_chunks::<8>();
         let mut state = self.state;
         for word in words {
             state = (state ^ u64::from_le_bytes(*word))
                 .wrapping_mul(PRIME)
                 .rotate_left(29);
         }
-        for &byte in rest {
+        for &byte in trailing_bytes {
             state = (state ^ u64::from(byte)).wrapping_mul(PRIME);
         }
+
         self.state = state;
         self.count += 1;
     }
 
-    /// Returns the digest and the number of commands, 8 bytes each.
-    pub(super) fn bytes(&self) -> [u8; 16] {
+    /// Returns the digest and the number of commands, 8 big-endian bytes each.
+    pub(super) fn to_bytes(&self) -> [u8; 16] {
         (u128::from(self.state) << 64 | u128::from(self.count)).to_be_bytes()
     }
 }
 
 impl StateMachine for Digest {
     fn apply(&mut self, command: &[u8]) -> Bytes {
-        self.take(command);
+        self.add_command(command);
         Bytes::new()
     }
 
     fn query(&self, _: &[u8]) -> Bytes {
-        Bytes::copy_from_slice(&self.bytes())
+        Bytes::copy_from_slice(&self.to_bytes())
     }
 
     fn snapshot(&self) -> Option<MachineSnapshot> {
@@ -68,85 +73,94 @@ impl StateMachine for Digest {
 
     fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
         let bytes = read_all(reader)?;
-        let bytes = <[u8; 16]>::try_from(&bytes[..]);
-        let bytes = bytes.map_err(|_| RestoreError::Malformed("a digest must have 16 bytes"))?;
-        let whole = u128::from_be_bytes(bytes);
-        let half = |shift: u32| u64::try_from(whole >> shift & u128::from(u64::MAX)).unwrap_or_default();
-        (self.state, self.count) = (half(64), half(0));
+        let ([state, count], []) = bytes.as_chunks::<8>() else {
+            return Err(RestoreError::Malformed("a digest must have 16 bytes"));
+        };
+        self.state = u64::from_be_bytes(*state);
+        self.count = u64::from_be_bytes(*count);
         Ok(())
     }
 
     fn perform_snapshot(&mut self, index: LogIndex) -> SnapshotTask {
-        let bytes = Bytes::copy_from_slice(&self.bytes());
+        let bytes = Bytes::copy_from_slice(&self.to_bytes());
         self.snapshots.keep(index, bytes)
     }
 }
 
 /// Measures the latencies of commands, and decides when the measurement ends.
 pub(super) struct LatencyMeter {
-    /// Maximum number of commands.
-    limit: u64,
-    /// Maximum duration.
-    duration: Duration,
+    command_limit: u64,
+    time_limit: Duration,
     started: Instant,
-    /// Number of commands sent so far.
-    sent: u64,
-    /// Latencies in nanoseconds, each with its number of commands. A list with an item for each command
-    /// would slow down what is measured.
+    sent_count: u64,
+    /// Pairs of a latency in nanoseconds and the number of commands that had it. Storing an element
+    /// for each command would slow down what is measured.
     latencies: Vec<(u64, usize)>,
 }
 
 impl LatencyMeter {
-    /// Creates the meter for the warm-up.
-    pub(super) fn warm_up(work: &Workload) -> Self {
-        let limit = work
-            .proposals
-            .map_or(u64::MAX, |proposals| (proposals / 10).max(work.inflight));
-        Self::new(limit, WARM_UP)
+    /// Creates a meter that ends after [`WARM_UP`], or after a tenth of the commands. It allows at
+    /// least one full window of commands.
+    pub(super) fn for_warm_up(work: &Workload) -> Self {
+        let command_limit = match work.proposals {
+            Some(proposals) => (proposals / 10).max(work.inflight),
+            None => u64::MAX,
+        };
+        Self::new(command_limit, WARM_UP)
     }
 
-    /// Creates the meter for the measurement.
-    pub(super) fn of(work: &Workload) -> Self {
+    /// Creates a meter with the limits of the workload.
+    pub(super) fn for_measurement(work: &Workload) -> Self {
         Self::new(work.proposals.unwrap_or(u64::MAX), work.duration)
     }
 
-    fn new(limit: u64, duration: Duration) -> Self {
+    fn new(command_limit: u64, time_limit: Duration) -> Self {
         Self {
-            limit,
-            duration,
+            command_limit,
+            time_limit,
             started: Instant::now(),
-            sent: 0,
+            sent_count: 0,
             latencies: Vec::new(),
         }
     }
 
-    /// Returns how many of the `wanted` commands may be sent now, and counts them as sent. 0 if the
-    /// measurement is over.
-    pub(super) fn allows(&mut self, wanted: u64, now: Instant) -> u64 {
-        if now.duration_since(self.started) >= self.duration {
+    /// Returns how many of the `requested` commands may be sent, and counts them as sent. Returns 0
+    /// if the measurement is over.
+    pub(super) fn reserve_commands(&mut self, requested: u64, now: Instant) -> u64 {
+        if now.duration_since(self.started) >= self.time_limit {
             return 0;
         }
-        let allowed = wanted.min(self.limit - self.sent);
-        self.sent += allowed;
+
+        let allowed = requested.min(self.command_limit - self.sent_count);
+        self.sent_count += allowed;
         allowed
     }
 
-    /// Records that `count` commands, which were sent at `sent`, are done at `now`.
-    pub(super) fn done(&mut self, count: usize, sent: Instant, now: Instant) {
-        let nanos = now.duration_since(sent).as_nanos();
-        let nanos = u64::try_from(nanos).unwrap_or(u64::MAX);
-        match self.latencies.last_mut() {
-            Some((last, commands)) if *last == nanos => *commands += count,
-            Some(_) | None => self.latencies.push((nanos, count)),
+    /// Records the same latency for `command_count` commands.
+    pub(super) fn record_latency(&mut self, command_count: usize, sent_at: Instant, answered_at: Instant) {
+        let latency = answered_at.duration_since(sent_at);
+        let nanos = u64::try_from(latency.as_nanos()).unwrap_or(u64::MAX);
+
+        if let Some((last_nanos, last_count)) = self.latencies.last_mut()
+            && *last_nanos == nanos
+        {
+            *last_count += command_count;
+        } else {
+            self.latencies.push((nanos, command_count));
         }
     }
 
-    /// Returns the duration of the measurement, and the latencies in ascending order.
+    /// Returns the duration of the measurement, and each command's latency in nanoseconds, in
+    /// ascending order.
     pub(super) fn finish(mut self) -> (Duration, Vec<u64>) {
         let elapsed = self.started.elapsed();
         self.latencies.sort_unstable();
-        let each = |(nanos, count)| std::iter::repeat_n(nanos, count);
-        (elapsed, self.latencies.into_iter().flat_map(each).collect())
+
+        let latency_per_command = self
+            .latencies
+            .into_iter()
+            .flat_map(|(nanos, count)| std::iter::repeat_n(nanos, count));
+        (elapsed, latency_per_command.collect())
     }
 }
 
@@ -159,15 +173,16 @@ mod tests {
         let digest = |numbers: &[u64]| {
             let mut digest = Digest::default();
             for &number in numbers {
-                digest.take(&command(number, 19));
+                digest.add_command(&build_command(number, 19));
             }
             digest
         };
-        assert_ne!(digest(&[1, 2]).bytes(), digest(&[2, 1]).bytes());
-        assert_ne!(digest(&[1, 2]).bytes(), digest(&[1, 2, 3]).bytes());
+        assert_ne!(digest(&[1, 2]).to_bytes(), digest(&[2, 1]).to_bytes());
+        assert_ne!(digest(&[1, 2]).to_bytes(), digest(&[1, 2, 3]).to_bytes());
+
         let mut restored = Digest::default();
-        restored.restore(&mut &digest(&[1, 2]).bytes()[..]).unwrap();
-        assert_eq!(restored.bytes(), digest(&[1, 2]).bytes());
+        restored.restore(&mut &digest(&[1, 2]).to_bytes()[..]).unwrap();
+        assert_eq!(restored.to_bytes(), digest(&[1, 2]).to_bytes());
         assert!(restored.restore(&mut &b"x"[..]).is_err());
     }
 }

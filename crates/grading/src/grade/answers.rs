@@ -1,7 +1,7 @@
 //! The table in which a teacher marks the answers that a program can't judge.
 //!
-//! Spreadsheets change texts, so a row is found by its key alone. The table only grows: no row and no
-//! column of the teacher is ever removed. It names no student.
+//! Spreadsheet programs alter cell text, so a row is identified only by its key. The table only
+//! grows: the teacher's rows and columns are never removed. It contains no student names.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -20,9 +20,11 @@ use crate::grade::GradeError;
 use crate::grade::marks::cell;
 
 const COLUMNS: [&str; 6] = ["question", "answer", "out_of", "points", "comment", "key"];
-/// Length of a key. It begins with a letter, so that no spreadsheet takes it for a number.
+/// Length of a key: `k` and 16 hex digits. The letter stops spreadsheets from reading it as a
+/// number.
 const KEY_LENGTH: usize = 17;
 
+/// Why the marking table can't be used. Row numbers start at 1, as in a spreadsheet.
 #[derive(Debug, thiserror::Error)]
 pub enum MarkingTableError {
     #[error(transparent)]
@@ -41,96 +43,142 @@ pub enum MarkingTableError {
     Mixed(usize),
 }
 
+/// The file of `--answers`, with one row for each distinct answer.
 pub struct MarkingTable {
     path: PathBuf,
     pub sheet: Spreadsheet,
+    /// The keys of all rows, including `new_rows`.
     keys: BTreeSet<String>,
-    /// For each key with points: its row, from 1, and what the teacher has entered.
-    marks: BTreeMap<String, (usize, TeacherMark)>,
-    /// The rows to add, by question, answer and key.
-    new: BTreeMap<(usize, String, String), [String; 6]>,
+    /// The rows that have points, by key.
+    marked_rows: BTreeMap<String, MarkedRow>,
+    /// The rows to append. Their cells are in the order of [`COLUMNS`].
+    new_rows: BTreeMap<RowSortKey, [String; 6]>,
     /// The keys of the answers that still need points.
-    open: BTreeSet<String>,
-    /// The [`letters`] of the answer that each key stands for, in this run.
-    meant: BTreeMap<String, String>,
+    unmarked_keys: BTreeSet<String>,
+    /// The submitted answer for each key, reduced by [`to_ascii_fingerprint`].
+    answer_fingerprints: BTreeMap<String, String>,
+}
+
+/// A row of the file that has points.
+struct MarkedRow {
+    /// Starts at 1.
+    row_number: usize,
+    mark: TeacherMark,
+}
+
+/// Orders new rows by question, and then by answer.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct RowSortKey {
+    question_index: usize,
+    normalized_answer: String,
+    key: String,
 }
 
 impl MarkingTable {
-    /// Reads the table, or begins one if there is no such file.
+    /// Reads the table, or starts an empty one if the file does not exist.
     pub fn open(path: &Path) -> Result<Self, GradeError> {
-        Self::read(path).map_err(|error| problem_in(path, error))
+        Self::read_or_start_empty(path).map_err(|error| add_path_to_error(path, error))
     }
 
-    fn read(path: &Path) -> Result<Self, MarkingTableError> {
+    fn read_or_start_empty(path: &Path) -> Result<Self, MarkingTableError> {
         let sheet = if path.exists() {
             Spreadsheet::read(path)?
         } else {
             Spreadsheet::new(&COLUMNS)
         };
-        let column = |name| sheet.column(name).ok_or(MarkingTableError::Column(name));
-        let columns = [column("key")?, column("points")?, column("comment")?];
+        let require_column = |name| sheet.column(name).ok_or(MarkingTableError::Column(name));
+        let key_column = require_column("key")?;
+        let points_column = require_column("points")?;
+        let comment_column = require_column("comment")?;
 
         let mut keys = BTreeSet::new();
-        let mut marks = BTreeMap::new();
-        for (number, row) in (1..).zip(&sheet.rows).skip(1) {
-            let [key, points, comment] = columns.map(|place| row.get(place).map_or("", |cell| cell.trim()));
-            let key = key.to_lowercase();
+        let mut marked_rows: BTreeMap<String, MarkedRow> = BTreeMap::new();
+        for (row_number, row) in (1..).zip(&sheet.rows).skip(1) {
+            let cell_text = |column: usize| row.get(column).map_or("", |text| text.trim());
+            let key = cell_text(key_column).to_lowercase();
             keys.insert(key.clone());
-            if points.is_empty() {
+
+            let points_text = cell_text(points_column);
+            if points_text.is_empty() {
                 continue;
             }
             if key.len() != KEY_LENGTH {
-                return Err(MarkingTableError::Key(number));
+                return Err(MarkingTableError::Key(row_number));
             }
+            let points = points_text
+                .parse()
+                .map_err(|error| MarkingTableError::Points(row_number, line_of(points_text), error))?;
+            let comment = cell_text(comment_column).to_owned();
+            let mark = TeacherMark { points, comment };
 
-            let marked = TeacherMark {
-                points: points
-                    .parse()
-                    .map_err(|error| MarkingTableError::Points(number, line_of(points), error))?,
-                comment: comment.to_owned(),
-            };
-            let (first, known) = marks.entry(key).or_insert_with(|| (number, marked.clone()));
-            if *known != marked {
-                return Err(MarkingTableError::Twice(*first, number));
+            // A key may occur in several rows, as long as they agree.
+            if let Some(earlier_row) = marked_rows.get(&key) {
+                if earlier_row.mark != mark {
+                    return Err(MarkingTableError::Twice(earlier_row.row_number, row_number));
+                }
+            } else {
+                marked_rows.insert(key, MarkedRow { row_number, mark });
             }
         }
+
         Ok(Self {
             path: path.to_owned(),
             sheet,
             keys,
-            marks,
-            new: BTreeMap::new(),
-            open: BTreeSet::new(),
-            meant: BTreeMap::new(),
+            marked_rows,
+            new_rows: BTreeMap::new(),
+            unmarked_keys: BTreeSet::new(),
+            answer_fingerprints: BTreeMap::new(),
         })
     }
 
-    /// Gives the solutions their marks, and adds the answers that the file does not have yet.
+    /// Copies the teacher's marks into the solutions, and appends the answers that the file does
+    /// not have yet.
     pub fn exchange(&mut self, rows: &mut [SubmissionGradeRow]) -> Result<(), GradeError> {
-        let graded = rows.iter_mut().filter_map(|row| row.result.as_mut().ok());
-        for graded in graded.filter(|graded| !graded.is_of_other_task) {
-            for question in 0..graded.grade.questions.len() {
-                let result = self.mark(graded, question);
-                result.map_err(|error| problem_in(&self.path, error))?;
+        for row in rows {
+            let Ok(graded) = &mut row.result else {
+                continue;
+            };
+            if graded.is_for_other_task {
+                continue;
+            }
+            for question_index in 0..graded.grade.questions.len() {
+                self.apply_mark_or_queue_row(graded, question_index)
+                    .map_err(|error| add_path_to_error(&self.path, error))?;
             }
         }
-        if let Some(row) = self.mixed_row() {
-            return Err(problem_in(&self.path, MarkingTableError::Mixed(row)));
-        }
-        if self.new.is_empty() && self.path.exists() {
-            return Ok(());
+
+        if let Some(row_number) = self.find_row_with_wrong_key() {
+            return Err(add_path_to_error(
+                &self.path,
+                MarkingTableError::Mixed(row_number),
+            ));
         }
 
-        for cells in self.new.values() {
-            let mut row = vec![String::new(); self.sheet.rows[0].len()];
-            for (name, text) in COLUMNS.iter().zip(cells) {
-                if let Some(place) = self.sheet.column(name) {
-                    row[place].clone_from(text);
+        let is_file_up_to_date = self.new_rows.is_empty() && self.path.exists();
+        if is_file_up_to_date {
+            return Ok(());
+        }
+        self.append_new_rows();
+        self.save_to_file()
+    }
+
+    /// Appends `new_rows` to the sheet. Columns are found by name, because the teacher may have
+    /// moved them.
+    fn append_new_rows(&mut self) {
+        let column_count = self.sheet.rows[0].len();
+        for cells in self.new_rows.values() {
+            let mut row = vec![String::new(); column_count];
+            for (column_name, text) in COLUMNS.iter().zip(cells) {
+                if let Some(column) = self.sheet.column(column_name) {
+                    row[column].clone_from(text);
                 }
             }
             self.sheet.rows.push(row);
         }
+    }
 
+    fn save_to_file(&mut self) -> Result<(), GradeError> {
         let mut bytes = Vec::new();
         self.sheet.has_byte_order_mark = true;
         self.sheet.write(&mut bytes)?;
@@ -138,95 +186,129 @@ impl MarkingTable {
         Ok(())
     }
 
-    /// Returns a row that shows one answer, and has the key of another one.
-    fn mixed_row(&self) -> Option<usize> {
-        let column = self.sheet.column("answer")?;
-        let known: BTreeSet<&String> = self.meant.values().collect();
-        let mixed = self.marks.iter().filter_map(|(key, (row, _))| {
-            let shown = letters(self.sheet.rows[row - 1].get(column)?);
-            (shown != *self.meant.get(key)? && known.contains(&shown)).then_some(*row)
-        });
-        mixed.min()
+    /// Returns the number of the first marked row that shows one answer, but has the key of
+    /// another. This happens if the teacher sorts only some of the columns.
+    fn find_row_with_wrong_key(&self) -> Option<usize> {
+        let answer_column = self.sheet.column("answer")?;
+        let all_fingerprints: BTreeSet<&String> = self.answer_fingerprints.values().collect();
+
+        let mut wrong_rows = Vec::new();
+        for (key, MarkedRow { row_number, .. }) in &self.marked_rows {
+            let Some(answer_cell) = self.sheet.rows[row_number - 1].get(answer_column) else {
+                continue;
+            };
+            let Some(expected_fingerprint) = self.answer_fingerprints.get(key) else {
+                continue;
+            };
+
+            // A cell that matches no submitted answer may just have been altered by a spreadsheet.
+            let fingerprint = to_ascii_fingerprint(answer_cell);
+            if fingerprint != *expected_fingerprint && all_fingerprints.contains(&fingerprint) {
+                wrong_rows.push(*row_number);
+            }
+        }
+        wrong_rows.into_iter().min()
     }
 
-    fn mark(&mut self, graded: &mut GradedSolution, place: usize) -> Result<(), MarkingTableError> {
-        let given = &graded.grade.questions[place];
-        let is_settled = given.is_right.is_some() && is_exact(&graded.task.questions[place], &given.answer);
-        if is_settled || !given.is_answered() {
+    /// Gives one answer the teacher's mark from the table. If the table has no row for that answer,
+    /// queues a new one.
+    fn apply_mark_or_queue_row(
+        &mut self,
+        graded: &mut GradedSolution,
+        question_index: usize,
+    ) -> Result<(), MarkingTableError> {
+        let response = &graded.grade.questions[question_index];
+        let is_judged_reliably =
+            response.is_right.is_some() && is_exact(&graded.task.questions[question_index], &response.answer);
+        if is_judged_reliably || !response.is_answered() {
             return Ok(());
         }
 
-        // The key is stored in files. It covers all that a mark depends on.
-        let most = graded.scale.questions[place];
-        let answer = plain_name(&given.answer).trim_end_matches('.').to_owned();
-        let expected = given
-            .expected
-            .as_ref()
-            .map(|right| format!(" (expected: {right})"));
-        let question = format!("{}{}", given.question, expected.unwrap_or_default());
-        let key = format!("k{:016x}", digest(&format!("{question}\n{most}\n{answer}")) >> 64);
-        self.meant.insert(key.clone(), letters(&given.answer));
+        let max_points = graded.scale.questions[question_index];
+        let normalized_answer = plain_name(&response.answer).trim_end_matches('.').to_owned();
+        let question = match &response.expected {
+            Some(right_answer) => format!("{} (expected: {right_answer})", response.question),
+            None => response.question.clone(),
+        };
+        let key = compute_row_key(&question, max_points, &normalized_answer);
+        self.answer_fingerprints
+            .insert(key.clone(), to_ascii_fingerprint(&response.answer));
 
-        if let Some((row, marked)) = self.marks.get(&key) {
-            if marked.points > most {
-                return Err(MarkingTableError::TooMany(*row, marked.points, most));
+        // Use the teacher's mark, if there is one.
+        if let Some(MarkedRow { row_number, mark }) = self.marked_rows.get(&key) {
+            if mark.points > max_points {
+                return Err(MarkingTableError::TooMany(*row_number, mark.points, max_points));
             }
-            graded.marked.insert(place, marked.clone());
+            graded.teacher_marks.insert(question_index, mark.clone());
             return Ok(());
         }
 
-        if given.is_right.is_none() {
-            self.open.insert(key.clone());
+        if response.is_right.is_none() {
+            self.unmarked_keys.insert(key.clone());
         }
-        let is_new = self.keys.insert(key.clone());
-        if is_new {
-            let proposed = given
-                .is_right
-                .map(|is_right| if is_right { most } else { PointScore::default() });
-            let cells = [
-                line_of(&format!("{}. {question}", place + 1)),
-                cell(line_of(given.answer.trim()), true),
-                most.to_string(),
-                proposed.map(|points| points.to_string()).unwrap_or_default(),
-                String::new(),
-                key.clone(),
-            ];
-            self.new.insert((place, answer, key), cells);
+        let is_new_key = self.keys.insert(key.clone());
+        if !is_new_key {
+            return Ok(());
         }
+
+        // Queue a row. If the program has judged the answer, the row proposes those points.
+        let proposed_points = match response.is_right {
+            Some(true) => max_points.to_string(),
+            Some(false) => PointScore::default().to_string(),
+            None => String::new(),
+        };
+        let is_for_excel = true;
+        let cells = [
+            line_of(&format!("{}. {question}", question_index + 1)),
+            cell(line_of(response.answer.trim()), is_for_excel),
+            max_points.to_string(),
+            proposed_points,
+            String::new(),
+            key.clone(),
+        ];
+        self.new_rows.insert(
+            RowSortKey {
+                question_index,
+                normalized_answer,
+                key,
+            },
+            cells,
+        );
         Ok(())
     }
 }
 
-/// Returns the part of a text that survives any encoding.
-fn letters(text: &str) -> String {
+/// Hashes everything that a mark depends on. Keys are stored in files, so this must not change.
+fn compute_row_key(question: &str, max_points: PointScore, answer: &str) -> String {
+    let hash = digest(&format!("{question}\n{max_points}\n{answer}"));
+    format!("k{:016x}", hash >> 64)
+}
+
+/// Normalizes a text and keeps only its ASCII letters and digits, which survive any encoding.
+fn to_ascii_fingerprint(text: &str) -> String {
     plain_name(text)
         .chars()
         .filter(char::is_ascii_alphanumeric)
         .collect()
 }
 
-/// Says what is left to do.
+/// Tells the teacher what is left to do, e.g. `answers.csv: all answers have their points`.
 impl fmt::Display for MarkingTable {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let path = self.path.display();
-        match self.open.len() {
-            0 => write!(formatter, "{path}: all answers have their points"),
-            open => {
-                let answers = if open == 1 {
-                    "1 answer".to_owned()
-                } else {
-                    format!("{open} answers")
-                };
-                write!(
-                    formatter,
-                    "{path}: enter the points for {answers}, and run this command again"
-                )
-            }
-        }
+        let answers = match self.unmarked_keys.len() {
+            0 => return write!(formatter, "{path}: all answers have their points"),
+            1 => "1 answer".to_owned(),
+            count => format!("{count} answers"),
+        };
+        write!(
+            formatter,
+            "{path}: enter the points for {answers}, and run this command again"
+        )
     }
 }
 
-fn problem_in(path: &Path, source: MarkingTableError) -> GradeError {
+fn add_path_to_error(path: &Path, source: MarkingTableError) -> GradeError {
     GradeError::Answers {
         path: path.to_owned(),
         source,

@@ -8,13 +8,14 @@ use std::path::Path;
 use super::GradeError;
 use super::line_of;
 use super::roster::{NormalizedName, Roster, RosterPerson};
-use super::spreadsheet::{Spreadsheet, SpreadsheetError, is_blank};
+use super::spreadsheet::{Spreadsheet, SpreadsheetError, is_blank_row};
 use super::students::LearningPlatform;
 
-/// The head of the column with the group, in some languages. In others, no group gets a grade.
-const GROUP: [&str; 6] = ["Group", "Gruppe", "Groupe", "Grupo", "Gruppo", "Groep"];
-/// Columns that identify a student as well as the name does.
-const ALIASES: [&str; 5] = [
+/// The header of the group column in the supported languages. In other languages, group submissions
+/// get no grade.
+const GROUP_HEADERS: [&str; 6] = ["Group", "Gruppe", "Groupe", "Grupo", "Gruppo", "Groep"];
+/// Headers of the columns, other than the name, that identify a student.
+const ALIAS_HEADERS: [&str; 5] = [
     "Email address",
     "ID number",
     "Username",
@@ -22,6 +23,7 @@ const ALIASES: [&str; 5] = [
     "SIS Login ID",
 ];
 
+/// Why an exported gradebook can't be used.
 #[derive(Debug, thiserror::Error)]
 pub enum GradebookError {
     #[error(transparent)]
@@ -45,78 +47,93 @@ pub enum GradebookError {
     Unknown,
 }
 
+/// A gradebook that was exported from Moodle or Canvas, and the students in it.
 pub struct Gradebook {
     pub sheet: Spreadsheet,
     pub roster: Roster,
     columns: GradebookColumns,
 }
 
-/// The positions of what matters in a row.
+/// The indices of the columns that grading reads and writes.
 struct GradebookColumns {
     grade: usize,
     feedback: Option<usize>,
-    lock: Option<usize>,
+    /// Moodle's `Grade can be changed`.
+    can_be_changed: Option<usize>,
     maximum: MaxGradeSource,
 }
 
-/// Canvas has the maximum in a row of its own, and Moodle beside each grade.
+/// Where the maximum grade comes from.
 enum MaxGradeSource {
-    ForAll(String),
+    /// Canvas has one value for all students, in the row `Points Possible`.
+    SameForAll(String),
+    /// Moodle has a value in each student's row.
     InColumn(usize),
 }
 
 impl Gradebook {
-    /// `name` is that of the column for the points.
-    pub fn read(path: &Path, name: Option<&str>) -> Result<Self, GradeError> {
-        Self::parse(path, name).map_err(|source| GradeError::Gradebook {
+    /// Reads an exported gradebook. `grade_column_name` selects the column for the points.
+    pub fn read(path: &Path, grade_column_name: Option<&str>) -> Result<Self, GradeError> {
+        Self::read_moodle_or_canvas(path, grade_column_name).map_err(|source| GradeError::Gradebook {
             path: path.to_owned(),
             source,
         })
     }
 
-    fn parse(path: &Path, name: Option<&str>) -> Result<Self, GradebookError> {
+    fn read_moodle_or_canvas(path: &Path, grade_column_name: Option<&str>) -> Result<Self, GradebookError> {
         let mut sheet = Spreadsheet::read(path)?;
-        let expected = sheet.rows[0].len();
-        sheet.rows.retain(|row| expected == 0 || !is_blank(row));
-        if let Some(place) = sheet.rows.iter().position(|row| row.len() != expected) {
+
+        // Drop blank rows. An empty file keeps its empty header, because `rows` is never empty.
+        let column_count = sheet.rows[0].len();
+        if column_count > 0 {
+            sheet.rows.retain(|row| !is_blank_row(row));
+        }
+        if let Some(index) = sheet.rows.iter().position(|row| row.len() != column_count) {
             return Err(GradebookError::Ragged {
-                row: place + 1,
-                cells: sheet.rows[place].len(),
-                expected,
+                row: index + 1,
+                cells: sheet.rows[index].len(),
+                expected: column_count,
             });
         }
 
-        match (sheet.column("ID"), sheet.column("Section")) {
-            (Some(id), Some(section)) => Self::of_canvas(sheet, id, section, name),
-            _ if sheet.column("Identifier").is_some() || name.is_some() => Self::of_moodle(sheet, name),
-            _ => Err(GradebookError::Unknown),
+        if let Some(id_column) = sheet.column("ID")
+            && let Some(section_column) = sheet.column("Section")
+        {
+            return Self::from_canvas_sheet(sheet, id_column, section_column, grade_column_name);
         }
+        // Moodle translates its headers. In other languages, the teacher must name the column.
+        if sheet.column("Identifier").is_some() || grade_column_name.is_some() {
+            return Self::from_moodle_sheet(sheet, grade_column_name);
+        }
+        Err(GradebookError::Unknown)
     }
 
-    fn of_moodle(sheet: Spreadsheet, name: Option<&str>) -> Result<Self, GradebookError> {
-        let head = &sheet.rows[0];
-        let grade = column(
-            head,
-            &(0..head.len()).collect::<Vec<_>>(),
-            name.unwrap_or("Grade"),
-        )?;
-        let maximum = sheet.column("Maximum grade").unwrap_or(grade + 1);
-        if maximum == head.len() {
+    fn from_moodle_sheet(
+        sheet: Spreadsheet,
+        grade_column_name: Option<&str>,
+    ) -> Result<Self, GradebookError> {
+        let headers = &sheet.rows[0];
+        let all_columns: Vec<usize> = (0..headers.len()).collect();
+        let grade_column = find_grade_column(headers, &all_columns, grade_column_name.unwrap_or("Grade"))?;
+        let maximum_column = sheet.column("Maximum grade").unwrap_or(grade_column + 1);
+        if maximum_column == headers.len() {
             return Err(GradebookError::NoMaximumColumn);
         }
+        let feedback_column = headers
+            .iter()
+            .rposition(|header| header.to_lowercase().contains("feedback"));
 
-        // In each language, the number comes first, and the name after it.
         let people = match sheet.column("Identifier") {
-            Some(id) => people(&sheet, id, sheet.column("Full name").as_slice()),
-            None => people(&sheet, 0, &[1]),
+            Some(id_column) => parse_people(&sheet, id_column, sheet.column("Full name").as_slice()),
+            // In every language, the first column is the ID, and the second is the name.
+            None => parse_people(&sheet, 0, &[1]),
         };
+
         let columns = GradebookColumns {
-            grade,
-            feedback: head
-                .iter()
-                .rposition(|own| own.to_lowercase().contains("feedback")),
-            lock: sheet.column("Grade can be changed"),
-            maximum: MaxGradeSource::InColumn(maximum),
+            grade: grade_column,
+            feedback: feedback_column,
+            can_be_changed: sheet.column("Grade can be changed"),
+            maximum: MaxGradeSource::InColumn(maximum_column),
         };
         Ok(Self {
             sheet,
@@ -125,34 +142,44 @@ impl Gradebook {
         })
     }
 
-    fn of_canvas(
+    fn from_canvas_sheet(
         mut sheet: Spreadsheet,
-        id: usize,
-        section: usize,
-        name: Option<&str>,
+        id_column: usize,
+        section_column: usize,
+        grade_column_name: Option<&str>,
     ) -> Result<Self, GradebookError> {
-        let head = &sheet.rows[0];
-        let is_assignment = |place: &usize| assignment_of(&head[*place]).is_some();
-        let assignments: Vec<usize> = (section + 1..head.len()).filter(is_assignment).collect();
-        let grade = column(head, &assignments, name.unwrap_or_default())?;
-        let possible = sheet.rows.iter().find(|row| row[0].trim() == "Points Possible");
-        let maximum = MaxGradeSource::ForAll(possible.ok_or(GradebookError::NoMaximumRow)?[grade].clone());
+        // The assignments follow the column `Section`.
+        let headers = &sheet.rows[0];
+        let first_assignment_column = section_column + 1;
+        let assignment_columns: Vec<usize> = (first_assignment_column..headers.len())
+            .filter(|&column| parse_assignment_name(&headers[column]).is_some())
+            .collect();
+        let grade_column = find_grade_column(
+            headers,
+            &assignment_columns,
+            grade_column_name.unwrap_or_default(),
+        )?;
 
-        // The name has one or two columns before the number.
-        let roster = Roster::new(
-            LearningPlatform::Canvas,
-            people(&sheet, id, &(0..id).collect::<Vec<_>>()),
-        );
+        let Some(maximum_row) = sheet.rows.iter().find(|row| row[0].trim() == "Points Possible") else {
+            return Err(GradebookError::NoMaximumRow);
+        };
+        let maximum = MaxGradeSource::SameForAll(maximum_row[grade_column].clone());
 
-        // With the other assignments, the import could bring back their old points.
+        // The name takes up the one or two columns before the ID.
+        let name_columns: Vec<usize> = (0..id_column).collect();
+        let people = parse_people(&sheet, id_column, &name_columns);
+        let roster = Roster::new(LearningPlatform::Canvas, people);
+
+        // Keep only our assignment. Importing the others could bring back their old points.
         for row in &mut sheet.rows {
-            row.swap(section + 1, grade);
-            row.truncate(section + 2);
+            row.swap(first_assignment_column, grade_column);
+            row.truncate(first_assignment_column + 1);
         }
+
         let columns = GradebookColumns {
-            grade: section + 1,
+            grade: first_assignment_column,
             feedback: None,
-            lock: None,
+            can_be_changed: None,
             maximum,
         };
         Ok(Self {
@@ -163,58 +190,81 @@ impl Gradebook {
     }
 }
 
-/// Returns a person for each row with a number in the column `id`.
-fn people(sheet: &Spreadsheet, id: usize, names: &[usize]) -> Vec<RosterPerson> {
-    let group = GROUP.iter().find_map(|name| sheet.column(name));
-    let aliases: Vec<usize> = ALIASES.iter().filter_map(|name| sheet.column(name)).collect();
+/// Returns a person for each row whose ID cell ends with a number, e.g. `Participant 17` or `17`.
+fn parse_people(sheet: &Spreadsheet, id_column: usize, name_columns: &[usize]) -> Vec<RosterPerson> {
+    let group_column = GROUP_HEADERS.iter().find_map(|header| sheet.column(header));
+    let alias_columns: Vec<usize> = ALIAS_HEADERS
+        .iter()
+        .filter_map(|header| sheet.column(header))
+        .collect();
 
-    let person = |(row, cells): (usize, &Vec<String>)| {
-        let identifier = cells[id].trim();
-        let title = identifier.trim_end_matches(|sign: char| sign.is_ascii_digit());
-        let name: Vec<&str> = names
+    let mut people = Vec::new();
+    for (row, cells) in sheet.rows.iter().enumerate().skip(1) {
+        let identifier = cells[id_column].trim();
+        let id_prefix = identifier.trim_end_matches(|character: char| character.is_ascii_digit());
+        let Ok(id) = identifier[id_prefix.len()..].parse() else {
+            continue;
+        };
+
+        // A name that only repeats the identifier counts as no name.
+        let name_parts: Vec<&str> = name_columns
             .iter()
-            .map(|place| cells[*place].trim())
-            .filter(|name| *name != identifier)
+            .map(|&column| cells[column].trim())
+            .filter(|part| *part != identifier)
             .collect();
-        let aliases = aliases.iter().map(|place| cells[*place].as_str());
-        let aliases = aliases.filter_map(|alias| alias.split('@').next());
-        Some(RosterPerson {
+        // Of an email address, only the part before the `@` is used.
+        let aliases = alias_columns
+            .iter()
+            .filter_map(|&column| cells[column].split('@').next());
+        let group = group_column.map_or("", |column| cells[column].trim());
+
+        people.push(RosterPerson {
             row,
-            id: identifier[title.len()..].parse().ok()?,
-            title: NormalizedName::of(title),
-            name: name.join(" "),
+            id,
+            title: NormalizedName::of(id_prefix),
+            name: name_parts.join(" "),
             aliases: aliases.map(NormalizedName::of).collect(),
-            group: group
-                .map(|place| cells[place].trim().to_owned())
-                .unwrap_or_default(),
-        })
-    };
-    sheet.rows.iter().enumerate().skip(1).filter_map(person).collect()
+            group: group.to_owned(),
+        });
+    }
+    people
 }
 
-/// Returns the name of an assignment in Canvas, without the number that follows it.
-fn assignment_of(head: &str) -> Option<&str> {
-    let (name, id) = head.strip_suffix(')')?.rsplit_once(" (")?;
+/// Extracts the name from the header of a Canvas assignment: `Homework 1 (4711)` gives
+/// `Homework 1`. Returns `None` for other headers.
+fn parse_assignment_name(header: &str) -> Option<&str> {
+    let (name, id) = header.strip_suffix(')')?.rsplit_once(" (")?;
     id.parse::<u64>().is_ok().then_some(name)
 }
 
-/// Returns the one column that has a name, or else a part of it.
-fn column(head: &[String], among: &[usize], name: &str) -> Result<usize, GradebookError> {
-    let only = |fits: &dyn Fn(&str) -> bool| {
-        let mut fitting = among.iter().copied().filter(|place| fits(&head[*place]));
-        fitting.next().filter(|_| fitting.next().is_none())
-    };
-    let is_name = |own: &str| own.trim().to_lowercase() == name.trim().to_lowercase();
-    only(&is_name)
-        .or_else(|| only(&|own| assignment_of(own).is_some_and(is_name)))
-        .or_else(|| only(&|own| has_part(own, name)))
-        .ok_or_else(|| GradebookError::Column(among.iter().map(|place| line_of(&head[*place])).collect()))
+/// Returns the only column among `candidates` that `name` identifies. Tries the full header first,
+/// then the name of a Canvas assignment, and then a part of the header.
+fn find_grade_column(headers: &[String], candidates: &[usize], name: &str) -> Result<usize, GradebookError> {
+    let equals_name = |header: &str| header.trim().to_lowercase() == name.trim().to_lowercase();
+    let equals_assignment_name = |header: &str| parse_assignment_name(header).is_some_and(equals_name);
+    let contains_name = |header: &str| contains_without_splitting_number(header, name);
+
+    let matchers: [&dyn Fn(&str) -> bool; 3] = [&equals_name, &equals_assignment_name, &contains_name];
+    for is_match in matchers {
+        let mut matching_columns = candidates.iter().filter(|&&column| is_match(&headers[column]));
+        if let (Some(&only_column), None) = (matching_columns.next(), matching_columns.next()) {
+            return Ok(only_column);
+        }
+    }
+
+    let choices = candidates.iter().map(|&column| line_of(&headers[column]));
+    Err(GradebookError::Column(choices.collect()))
 }
 
-/// True if a title contains a part, without cutting a number in two: `HW 1` is no part of `HW 10`.
-fn has_part(title: &str, part: &str) -> bool {
-    let joins =
+/// True if `header` contains `part`, and the match neither starts nor ends inside a number. For
+/// example, `HW 10` does not contain `HW 1`.
+fn contains_without_splitting_number(header: &str, part: &str) -> bool {
+    let splits_number =
         |left: &str, right: &str| left.ends_with(char::is_numeric) && right.starts_with(char::is_numeric);
-    let mut places = title.match_indices(part);
-    places.any(|(at, _)| !joins(&title[..at], part) && !joins(part, &title[at + part.len()..]))
+
+    header.match_indices(part).any(|(start, _)| {
+        let before = &header[..start];
+        let after = &header[start + part.len()..];
+        !splits_number(before, part) && !splits_number(part, after)
+    })
 }

@@ -12,13 +12,14 @@ use serde_json::json;
 /// Maximum length of a cell in Excel, in characters.
 const CELL_MAX: usize = 32_000;
 
+/// Whether a goal, a question or a test earned its points.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MarkOutcome {
     Passed,
     Failed,
     /// The teacher has given a part of the points.
     Partly(PointScore),
-    /// A person must decide.
+    /// The teacher must decide.
     Unknown,
     /// The file can't be read.
     Unreadable,
@@ -36,7 +37,7 @@ pub struct ItemMark {
 
 impl ItemMark {
     /// Returns the points that were earned, if that is known.
-    pub(crate) fn earned(&self) -> Option<PointScore> {
+    pub(crate) fn earned_points(&self) -> Option<PointScore> {
         match self.outcome {
             MarkOutcome::Passed => Some(self.points),
             MarkOutcome::Failed => Some(PointScore::default()),
@@ -45,9 +46,12 @@ impl ItemMark {
         }
     }
 
+    /// Returns the earned points as text, or an empty string if they are not known.
     pub fn cell(&self) -> String {
-        self.earned()
-            .map_or_else(String::new, |points| points.to_string())
+        match self.earned_points() {
+            Some(points) => points.to_string(),
+            None => String::new(),
+        }
     }
 }
 
@@ -57,11 +61,12 @@ pub struct MarkSheet {
     pub marks: Vec<ItemMark>,
 }
 
+/// The sum of several marks.
 #[derive(Clone, Copy, Default, Serialize)]
 pub struct PointTotals {
     #[serde(rename = "points")]
     earned: PointScore,
-    /// Points about which a person must decide.
+    /// Points that the teacher must still award or deny.
     #[serde(rename = "points_open")]
     open: PointScore,
     #[serde(rename = "points_possible")]
@@ -71,50 +76,54 @@ pub struct PointTotals {
 impl PointTotals {
     pub const COLUMNS: [&str; 3] = ["points", "points_open", "points_possible"];
 
+    /// Adds up the points of `marks`.
     pub fn of<'a>(marks: impl IntoIterator<Item = &'a ItemMark>) -> Self {
-        let mut sum = Self::default();
+        let mut totals = Self::default();
         for mark in marks {
-            sum.possible += mark.points;
-            match mark.earned() {
-                Some(earned) => sum.earned += earned,
-                None => sum.open += mark.points,
+            totals.possible += mark.points;
+            match mark.earned_points() {
+                Some(earned) => totals.earned += earned,
+                None => totals.open += mark.points,
             }
         }
-        sum
+        totals
     }
 
-    /// Returns the earned part of all points.
-    pub(crate) fn share(self) -> f64 {
+    /// Returns the earned points divided by the possible points, or 0 if none are possible.
+    pub(crate) fn earned_fraction(self) -> f64 {
         self.earned.number() / self.possible.number().max(f64::EPSILON)
     }
 
-    pub(crate) fn is_open(self) -> bool {
+    pub(crate) fn has_open_points(self) -> bool {
         self.open > PointScore::default()
     }
 
-    pub(crate) fn for_student(self) -> String {
+    /// Returns e.g. `3 of 5 points. Your teacher decides about 1 more.`
+    pub(crate) fn format_for_student(self) -> String {
         let Self {
             earned,
             open,
             possible,
         } = self;
-        let rest = if self.is_open() {
+        let open_points_note = if self.has_open_points() {
             format!(" Your teacher decides about {open} more.")
         } else {
             String::new()
         };
-        format!("{earned} of {possible} points.{rest}")
+        format!("{earned} of {possible} points.{open_points_note}")
     }
 
+    /// Returns the table cells for [`Self::COLUMNS`].
     pub fn cells(self) -> [String; 3] {
         [self.earned, self.open, self.possible].map(|points| points.to_string())
     }
 }
 
+/// Formats the totals for the teacher, e.g. `3 of 5, and 1 for you to decide`.
 impl fmt::Display for PointTotals {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} of {}", self.earned, self.possible)?;
-        if self.is_open() {
+        if self.has_open_points() {
             write!(formatter, ", and {} for you to decide", self.open)?;
         }
         Ok(())
@@ -128,114 +137,173 @@ pub fn write_table(rows: Vec<Vec<String>>, is_for_excel: bool, out: &mut impl Wr
         out.write_all("\u{feff}".as_bytes())?;
         builder.terminator(csv::Terminator::CRLF);
     }
-    let mut table = builder.from_writer(out);
+
+    let mut writer = builder.from_writer(out);
     for row in rows {
-        let plain = |text: String| neutralised(&text.replace('\t', " "));
-        table.write_record(row.into_iter().map(|text| cell(plain(text), is_for_excel)))?;
+        let cells = row.into_iter().map(|text| {
+            let printable_text = neutralised(&text.replace('\t', " "));
+            cell(printable_text, is_for_excel)
+        });
+        writer.write_record(cells)?;
     }
-    table.flush()
+    writer.flush()
 }
 
-/// Puts an apostrophe before a text that spreadsheets would execute, or that Excel would change: it
-/// turns `3/5` into a date, and `007` into 7.
-pub fn cell(text: String, is_for_excel: bool) -> String {
-    let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
-    let is_like_number =
-        text.starts_with(|first: char| first.is_ascii_digit()) && !text.contains(char::is_alphabetic);
-    let is_changed = is_like_number
-        && text
-            .parse::<u32>()
-            .ok()
-            .is_none_or(|number| number.to_string() != text);
-    let text = if is_for_excel {
-        text.chars().take(CELL_MAX).collect()
-    } else {
-        text
-    };
-    if is_formula || is_for_excel && is_changed {
-        format!("'{text}")
-    } else {
-        text
+/// Prefixes an apostrophe to a text that a spreadsheet would run as a formula, or that Excel would
+/// convert. For Excel, also truncates the text to `CELL_MAX`.
+pub fn cell(mut text: String, is_for_excel: bool) -> String {
+    let is_number = text.parse::<f64>().is_ok();
+    let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && !is_number;
+    let needs_apostrophe = is_formula || (is_for_excel && is_converted_by_excel(&text));
+
+    if is_for_excel {
+        text = text.chars().take(CELL_MAX).collect();
     }
+    if needs_apostrophe {
+        text.insert(0, '\'');
+    }
+    text
 }
 
-/// Writes the `results.json` of an autograder. Unknown marks have no score, and are not "passed".
-/// Students see the first `shown` marks at once, and the others when the grades are published.
-pub fn write_gradescope(sheets: &[MarkSheet], shown: Option<usize>, out: &mut impl Write) -> io::Result<()> {
-    let (marks, shown) = (
-        || sheets.iter().flat_map(|sheet| &sheet.marks),
-        shown.unwrap_or(usize::MAX),
-    );
-    let tests = marks().enumerate().map(|(place, mark)| {
-        let mut test = match mark.earned() {
-            Some(score) => {
-                let status = if mark.outcome == MarkOutcome::Passed { "passed" } else { "failed" };
-                json!({"name": mark.name, "score": score, "max_score": mark.points, "status": status, "output": mark.output})
-            }
-            None => json!({"name": format!("Not graded automatically: {}", mark.name), "output": mark.output}),
-        };
-        test["visibility"] = if place < shown { "visible" } else { "after_published" }.into();
-        test
+/// True if Excel may change this text. For example, it turns `3/5` into a date, and `007` into 7.
+fn is_converted_by_excel(text: &str) -> bool {
+    let starts_with_digit = text.starts_with(|first: char| first.is_ascii_digit());
+    let looks_numeric = starts_with_digit && !text.contains(char::is_alphabetic);
+    let is_plain_integer = text.parse::<u32>().is_ok_and(|number| number.to_string() == text);
+    looks_numeric && !is_plain_integer
+}
+
+/// Writes the `results.json` of a Gradescope autograder.
+///
+/// Students see the first `visible_count` marks at once, and the others when the grades are
+/// published. `None` shows all marks at once.
+pub fn write_gradescope(
+    sheets: &[MarkSheet],
+    visible_count: Option<usize>,
+    out: &mut impl Write,
+) -> io::Result<()> {
+    let marks: Vec<&ItemMark> = sheets.iter().flat_map(|sheet| &sheet.marks).collect();
+    let visible_count = visible_count.unwrap_or(usize::MAX);
+
+    let mut tests = Vec::new();
+    for (index, mark) in marks.iter().enumerate() {
+        tests.push(build_gradescope_test(mark, index < visible_count));
+    }
+
+    let results = json!({
+        "score": PointTotals::of(marks.iter().copied()).earned,
+        "output": format_gradescope_summary(&marks, visible_count),
+        "output_format": "text",
+        "test_name_format": "text",
+        "test_output_format": "text",
+        "tests": tests,
     });
-    let later = if marks().count() > shown {
-        " The points for your answers come later."
-    } else {
-        ""
-    };
-    let output = match marks().find(|mark| mark.outcome == MarkOutcome::Unreadable) {
-        Some(mark) => format!(
-            "No solution could be graded. Please hand in again. {}",
-            mark.output
-        ),
-        None => PointTotals::of(marks().take(shown)).for_student() + later,
-    };
-    let results = json!({"score": PointTotals::of(marks()).earned, "output": output, "output_format": "text", "test_name_format": "text", "test_output_format": "text", "tests": tests.collect::<Vec<_>>()});
     writeln!(out, "{results}")
 }
 
-/// Writes a report in the XML of `JUnit`, with a suite for each sheet. Unknown marks are skipped tests.
-pub fn write_junit(sheets: &[MarkSheet], out: &mut impl Write) -> io::Result<()> {
-    let xml = |text: &str| {
-        encode_double_quoted_attribute(&neutralised(text).replace(['\u{fffe}', '\u{ffff}'], ""))
-            .replace('\n', "&#10;")
-    };
-    writeln!(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>")?;
-    for MarkSheet { name, marks } in sheets {
-        let count = |outcome| marks.iter().filter(|mark| mark.outcome == outcome).count();
-        let errors = count(MarkOutcome::Unreadable);
-        let (suite, tests, failures, skipped) = (
-            xml(name),
-            marks.len(),
-            count(MarkOutcome::Failed),
-            count(MarkOutcome::Unknown),
-        );
-        writeln!(
-            out,
-            r#"  <testsuite name="{suite}" tests="{tests}" failures="{failures}" errors="{errors}" skipped="{skipped}">"#
-        )?;
-        for mark in marks {
-            let text = if mark.output.is_empty() {
-                xml(&format!("Not met: {}", mark.name))
+/// Converts a mark to an element of Gradescope's `tests`. An undecided mark gets neither a score
+/// nor a status.
+fn build_gradescope_test(mark: &ItemMark, is_visible: bool) -> serde_json::Value {
+    let mut test = match mark.earned_points() {
+        Some(score) => {
+            let status = if mark.outcome == MarkOutcome::Passed {
+                "passed"
             } else {
-                xml(&mark.output)
+                "failed"
             };
-            let result = match mark.outcome {
-                MarkOutcome::Passed | MarkOutcome::Partly(_) => String::new(),
-                MarkOutcome::Failed => format!(r#"<failure message="{text}">{text}</failure>"#),
-                MarkOutcome::Unreadable => format!(r#"<error message="{0}">{0}</error>"#, xml(&mark.output)),
-                MarkOutcome::Unknown => format!(r#"<skipped message="{}"/>"#, xml(&mark.output)),
-            };
-            let points = format!(
-                r#"<properties><property name="points" value="{}"/></properties>"#,
-                mark.cell()
-            );
-            writeln!(
-                out,
-                r#"    <testcase classname="{suite}" name="{}">{points}{result}</testcase>"#,
-                xml(&mark.name)
-            )?;
+            json!({
+                "name": mark.name,
+                "score": score,
+                "max_score": mark.points,
+                "status": status,
+                "output": mark.output,
+            })
         }
-        writeln!(out, "  </testsuite>")?;
+        None => json!({
+            "name": format!("Not graded automatically: {}", mark.name),
+            "output": mark.output,
+        }),
+    };
+
+    let visibility = if is_visible { "visible" } else { "after_published" };
+    test["visibility"] = visibility.into();
+    test
+}
+
+/// Returns the text above the tests, e.g. `2 of 3 points. The points for your answers come later.`
+/// It counts only the visible marks.
+fn format_gradescope_summary(marks: &[&ItemMark], visible_count: usize) -> String {
+    if let Some(unreadable) = marks.iter().find(|mark| mark.outcome == MarkOutcome::Unreadable) {
+        return format!(
+            "No solution could be graded. Please hand in again. {}",
+            unreadable.output
+        );
+    }
+
+    let visible_marks = marks.iter().copied().take(visible_count);
+    let mut summary = PointTotals::of(visible_marks).format_for_student();
+    if marks.len() > visible_count {
+        summary.push_str(" The points for your answers come later.");
+    }
+    summary
+}
+
+/// Writes a `JUnit` XML report with a test suite for each sheet. Undecided marks are skipped tests.
+pub fn write_junit(sheets: &[MarkSheet], out: &mut impl Write) -> io::Result<()> {
+    writeln!(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>")?;
+    for sheet in sheets {
+        write_junit_suite(sheet, out)?;
     }
     writeln!(out, "</testsuites>")
+}
+
+fn write_junit_suite(sheet: &MarkSheet, out: &mut impl Write) -> io::Result<()> {
+    let count_outcome = |outcome| sheet.marks.iter().filter(|mark| mark.outcome == outcome).count();
+    let suite = escape_xml(&sheet.name);
+    let tests = sheet.marks.len();
+    let failures = count_outcome(MarkOutcome::Failed);
+    let errors = count_outcome(MarkOutcome::Unreadable);
+    let skipped = count_outcome(MarkOutcome::Unknown);
+    writeln!(
+        out,
+        r#"  <testsuite name="{suite}" tests="{tests}" failures="{failures}" errors="{errors}" skipped="{skipped}">"#
+    )?;
+
+    for mark in &sheet.marks {
+        let name = escape_xml(&mark.name);
+        let points = format!(
+            r#"<properties><property name="points" value="{}"/></properties>"#,
+            mark.cell()
+        );
+        let outcome = format_junit_outcome(mark);
+        writeln!(
+            out,
+            r#"    <testcase classname="{suite}" name="{name}">{points}{outcome}</testcase>"#
+        )?;
+    }
+    writeln!(out, "  </testsuite>")
+}
+
+/// Returns the `<failure>`, `<error>` or `<skipped>` element of a test case. Empty if it passed, at
+/// least in part.
+fn format_junit_outcome(mark: &ItemMark) -> String {
+    match mark.outcome {
+        MarkOutcome::Passed | MarkOutcome::Partly(_) => String::new(),
+        MarkOutcome::Failed => {
+            let message = if mark.output.is_empty() {
+                escape_xml(&format!("Not met: {}", mark.name))
+            } else {
+                escape_xml(&mark.output)
+            };
+            format!(r#"<failure message="{message}">{message}</failure>"#)
+        }
+        MarkOutcome::Unreadable => format!(r#"<error message="{0}">{0}</error>"#, escape_xml(&mark.output)),
+        MarkOutcome::Unknown => format!(r#"<skipped message="{}"/>"#, escape_xml(&mark.output)),
+    }
+}
+
+/// Escapes text for an XML attribute or element, and gets rid of characters that XML forbids.
+fn escape_xml(text: &str) -> String {
+    let valid_text = neutralised(text).replace(['\u{fffe}', '\u{ffff}'], "");
+    encode_double_quoted_attribute(&valid_text).replace('\n', "&#10;")
 }

@@ -9,7 +9,7 @@ use raft_play_files::homework::plain_name;
 use super::submissions::Submission;
 
 /// True if the file is a solution that may belong to this task.
-pub(super) fn may_fit(file: &Submission) -> bool {
+pub(super) fn may_fit_task(file: &Submission) -> bool {
     file.script.is_ok() && file.fit != Some(SolutionTaskFit::Other)
 }
 
@@ -18,16 +18,17 @@ pub(super) fn may_fit(file: &Submission) -> bool {
 /// A solution that names no task is never among them, because it could be another attempt at this task.
 pub(super) fn find_worse_fits(files: &[&Submission]) -> Vec<usize> {
     // A file with a classmate's name must not displace the student's own solution of an edited task.
-    let own_files = files.iter().filter(|file| !file.is_foreign());
-    let own_fit = own_files.filter_map(|file| file.fit).max();
-    let best_fit = match own_fit {
-        Some(fit) if fit >= SolutionTaskFit::SameName => own_fit,
-        Some(_) | None => files.iter().filter_map(|file| file.fit).max(),
+    let correctly_named_files = files.iter().filter(|file| !file.names_other_student());
+    let best_correctly_named_fit = correctly_named_files.filter_map(|file| file.fit).max();
+    let best_fit = if best_correctly_named_fit >= Some(SolutionTaskFit::SameName) {
+        best_correctly_named_fit
+    } else {
+        files.iter().filter_map(|file| file.fit).max()
     };
-    let has_candidate = files.iter().any(|file| may_fit(file));
+    let any_file_may_fit = files.iter().any(|file| may_fit_task(file));
 
     let is_worse = |file: &Submission| match file.fit {
-        Some(SolutionTaskFit::Other) => has_candidate,
+        Some(SolutionTaskFit::Other) => any_file_may_fit,
         Some(fit) => Some(fit) < best_fit,
         None => false,
     };
@@ -36,7 +37,7 @@ pub(super) fn find_worse_fits(files: &[&Submission]) -> Vec<usize> {
         .collect()
 }
 
-/// Returns the line that tells the teacher why a file has no row.
+/// Tells the teacher why a file has no row, e.g. `anna/hw1.ron: it is a solution of another task`.
 pub(super) fn describe_skipped(file: &Submission) -> String {
     let reason = if file.fit == Some(SolutionTaskFit::Other) {
         "it is a solution of another task"
@@ -60,9 +61,10 @@ pub(super) fn skip_in_plain_folders(submissions: &mut Vec<Submission>, skipped: 
     let mut is_skipped = vec![false; submissions.len()];
     for positions in group_by_student(submissions).into_values() {
         let files: Vec<&Submission> = positions.iter().map(|position| &submissions[*position]).collect();
-        for worse in find_worse_fits(&files) {
+        for index in find_worse_fits(&files) {
             // A solution that could be another attempt at this task keeps its row.
-            is_skipped[positions[worse]] = files[worse].fit < Some(SolutionTaskFit::SameContent);
+            let may_be_another_attempt = files[index].fit >= Some(SolutionTaskFit::SameContent);
+            is_skipped[positions[index]] = !may_be_another_attempt;
         }
     }
 
@@ -78,26 +80,14 @@ pub(super) fn skip_in_plain_folders(submissions: &mut Vec<Submission>, skipped: 
 /// Returns the positions of each student's solutions.
 fn group_by_student(submissions: &[Submission]) -> BTreeMap<StudentKey, Vec<usize>> {
     let folders = group_by_top_folder(submissions);
-
-    // Assume one folder per student if most folders, and at least two, have one solution of this task.
-    // Otherwise, a folder may be a shared one, such as `late/`.
-    let has_one_best_fit = |positions: &[usize]| {
-        let files: Vec<&Submission> = positions.iter().map(|position| &submissions[*position]).collect();
-        files.len() - find_worse_fits(&files).len() == 1
-    };
-    let single_count = folders
-        .iter()
-        .filter(|(folder, positions)| folder.is_some() && has_one_best_fit(positions))
-        .count();
-    let loose_count = folders.get(&None).map_or(0, Vec::len);
-    let has_folder_per_student = single_count >= 2 && 2 * single_count > folders.len() + loose_count;
+    let has_folder_per_student = is_one_folder_per_student(submissions, &folders);
 
     let mut students = BTreeMap::<_, Vec<usize>>::new();
     for (folder, positions) in &folders {
         // The only solution in a folder keeps its row, even if it has the name of a classmate.
         if let [only] = positions[..]
             && folder.is_some()
-            && !may_fit(&submissions[only])
+            && !may_fit_task(&submissions[only])
         {
             continue;
         }
@@ -105,11 +95,12 @@ fn group_by_student(submissions: &[Submission]) -> BTreeMap<StudentKey, Vec<usiz
         // Some tasks ask for no name. Such solutions belong to the only name in the student's folder.
         let name_at = |position: &usize| submissions[*position].student().map(plain_name);
         let names: BTreeSet<String> = positions.iter().filter_map(name_at).collect();
-        let is_personal = has_folder_per_student && names.len() <= 1 && has_one_best_fit(positions);
+        let is_personal_folder =
+            has_folder_per_student && names.len() <= 1 && has_one_best_fit(submissions, positions);
 
         for position in positions {
             let student = match folder {
-                Some(folder) if is_personal => Some(StudentKey::Folder(folder.clone())),
+                Some(folder) if is_personal_folder => Some(StudentKey::Folder(folder.clone())),
                 Some(_) | None => name_at(position).map(StudentKey::Named),
             };
             if let Some(student) = student {
@@ -118,6 +109,28 @@ fn group_by_student(submissions: &[Submission]) -> BTreeMap<StudentKey, Vec<usiz
         }
     }
     students
+}
+
+/// Guesses if each student has a folder. That is so if most folders, and at least two, have exactly
+/// one solution of this task. Otherwise, a folder may be a shared one, such as `late/`.
+fn is_one_folder_per_student(
+    submissions: &[Submission],
+    folders: &BTreeMap<Option<PathBuf>, Vec<usize>>,
+) -> bool {
+    let folders_with_one_solution = folders
+        .iter()
+        .filter(|(folder, positions)| folder.is_some() && has_one_best_fit(submissions, positions))
+        .count();
+    let files_outside_folders = folders.get(&None).map_or(0, Vec::len);
+
+    let is_majority = 2 * folders_with_one_solution > folders.len() + files_outside_folders;
+    folders_with_one_solution >= 2 && is_majority
+}
+
+/// True if exactly one of the submissions at `positions` is left after removing the worse fits.
+fn has_one_best_fit(submissions: &[Submission], positions: &[usize]) -> bool {
+    let files: Vec<&Submission> = positions.iter().map(|position| &submissions[*position]).collect();
+    files.len() - find_worse_fits(&files).len() == 1
 }
 
 /// Groups the solutions without an owner by the folder or archive directly below their common folder.
@@ -129,6 +142,8 @@ fn group_by_top_folder(submissions: &[Submission]) -> BTreeMap<Option<PathBuf>, 
         .filter(|(_, file)| file.owner.is_none() && file.script.is_ok())
         .filter_map(|(position, file)| Some((position, Path::new(&file.file).parent()?)))
         .collect();
+
+    // Find the deepest folder that contains all of them.
     let is_common = |folder: &&Path| parents.iter().all(|(_, parent)| parent.starts_with(folder));
     let common_folder = parents
         .first()

@@ -1,4 +1,5 @@
-//! CSV files that may have passed through a spreadsheet. They are written back in the form that they had.
+//! CSV files that may have been saved by a spreadsheet program. They are written back as UTF-8,
+//! with the delimiter that they had.
 
 use std::fmt;
 use std::io::{self, Write};
@@ -15,7 +16,11 @@ use super::line_of;
 const BYTES_MAX: u64 = 16 << 20;
 /// Maximum length of the word that shows an encoding, in characters.
 const SAMPLE_MAX: usize = 30;
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+/// The first bytes of a zip archive. Office documents such as `.xlsx` are zip archives.
+const ZIP_SIGNATURE: &[u8] = b"PK\x03\x04";
 
+/// Why a CSV file can't be read.
 #[derive(Debug, thiserror::Error)]
 pub enum SpreadsheetError {
     #[error(transparent)]
@@ -26,8 +31,9 @@ pub enum SpreadsheetError {
     Office,
 }
 
+/// The cells of a CSV file, and its dialect.
 pub struct Spreadsheet {
-    /// The head, and then the other rows. Never empty.
+    /// The header row, followed by the other rows. Never empty.
     pub rows: Vec<Vec<String>>,
     delimiter: u8,
     /// Excel recognises UTF-8 only by a byte order mark.
@@ -35,102 +41,144 @@ pub struct Spreadsheet {
     pub guess: Option<EncodingGuess>,
 }
 
-/// The encoding of a file that does not name its own. Excel uses that of the system's language.
+/// The guessed encoding of a file that is not Unicode. Excel saves in the legacy encoding of the
+/// system's language.
 pub struct EncodingGuess {
     encoding: &'static str,
-    /// The first word that depends on it.
+    /// The first word that is not ASCII. It lets the teacher check the guess.
     sample: String,
 }
 
 impl Spreadsheet {
-    pub fn new(head: &[&str]) -> Self {
+    /// Creates a comma-separated sheet that has only a header row.
+    pub fn new(headers: &[&str]) -> Self {
+        let header_row = headers.iter().map(|&header| header.to_owned()).collect();
         Self {
-            rows: vec![head.iter().map(|name| (*name).to_owned()).collect()],
+            rows: vec![header_row],
             delimiter: b',',
             has_byte_order_mark: true,
             guess: None,
         }
     }
 
+    /// Reads a CSV file, and detects its encoding and its delimiter.
     pub fn read(path: &Path) -> Result<Self, SpreadsheetError> {
         let bytes = read_bytes(path, BYTES_MAX)?;
-        if bytes.starts_with(b"PK\x03\x04") {
+        if bytes.starts_with(ZIP_SIGNATURE) {
             return Err(SpreadsheetError::Office);
         }
-        let has_byte_order_mark = !str::from_utf8(&bytes).is_ok_and(|text| !text.starts_with('\u{feff}'));
-        let (text, guess) = decoded(bytes)?;
 
-        let head = text.trim_start().lines().next().unwrap_or_default();
-        let count = |sign: &u8| head.matches(char::from(*sign)).count();
-        let delimiter = [b'\t', b';', b','].into_iter().max_by_key(count).unwrap_or(b',');
-        let mut reader = csv::ReaderBuilder::new()
-            .has_headers(false)
-            .flexible(true)
-            .delimiter(delimiter)
-            .from_reader(text.as_bytes());
+        let has_byte_order_mark = match str::from_utf8(&bytes) {
+            Ok(text) => text.starts_with(BYTE_ORDER_MARK),
+            // The file is written back as UTF-8, which Excel only recognises with the mark.
+            Err(_) => true,
+        };
+        let (text, guess) = decode_text(bytes)?;
+        let delimiter = detect_delimiter(&text);
 
-        let mut rows = Vec::new();
-        for row in reader.records() {
-            let row: Vec<String> = row?.iter().map(str::to_owned).collect();
-            if !rows.is_empty() || !is_blank(&row) {
-                rows.push(row);
-            }
-        }
-        rows.resize(rows.len().max(1), Vec::new());
         Ok(Self {
-            rows,
+            rows: parse_rows(&text, delimiter)?,
             delimiter,
             has_byte_order_mark,
             guess,
         })
     }
 
-    /// Returns the position of the column with this name.
+    /// Returns the index of the first column with this header, ignoring ASCII case.
     pub fn column(&self, name: &str) -> Option<usize> {
         self.rows[0]
             .iter()
-            .position(|own| own.trim().eq_ignore_ascii_case(name))
+            .position(|header| header.trim().eq_ignore_ascii_case(name))
     }
 
+    /// Writes the sheet as CSV in UTF-8.
     pub fn write(&self, out: &mut impl Write) -> io::Result<()> {
         if self.has_byte_order_mark {
-            out.write_all("\u{feff}".as_bytes())?;
+            out.write_all(BYTE_ORDER_MARK.as_bytes())?;
         }
-        let mut table = csv::WriterBuilder::new()
+
+        let mut writer = csv::WriterBuilder::new()
             .flexible(true)
             .delimiter(self.delimiter)
             .from_writer(out);
-        self.rows.iter().try_for_each(|row| table.write_record(row))?;
-        table.flush()
+        for row in &self.rows {
+            writer.write_record(row)?;
+        }
+        writer.flush()
     }
 }
 
-fn decoded(bytes: Vec<u8>) -> Result<(String, Option<EncodingGuess>), TextError> {
+/// Returns the delimiter that occurs most often in the first line. On a tie, a comma wins over a
+/// semicolon, and a semicolon over a tab.
+fn detect_delimiter(text: &str) -> u8 {
+    let header_line = text.trim_start().lines().next().unwrap_or_default();
+    let count_in_header = |delimiter: &u8| header_line.matches(char::from(*delimiter)).count();
+    [b'\t', b';', b',']
+        .into_iter()
+        .max_by_key(count_in_header)
+        .unwrap_or(b',')
+}
+
+/// Parses CSV, and skips blank rows before the header. An empty file gives one empty row.
+fn parse_rows(text: &str, delimiter: u8) -> Result<Vec<Vec<String>>, csv::Error> {
+    let mut reader = csv::ReaderBuilder::new()
+        .has_headers(false)
+        .flexible(true)
+        .delimiter(delimiter)
+        .from_reader(text.as_bytes());
+
+    let mut rows = Vec::new();
+    for record in reader.records() {
+        let row: Vec<String> = record?.iter().map(str::to_owned).collect();
+        let is_leading_blank_row = rows.is_empty() && is_blank_row(&row);
+        if !is_leading_blank_row {
+            rows.push(row);
+        }
+    }
+
+    if rows.is_empty() {
+        rows.push(Vec::new());
+    }
+    Ok(rows)
+}
+
+/// Decodes a file. If it is neither UTF-8 nor UTF-16, guesses the encoding, and returns that too.
+fn decode_text(bytes: Vec<u8>) -> Result<(String, Option<EncodingGuess>), TextError> {
     let is_utf16 = bytes.contains(&0);
-    if is_utf16 || bytes.starts_with("\u{feff}".as_bytes()) || str::from_utf8(&bytes).is_ok() {
+    let is_utf8 = bytes.starts_with(BYTE_ORDER_MARK.as_bytes()) || str::from_utf8(&bytes).is_ok();
+    // Damaged UTF-8 must be refused by `text_of`, and not be mistaken for another encoding.
+    if is_utf16 || is_utf8 || is_mostly_utf8(&bytes) {
         return Ok((text_of(bytes)?, None));
     }
 
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(&bytes, true);
     let encoding: &Encoding = detector.guess(None, Utf8Detection::Deny);
-    // Damaged UTF-8 must be refused. In other encodings, a few bytes look like UTF-8 by chance.
-    let (valid, invalid) = bytes.utf8_chunks().fold((0, 0), |(valid, invalid), chunk| {
-        let letters = chunk.valid().chars().filter(|letter| !letter.is_ascii());
-        (valid + letters.count(), invalid + chunk.invalid().len())
-    });
-    if valid >= invalid {
-        return Ok((text_of(bytes)?, None));
-    }
-
     let (text, _) = encoding.decode_without_bom_handling(&bytes);
-    let mut words = text.split(|sign: char| sign.is_ascii() && !sign.is_ascii_alphabetic());
+
+    let mut words = text.split(|character: char| character.is_ascii() && !character.is_ascii_alphabetic());
     let sample = words.find(|word| !word.is_ascii()).unwrap_or_default();
     let guess = EncodingGuess {
         encoding: encoding.name(),
         sample: line_of(sample).chars().take(SAMPLE_MAX).collect(),
     };
     Ok((text_of(text.into_owned().into_bytes())?, Some(guess)))
+}
+
+/// True if there are at least as many valid non-ASCII characters as invalid bytes. In other
+/// encodings, only a few bytes look like UTF-8 by chance.
+fn is_mostly_utf8(bytes: &[u8]) -> bool {
+    let mut valid_characters = 0;
+    let mut invalid_bytes = 0;
+    for chunk in bytes.utf8_chunks() {
+        valid_characters += chunk
+            .valid()
+            .chars()
+            .filter(|character| !character.is_ascii())
+            .count();
+        invalid_bytes += chunk.invalid().len();
+    }
+    valid_characters >= invalid_bytes
 }
 
 impl fmt::Display for EncodingGuess {
@@ -143,6 +191,6 @@ impl fmt::Display for EncodingGuess {
     }
 }
 
-pub(crate) fn is_blank(row: &[String]) -> bool {
+pub(crate) fn is_blank_row(row: &[String]) -> bool {
     row.iter().all(|cell| cell.trim().is_empty())
 }

@@ -1,4 +1,4 @@
-//! The students in a download of Moodle or Canvas. Each gets one row.
+//! Identifies the students in a download from Moodle or Canvas, and picks one file for each.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -7,12 +7,26 @@ use std::sync::LazyLock;
 use raft_play_files::__private::SolutionTaskFit;
 use regex::Regex;
 
-use super::other_tasks::{describe_skipped, find_worse_fits, may_fit};
+use super::other_tasks::{describe_skipped, find_worse_fits, may_fit_task};
 use super::roster::Roster;
 use super::submissions::Submission;
 
-/// Follows the name and the number in each path of Moodle.
-const MOODLE_MARK: &str = "_assignsubmission_";
+/// Follows the name and the ID in each Moodle path, e.g. `Anna Meier_17_assignsubmission_file`.
+const MOODLE_MARKER: &str = "_assignsubmission_";
+
+/// Each platform's pattern for a file or folder name. Group 1 is the name, and group 2 the ID.
+static OWNER_PATTERNS: LazyLock<[(LearningPlatform, Regex); 2]> = LazyLock::new(|| {
+    let compile = |pattern: &str| Regex::new(pattern).expect("a valid pattern");
+    // The ID is optional, because the students without a group share a folder that has none.
+    let moodle = compile(&format!("^(.*?)(?:_([0-9]+))?{MOODLE_MARKER}"));
+    let canvas = compile(r"^(.*?)_(?:(?i:late)_)?([0-9]+)_(?:[0-9]+_|(?:text|link)\.html$)");
+    [
+        (LearningPlatform::Moodle, moodle),
+        (LearningPlatform::Canvas, canvas),
+    ]
+});
+
+/// The system that a download or a gradebook comes from.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LearningPlatform {
@@ -20,11 +34,11 @@ pub enum LearningPlatform {
     Canvas,
 }
 
-/// A student or a group, as the names of the files say.
+/// The student or group that handed in a file, according to its path.
 #[derive(Clone, Debug)]
 pub struct SubmissionOwner {
     pub(crate) platform: LearningPlatform,
-    /// The number of the participant or the group in Moodle, or that of the user in Canvas.
+    /// Moodle's participant or group ID, or Canvas's user ID. 0 for Moodle's default group.
     pub id: u64,
     pub name: String,
     /// True if the teacher must not learn who this is.
@@ -32,114 +46,118 @@ pub struct SubmissionOwner {
 }
 
 impl SubmissionOwner {
-    /// Returns the owner of a path. What a student has handed in comes later in it, so it can't change that.
+    /// Returns the owner that the first matching component of `path` names. Students only control
+    /// the later components, so they can't change the result.
     pub fn of(path: &Path, roster: &Roster) -> Option<Self> {
-        static NAMES: LazyLock<[(LearningPlatform, Regex); 2]> = LazyLock::new(|| {
-            let regex = |pattern: &str| Regex::new(pattern).expect("a valid pattern");
-            [
-                // The students without a group share a folder without a number.
-                (
-                    LearningPlatform::Moodle,
-                    regex(&format!("^(.*?)(?:_([0-9]+))?{MOODLE_MARK}")),
-                ),
-                (
-                    LearningPlatform::Canvas,
-                    regex(r"^(.*?)_(?:(?i:late)_)?([0-9]+)_(?:[0-9]+_|(?:text|link)\.html$)"),
-                ),
-            ]
-        });
+        path.iter()
+            .find_map(|component| Self::parse_path_component(&component.to_string_lossy(), roster))
+    }
 
-        path.iter().find_map(|part| {
-            let part = part.to_string_lossy();
-            let (platform, found) = NAMES
-                .iter()
-                .find_map(|(platform, regex)| Some((*platform, regex.captures(&part)?)))?;
-            let id = found.get(2).map_or(Some(0), |id| id.as_str().parse().ok())?;
-            let name = found[1].to_owned();
+    /// Parses e.g. `Anna Meier_17_assignsubmission_file` from Moodle, or `meieranna_17_4711_hw.ron`
+    /// from Canvas.
+    fn parse_path_component(component: &str, roster: &Roster) -> Option<Self> {
+        let (platform, captures) = OWNER_PATTERNS
+            .iter()
+            .find_map(|(platform, pattern)| Some((*platform, pattern.captures(component)?)))?;
+        let name = captures[1].to_owned();
+        let id = match captures.get(2) {
+            Some(digits) => digits.as_str().parse().ok()?,
+            None => 0,
+        };
 
-            // `hw1_2026_03_anna.ron` looks like a file of Canvas, too. Only the gradebook can tell.
-            let is_plain =
-                !name.is_empty() && !name.contains(|sign: char| sign == '_' || sign.is_ascii_digit());
-            let is_certain = platform == LearningPlatform::Moodle || is_plain || roster.has(platform, id);
-            let is_anonymous = roster.hides(id, &name) || name.ends_with("Participant");
-            is_certain.then_some(Self {
-                platform,
-                id,
-                name,
-                is_anonymous,
-            })
+        // `hw1_2026_03_anna.ron` matches the Canvas pattern too. Only the gradebook can tell.
+        let looks_like_name = !name.is_empty()
+            && !name.contains(|character: char| character == '_' || character.is_ascii_digit());
+        if platform == LearningPlatform::Canvas && !looks_like_name && !roster.has(platform, id) {
+            return None;
+        }
+
+        let is_anonymous = roster.is_anonymous_owner(id, &name) || name.ends_with("Participant");
+        Some(Self {
+            platform,
+            id,
+            name,
+            is_anonymous,
         })
     }
 
-    /// Returns a path for the teacher. Students put their names into the names of their files.
-    pub(crate) fn shown(&self, path: &str) -> String {
-        match path.split_once(MOODLE_MARK).filter(|_| self.is_anonymous) {
-            Some((before, own)) if own.to_lowercase().contains(".ron") => {
-                format!("{before}{MOODLE_MARK}file/*.ron")
-            }
-            Some((before, _)) => format!("{before}{MOODLE_MARK}file/*"),
-            None => path.to_owned(),
+    /// In anonymous marking, replaces the file name in a Moodle path with `*` or `*.ron`, because
+    /// students put their names into file names. Other paths are returned unchanged.
+    pub(crate) fn anonymize_path(&self, path: &str) -> String {
+        if !self.is_anonymous {
+            return path.to_owned();
+        }
+        let Some((owner_part, student_part)) = path.split_once(MOODLE_MARKER) else {
+            return path.to_owned();
+        };
+
+        if student_part.to_lowercase().contains(".ron") {
+            format!("{owner_part}{MOODLE_MARKER}file/*.ron")
+        } else {
+            format!("{owner_part}{MOODLE_MARKER}file/*")
         }
     }
 }
 
-/// Leaves one submission for each student, in the place of the first. `skipped` gets the other files.
-pub(crate) fn one_each(all: Vec<Submission>, skipped: &mut Vec<String>) -> Vec<Submission> {
-    let (mut groups, mut places) = (Vec::<Vec<Submission>>::new(), BTreeMap::new());
-    for submission in all {
-        let new = groups.len();
-        let place = submission.owner.as_ref().map_or(new, |owner| {
-            *places.entry((owner.id, owner.name.clone())).or_insert(new)
-        });
-        groups.resize_with(new.max(place + 1), Vec::new);
-        groups[place].push(submission);
+/// Keeps one submission for each owner, at the position of the owner's first file. The other files
+/// are listed in `skipped`. All files without an owner are kept.
+pub(crate) fn keep_one_per_owner(submissions: Vec<Submission>, skipped: &mut Vec<String>) -> Vec<Submission> {
+    let mut file_groups: Vec<Vec<Submission>> = Vec::new();
+    let mut group_index_by_owner = BTreeMap::new();
+    for submission in submissions {
+        let next_index = file_groups.len();
+        let index = match &submission.owner {
+            Some(owner) => *group_index_by_owner
+                .entry((owner.id, owner.name.clone()))
+                .or_insert(next_index),
+            None => next_index,
+        };
+        if index == next_index {
+            file_groups.push(Vec::new());
+        }
+        file_groups[index].push(submission);
     }
-    groups
+
+    file_groups
         .into_iter()
         .filter_map(|files| choose(files, skipped))
         .collect()
 }
 
-/// Returns the one solution of this task among the files of a student, or else the most telling error.
-pub fn choose(files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submission> {
-    let worse_fits = find_worse_fits(&files.iter().collect::<Vec<_>>());
-    let mut files: Vec<(bool, Submission)> = files
-        .into_iter()
-        .enumerate()
-        .map(|(position, file)| (worse_fits.binary_search(&position).is_ok(), file))
-        .collect();
-    files.sort_by_key(|(is_worse_fit, file)| {
-        (
-            file.script.is_err(),
-            *is_worse_fit,
-            file.is_foreign(),
-            !file.is_meant_as_solution(),
-        )
-    });
+/// One of a student's files.
+struct RankedFile {
+    submission: Submission,
+    /// True if another file of the student fits the task better.
+    is_worse_fit: bool,
+}
 
-    let mut files = files.into_iter();
-    let (_, mut chosen) = files.next()?;
-    let named = |file: &Submission| {
-        format!(
-            "{} names the student `{}`",
-            file.file,
-            file.student().unwrap_or_default()
-        )
-    };
-    if chosen.is_foreign() {
-        chosen.doubts.push(named(&chosen));
+/// Picks the file to grade among the files of one student, and lists the others in `skipped`.
+///
+/// The result holds an error if no file is readable, or if several solutions fit equally well.
+pub fn choose(files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submission> {
+    let mut ranked_files = rank_files(files).into_iter();
+    let mut chosen = ranked_files.next()?.submission;
+    if chosen.names_other_student() {
+        chosen.doubts.push(describe_named_student(&chosen));
     }
 
-    let mut rivals = Vec::new();
-    for (is_worse_fit, other) in files {
+    // Skip the other files, but warn about those that the teacher might want to grade instead.
+    let mut rival_files = Vec::new();
+    for RankedFile {
+        submission: other,
+        is_worse_fit,
+    } in ranked_files
+    {
         match (&chosen.script, &other.script) {
-            (_, Ok(_)) if other.is_foreign() && !chosen.is_foreign() => chosen.doubts.push(named(&other)),
+            (_, Ok(_)) if other.names_other_student() && !chosen.names_other_student() => {
+                chosen.doubts.push(describe_named_student(&other));
+            }
             (_, Ok(_)) if is_worse_fit && other.fit >= Some(SolutionTaskFit::SameContent) => {
                 let doubt = format!("{} may be a solution of this task, too", other.file);
                 chosen.doubts.push(doubt);
             }
             (Ok(first), Ok(second)) if !is_worse_fit && first.script != second.script => {
-                rivals.push(other.file.clone());
+                rival_files.push(other.file.clone());
             }
             (Ok(_), Err(error)) if other.is_meant_as_solution() => {
                 chosen.doubts.push(format!("another file can't be read: {error}"));
@@ -154,8 +172,9 @@ pub fn choose(files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submi
         }
     }
 
-    if let Some(rival) = rivals.first() {
-        let problem = if may_fit(&chosen) {
+    // Different solutions fit equally well, so the teacher must choose.
+    if let Some(rival) = rival_files.first() {
+        let problem = if may_fit_task(&chosen) {
             format!("{rival} is another solution of the same student. Keep one of them")
         } else {
             "all readable solutions of this student are for other tasks. Ask for the right file".to_owned()
@@ -163,4 +182,39 @@ pub fn choose(files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submi
         chosen.script = Err(format!("{}: {problem}", chosen.file));
     }
     Some(chosen)
+}
+
+/// Sorts a student's files so that the most likely solution of this task comes first.
+fn rank_files(files: Vec<Submission>) -> Vec<RankedFile> {
+    let worse_fits = find_worse_fits(&files.iter().collect::<Vec<_>>());
+    let mut ranked_files = Vec::new();
+    for (position, submission) in files.into_iter().enumerate() {
+        let is_worse_fit = worse_fits.binary_search(&position).is_ok();
+        ranked_files.push(RankedFile {
+            submission,
+            is_worse_fit,
+        });
+    }
+
+    // The key lists a file's flaws, the most serious first. `false` sorts before `true`.
+    ranked_files.sort_by_key(
+        |RankedFile {
+             submission,
+             is_worse_fit,
+         }| {
+            (
+                submission.script.is_err(),
+                *is_worse_fit,
+                submission.names_other_student(),
+                !submission.is_meant_as_solution(),
+            )
+        },
+    );
+    ranked_files
+}
+
+/// Returns e.g. ``hw.ron names the student `Ben` ``.
+fn describe_named_student(submission: &Submission) -> String {
+    let student = submission.student().unwrap_or_default();
+    format!("{} names the student `{student}`", submission.file)
 }

@@ -1,4 +1,5 @@
-//! The comment beside a grade. Its brackets separate it from the teacher's words, so that a later run can replace it.
+//! The comment that we write into a gradebook's feedback cell. Square brackets separate it from the
+//! teacher's text, so that a later run can replace it.
 
 use std::ops::Range;
 use std::sync::LazyLock;
@@ -10,81 +11,123 @@ use crate::grade::graded::GradedSolution;
 use crate::grade::line_of;
 use crate::grade::marks::MarkOutcome;
 
-/// The points at the beginning of a comment. It is stored in gradebooks, so it must not change.
-static POINTS: LazyLock<Regex> = LazyLock::new(|| {
+/// Matches a comment such as `[3 of 4 points. Missed: S2 leads.]`. The groups are the opening
+/// bracket, the earned points, the possible points and the closing bracket. Both brackets are
+/// optional. Comments are stored in gradebooks, so this format must not change.
+static COMMENT_PATTERN: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(\[)?(\d[\d.]*) of (\d[\d.]*) points\.(?:[^\[\]]*(\]))?").expect("a valid pattern")
 });
 
-/// The comment of an earlier run.
+/// A comment that an earlier run wrote into a feedback cell.
 pub(super) struct PreviousGradeComment {
-    /// Its place in the cell. `None` if it has no brackets, and its end is unclear.
-    pub(super) place: Option<Range<usize>>,
-    /// The part of all points that it gives.
-    pub(super) share: f64,
+    /// Its byte range in the cell. `None` if it has no brackets, so that its end is unclear.
+    pub(super) range: Option<Range<usize>>,
+    /// The earned points that it states, as a fraction of the possible points.
+    pub(super) earned_fraction: f64,
 }
 
 impl PreviousGradeComment {
-    pub(super) fn find(cell: &str, graded: &GradedSolution) -> Option<Self> {
-        // Release 0.1.4 wrote no brackets. Its comment is still known if it is the same as today.
-        let is_known = |graded: &GradedSolution| {
-            let text = text_of(graded);
-            let start = cell.find(&text).filter(|start| !cell[..*start].ends_with('['))?;
-            Some(Self {
-                place: Some(start..start + text.len()),
-                share: graded.points().share(),
-            })
-        };
-        let [_, _, possible] = graded.points().cells();
-        let any = POINTS.captures_iter(cell).filter_map(|found| {
-            let has_brackets = found.get(1).is_some() && found.get(4).is_some();
-            (has_brackets || found[3] == *possible).then_some(Self {
-                place: has_brackets.then(|| found.get_match().range()),
-                share: found[2].parse::<f64>().ok()? / found[3].parse::<f64>().ok()?,
-            })
-        });
+    /// Finds our comment in a feedback cell. Prefers a comment whose range is known.
+    pub(super) fn find_in_cell(cell: &str, graded: &GradedSolution) -> Option<Self> {
+        Self::find_identical_without_brackets(cell, graded)
+            .or_else(|| Self::find_identical_without_brackets(cell, &graded.without_teacher_marks()))
+            .or_else(|| Self::find_by_pattern(cell, graded))
+    }
 
-        let known = is_known(graded).into_iter().chain(is_known(&graded.unmarked()));
-        known.chain(any).min_by_key(|earlier| earlier.place.is_none())
+    /// Finds a comment of release 0.1.4, which wrote no brackets. Its range is only known if its
+    /// text is exactly what we would write for `graded`.
+    fn find_identical_without_brackets(cell: &str, graded: &GradedSolution) -> Option<Self> {
+        let comment = format_comment(graded);
+        let start = cell.find(&comment)?;
+        if cell[..start].ends_with('[') {
+            return None;
+        }
+
+        Some(Self {
+            range: Some(start..start + comment.len()),
+            earned_fraction: graded.points().earned_fraction(),
+        })
+    }
+
+    /// Returns the first comment in brackets. If there is none, returns the first text like
+    /// `3 of 4 points.` that has the possible points of this task.
+    fn find_by_pattern(cell: &str, graded: &GradedSolution) -> Option<Self> {
+        let [_, _, task_possible_points] = graded.points().cells();
+
+        let mut first_without_brackets = None;
+        for captures in COMMENT_PATTERN.captures_iter(cell) {
+            let (Ok(earned), Ok(possible)) = (captures[2].parse::<f64>(), captures[3].parse::<f64>()) else {
+                continue;
+            };
+            let earned_fraction = earned / possible;
+
+            let has_brackets = captures.get(1).is_some() && captures.get(4).is_some();
+            if has_brackets {
+                let range = Some(captures.get_match().range());
+                return Some(Self {
+                    range,
+                    earned_fraction,
+                });
+            }
+            if first_without_brackets.is_none() && captures[3] == *task_possible_points {
+                first_without_brackets = Some(Self {
+                    range: None,
+                    earned_fraction,
+                });
+            }
+        }
+        first_without_brackets
     }
 }
 
-/// Returns the cell with the comment in place of the earlier one, or else after the teacher's words.
-pub(super) fn entered(cell: &str, graded: &GradedSolution, earlier: Option<Range<usize>>) -> String {
-    let comment = format!("[{}]", text_of(graded).replace('[', "(").replace(']', ")"));
-    match earlier {
-        Some(place) => format!("{}{comment}{}", &cell[..place.start], &cell[place.end..]),
+/// Returns the feedback cell with our comment. It replaces the previous comment if there is one,
+/// and otherwise follows the teacher's text.
+pub(super) fn insert_or_replace_comment(
+    cell: &str,
+    graded: &GradedSolution,
+    previous_comment: Option<Range<usize>>,
+) -> String {
+    // Square brackets inside the comment would hide its end from a later run.
+    let text = format_comment(graded).replace('[', "(").replace(']', ")");
+    let comment = format!("[{text}]");
+
+    match previous_comment {
+        Some(range) => format!("{}{comment}{}", &cell[..range.start], &cell[range.end..]),
         None if cell.is_empty() => comment,
         None => format!("{cell} {comment}"),
     }
 }
 
-/// Tells the student the points and what was missed, in HTML. It never names the right answer.
-fn text_of(graded: &GradedSolution) -> String {
+/// Returns the feedback for the student as HTML, e.g. `3 of 4 points. Missed: S2 leads.` It never
+/// reveals the right answer.
+fn format_comment(graded: &GradedSolution) -> String {
     let grade = &graded.grade;
-    let mut parts = vec![graded.points().for_student()];
-    parts.extend(
-        grade
-            .faults
-            .iter()
-            .map(|fault| format!("No points for the goals: {fault}.")),
-    );
+    let mut sentences = vec![graded.points().format_for_student()];
 
-    let missed = grade.goals.iter().filter(|goal| !goal.is_met);
-    parts.extend(missed.map(|goal| format!("Missed: {}.", goal.goal)));
+    for fault in &grade.faults {
+        sentences.push(format!("No points for the goals: {fault}."));
+    }
+    for missed_goal in grade.goals.iter().filter(|goal| !goal.is_met) {
+        sentences.push(format!("Missed: {}.", missed_goal.goal));
+    }
 
-    for (place, mark) in graded.marks()[grade.goals.len()..].iter().enumerate() {
-        if let Some(marked) = graded.marked.get(&place) {
-            let text = format!(
+    // The marks of the questions follow those of the goals.
+    let marks = graded.marks();
+    let question_marks = &marks[grade.goals.len()..];
+    for (index, mark) in question_marks.iter().enumerate() {
+        if let Some(teacher_mark) = graded.teacher_marks.get(&index) {
+            let sentence = format!(
                 "Question {}: {} of {}. {}",
-                place + 1,
-                marked.points,
+                index + 1,
+                teacher_mark.points,
                 mark.points,
-                marked.comment
+                teacher_mark.comment
             );
-            parts.push(text.trim_end().to_owned());
+            sentences.push(sentence.trim_end().to_owned());
         } else if mark.outcome == MarkOutcome::Failed {
-            parts.push(format!("Missed: {}", mark.name));
+            sentences.push(format!("Missed: {}", mark.name));
         }
     }
-    encode_text(&line_of(&parts.join(" "))).into_owned()
+
+    encode_text(&line_of(&sentences.join(" "))).into_owned()
 }

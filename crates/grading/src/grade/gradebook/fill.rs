@@ -6,43 +6,43 @@ use super::comment::{self, PreviousGradeComment};
 use super::{Gradebook, GradebookColumns, MaxGradeSource};
 use crate::grade::graded::{GradedSolution, SubmissionGradeRow};
 use crate::grade::line_of;
-use crate::grade::roster::{AuthorNameMatch, RosterPerson};
+use crate::grade::roster::{AuthorNameMatch, Roster, RosterPerson};
 
 /// What the teacher must know after the grades are entered.
 #[derive(Default)]
 pub struct GradebookFillReport {
     pub remarks: Vec<String>,
-    /// A sentence for each submission that has no place in the gradebook.
+    /// An error message for each submission that has no row in the gradebook, or whose row has no
+    /// valid maximum.
     pub lost: Vec<String>,
     /// True if some grade is left to the teacher.
     pub needs_person: bool,
-    /// The number of grades that were entered.
-    entered: usize,
+    entered_grade_count: usize,
 }
 
-/// Why a cell stays as it was.
+/// Why a grade is not entered, and left to the teacher.
 #[derive(Debug, thiserror::Error)]
 enum GradeWithheldReason<'a> {
     #[error("it is a solution of another task, or an edited copy")]
     OtherTask,
     #[error("it has the name of a classmate")]
-    Classmate,
+    ClassmateName,
     #[error("it does not begin as the task does for the name in it, so it may be an edited copy")]
     OtherStart,
     #[error("the name in it is not that of its student")]
-    Stranger,
+    StrangerName,
     #[error("{0} has the same name and the same commands")]
-    Copy(&'a str),
+    PossibleCopyOf(&'a str),
     #[error("another submission belongs to the same student, or to a member of the same group")]
-    Second,
+    SeveralSubmissions,
     #[error("{0}")]
     Unrepeatable(&'a str),
     #[error("an answer is unclear. --answers lets you mark it")]
-    Unclear,
+    UnclearAnswer,
     #[error("Moodle has locked this grade")]
     Locked,
     #[error("its comment has other points. Delete these from the comment")]
-    OtherPoints,
+    CommentHasOtherPoints,
 }
 
 /// A submission, and the people who get its grade.
@@ -52,236 +52,311 @@ struct SubmissionRecipients<'a> {
 }
 
 impl Gradebook {
-    /// Fills in the points, scaled to the maximum. With `only_final`, a grade waits for all its marks.
-    /// With `replaces`, it also takes the place of a grade that may be the teacher's.
+    /// Fills in the points, scaled to the gradebook's maximum.
+    ///
+    /// With `only_final`, a solution gets no grade until all its answers are marked. With
+    /// `overwrite`, grades that the teacher may have entered are replaced too.
     pub fn fill(
         &mut self,
         rows: &[SubmissionGradeRow],
         only_final: bool,
-        replaces: bool,
+        overwrite: bool,
     ) -> GradebookFillReport {
         let mut report = GradebookFillReport::default();
-        let mut claims = Vec::new();
-        for row in rows {
-            match self.roster.find(row.owner.as_ref()) {
-                Ok(people) => claims.push(SubmissionRecipients { row, people }),
-                Err(mismatch) => {
-                    report
-                        .lost
-                        .push(format!("{}: {mismatch}{}", line_of(&row.file), worth(row)));
-                }
+        let submissions = match_rows_to_roster(rows, &self.roster, &mut report);
+
+        // Index the submissions, to detect students with several of them, and copies.
+        let mut submission_count_by_row = BTreeMap::<usize, usize>::new();
+        let mut submissions_by_author = BTreeMap::<_, Vec<&SubmissionRecipients<'_>>>::new();
+        for submission in &submissions {
+            for person in &submission.people {
+                *submission_count_by_row.entry(person.row).or_default() += 1;
+            }
+            if let Some(author) = &submission.row.author {
+                submissions_by_author.entry(author).or_default().push(submission);
             }
         }
 
-        let mut claims_of_row = BTreeMap::<usize, usize>::new();
-        let mut by_author = BTreeMap::<_, Vec<&SubmissionRecipients<'_>>>::new();
-        for claim in &claims {
-            for person in &claim.people {
-                *claims_of_row.entry(person.row).or_default() += 1;
-            }
-            if let Some(author) = &claim.row.author {
-                by_author.entry(author).or_default().push(claim);
-            }
-        }
-
-        let mut open = 0;
-        for claim @ SubmissionRecipients { row, people } in &claims {
+        let mut students_with_open_points = 0;
+        for submission in &submissions {
+            let SubmissionRecipients { row, people } = submission;
             let graded = match &row.result {
                 Ok(graded) => graded,
                 Err(error) => {
-                    report.leave(error);
+                    report.leave_to_teacher(error);
                     continue;
                 }
             };
-            let namesakes = row.author.as_ref().map_or(&[][..], |author| &by_author[author]);
-            let is_second = people.iter().any(|person| claims_of_row[&person.row] > 1);
-            let reason = is_second
-                .then_some(GradeWithheldReason::Second)
-                .or_else(|| claim.doubt(graded, namesakes));
-            match reason {
-                Some(GradeWithheldReason::Unclear) if only_final => {}
+
+            // Withhold the grade if there is any doubt about it.
+            let same_author: &[_] = match &row.author {
+                Some(author) => &submissions_by_author[author],
+                None => &[],
+            };
+            let has_several_submissions = people
+                .iter()
+                .any(|person| submission_count_by_row[&person.row] > 1);
+            let reason_to_withhold = if has_several_submissions {
+                Some(GradeWithheldReason::SeveralSubmissions)
+            } else {
+                submission.find_reason_to_withhold(graded, same_author)
+            };
+            match reason_to_withhold {
+                None => {}
+                // The teacher already has the marking table, so this only counts as open points.
+                Some(GradeWithheldReason::UnclearAnswer) if only_final => {}
                 Some(reason) => {
-                    report.leave(&format!("{}: {reason}{}", row.file, worth(row)));
+                    report.leave_to_teacher(&format!("{}: {reason}{}", row.file, format_points_suffix(row)));
                     continue;
                 }
-                None => {}
             }
 
-            if graded.points().is_open() {
-                open += people.len();
+            if graded.points().has_open_points() {
+                students_with_open_points += people.len();
                 if only_final {
                     continue;
                 }
             }
             for person in people {
-                self.columns.enter(
-                    &mut self.sheet.rows[person.row],
-                    &row.file,
-                    graded,
-                    replaces,
-                    &mut report,
-                );
+                let cells = &mut self.sheet.rows[person.row];
+                self.columns
+                    .enter_grade(cells, &row.file, graded, overwrite, &mut report);
             }
         }
 
-        report.sum_up(self.roster.people.len() - claims_of_row.len(), open, only_final);
+        let students_without_submission = self.roster.people.len() - submission_count_by_row.len();
+        report.add_summary(students_without_submission, students_with_open_points, only_final);
         report
     }
 }
 
+/// Pairs each row with the people who get its grade. Rows that match nobody go into `report`.
+fn match_rows_to_roster<'a>(
+    rows: &'a [SubmissionGradeRow],
+    roster: &'a Roster,
+    report: &mut GradebookFillReport,
+) -> Vec<SubmissionRecipients<'a>> {
+    let mut submissions = Vec::new();
+    for row in rows {
+        match roster.find(row.owner.as_ref()) {
+            Ok(people) => submissions.push(SubmissionRecipients { row, people }),
+            Err(mismatch) => {
+                let error = format!("{}: {mismatch}{}", line_of(&row.file), format_points_suffix(row));
+                report.lost.push(error);
+            }
+        }
+    }
+    submissions
+}
+
 impl GradebookFillReport {
-    fn leave(&mut self, reason: &str) {
+    /// Records that a grade was withheld, and that the teacher must decide it.
+    fn leave_to_teacher(&mut self, reason: &str) {
         self.needs_person = true;
         self.remarks
             .push(format!("no points yet, you must decide: {}", line_of(reason)));
     }
 
-    fn sum_up(&mut self, missing: usize, open: usize, only_final: bool) {
-        self.remarks
-            .push(format!("{} of the students got a grade", self.entered));
-        if missing > 0 {
-            let what = if self.lost.is_empty() {
+    /// Adds the closing remarks, e.g. `12 of the students got a grade`.
+    fn add_summary(
+        &mut self,
+        students_without_submission: usize,
+        students_with_open_points: usize,
+        only_final: bool,
+    ) {
+        self.remarks.push(format!(
+            "{} of the students got a grade",
+            self.entered_grade_count
+        ));
+
+        if students_without_submission > 0 {
+            // An unmatched file may belong to one of these students.
+            let situation = if self.lost.is_empty() {
                 "have handed in nothing"
             } else {
                 "have no file that is certainly theirs"
             };
             self.remarks.push(format!(
-                "{missing} of the students {what}. Their cells stay as they are"
+                "{students_without_submission} of the students {situation}. Their cells stay as they are"
             ));
         }
-        if open > 0 && only_final {
+
+        if students_with_open_points == 0 {
+            return;
+        }
+        if only_final {
             self.needs_person = true;
             self.remarks.push(format!(
-                "{open} of the rows get no grade until you have marked their answers"
+                "{students_with_open_points} of the rows get no grade until you have marked their answers"
             ));
-        } else if open > 0 {
+        } else {
             self.remarks.push(format!(
-                "{open} of the rows are not final. To mark their open answers, add --answers answers.csv"
+                "{students_with_open_points} of the rows are not final. To mark their open answers, \
+                 add --answers answers.csv"
             ));
         }
     }
 }
 
 impl<'a> SubmissionRecipients<'a> {
-    /// `namesakes` are the submissions with the same name in them.
-    fn doubt(&self, graded: &'a GradedSolution, namesakes: &[&Self]) -> Option<GradeWithheldReason<'a>> {
-        if graded.is_of_other_task {
+    /// Returns why the teacher must look at this submission before it gets a grade, or `None`.
+    /// `same_author` has all submissions that contain the same student name.
+    fn find_reason_to_withhold(
+        &self,
+        graded: &'a GradedSolution,
+        same_author: &[&Self],
+    ) -> Option<GradeWithheldReason<'a>> {
+        if graded.is_for_other_task {
             return Some(GradeWithheldReason::OtherTask);
         }
         if graded.has_other_start {
             return Some(GradeWithheldReason::OtherStart);
         }
         match self.row.name_match {
-            AuthorNameMatch::Classmate => return Some(GradeWithheldReason::Classmate),
-            AuthorNameMatch::Stranger => return Some(GradeWithheldReason::Stranger),
+            AuthorNameMatch::Classmate => return Some(GradeWithheldReason::ClassmateName),
+            AuthorNameMatch::Stranger => return Some(GradeWithheldReason::StrangerName),
             AuthorNameMatch::Own | AuthorNameMatch::Unknown => {}
         }
-
-        // Moodle 3 gives each member of a group a copy of its file.
-        let own = self.people[0];
-        let is_shared = self
-            .row
-            .owner
-            .as_ref()
-            .is_some_and(|owner| own.group_of(owner).is_some());
-        let is_partner = |other: &RosterPerson| other.row == own.row || is_shared && other.group == own.group;
-        for Self { row, people } in namesakes {
-            let is_equal = row
-                .result
-                .as_ref()
-                .is_ok_and(|other| other.commands == graded.commands);
-            if is_partner(people[0]) {
-                continue;
-            }
-            if row.name_match < self.row.name_match {
-                return Some(GradeWithheldReason::Classmate);
-            } else if row.name_match == self.row.name_match && is_equal {
-                return Some(GradeWithheldReason::Copy(&row.file));
-            }
+        if let Some(reason) = self.find_sign_of_copying(graded, same_author) {
+            return Some(reason);
         }
 
-        let reason = graded
-            .grade
-            .unrepeatable
-            .as_deref()
-            .map_or(GradeWithheldReason::Unclear, GradeWithheldReason::Unrepeatable);
-        graded.verdict().is_none().then_some(reason)
+        if graded.verdict().is_some() {
+            return None;
+        }
+        match &graded.grade.unrepeatable {
+            Some(explanation) => Some(GradeWithheldReason::Unrepeatable(explanation)),
+            None => Some(GradeWithheldReason::UnclearAnswer),
+        }
+    }
+
+    /// Compares this submission with those of other students that contain the same name.
+    fn find_sign_of_copying(
+        &self,
+        graded: &GradedSolution,
+        same_author: &[&Self],
+    ) -> Option<GradeWithheldReason<'a>> {
+        let submitter = self.people[0];
+        let owner = self.row.owner.as_ref();
+        let is_group_submission = owner.is_some_and(|owner| submitter.find_submitting_group(owner).is_some());
+
+        for other in same_author {
+            // Moodle 3 gives each member of a group a copy of the group's file.
+            let other_submitter = other.people[0];
+            let is_same_person = other_submitter.row == submitter.row;
+            let is_teammate = is_group_submission && other_submitter.group == submitter.group;
+            if is_same_person || is_teammate {
+                continue;
+            }
+
+            let name_fits_other_better = other.row.name_match < self.row.name_match;
+            if name_fits_other_better {
+                return Some(GradeWithheldReason::ClassmateName);
+            }
+            if other.row.name_match == self.row.name_match
+                && let Ok(other_graded) = &other.row.result
+                && other_graded.commands == graded.commands
+            {
+                return Some(GradeWithheldReason::PossibleCopyOf(&other.row.file));
+            }
+        }
+        None
     }
 }
 
 impl GradebookColumns {
-    /// Enters a grade into the cells of one student.
-    fn enter(
+    /// Writes the grade and its comment into one student's row, or adds to `report` why it can't.
+    fn enter_grade(
         &self,
         cells: &mut [String],
         file: &str,
         graded: &GradedSolution,
-        replaces: bool,
+        overwrite: bool,
         report: &mut GradebookFillReport,
     ) {
         let file = line_of(file);
-        if self.lock.is_some_and(|place| cells[place].trim() == "No") {
-            return report.leave(&format!("{file}: {}", GradeWithheldReason::Locked));
+        let is_locked = self
+            .can_be_changed
+            .is_some_and(|column| cells[column].trim() == "No");
+        if is_locked {
+            report.leave_to_teacher(&format!("{file}: {}", GradeWithheldReason::Locked));
+            return;
         }
-        let maximum = match &self.maximum {
-            MaxGradeSource::ForAll(maximum) => maximum,
-            MaxGradeSource::InColumn(place) => &cells[*place],
+
+        // Scale the points to the gradebook's maximum, and use its decimal separator.
+        let maximum_text = match &self.maximum {
+            MaxGradeSource::SameForAll(text) => text,
+            MaxGradeSource::InColumn(column) => &cells[*column],
         };
-        let Some(most) = number(maximum).filter(|most| *most > 0.0) else {
-            return report.lost.push(format!(
+        let Some(maximum) = parse_decimal(maximum_text).filter(|maximum| *maximum > 0.0) else {
+            report.lost.push(format!(
                 "{file}: the maximum `{}` is no number of points",
-                line_of(maximum)
+                line_of(maximum_text)
             ));
+            return;
         };
-        let sign = if maximum.contains(',') { "," } else { "." };
-        let scaled = |share: f64| format!("{:.2}", most * share).replace('.', sign);
-        let grade = scaled(graded.points().share());
+        let separator = if maximum_text.contains(',') { "," } else { "." };
+        let format_grade = |fraction: f64| format!("{:.2}", maximum * fraction).replace('.', separator);
+        let new_grade = format_grade(graded.points().earned_fraction());
 
-        // A grade is ours to replace if it has the points of our comment beside it.
-        let earlier = self
+        // An existing grade is ours to replace if it agrees with our comment beside it.
+        let old_grade = line_of(cells[self.grade].trim());
+        let old_value = parse_decimal(&old_grade);
+        let previous_comment = self
             .feedback
-            .and_then(|place| PreviousGradeComment::find(&cells[place], graded));
-        let given = line_of(cells[self.grade].trim());
-        let is_ours = earlier
-            .as_ref()
-            .is_some_and(|own| own.place.is_some() && number(&given) == number(&scaled(own.share)));
-        let differs = !["", "-"].contains(&&*given) && number(&given) != number(&grade);
-        if differs && !is_ours && !replaces {
-            // Without comments, as in Canvas, nothing tells the teacher's grade from an earlier one of ours.
-            report.needs_person |= self.feedback.is_none();
-            let remark =
-                format!("kept the grade {given} of {file}. Empty its cell, or add --replace, to get {grade}");
-            return report.remarks.push(remark);
+            .and_then(|column| PreviousGradeComment::find_in_cell(&cells[column], graded));
+        let is_old_grade_ours = previous_comment.as_ref().is_some_and(|comment| {
+            comment.range.is_some() && old_value == parse_decimal(&format_grade(comment.earned_fraction))
+        });
+        let has_old_grade = !old_grade.is_empty() && old_grade != "-";
+        let changes_grade = has_old_grade && old_value != parse_decimal(&new_grade);
+        if changes_grade && !is_old_grade_ours && !overwrite {
+            // Without a feedback column, as in Canvas, we can't tell the teacher's grade from an
+            // earlier one of ours.
+            if self.feedback.is_none() {
+                report.needs_person = true;
+            }
+            report.remarks.push(format!(
+                "kept the grade {old_grade} of {file}. Empty its cell, or add --replace, to get {new_grade}"
+            ));
+            return;
         }
-        if earlier.as_ref().is_some_and(|own| own.place.is_none()) {
-            return report.leave(&format!(
-                "{file}: {} (grade: {grade})",
-                GradeWithheldReason::OtherPoints
+
+        // A comment whose end is unclear can't be replaced.
+        if previous_comment
+            .as_ref()
+            .is_some_and(|comment| comment.range.is_none())
+        {
+            let reason = GradeWithheldReason::CommentHasOtherPoints;
+            report.leave_to_teacher(&format!("{file}: {reason} (grade: {new_grade})"));
+            return;
+        }
+
+        if changes_grade {
+            report.remarks.push(format!(
+                "changed the grade of {file} from {old_grade} to {new_grade}"
             ));
         }
-
-        if differs {
-            report
-                .remarks
-                .push(format!("changed the grade of {file} from {given} to {grade}"));
-        }
-        cells[self.grade] = grade;
-        report.entered += 1;
-        if let Some(place) = self.feedback {
-            cells[place] = comment::entered(&cells[place], graded, earlier.and_then(|own| own.place));
+        cells[self.grade] = new_grade;
+        report.entered_grade_count += 1;
+        if let Some(column) = self.feedback {
+            let previous_range = previous_comment.and_then(|comment| comment.range);
+            cells[column] = comment::insert_or_replace_comment(&cells[column], graded, previous_range);
         }
     }
 }
 
-fn number(text: &str) -> Option<f64> {
+/// Parses a finite number with a decimal point or comma, e.g. `7.5` or `7,5`.
+fn parse_decimal(text: &str) -> Option<f64> {
     let number: f64 = text.trim().replace(',', ".").parse().ok()?;
     number.is_finite().then_some(number)
 }
 
-/// Tells the teacher the points of a solution that she may want to enter herself.
-fn worth(row: &SubmissionGradeRow) -> String {
-    let graded = row.result.as_ref().ok().filter(|graded| !graded.is_of_other_task);
-    graded
-        .map(|graded| format!(" (points: {})", graded.points()))
-        .unwrap_or_default()
+/// Returns e.g. ` (points: 3 of 4)`, so that the teacher can enter a withheld grade by hand. Empty
+/// if the file is not a solution of this task.
+fn format_points_suffix(row: &SubmissionGradeRow) -> String {
+    match &row.result {
+        Ok(graded) if !graded.is_for_other_task => format!(" (points: {})", graded.points()),
+        Ok(_) | Err(_) => String::new(),
+    }
 }
