@@ -76,7 +76,7 @@ pub use crate::released::cli::{Cli, Task, perform};
 use raft_simulator::playground::HostKind;
 
 #[cfg(feature = "tui")]
-use self::screen::{screen, shelf_for, show};
+use self::screen::{open_configured_shelf, run_screen_or_prompt, show_saved_run};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -146,7 +146,7 @@ pub enum Format {
 }
 
 /// Prints a warning to standard error, and ignores write errors.
-fn warn(message: &str) {
+fn print_warning(message: &str) {
     let _ = writeln!(io::stderr(), "raft-play: warning: {message}");
 }
 
@@ -154,7 +154,7 @@ fn warn(message: &str) {
 
 #[cfg(not(feature = "tui"))]
 #[expect(clippy::extra_unused_type_parameters, reason = "the real one needs it")]
-fn screen<M>(
+fn run_screen_or_prompt<M>(
     _: raft_play_files::save::Shelf,
     _: &ScreenArgs,
     _: start::RunStartSpec,
@@ -164,7 +164,7 @@ fn screen<M>(
 }
 
 #[cfg(not(feature = "tui"))]
-fn shelf_for(
+fn open_configured_shelf(
     _: &raft_simulator::__private::MachineVtable,
     _: &ScreenArgs,
 ) -> Result<raft_play_files::save::Shelf, CliError> {
@@ -172,7 +172,7 @@ fn shelf_for(
 }
 
 #[cfg(not(feature = "tui"))]
-fn show(_: impl Into<raft_play_files::save::SavedRun>) -> Result<ExitCode, CliError> {
+fn show_saved_run(_: impl Into<raft_play_files::save::SavedRun>) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
 }
 

@@ -169,7 +169,7 @@ impl Case {
 impl Experiment {
     /// Returns a warning if a case inherits settings from an earlier `start`. Release 0.1.5 gave
     /// such a case the default settings, so its results can differ.
-    pub(crate) fn remark_on_settings(&self) -> Option<String> {
+    pub(crate) fn format_inherited_settings_warning(&self) -> Option<String> {
         let mut inheriting_cases = self.cases.iter().filter(|case| !case.inherited.is_empty());
         let first_case = inheriting_cases.next()?;
         let other_cases_note = match inheriting_cases.count() {
@@ -214,7 +214,10 @@ impl Experiment {
 
         // A rehearsal is needed only if the meaning of a command depends on the cluster's state.
         let schedule = self.schedule_commands(case, seed, save.image.now);
-        let fixed_commands: Option<Vec<_>> = schedule.iter().map(TimedStoredCommand::released).collect();
+        let fixed_commands: Option<Vec<_>> = schedule
+            .iter()
+            .map(TimedStoredCommand::to_timed_command)
+            .collect();
         let commands = match fixed_commands {
             Some(commands) => commands,
             None => self.resolve_commands(&save, &schedule, case)?,
@@ -265,10 +268,10 @@ impl Experiment {
             problem,
         };
 
-        let rehearsal = Rehearsal::of(start).map_err(|error| to_save_error(error.to_string()))?;
+        let rehearsal = Rehearsal::from_save(start).map_err(|error| to_save_error(error.to_string()))?;
         rehearsal
-            .named(case.labels().names().clone())
-            .resolve(schedule)
+            .with_server_names(case.labels().names().clone())
+            .resolve_script_lines(schedule)
             .map_err(|error| to_save_error(error.to_string()))
     }
 }

@@ -102,7 +102,7 @@ pub mod __private {
     pub use crate::cli::hints::corrected;
     #[cfg(feature = "tui")]
     pub use crate::cli::play::play_with;
-    pub use crate::cli::synonyms::matches_of;
+    pub use crate::cli::synonyms::parse_args_with_synonyms;
 }
 
 /// The crate [`raft_consensus`].

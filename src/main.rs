@@ -9,7 +9,7 @@ use clap::builder::PossibleValue;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, CommandFactory as _, FromArgMatches as _};
 use linearizability::nearest::nearest;
-use raft_play::__private::{corrected, matches_of};
+use raft_play::__private::{corrected, parse_args_with_synonyms};
 use raft_play::cli::{CliError, CommandLine};
 use raft_play_files::save::SaveError;
 
@@ -59,7 +59,7 @@ fn main() -> ExitCode {
     }
 
     let args: Vec<OsString> = std::env::args_os().collect();
-    let (matches, translated_args) = match matches_of(&command, args.clone()) {
+    let (matches, translated_args) = match parse_args_with_synonyms(&command, args.clone()) {
         Ok(parsed) => parsed,
         Err(error) => exit_with_parse_error(&command, &args, error),
     };

@@ -11,6 +11,6 @@ pub(crate) fn counted(count: impl std::fmt::Display, noun: &str) -> String {
 }
 
 /// Quotes a name or path if necessary, so that the user can copy it into a shell as one argument.
-pub(crate) fn shell_word(path: impl AsRef<Path>) -> String {
+pub(crate) fn quote_for_shell(path: impl AsRef<Path>) -> String {
     SHELL.quote(&path.as_ref().to_string_lossy())
 }

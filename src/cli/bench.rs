@@ -30,7 +30,7 @@ equal at the end, or the benchmark fails. A warm-up of up to 0.4 s is not counte
 #[derive(Clone, Debug, Args)]
 pub struct BenchArgs {
     /// Number of servers, 1 to 25
-    #[arg(long, short, value_name = "N", default_value = "3", value_parser = values::nodes)]
+    #[arg(long, short, value_name = "N", default_value = "3", value_parser = values::parse_node_count)]
     pub nodes: u64,
     /// Size of a command
     #[arg(long, value_name = "BYTES", default_value_t = 16, value_parser = clap::value_parser!(u32).range(8..=1 << 20))]
@@ -154,7 +154,7 @@ impl BenchArgs {
 }
 
 /// Runs one benchmark, or a whole series with `--table`. Prints one line of JSON for each result.
-pub(super) fn bench(args: &BenchArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run_benchmarks(args: &BenchArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let workload = args.to_workload();
     if !args.table {
         measure_and_print(args, &workload, out)?;

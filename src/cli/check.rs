@@ -8,11 +8,11 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::__private::labels_in;
-use raft_play_files::__private::language::ambiguities_in;
+use raft_play_files::__private::language::describe_ambiguous_claims;
 use raft_play_files::__private::lookup::check_scene_files;
 use raft_play_files::__private::slides::{
-    AuthorFinding, FirstSlideMoment, SlideContentProblem, check_scene, check_script, has_marks, line_of_note,
-    write_lesson,
+    AuthorFinding, FirstSlideMoment, SlideContentProblem, check_scene, check_script, find_scene_note_line,
+    has_exportable_bookmarks, write_lesson,
 };
 use raft_play_files::lecture::Lecture;
 use raft_play_files::lesson::Step;
@@ -54,7 +54,7 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "FILE")]
     commands: Option<PathBuf>,
     /// For a script: the number of servers [default: 5]
-    #[arg(long, short, value_name = "N", value_parser = values::nodes)]
+    #[arg(long, short, value_name = "N", value_parser = values::parse_node_count)]
     nodes: Option<u64>,
     /// Random seed [default: 1 for a new cluster]
     #[arg(long, value_name = "S")]
@@ -83,9 +83,9 @@ struct DocumentFindings {
 }
 
 /// Checks the file that `args` names and prints the findings. With `--slides`, also exports slides.
-pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run_check_command(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let save_limit_mib = BYTES_MAX >> 20;
-    let shelf = start::shelf(MachineVtable::key_value(), save_limit_mib);
+    let shelf = start::open_shelf(MachineVtable::key_value(), save_limit_mib);
     let start_args = StartArgs {
         file: args.file.as_deref(),
         open: args.open.clone(),
@@ -97,7 +97,7 @@ pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, 
     };
 
     // A file that can't start a run comes back with a suggestion of the subcommand that reads it.
-    let start = match RunStartSpec::read(&shelf, start_args)? {
+    let start = match RunStartSpec::from_args(&shelf, start_args)? {
         Ok(start) => start,
         Err(suggestion) if suggestion.command == "experiment" && args.slides.is_none() => {
             let document = check_experiment(&suggestion.file, args, out)?;
@@ -115,7 +115,7 @@ pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, 
         _ if start.commands.is_some() => vec![check_script_file(&shelf, start, out)?],
         RunSubject::Task(task) => return grade::check_task(&task, args.open.student.as_deref(), out),
         RunSubject::Slides(name) => check_lecture(&shelf, &name, out)?,
-        RunSubject::Save(name) if start.is_plain() => {
+        RunSubject::Save(name) if start.is_subject_unmodified() => {
             let run = shelf.load_run(&name)?;
             vec![check_saved_scene(&shelf, &run, &name, false)?]
         }
@@ -137,7 +137,7 @@ pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, 
 /// Prepares the clusters that `start` describes, and checks each one that comes from a save.
 fn check_prepared_scenes(shelf: &Shelf, mut start: RunStartSpec) -> Result<Vec<DocumentFindings>, CliError> {
     let mut documents = Vec::new();
-    for PreparedCluster { source, name, .. } in start.clusters::<KeyValue>(shelf)? {
+    for PreparedCluster { source, name, .. } in start.prepare_clusters::<KeyValue>(shelf)? {
         if let WorldSource::Save(save, _) = source {
             let run = SavedRun::from(*save);
             documents.push(check_saved_scene(shelf, &run, &name, false)?);
@@ -188,7 +188,7 @@ fn check_markdown_lesson(
         slides::print_slide_list(&lecture, out)?;
     }
 
-    let mut findings = lesson::overflows(&lecture);
+    let mut findings = lesson::find_overflowing_slides(&lecture);
     findings.extend(lecture.findings);
     findings.sort_by_key(|finding| finding.line);
     Ok(DocumentFindings {
@@ -210,7 +210,7 @@ fn check_saved_scene(
 
     // If the run has bookmarks, a lecture shows them instead of the notes.
     if let Some(past) = &run.past
-        && has_marks(past)
+        && has_exportable_bookmarks(past)
     {
         let findings = find_overlong_bookmarks(run, past, &name)?;
         return Ok(DocumentFindings { name, findings });
@@ -220,9 +220,9 @@ fn check_saved_scene(
     for (note_index, step) in run.save.notes.iter().enumerate() {
         if let Some(overflow) = collect_audience_texts(step)
             .into_iter()
-            .find_map(lesson::overflow)
+            .find_map(lesson::describe_note_overflow)
         {
-            let line = line_of_note(&file_text, note_index);
+            let line = find_scene_note_line(&file_text, note_index);
             findings.push(AuthorFinding::mistake(line, overflow));
         }
     }
@@ -234,14 +234,16 @@ fn check_saved_scene(
 fn find_overlong_bookmarks(run: &SavedRun, past: &Past, name: &str) -> Result<Vec<AuthorFinding>, CliError> {
     let exported_lesson = write_lesson(past, labels_in(run), name, FirstSlideMoment::Start)
         .map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
-    let lecture = lesson::read_written(&exported_lesson, name).map_err(CliError::Usage)?;
+    let lecture = lesson::compile_exported_lesson(&exported_lesson, name).map_err(CliError::Usage)?;
 
     // The line numbers of the generated lesson mean nothing in the scene's file.
     let first_line = 1;
-    let findings = lesson::overflows(&lecture).into_iter().map(|overflow| {
-        let text = format!("a bookmark: {}", overflow.text);
-        AuthorFinding::of_loss(SlideContentProblem::TooLong, first_line, text)
-    });
+    let findings = lesson::find_overflowing_slides(&lecture)
+        .into_iter()
+        .map(|overflow| {
+            let text = format!("a bookmark: {}", overflow.text);
+            AuthorFinding::from_content_problem(SlideContentProblem::TooLong, first_line, text)
+        });
     Ok(findings.collect())
 }
 
@@ -267,7 +269,7 @@ fn check_script_file(
     mut start: RunStartSpec,
     out: &mut impl Write,
 ) -> Result<DocumentFindings, CliError> {
-    let mut clusters = start.clusters::<KeyValue>(shelf)?;
+    let mut clusters = start.prepare_clusters::<KeyValue>(shelf)?;
     let mut cluster = clusters.pop().expect("a start has a cluster");
     let ScriptCommands { path, mut form } = cluster.commands.take().expect("the start has commands");
     let name = path.display().to_string();
@@ -281,23 +283,23 @@ fn check_script_file(
     }
 
     if let WorldSource::Fresh { nodes, seed, .. } = cluster.source {
-        let nodes = nodes.unwrap_or(start::NODES);
+        let nodes = nodes.unwrap_or(start::DEFAULT_NODES);
         writeln!(out, "The script plays on --nodes {nodes} --seed {seed}.")?;
     }
 
-    let task_refusal = cluster.hold_to_task(&mut form)?;
+    let task_refusal = cluster.enforce_task_limits(&mut form)?;
     if let Some(refusal) = task_refusal {
         let findings = vec![AuthorFinding::mistake(refusal.line, refusal.problem)];
         return Ok(DocumentFindings { name, findings });
     }
 
-    let rehearsal = cluster.rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
+    let rehearsal = cluster.start_rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
     let findings = match form {
         ScriptForm::Timed(script_file) | ScriptForm::Recorded(script_file) => {
             check_script(rehearsal, &script_file.orders)
         }
         ScriptForm::Plain(script) => {
-            lesson::around_file(shelf, &name, |host| script.play(rehearsal, host)).findings
+            lesson::with_compile_host(shelf, &name, |host| script.play(rehearsal, host)).findings
         }
         ScriptForm::Exact(_) => unreachable!("a lesson and a share code take no script"),
     };
@@ -320,11 +322,11 @@ fn check_experiment(
     if let Some(remark) = experiment.cases.iter().find_map(|case| case.labels().remark()) {
         remarks.push(remark.to_owned());
     }
-    if let Some(remark) = experiment.remark_on_settings() {
+    if let Some(remark) = experiment.format_inherited_settings_warning() {
         remarks.push(remark);
     }
     if let Some(condition) = experiment.measure.condition() {
-        remarks.extend(ambiguities_in(condition));
+        remarks.extend(describe_ambiguous_claims(condition));
     }
     for remark in remarks {
         writeln!(out, "{}: remark: {remark}", neutralised(name))?;
@@ -359,10 +361,10 @@ fn print_findings(documents: &[DocumentFindings], out: &mut impl Write) -> Resul
     }
 
     let all_findings = || documents.iter().flat_map(|document| &document.findings);
-    let content_problems = || all_findings().filter_map(|finding| finding.loss);
+    let content_problems = || all_findings().filter_map(|finding| finding.content_problem);
     let mistake_count = all_findings().filter(|finding| finding.is_mistake).count();
     let has_overlong_text = content_problems().any(|problem| problem == SlideContentProblem::TooLong);
-    let has_changed_text = content_problems().any(SlideContentProblem::changes_text);
+    let has_changed_text = content_problems().any(SlideContentProblem::affects_visible_text);
 
     let verdict = match mistake_count {
         0 if has_changed_text => "No command fails.".to_owned(),
@@ -370,7 +372,7 @@ fn print_findings(documents: &[DocumentFindings], out: &mut impl Write) -> Resul
         1 => "1 mistake.".to_owned(),
         count => format!("{count} mistakes."),
     };
-    match SlideContentProblem::summary(&all_findings()) {
+    match SlideContentProblem::summarize_findings(&all_findings()) {
         Some(summary) => writeln!(out, "{verdict} {summary}")?,
         None if mistake_count == 0 => writeln!(out, "Everything plays, and all texts fit.")?,
         None => writeln!(out, "{verdict}")?,

@@ -13,7 +13,7 @@ use raft_play_files::save::{Overwrite, TextError};
 use raft_play_labs::__private::output;
 use raft_play_system::shell::SHELL;
 
-use super::progress::timed;
+use super::progress::run_showing_elapsed_time;
 use crate::error::CliError;
 
 pub(crate) const EXAMPLES: &str = "\
@@ -113,7 +113,7 @@ pub(super) fn check_history(
         ..Limits::default()
     };
     let activity = format!("checking {} operations", history.operations.len());
-    let (report, counterexample) = timed(&activity, || {
+    let (report, counterexample) = run_showing_elapsed_time(&activity, || {
         let report = judge(&history, limits);
         let counterexample = report.failures.first().map(|failure| shorten(&history, failure));
         (report, counterexample)
@@ -122,7 +122,7 @@ pub(super) fn check_history(
 
     // The history may only fail because its keys did not start empty.
     if added.first_value.is_none() {
-        let suggestion = timed(&activity, || {
+        let suggestion = run_showing_elapsed_time(&activity, || {
             find_linearizing_first_value(&history, &report, limits)
         });
         if let Some(value) = suggestion {
@@ -138,7 +138,7 @@ pub(super) fn check_history(
         writeln!(
             out,
             "\nskipped, without a complete event of a client: {}",
-            output::lines(&skipped_lines)
+            output::format_line_numbers(&skipped_lines)
         )?;
     }
 
@@ -162,7 +162,7 @@ fn read_history_file(args: &CheckHistoryArgs) -> Result<(History, Vec<usize>), C
         path: args.file.clone(),
         problem,
     };
-    let text = output::read(&args.file, args.max_bytes).map_err(|error| match error {
+    let text = output::read_clean_text(&args.file, args.max_bytes).map_err(|error| match error {
         TextError::TooLarge { .. } => file_error(format!("{error}. --max-bytes raises the limit")),
         error => file_error(error.to_string()),
     })?;
@@ -178,7 +178,7 @@ fn read_history_file(args: &CheckHistoryArgs) -> Result<(History, Vec<usize>), C
     if history.operations.is_empty() && !skipped_lines.is_empty() {
         return Err(file_error(format!(
             "there is nothing to check. No operation is complete, and none is in {}",
-            output::lines(&skipped_lines)
+            output::format_line_numbers(&skipped_lines)
         )));
     }
     Ok((history, skipped_lines))

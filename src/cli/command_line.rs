@@ -28,7 +28,8 @@ use super::watch;
 use super::web;
 use super::{
     CliError, EXAMPLES, ScreenArgs, bench, check_history, drill, experiment, fuzz, golab, grade, lab,
-    outputs, pages, possible, quiz, replay, run, screen, shelf_for, show, values, warn, without,
+    open_configured_shelf, outputs, pages, possible, print_warning, quiz, replay, run, run_screen_or_prompt,
+    show_saved_run, values, without,
 };
 #[cfg(feature = "tui")]
 use super::{check, config, learn, notes};
@@ -194,15 +195,15 @@ impl CommandLine {
     ///
     /// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
     pub fn perform(self) -> Result<ExitCode, CliError> {
-        outputs::check(MachineVtable::key_value(), &self)?;
+        outputs::validate_output_paths(MachineVtable::key_value(), &self)?;
 
         let result = match &self.subcommand {
             Some(subcommand) => subcommand.execute(),
-            None => self.open::<KeyValue>(MachineVtable::key_value()),
+            None => self.open_screen_or_file::<KeyValue>(MachineVtable::key_value()),
         };
 
         if let Some(folder) = UNSYNCED.get() {
-            warn(&format!(
+            print_warning(&format!(
                 "{} can't be synced. Your files are saved, but a power failure could lose them",
                 folder.display()
             ));
@@ -211,15 +212,15 @@ impl CommandLine {
     }
 
     /// Opens the screen. If `FILE` belongs to a subcommand, e.g. an experiment, runs that instead.
-    pub(super) fn open<M: Inspect + Default>(
+    pub(super) fn open_screen_or_file<M: Inspect + Default>(
         &self,
         vtable: &'static MachineVtable,
     ) -> Result<ExitCode, CliError> {
-        let save_store = shelf_for(vtable, &self.screen)?;
+        let save_store = open_configured_shelf(vtable, &self.screen)?;
         let start_args = self.screen.to_start_args(&self.added, &self.file);
 
-        match RunStartSpec::read(&save_store, start_args)? {
-            Ok(start) => screen::<M>(save_store, &self.screen, start, self.added.is_prompt),
+        match RunStartSpec::from_args(&save_store, start_args)? {
+            Ok(start) => run_screen_or_prompt::<M>(save_store, &self.screen, start, self.added.is_prompt),
             // Only raft-play itself has these subcommands.
             Err(suggestion) if vtable.is_custom_machine() => Err(suggestion.into()),
             Err(suggestion) => match self.parse_suggested_subcommand(&suggestion) {
@@ -260,54 +261,56 @@ impl Subcommand {
 
         match self {
             #[cfg(feature = "tui")]
-            Self::Learn(args) => learn::learn(args),
-            Self::Possible(args) => possible::possible(args, &mut out()),
-            Self::Quiz(args) => quiz::quiz(args, &mut out()),
+            Self::Learn(args) => learn::open_course(args),
+            Self::Possible(args) => possible::run_possible_command(args, &mut out()),
+            Self::Quiz(args) => quiz::run_quiz_command(args, &mut out()),
             Self::Run {
                 explicit,
                 args,
                 added,
-            } => run::run::<KeyValue>(vtable, args, (added, *explicit), &mut out(), &mut stderr()),
-            Self::Fuzz { args, broken } => fuzz::fuzz::<KeyValue>(vtable, args, &broken.0, &mut out()),
+            } => run::run_headless::<KeyValue>(vtable, args, (added, *explicit), &mut out(), &mut stderr()),
+            Self::Fuzz { args, broken } => {
+                fuzz::run_fuzz_command::<KeyValue>(vtable, args, &broken.0, &mut out())
+            }
             Self::CheckHistory { args, added } => check_history::check_history(args, added, &mut out()),
-            Self::Grade { args, added } => grade::grade(args, added, &mut out(), &mut stderr()),
+            Self::Grade { args, added } => grade::run_grade_command(args, added, &mut out(), &mut stderr()),
             Self::Experiment { args, rules } => match (&args.experiment, &args.open) {
-                (Some(name), Some(trial)) => show(experiment::trial(name, trial, rules)?),
-                (Some(_) | None, _) => experiment::run(args, rules, &mut out()),
+                (Some(name), Some(trial)) => show_saved_run(experiment::load_trial(name, trial, rules)?),
+                (Some(_) | None, _) => experiment::run_experiment(args, rules, &mut out()),
             },
-            Self::Lab { args, added } => lab::lab(args, added, &mut out()),
+            Self::Lab { args, added } => lab::run_lab_command(args, added, &mut out()),
             #[cfg(feature = "tui")]
-            Self::Notes(args) => notes::notes(args, &mut out()),
-            Self::Replay(args) => replay::replay(args, &mut out()),
+            Self::Notes(args) => notes::show_speaker_notes(args, &mut out()),
+            Self::Replay(args) => replay::replay_log_files(args, &mut out()),
             #[cfg(feature = "tui")]
             Self::Config(args) => {
-                config::config(args, &mut out())?;
+                config::run_config_command(args, &mut out())?;
                 Ok(ExitCode::SUCCESS)
             }
             #[cfg(feature = "web")]
-            Self::Web(args) => web::serve(args, &mut out()),
+            Self::Web(args) => web::serve_web_page(args, &mut out()),
             Self::Completions { shell } => {
-                pages::completions(*shell, &mut out())?;
+                pages::write_completion_script(*shell, &mut out())?;
                 Ok(ExitCode::SUCCESS)
             }
             Self::Man { command } => {
-                pages::man(command.as_deref(), &mut out())?;
+                pages::write_man_page(command.as_deref(), &mut out())?;
                 Ok(ExitCode::SUCCESS)
             }
             #[cfg(feature = "serve")]
-            Self::Serve(args) => serve::serve(args, &mut out()),
+            Self::Serve(args) => serve::run_server(args, &mut out()),
             #[cfg(all(feature = "serve", feature = "tui"))]
-            Self::Watch(args) => watch::watch(args),
-            Self::Bench(args) => bench::bench(args, &mut out()),
+            Self::Watch(args) => watch::watch_cluster(args),
+            Self::Bench(args) => bench::run_benchmarks(args, &mut out()),
             #[cfg(not(feature = "serve"))]
             Self::MissingServe(_) => Err(missing_feature_error("serve", "")),
             #[cfg(not(feature = "web"))]
             Self::MissingWeb(_) => Err(missing_feature_error("web", "    web/build\n")),
-            Self::Drill(args) => drill::drill(args, &mut out()),
-            Self::Without(args) => without::without(args, &mut out()),
+            Self::Drill(args) => drill::run_drill_command(args, &mut out()),
+            Self::Without(args) => without::run_without_command(args, &mut out()),
             #[cfg(feature = "tui")]
-            Self::Check(args) => check::check(args, &mut out()),
-            Self::Golab(go_lab_command) => golab::golab(go_lab_command, &mut out()),
+            Self::Check(args) => check::run_check_command(args, &mut out()),
+            Self::Golab(go_lab_command) => golab::run_golab_command(go_lab_command, &mut out()),
         }
     }
 }

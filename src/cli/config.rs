@@ -95,8 +95,8 @@ pub(super) fn default_config_path() -> Option<PathBuf> {
 }
 
 /// Prints the path of the configuration file, or with `--print`, all settings.
-pub(super) fn config(args: &ConfigArgs, out: &mut impl Write) -> Result<(), CliError> {
-    let config = read(args.config.as_deref())?;
+pub(super) fn run_config_command(args: &ConfigArgs, out: &mut impl Write) -> Result<(), CliError> {
+    let config = load_config(args.config.as_deref())?;
 
     let path = args.config.clone().or_else(default_config_path);
     let location = match &path {
@@ -122,7 +122,7 @@ pub(super) fn config(args: &ConfigArgs, out: &mut impl Write) -> Result<(), CliE
 
 /// Loads the configuration from `explicit_path`, or else from the default file. Returns the default
 /// settings if there is neither.
-pub(super) fn read(explicit_path: Option<&Path>) -> Result<ScreenConfig, CliError> {
+pub(super) fn load_config(explicit_path: Option<&Path>) -> Result<ScreenConfig, CliError> {
     let path = if let Some(path) = explicit_path {
         path.to_owned()
     } else if let Some(path) = default_config_path()
@@ -159,7 +159,7 @@ fn parse_config(text: &str) -> Result<ScreenConfig, String> {
 
 impl ScreenConfig {
     /// Returns the maximum size of a save, in MiB.
-    pub(super) fn save_limit(&self) -> u64 {
+    pub(super) fn save_limit_mib(&self) -> u64 {
         self.save_limit.unwrap_or(save::BYTES_MAX >> 20)
     }
 
@@ -176,7 +176,7 @@ impl ScreenConfig {
         let speed = to_ron_string(self.speed.as_deref().unwrap_or("auto"));
         let paused = self.paused;
         let nodes = self.nodes.unwrap_or(5);
-        let save_limit = self.save_limit();
+        let save_limit = self.save_limit_mib();
         let key_bindings = format_key_bindings(&self.keys);
 
         format!(
@@ -253,14 +253,14 @@ fn deserialize_speed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Optio
 /// Parses the number of servers, with the same limits as `--nodes`.
 fn deserialize_node_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
     let number = u64::deserialize(deserializer)?;
-    let node_count = values::nodes(&number.to_string()).map_err(D::Error::custom)?;
+    let node_count = values::parse_node_count(&number.to_string()).map_err(D::Error::custom)?;
     Ok(Some(node_count))
 }
 
 /// Parses the maximum size of a save in MiB, with the same limits as `--save-limit`.
 fn deserialize_save_limit<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
     let number = u64::deserialize(deserializer)?;
-    let limit_mib = values::save_limit(&number.to_string()).map_err(D::Error::custom)?;
+    let limit_mib = values::parse_save_limit(&number.to_string()).map_err(D::Error::custom)?;
     Ok(Some(limit_mib))
 }
 

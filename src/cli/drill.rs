@@ -49,18 +49,18 @@ pub(crate) struct DrillArgs {
 }
 
 /// Prints what the server in `args` does with the message. Without them, opens the drill.
-pub(super) fn drill(args: &DrillArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run_drill_command(args: &DrillArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let (Some(server), Some(message)) = (&args.server, &args.message) else {
         return open_drill_screen(args);
     };
     let (case, names) =
         DrillCase::parse(server, message).map_err(|error| CliError::Usage(error.to_string()))?;
-    let outcome = case.outcome();
+    let outcome = case.compute_correct_outcome();
 
     if args.format == Format::Json {
         let mut answer = json!(outcome);
-        answer["steps"] = json!(case.steps());
-        answer["requests"] = json!(case.requests());
+        answer["steps"] = json!(case.explain_figure_2_steps());
+        answer["requests"] = json!(case.compute_outgoing_requests());
         if !names.is_empty() {
             answer["names"] = json!(names);
         }
@@ -69,15 +69,15 @@ pub(super) fn drill(args: &DrillArgs, out: &mut impl Write) -> Result<ExitCode, 
     }
 
     // List the steps of Figure 2, and mark the one that decides the outcome.
-    for (number, step) in (1..).zip(case.steps()) {
+    for (number, step) in (1..).zip(case.explain_figure_2_steps()) {
         let marker = if step.decides { '>' } else { ' ' };
         let finding = names.replace_usual_names(&step.finding);
         writeln!(out, "{marker} {number}  {:38}{finding}", step.question)?;
     }
 
-    let mut paragraphs = vec![format!("Afterwards: {}", case.card_after(&outcome))];
-    for request in case.requests() {
-        paragraphs.push(format!("It sends: {}", request.card()));
+    let mut paragraphs = vec![format!("Afterwards: {}", case.build_outcome_card(&outcome))];
+    for request in case.compute_outgoing_requests() {
+        paragraphs.push(format!("It sends: {}", request.to_card()));
     }
     for paragraph in paragraphs {
         writeln!(out, "\n{}", names.replace_usual_names(&paragraph))?;
@@ -87,13 +87,13 @@ pub(super) fn drill(args: &DrillArgs, out: &mut impl Write) -> Result<ExitCode, 
 
 #[cfg(feature = "tui")]
 fn open_drill_screen(args: &DrillArgs) -> Result<ExitCode, CliError> {
-    use raft_play_files::__private::{drill_plan, latest_plan, usual_count};
+    use raft_play_files::__private::{plan_with_latest_generator, to_drill_plan, usual_count};
     use raft_play_screen::state::opening::Opening;
 
     let seed = args
         .seed
-        .unwrap_or_else(|| latest_plan(super::quiz::random_seed()));
-    let plan = drill_plan(seed, &[]);
+        .unwrap_or_else(|| plan_with_latest_generator(super::quiz::random_seed()));
+    let plan = to_drill_plan(seed, &[]);
     let question_count = usual_count(plan);
     super::screen::show_opening(&args.look, Opening::Quiz(Some(plan), question_count))
 }

@@ -54,7 +54,7 @@ Exit codes:
 #[derive(Clone, Debug, Args)]
 pub struct ExperimentArgs {
     /// Experiment: a file, or the name of an included experiment. Without it, they are listed
-    #[arg(value_name = "EXPERIMENT", value_parser = values::experiment_name(), hide_possible_values = true)]
+    #[arg(value_name = "EXPERIMENT", value_parser = values::experiment_name_parser(), hide_possible_values = true)]
     pub experiment: Option<String>,
     /// Number of trials of each case [default: depends on the experiment]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
@@ -80,7 +80,7 @@ pub struct ExperimentArgs {
 }
 
 /// Runs an experiment and prints its results. Without a name, lists the included experiments.
-pub(super) fn run(
+pub(super) fn run_experiment(
     args: &ExperimentArgs,
     rules: &RuleArgs,
     out: &mut impl Write,
@@ -89,8 +89,8 @@ pub(super) fn run(
         return list_included_experiments(out);
     };
     let experiment = experiment::named(name)?.with_rules(rules.is_figure_2, &rules.broken);
-    if let Some(warning) = experiment.remark_on_settings() {
-        super::warn(&warning);
+    if let Some(warning) = experiment.format_inherited_settings_warning() {
+        super::print_warning(&warning);
     }
 
     let results = run_trials_with_progress(args, &experiment)?;
@@ -107,7 +107,7 @@ pub(super) fn run(
     }
     match args.format {
         Format::Text => {
-            let name_with_options = format!("{name}{}", rules.options());
+            let name_with_options = format!("{name}{}", rules.format_as_options());
             write_text_report(&name_with_options, &experiment, &results, out)?;
         }
         Format::Json => write_json_report(&experiment, &results, out)?,
@@ -116,7 +116,11 @@ pub(super) fn run(
 }
 
 /// Returns the trial that `--open` names, e.g. `150-155/17`, as a save with scheduled commands.
-pub(super) fn trial(experiment_name: &str, trial_name: &str, rules: &RuleArgs) -> Result<SavedRun, CliError> {
+pub(super) fn load_trial(
+    experiment_name: &str,
+    trial_name: &str,
+    rules: &RuleArgs,
+) -> Result<SavedRun, CliError> {
     let experiment = experiment::named(experiment_name)?.with_rules(rules.is_figure_2, &rules.broken);
     let Some((case, seed)) = parse_trial_name(&experiment, trial_name) else {
         let case_names: Vec<String> = experiment.cases.iter().map(Case::name).collect();
@@ -129,7 +133,7 @@ pub(super) fn trial(experiment_name: &str, trial_name: &str, rules: &RuleArgs) -
     };
 
     let save = experiment.trial(case, seed)?;
-    Ok(labelled(save.into(), case.labels().for_run()))
+    Ok(labelled(save.into(), case.labels().to_run_labels()))
 }
 
 /// Parses e.g. `150-155/17` into a case of the experiment and a seed.
@@ -172,7 +176,7 @@ fn run_trials_with_progress(args: &ExperimentArgs, experiment: &Experiment) -> R
     let progress = std::sync::Mutex::new(ProgressLine::new(true));
     let results = experiment.run(options, &|finished, total| {
         let mut progress = progress.lock().unwrap_or_else(PoisonError::into_inner);
-        progress.show(|| format!("{finished} of {total} trials"));
+        progress.update_text(|| format!("{finished} of {total} trials"));
         // Returning false stops the experiment.
         !interrupted.load(Ordering::Relaxed)
     });

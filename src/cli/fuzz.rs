@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::{Rule, RuleSet};
-use raft_play_labs::__private::programs::{check_starts, clusters_at_once, is_for_labrpc};
+use raft_play_labs::__private::programs::{check_no_spawn_error, is_for_labrpc, max_parallel_clusters};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
@@ -51,23 +51,23 @@ pub struct FuzzArgs {
     #[arg(long, value_name = "S", conflicts_with_all = ["seeds", "time"])]
     pub seed: Option<u64>,
     /// Run the seeds from A to B, excluding B. `A..` runs without end [default: 1..]
-    #[arg(long, value_name = "A..B", value_parser = values::seeds)]
+    #[arg(long, value_name = "A..B", value_parser = values::parse_seed_range)]
     pub seeds: Option<Seeds>,
     /// Wall-clock time limit, such as 60s or 10m [default: 60s if the range of seeds is open-ended]
-    #[arg(long, value_name = "TIME", value_parser = values::duration)]
+    #[arg(long, value_name = "TIME", value_parser = values::parse_duration)]
     pub time: Option<Duration>,
     /// Number of servers, 1 to 25 [default: depends on the seed]
-    #[arg(long, short, value_name = "N", value_parser = values::nodes)]
+    #[arg(long, short, value_name = "N", value_parser = values::parse_node_count)]
     pub nodes: Option<u64>,
     /// Test your own program on all servers, or on one: "3=./mine" for S3. Can be repeated. There
     /// are 3 servers, unless you choose another number
     #[arg(long = "program", value_name = "COMMAND", conflicts_with = "mutants", value_parser = NamedProgram::parse)]
     pub programs: Vec<NamedProgram>,
     /// Break a rule of Raft in every run. Can be repeated
-    #[arg(long = "break", value_name = "RULE", value_parser = values::rule_name(), hide_possible_values = true)]
+    #[arg(long = "break", value_name = "RULE", value_parser = values::whole_rule_parser(), hide_possible_values = true)]
     pub rules: Vec<Rule>,
     /// Approximate simulated time of each run
-    #[arg(long = "for", value_name = "TIME", default_value = "20s", value_parser = values::duration)]
+    #[arg(long = "for", value_name = "TIME", default_value = "20s", value_parser = values::parse_duration)]
     pub duration: Duration,
     /// Number of threads [default: number of cores]
     #[arg(long, value_name = "N")]
@@ -76,7 +76,7 @@ pub struct FuzzArgs {
     #[arg(long, value_name = "N", default_value_t = 500)]
     pub twice_every: u64,
     /// Time limit for finding a shorter run with the same failure
-    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::duration)]
+    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::parse_duration)]
     pub shrink: Duration,
     /// Break each rule in turn, and measure how soon the checks notice
     #[arg(long, conflicts_with_all = ["seed", "seeds", "time", "rules", "keep_going"])]
@@ -107,7 +107,7 @@ const DIVISOR_MIN: f64 = 1e-9;
 
 /// Runs the seeds, and reports the failures. The first Ctrl-C stops the runs and prints the
 /// results. The second one ends the user's programs, and exits at once.
-pub(super) fn fuzz<M: Workload>(
+pub(super) fn run_fuzz_command<M: Workload>(
     vtable: &'static MachineVtable,
     args: &FuzzArgs,
     broken_rules: &[AnyRule],
@@ -127,7 +127,7 @@ pub(super) fn fuzz<M: Workload>(
 
     // Search for failures.
     let mut tally = run_campaign::<M>(vtable, args, &campaign, &programs, &interrupted, &aborted);
-    check_starts(&programs)?;
+    check_no_spawn_error(&programs)?;
     if aborted.load(Ordering::Relaxed) {
         return Ok(ExitCode::from(EXIT_INTERRUPTED));
     }
@@ -148,7 +148,8 @@ pub(super) fn fuzz<M: Workload>(
         };
         let commands =
             failure::report_failure::<M>(vtable, args, &campaign.options, run, shrink_time, &aborted, out)?;
-        if let Some(remark) = raft_play_labs::__private::golab::network::remark(&commands)
+        if let Some(remark) =
+            raft_play_labs::__private::golab::network::remark_if_possible_in_labrpc(&commands)
             && is_for_labrpc(&programs)
         {
             writeln!(out, "  {remark}")?;
@@ -200,11 +201,11 @@ fn run_campaign<M: Workload>(
 
     campaign.run::<M>(|run| {
         // Don't count a run whose programs were killed or could not start: they are not at fault.
-        if aborted.load(Ordering::Relaxed) || check_starts(programs).is_err() {
+        if aborted.load(Ordering::Relaxed) || check_no_spawn_error(programs).is_err() {
             return ControlFlow::Break(());
         }
         tally.add_run(run);
-        progress.show(|| format_progress(&tally, campaign, time_limit));
+        progress.update_text(|| format_progress(&tally, campaign, time_limit));
 
         let stops_at_failure = !tally.failed_runs.is_empty() && !args.keep_going;
         let is_out_of_time = time_limit.is_some_and(|limit| tally.started_at.elapsed() >= limit);
@@ -282,9 +283,9 @@ fn choose_thread_count(args: &FuzzArgs) -> NonZeroUsize {
         return requested;
     }
 
-    let allowed = clusters_at_once(requested, args.nodes.unwrap_or(DEFAULT_PROGRAM_NODES));
+    let allowed = max_parallel_clusters(requested, args.nodes.unwrap_or(DEFAULT_PROGRAM_NODES));
     if allowed < requested {
-        super::warn(&format!(
+        super::print_warning(&format!(
             "the limit of open files (ulimit -n) allows only {allowed} of {requested} threads"
         ));
     }

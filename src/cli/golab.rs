@@ -15,7 +15,7 @@ use raft_play_labs::__private::golab::CompiledGoLab;
 use raft_play_labs::programs::interrupt_on_signals;
 use raft_play_system::shell::SHELL;
 
-use super::progress::timed;
+use super::progress::run_showing_elapsed_time;
 use crate::error::CliError;
 
 pub(super) const EXAMPLES: &str = "\
@@ -68,7 +68,7 @@ struct GoFieldNameHints {
 }
 
 /// Compiles the student's lab, and then runs `golab test`, `golab show` or `golab build`.
-pub(super) fn golab(command: &GoLabCommand, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run_golab_command(command: &GoLabCommand, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let interrupted = Arc::new(AtomicBool::new(false));
     interrupt_on_signals(&interrupted)?;
 
@@ -77,7 +77,7 @@ pub(super) fn golab(command: &GoLabCommand, out: &mut impl Write) -> Result<Exit
         GoLabCommand::Show(args) => &args.folder,
         GoLabCommand::Build(args) => &args.folder,
     };
-    let build_result = timed("building", || CompiledGoLab::build(folder, &interrupted));
+    let build_result = run_showing_elapsed_time("building", || CompiledGoLab::build(folder, &interrupted));
     // Check this first, so that an interrupted build is not reported as a failed one.
     if interrupted.load(Ordering::Relaxed) {
         return Err(CliError::Interrupted);
@@ -94,13 +94,13 @@ pub(super) fn golab(command: &GoLabCommand, out: &mut impl Write) -> Result<Exit
 /// Returns the names of the tests that match a `go test -run` pattern. If none does, the error
 /// suggests tests with similar names.
 fn find_matching_tests(lab: &CompiledGoLab<'_>, pattern: &str) -> Result<Vec<String>, CliError> {
-    let matching_tests = lab.list(pattern)?;
+    let matching_tests = lab.list_tests(pattern)?;
     if !matching_tests.is_empty() {
         return Ok(matching_tests);
     }
 
     // A name is similar if it contains the pattern's first five characters after `Test`.
-    let all_tests = lab.list(".")?;
+    let all_tests = lab.list_tests(".")?;
     let prefix: String = pattern
         .to_lowercase()
         .trim_start_matches("test")
@@ -145,11 +145,11 @@ fn build_server_program(
     args: &BuildArgs,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let probe = lab.probe(&args.hints.map, args.no_persistence)?;
+    let probe = lab.probe_fields(&args.hints.map, args.no_persistence)?;
     if args.vet {
-        lab.vet()?;
+        lab.run_go_vet()?;
     }
-    lab.write_program(&probe, &args.out)?;
+    lab.compile_server_program(&probe, &args.out)?;
 
     writeln!(out, "Understood, as MEANING=FIELD. --map corrects it:")?;
     for (name, fields) in &probe.fields {

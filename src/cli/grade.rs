@@ -11,17 +11,17 @@ use std::process::ExitCode;
 use std::sync::PoisonError;
 use std::time::Duration;
 
-use raft_play_files::__private::language::ambiguities_in;
+use raft_play_files::__private::language::describe_ambiguous_claims;
 use raft_play_files::__private::{TaskPointAllocation, labels_of_task};
 use raft_play_files::homework;
 use raft_play_files::homework::{Grade, Task, TaskText, plain_name};
 use raft_play_files::save::scalar::neutralised;
 use raft_play_grading::__private::grade::answers::MarkingTable;
 use raft_play_grading::__private::grade::gradebook::Gradebook;
-use raft_play_grading::__private::grade::graded::{SubmissionGradeRow, grade_one};
+use raft_play_grading::__private::grade::graded::{SubmissionGradeRow, grade_solution};
 use raft_play_grading::__private::grade::roster::Roster;
 use raft_play_grading::__private::grade::submissions::Submission;
-use raft_play_grading::__private::grade::{copies, line_of, marks, students, submissions};
+use raft_play_grading::__private::grade::{copies, marks, students, submissions, to_safe_line};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
 use super::progress::ProgressLine;
@@ -58,7 +58,7 @@ Exit codes:
 #[derive(Clone, Debug, clap::Args)]
 pub struct GradeArgs {
     /// Task: a file, or the name of an included task
-    #[arg(value_name = "TASK", required_unless_present = "words", value_parser = values::task_name(), hide_possible_values = true)]
+    #[arg(value_name = "TASK", required_unless_present = "words", value_parser = values::task_name_parser(), hide_possible_values = true)]
     pub task: Option<String>,
     /// The students' solutions, saved with the `:script` command, or folders and zip files that contain them
     #[arg(value_name = "SOLUTION.ron", required_unless_present_any = ["words", "handout"])]
@@ -70,7 +70,7 @@ pub struct GradeArgs {
     #[arg(long, value_enum, default_value = "text")]
     pub format: GradeFormat,
     /// Wall-clock time limit. A solution that takes longer fails
-    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::duration)]
+    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::parse_duration)]
     pub time: Duration,
     /// Accept only a solution by this student
     #[arg(long, value_name = "NAME")]
@@ -118,19 +118,19 @@ pub(super) fn check_task(
     let goal_conditions = task.goals.iter().map(|goal| goal.aim.condition());
     let note_conditions = task.notes.iter().flat_map(|note| &note.until);
     for condition in goal_conditions.chain(note_conditions) {
-        remarks.extend(ambiguities_in(condition));
+        remarks.extend(describe_ambiguous_claims(condition));
     }
     for remark in remarks {
         writeln!(out, "{}: remark: {remark}", neutralised(task_text.name()))?;
     }
 
-    let allocation = TaskPointAllocation::of(&task, task_text);
+    let allocation = TaskPointAllocation::from_task(&task, task_text);
     check::report_effortless_points(&task, &allocation, out)
 }
 
 /// Runs the solutions from the start of the task, and prints their grades. A file that can't be read
 /// does not prevent the grades of the others.
-pub(super) fn grade(
+pub(super) fn run_grade_command(
     args: &GradeArgs,
     added: &AddedGradeArgs,
     out: &mut impl Write,
@@ -168,21 +168,22 @@ pub(super) fn grade(
     let roster = gradebook
         .as_ref()
         .map_or(&empty_roster, |gradebook| &gradebook.roster);
-    let mut search = submissions::find(&args.submissions, &task_text, roster);
+    let mut search = submissions::collect_submissions(&args.submissions, &task_text, roster);
     if args.format == GradeFormat::Gradescope {
-        let best_submission = students::choose(search.submissions, &mut search.skipped);
+        let best_submission = students::choose_best_submission(search.submissions, &mut search.skipped);
         search.submissions = Vec::from_iter(best_submission);
     }
     for skipped_file in &search.skipped {
-        writeln!(stderr, "skipped {}", line_of(skipped_file))?;
+        writeln!(stderr, "skipped {}", to_safe_line(skipped_file))?;
     }
 
     // Grade them, flag possible copies, and merge in the teacher's points for free-text answers.
     let mut rows = grade_submissions(args, &task_text, search.submissions);
-    copies::note(&mut rows, roster);
-    rows.iter_mut().for_each(SubmissionGradeRow::hide_name);
+    copies::flag_possible_copies(&mut rows, roster);
+    rows.iter_mut()
+        .for_each(SubmissionGradeRow::hide_name_if_anonymous);
     if let Some(marking_table) = &mut marking_table {
-        marking_table.exchange(&mut rows)?;
+        marking_table.apply_marks_and_save_new_answers(&mut rows)?;
     }
 
     // The status of the marking table is printed even if printing the grades returns an error.
@@ -200,7 +201,7 @@ pub(super) fn grade(
 /// read whatever its name is.
 fn open_marking_table(path: &Path) -> Result<MarkingTable, CliError> {
     if !path.exists() {
-        super::outputs::check_format(path, raft_play_files::__private::ExportKind::Table)?;
+        super::outputs::check_file_extension(path, raft_play_files::__private::ExportKind::Table)?;
     }
     Ok(MarkingTable::open(path)?)
 }
@@ -213,12 +214,12 @@ fn warn_about_guessed_encodings(
     stderr: &mut impl Write,
 ) -> io::Result<()> {
     if let (Some(path), Some(gradebook)) = (&added.gradebook, gradebook)
-        && let Some(guess) = &gradebook.sheet.guess
+        && let Some(guess) = &gradebook.sheet.encoding_guess
     {
         writeln!(stderr, "{}: {guess}", path.display())?;
     }
     if let (Some(path), Some(marking_table)) = (&added.answers, marking_table)
-        && let Some(guess) = &marking_table.sheet.guess
+        && let Some(guess) = &marking_table.sheet.encoding_guess
     {
         writeln!(stderr, "{}: {guess}", path.display())?;
     }
@@ -236,27 +237,27 @@ fn print_filled_gradebook(
     // Point the teacher to suspicious submissions, e.g. possible copies.
     for row in rows {
         let doubts = match &row.result {
-            Ok(graded) => &graded.alike,
+            Ok(graded) => &graded.warnings,
             Err(_) => &row.doubts,
         };
         if !doubts.is_empty() {
-            let reasons = line_of(&doubts.join("; "));
-            writeln!(stderr, "look at {}: {reasons}", line_of(&row.file))?;
+            let reasons = to_safe_line(&doubts.join("; "));
+            writeln!(stderr, "look at {}: {reasons}", to_safe_line(&row.file))?;
         }
     }
 
-    let report = gradebook.fill(rows, added.answers.is_some(), added.replace);
+    let report = gradebook.fill_in_grades(rows, added.answers.is_some(), added.replace);
     for remark in &report.remarks {
         writeln!(stderr, "{remark}")?;
     }
-    gradebook.sheet.write(out)?;
+    gradebook.sheet.write_csv(out)?;
 
-    if !report.lost.is_empty() {
-        return Err(CliError::Usage(report.lost.join("\n")));
+    if !report.errors.is_empty() {
+        return Err(CliError::Usage(report.errors.join("\n")));
     }
 
     // If a grade is left to the teacher, the verdict is `Unknown` at best.
-    let best_possible = if report.needs_person {
+    let best_possible = if report.needs_manual_grading {
         GradeVerdict::Unknown
     } else {
         GradeVerdict::Passed
@@ -283,14 +284,18 @@ fn print_grades(
         writeln!(stderr, "{}", neutralised(error))?;
     }
 
-    let allocation = TaskPointAllocation::of(task, task_text);
-    let mark_sheets = || rows.iter().map(|row| row.sheet(&allocation)).collect::<Vec<_>>();
+    let allocation = TaskPointAllocation::from_task(task, task_text);
+    let mark_sheets = || {
+        rows.iter()
+            .map(|row| row.to_mark_sheet(&allocation))
+            .collect::<Vec<_>>()
+    };
     match format {
         GradeFormat::Text => text::print_text_grades(rows, out)?,
         GradeFormat::Json => json::print_json_grades(rows, out)?,
         GradeFormat::Csv | GradeFormat::Excel => {
             let is_for_excel = format == GradeFormat::Excel;
-            marks::write_table(table::build_grade_table(rows, task), is_for_excel, out)?;
+            marks::write_csv(table::build_grade_table(rows, task), is_for_excel, out)?;
         }
         GradeFormat::Gradescope => {
             // Students can hand in again, so they must not learn which answer is right. They only
@@ -361,7 +366,7 @@ fn grade_submissions(
         let mut progress = progress.lock().unwrap_or_else(PoisonError::into_inner);
         let (progress_line, graded_count) = &mut *progress;
         *graded_count += 1;
-        progress_line.show(|| format!("{graded_count} of {total_count} solutions"));
+        progress_line.update_text(|| format!("{graded_count} of {total_count} solutions"));
 
         row
     });
@@ -370,10 +375,10 @@ fn grade_submissions(
 
 /// Grades one submission. If it can't be read or played, the row holds the error.
 fn grade_submission(args: &GradeArgs, task: &TaskText, submission: Submission) -> SubmissionGradeRow {
-    let author = submission.student().map(plain_name);
+    let author = submission.student_name().map(plain_name);
     let Submission {
         file,
-        script,
+        solution: script,
         owner,
         name_match,
         doubts,
@@ -381,12 +386,12 @@ fn grade_submission(args: &GradeArgs, task: &TaskText, submission: Submission) -
     } = submission;
 
     let mut result = script.and_then(|script| {
-        grade_one(task, &script, args.student.as_deref(), args.time)
+        grade_solution(task, &script, args.student.as_deref(), args.time)
             .map_err(|error| format!("{file}: {error}"))
     });
     // Doubts about the submission are reported together with the hints at possible copies.
     if let Ok(graded) = &mut result {
-        graded.alike.clone_from(&doubts);
+        graded.warnings.clone_from(&doubts);
     }
 
     SubmissionGradeRow {

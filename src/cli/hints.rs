@@ -10,7 +10,9 @@ use std::path::Path;
 use clap::{Arg, Command};
 use linearizability::nearest::nearest;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{DiskOverrides, ParseContext, ServerNameResolver, verb_in};
+use raft_play_files::__private::language::{
+    DiskOverrides, ParseContext, ServerNameResolver, parse_verb_and_arguments,
+};
 use raft_play_files::__private::slides::lecture_names;
 use raft_play_files::save::Shelf;
 use raft_play_files::save::scalar::neutralised;
@@ -18,9 +20,9 @@ use raft_server::machine::KeyValue;
 use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::{HostKind, NODES_MAX, Settings, World, WorldOptions};
 
-use super::start::NODES;
-use super::synonyms::{HEADLESS, our_word};
-use crate::words::shell_word;
+use super::start::DEFAULT_NODES;
+use super::synonyms::{HEADLESS_OPTIONS, find_option_for_synonym};
+use crate::words::quote_for_shell;
 
 /// Our arguments, and the words that other programs have for them, as options or as subcommands.
 const ARGUMENT_ALIASES: [(&str, &str); 16] = [
@@ -91,7 +93,7 @@ pub fn corrected(program: &Command, arguments: &[OsString]) -> Option<String> {
 
     // Some command lines have a meaning as a whole.
     match typed_words[..] {
-        ["help", topic] if verb_in(topic, MachineVtable::key_value()).is_ok() => {
+        ["help", topic] if parse_verb_and_arguments(topic, MachineVtable::key_value()).is_ok() => {
             draft.unread_words = ["--repl", "--paused", &format!("--do=help {topic}"), "--do=quit"]
                 .map(str::to_owned)
                 .into();
@@ -127,7 +129,7 @@ pub fn corrected(program: &Command, arguments: &[OsString]) -> Option<String> {
         return None;
     }
 
-    let quoted_words: Vec<String> = suggestion.iter().map(shell_word).collect();
+    let quoted_words: Vec<String> = suggestion.iter().map(quote_for_shell).collect();
     Some(neutralised(&quoted_words.join(" ")))
 }
 
@@ -180,7 +182,7 @@ impl<'a> CommandLineDraft<'a> {
         }
         let name = name.to_lowercase().replace('_', "-");
 
-        if name == "run" || HEADLESS.contains(&name.as_str()) {
+        if name == "run" || HEADLESS_OPTIONS.contains(&name.as_str()) {
             self.wants_headless = true;
         } else if !is_option && let Some(file) = self.find_file_or_save(word) {
             self.arguments.push(CommandLineArgument {
@@ -194,7 +196,9 @@ impl<'a> CommandLineDraft<'a> {
             for replacement_word in replacement.split_whitespace().rev() {
                 self.unread_words.push_front(replacement_word.to_owned());
             }
-        } else if let Some(option) = self.find_screen_or_run_option(our_word(&name).unwrap_or(&name)) {
+        } else if let Some(option) =
+            self.find_screen_or_run_option(find_option_for_synonym(&name).unwrap_or(&name))
+        {
             self.add_option_with_values(option)?;
         } else {
             // What remains is a cluster command, or a misspelled option.
@@ -348,14 +352,14 @@ impl<'a> CommandLineDraft<'a> {
             format!("{name} {}", values.join("|")),
             format!("{name} on"),
         ];
-        let node_count = self.requested_node_count().unwrap_or(NODES);
+        let node_count = self.requested_node_count().unwrap_or(DEFAULT_NODES);
         let accepted_line = candidates
             .iter()
             .find_map(|line| validate_cluster_command(line, node_count));
 
         // If only the values are wrong, suggest the command's example.
         let command_line = accepted_line.or_else(|| {
-            let (verb, _) = verb_in(&typed_line, MachineVtable::key_value()).ok()?;
+            let (verb, _) = parse_verb_and_arguments(&typed_line, MachineVtable::key_value()).ok()?;
             validate_cluster_command(verb.example, node_count)
         })?;
 
@@ -380,7 +384,7 @@ fn validate_cluster_command(line: &str, node_count: u64) -> Option<String> {
     const AFTER_ELECTION: VirtualTime = VirtualTime::from_nanos(1_000_000_000);
 
     let vtable = MachineVtable::key_value();
-    let (verb, arguments) = verb_in(line, vtable).ok()?;
+    let (verb, arguments) = parse_verb_and_arguments(line, vtable).ok()?;
 
     let options = WorldOptions {
         nodes: node_count,
@@ -396,10 +400,10 @@ fn validate_cluster_command(line: &str, node_count: u64) -> Option<String> {
         cluster: &world.snapshot(),
         selected: None,
         disks: &DiskOverrides::new(),
-        names: ServerNameResolver::on_screen(ServerNames::usual()),
+        names: ServerNameResolver::for_screen(ServerNames::usual()),
         machine_vtable: vtable,
     };
-    let parsed = verb.read(&arguments, &context).ok()?;
+    let parsed = verb.parse_and_normalize(&arguments, &context).ok()?;
     for command in parsed.commands {
         world.command(command).ok()?;
     }

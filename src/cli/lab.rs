@@ -20,9 +20,11 @@ use raft_play_files::save::{Overwrite, SaveError};
 use raft_play_grading::__private::grade::marks;
 use raft_play_grading::__private::grade::marks::{ItemMark, MarkOutcome, MarkSheet, PointTotals};
 use raft_play_labs::__private::lab::situation::{FailedRun, LabStartError};
-use raft_play_labs::__private::lab::stages::{LabStage, LabTestSituation, REVISION, STAGES, stage_of};
-use raft_play_labs::__private::lab::{SEEDS, random};
-use raft_play_labs::__private::programs::{check_starts, last_words};
+use raft_play_labs::__private::lab::stages::{
+    LATEST_REVISION, LabStage, LabTestSituation, STAGES, first_stage_enforcing,
+};
+use raft_play_labs::__private::lab::{SEEDS_PER_SITUATION, random};
+use raft_play_labs::__private::programs::{check_no_spawn_error, stderr_of_first_failure};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
 use raft_play_system::shell::{SHELL, with_python};
 use raft_simulator::playground::{ProgramSource, StepRule, WrongStep};
@@ -30,7 +32,7 @@ use serde_json::json;
 
 use self::reported_mistakes::{FailureNovelty, ReportedMistakes};
 pub use self::starters::Language;
-use super::fuzz::failure::{EXPLAINED_MAX, explanation};
+use super::fuzz::failure::{EXPLAINED_STEPS_MAX, describe_wrong_steps};
 use super::{Format, GradeFormat};
 use crate::error::CliError;
 
@@ -64,7 +66,7 @@ pub struct LabArgs {
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(crate) struct AddedLabArgs {
     /// Use the tests and points of this revision, so that the scale stays [default: the latest]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=i64::from(REVISION)))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=i64::from(LATEST_REVISION)))]
     revision: Option<u8>,
 }
 
@@ -187,7 +189,11 @@ struct LabStageResult {
 }
 
 /// Writes a starter, lists the stages, or tests a program in one stage or in all of them.
-pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run_lab_command(
+    args: &LabArgs,
+    added: &AddedLabArgs,
+    out: &mut impl Write,
+) -> Result<ExitCode, CliError> {
     if let Some(language) = args.starter {
         starters::write_starter(language, out)?;
         return Ok(ExitCode::SUCCESS);
@@ -196,7 +202,7 @@ pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) ->
         list_stages(out)?;
         return Ok(ExitCode::SUCCESS);
     }
-    test_program(args, added.revision.unwrap_or(REVISION), out)
+    test_program(args, added.revision.unwrap_or(LATEST_REVISION), out)
 }
 
 /// Tests the user's program in the selected stages, and reports the results.
@@ -227,7 +233,7 @@ fn test_program(args: &LabArgs, revision: u8, out: &mut impl Write) -> Result<Ex
     let has_passed = results.iter().all(|result| result.first_failure.is_none());
     if args.selects_all_stages() {
         let marks = results.iter().flat_map(|result| &result.sheet.marks);
-        writeln!(tester.out, "points: {}", PointTotals::of(marks))?;
+        writeln!(tester.out, "points: {}", PointTotals::from_marks(marks))?;
     }
     if has_passed {
         tester.suggest_next_command(*stage_numbers.end())?;
@@ -267,7 +273,7 @@ fn write_marks(sheets: Vec<MarkSheet>, format: GradeFormat, out: &mut impl Write
         GradeFormat::Gradescope => marks::write_gradescope(&sheets, None, out),
         GradeFormat::Junit => marks::write_junit(&sheets, out),
         GradeFormat::Csv | GradeFormat::Excel => {
-            marks::write_table(marks_to_table_rows(sheets), format == GradeFormat::Excel, out)
+            marks::write_csv(marks_to_table_rows(sheets), format == GradeFormat::Excel, out)
         }
     }
 }
@@ -281,7 +287,7 @@ fn marks_to_table_rows(sheets: Vec<MarkSheet>) -> Vec<Vec<String>> {
             rows.push(vec![
                 sheet.name.clone(),
                 mark.name.clone(),
-                mark.cell(),
+                mark.format_earned_points(),
                 mark.points.to_string(),
                 mark.output.clone(),
             ]);
@@ -352,7 +358,7 @@ impl<'a> ProgramTester<'a> {
         let mut tests: Vec<_> = stage
             .situations
             .iter()
-            .filter(|situation| situation.since <= self.revision)
+            .filter(|situation| situation.since_revision <= self.revision)
             .map(Some)
             .collect();
         if stage.random_runs > 0 {
@@ -375,7 +381,7 @@ impl<'a> ProgramTester<'a> {
             };
             marks.push(ItemMark {
                 name,
-                points: PointScore::whole(1),
+                points: PointScore::from_whole_points(1),
                 outcome: MarkOutcome::Failed,
                 output: reason.to_owned(),
             });
@@ -394,7 +400,7 @@ impl<'a> ProgramTester<'a> {
         let mut sheet = self.build_failed_mark_sheet(stage_number, "Not run, because of an earlier mistake");
         writeln!(
             self.out,
-            "{}\n{}\n\nTesting with {SEEDS} seeds. This can take a minute.",
+            "{}\n{}\n\nTesting with {SEEDS_PER_SITUATION} seeds. This can take a minute.",
             sheet.name, stage.task
         )?;
 
@@ -423,7 +429,7 @@ impl<'a> ProgramTester<'a> {
             };
 
             // A program that hangs would use up its time limit in each remaining test.
-            let seems_to_hang = failed_run.is_protocol && last_words(&programs).is_empty();
+            let seems_to_hang = failed_run.is_protocol_error && stderr_of_first_failure(&programs).is_empty();
             skips_remaining_tests = !self.continues_after_failure || seems_to_hang;
 
             let script_name = if first_failure.is_none() {
@@ -475,13 +481,14 @@ impl<'a> ProgramTester<'a> {
         let outcome = match test.situation {
             Some(situation) => {
                 // Stop at the first seed with which the program fails or can't start.
-                let mut outcomes = (first_seed..first_seed + SEEDS)
-                    .map(|seed| situation.mistake(programs, (test.stage_number, seed), &mut wrong_steps));
+                let mut outcomes = (first_seed..first_seed + SEEDS_PER_SITUATION).map(|seed| {
+                    situation.find_mistake(programs, (test.stage_number, seed), &mut wrong_steps)
+                });
                 outcomes
                     .find(|outcome| !matches!(outcome, Ok(None)))
                     .unwrap_or(Ok(None))
             }
-            None => Ok(random::mistake(
+            None => Ok(random::find_failed_run(
                 programs,
                 first_seed,
                 random_runs,
@@ -512,7 +519,7 @@ impl<'a> ProgramTester<'a> {
         writeln!(self.out, "pass  {}", test.name)?;
         if test
             .situation
-            .is_some_and(|situation| !situation.is_staged(programs))
+            .is_some_and(|situation| !situation.can_check_facts(programs))
         {
             writeln!(
                 self.out,
@@ -543,27 +550,29 @@ impl<'a> ProgramTester<'a> {
         script_name: &str,
         programs: &Programs,
     ) -> Result<LabTestFailure, CliError> {
-        check_starts(programs)?;
+        check_no_spawn_error(programs)?;
         run.wrong_steps
             .retain(|step| is_rule_relevant_in_stage(step.rule, test.stage_number));
-        run.wrong_steps.truncate(EXPLAINED_MAX);
+        run.wrong_steps.truncate(EXPLAINED_STEPS_MAX);
 
         // The program's output is shown only if it crashed, hung or broke the protocol.
-        let last_output = if run.is_protocol {
-            last_words(programs)
+        let last_output = if run.is_protocol_error {
+            stderr_of_first_failure(programs)
         } else {
             &[]
         };
-        let default_rule = test.situation.map_or(random::RULE, |situation| situation.rule);
+        let default_rule = test
+            .situation
+            .map_or(random::LIVENESS_RULE, |situation| situation.rule);
         let failure = LabTestFailure {
             expected: test.name.to_owned(),
             printed: last_output
                 .iter()
                 .map(|line| neutralised(&line.replace('\t', "    ")))
                 .collect(),
-            wrong_steps: explanation(&run.wrong_steps, &run.sentence).collect(),
+            wrong_steps: describe_wrong_steps(&run.wrong_steps, &run.description).collect(),
             rule: run.rule.unwrap_or_else(|| default_rule.to_owned()),
-            sentence: run.sentence,
+            sentence: run.description,
             seed: run.seed,
             script_path: self.args.out.join(script_name),
         };
@@ -575,7 +584,7 @@ impl<'a> ProgramTester<'a> {
             .map_err(|error| SaveError::Unsavable(error.to_string()))?;
         save::write_text(&failure.script_path, &script, Overwrite::Replace)?;
 
-        let novelty = if run.is_protocol {
+        let novelty = if run.is_protocol_error {
             self.reported
                 .record_protocol_failure(&failure.sentence, test.stage_number)
         } else {
@@ -638,7 +647,7 @@ impl<'a> ProgramTester<'a> {
 /// True if a broken rule is worth reporting in a stage. Programs in early stages have no timers.
 fn is_rule_relevant_in_stage(rule: StepRule, stage_number: usize) -> bool {
     let is_timer_rule = matches!(rule, StepRule::RunElectionTimer | StepRule::RunHeartbeatTimer);
-    !is_timer_rule || stage_of(rule) <= stage_number
+    !is_timer_rule || first_stage_enforcing(rule) <= stage_number
 }
 
 fn list_stages(out: &mut impl Write) -> io::Result<()> {

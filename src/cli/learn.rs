@@ -28,6 +28,6 @@ pub struct LearnArgs {
 }
 
 /// Opens the course on the screen, at the requested chapter or where the user left off.
-pub(super) fn learn(args: &LearnArgs) -> Result<ExitCode, CliError> {
+pub(super) fn open_course(args: &LearnArgs) -> Result<ExitCode, CliError> {
     show_opening(&args.look, Opening::Course(args.place.clone()))
 }

@@ -21,7 +21,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::screen::theme;
+use super::screen::choose_theme;
 use crate::error::CliError;
 
 pub(crate) const EXAMPLES: &str = "\
@@ -136,11 +136,11 @@ fn format_minutes_and_seconds(seconds: u64) -> String {
 }
 
 /// Shows the speaker notes until the user quits. Without a terminal, prints them once.
-pub(super) fn notes(args: &NotesArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn show_speaker_notes(args: &NotesArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     if terminal::missing().is_some() || !stdout().is_terminal() {
         print_current_notes(out)?;
     } else {
-        show_notes_until_quit(&Theme::named(theme(args.theme)))?;
+        show_notes_until_quit(&Theme::named(choose_theme(args.theme)))?;
     }
     Ok(ExitCode::SUCCESS)
 }

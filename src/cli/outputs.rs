@@ -12,7 +12,10 @@ use crate::error::CliError;
 
 /// Fails if an output file has the extension of another format, or would overwrite another file of
 /// the same command.
-pub(super) fn check(vtable: &'static MachineVtable, line: &CommandLine) -> Result<(), CliError> {
+pub(super) fn validate_output_paths(
+    vtable: &'static MachineVtable,
+    line: &CommandLine,
+) -> Result<(), CliError> {
     check_output_extensions(line)?;
     check_path_collisions(vtable, line)
 }
@@ -36,16 +39,16 @@ fn check_output_extensions(line: &CommandLine) -> Result<(), CliError> {
 
     for (path, kind) in outputs {
         if let Some(path) = path {
-            check_format(path, kind)?;
+            check_file_extension(path, kind)?;
         }
     }
     Ok(())
 }
 
 /// Warns or fails if the extension of `path` suggests a different format than `kind`.
-pub(super) fn check_format(path: &Path, kind: ExportKind) -> Result<(), CliError> {
+pub(super) fn check_file_extension(path: &Path, kind: ExportKind) -> Result<(), CliError> {
     if let Some(warning) = kind.warning(path) {
-        super::warn(&format!("{}: {warning}", path.display()));
+        super::print_warning(&format!("{}: {warning}", path.display()));
     }
     kind.check(path)
         .map_err(|error| CliError::Usage(error.to_string()))

@@ -21,7 +21,7 @@ Examples:
   raft-play man fuzz > raft-play-fuzz.1";
 
 /// Writes the completion script for a shell: clap's script, with fixes and additions.
-pub(super) fn completions(shell: Shell, out: &mut impl Write) -> io::Result<()> {
+pub(super) fn write_completion_script(shell: Shell, out: &mut impl Write) -> io::Result<()> {
     // The generator panics if the output is closed, so it writes to memory first.
     let mut generated = Vec::new();
     clap_complete::generate(
@@ -36,7 +36,7 @@ pub(super) fn completions(shell: Shell, out: &mut impl Write) -> io::Result<()> 
     // options of subcommands under a wrong name.
     script = script.replace("raft__subcmd__play", "raft__play");
 
-    for built_in_names in [values::scenes(), values::tasks()] {
+    for built_in_names in [values::list_scene_names(), values::list_task_names()] {
         script = add_file_completion(&script, &built_in_names);
     }
     if shell == Shell::Fish {
@@ -66,7 +66,10 @@ fn patch_fish_script(script: &str) -> String {
     // By default, fish completes nothing after an option without its value.
     let mut script = script.replace("\n    or return\n", "\n    or return 0\n");
 
-    for (subcommand, names) in [("run", values::scenes()), ("grade", values::tasks())] {
+    for (subcommand, names) in [
+        ("run", values::list_scene_names()),
+        ("grade", values::list_task_names()),
+    ] {
         let names = names.join(" ");
         let rule = format!(
             "complete -c raft-play -n \"__fish_raft_play_using_subcommand {subcommand}\" -a \"{names}\"\n"
@@ -81,11 +84,11 @@ fn patch_fish_script(script: &str) -> String {
 fn add_value_completion(script: &str, shell: Shell) -> String {
     // Each row has a command, the option that the names follow, if any, and the names.
     let value_lists = [
-        ("raft-play", Some("--load"), values::scenes()),
-        ("raft-play", Some("--task"), values::tasks()),
-        ("raft-play;run", None, values::scenes()),
-        ("raft-play;grade", None, values::tasks()),
-        ("raft-play;fuzz", Some("--break"), values::rules()),
+        ("raft-play", Some("--load"), values::list_scene_names()),
+        ("raft-play", Some("--task"), values::list_task_names()),
+        ("raft-play;run", None, values::list_scene_names()),
+        ("raft-play;grade", None, values::list_task_names()),
+        ("raft-play;fuzz", Some("--break"), values::list_rule_names()),
     ];
 
     // The script has a block for each command. Insert the code at the start of that block.
@@ -150,7 +153,7 @@ fn add_file_completion(script: &str, names: &[&str]) -> String {
 }
 
 /// Writes the manual page of a subcommand, or that of the program if `subcommand` is `None`.
-pub(super) fn man(subcommand: Option<&str>, out: &mut impl Write) -> Result<(), CliError> {
+pub(super) fn write_man_page(subcommand: Option<&str>, out: &mut impl Write) -> Result<(), CliError> {
     let mut program = CommandLine::command();
     program.build();
     let command = match subcommand {

@@ -16,7 +16,7 @@ use super::command_line::{CommandLine, Subcommand};
 use super::run::AddedRunArgs;
 use super::screen_args::{AddedScreenArgs, FileArg};
 use super::{CliError, FuzzArgs, RunArgs, ScreenArgs, fuzz, outputs, run};
-use crate::words::shell_word;
+use crate::words::quote_for_shell;
 
 /// IDs of the options that need the key-value store, our scenes, or other programs.
 const UNSUPPORTED_OPTIONS: [&str; 11] = [
@@ -51,7 +51,7 @@ pub fn play_with<M: Workload>(arguments: &[OsString]) -> ExitCode {
     let program = arguments.first().map_or(Path::new("PROGRAM"), Path::new);
     let example_command =
         |number| M::sample_command(0, number).unwrap_or_else(|| M::command(&mut Random::new(number, 0)));
-    let vtable = MachineVtable::for_machine::<M>(shell_word(program), example_command);
+    let vtable = MachineVtable::for_machine::<M>(quote_for_shell(program), example_command);
     silence_caught_panics();
 
     let matches = build_clap_command().get_matches_from(arguments);
@@ -160,7 +160,7 @@ fn dispatch_subcommand<M: Workload>(
 ) -> Result<ExitCode, CliError> {
     reject_unsupported_options(matches)?;
     let line = CommandLine::from_arg_matches(matches).map_err(|error| CliError::Usage(error.to_string()))?;
-    outputs::check(vtable, &line)?;
+    outputs::validate_output_paths(vtable, &line)?;
 
     let stdout = io::stdout();
     let stderr = io::stderr();
@@ -169,7 +169,7 @@ fn dispatch_subcommand<M: Workload>(
             explicit,
             args,
             added,
-        }) => run::run::<M>(
+        }) => run::run_headless::<M>(
             vtable,
             args,
             (added, *explicit),
@@ -177,9 +177,9 @@ fn dispatch_subcommand<M: Workload>(
             &mut stderr.lock(),
         ),
         Some(Subcommand::Fuzz { args, broken }) => {
-            fuzz::fuzz::<M>(vtable, args, &broken.0, &mut stdout.lock())
+            fuzz::run_fuzz_command::<M>(vtable, args, &broken.0, &mut stdout.lock())
         }
         Some(_) => unreachable!("`build_clap_command` adds no other subcommands"),
-        None => line.open::<M>(vtable),
+        None => line.open_screen_or_file::<M>(vtable),
     }
 }

@@ -8,7 +8,8 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::__private::typed::{
-    ParsedPossibilityQuestion, asked_of, labels_of, remarks_on, scene_of, with_labels, with_names,
+    ParsedPossibilityQuestion, answer_to_scene, apply_custom_names, list_parser_remarks,
+    parse_question_about, table_labels_of, with_labels,
 };
 use raft_play_files::__private::{LogTableLabels, labelled, labels_in};
 use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
@@ -103,9 +104,9 @@ fn suggest_logs_option(words: &[String]) -> Option<CliError> {
 }
 
 /// Answers the question in `args`, and prints the answer. With `--save`, also saves its proof.
-pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run_possible_command(args: &PossibleArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let save_limit_mib = BYTES_MAX >> 20;
-    let shelf = start::shelf(MachineVtable::key_value(), save_limit_mib);
+    let shelf = start::open_shelf(MachineVtable::key_value(), save_limit_mib);
     let save_name = args.save_name().unwrap_or_default();
     let cluster = match &args.logs {
         Some(logs) => PossibilityQueryCluster::Logs(logs.parse().map_err(CliError::Usage)?),
@@ -116,7 +117,7 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
     // For a saved run, `state` has no logs. It only supplies the names of the servers.
     let (state, labels, saved_run) = match cluster {
         PossibilityQueryCluster::Logs(state) => {
-            let labels = labels_of(&state);
+            let labels = table_labels_of(&state);
             (state, labels, None)
         }
         PossibilityQueryCluster::Saved(run) => {
@@ -129,11 +130,11 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
     let parsed = parse_question(args, &state).map_err(CliError::Usage)?;
     let question = parsed.question;
     let mut remarks = if is_typed_logs {
-        remarks_on(&state)
+        list_parser_remarks(&state)
     } else {
         Vec::new()
     };
-    if let Some(remark) = parsed.remark() {
+    if let Some(remark) = parsed.fallback_notice() {
         remarks.push(remark.to_owned());
     }
 
@@ -196,7 +197,7 @@ fn search_for_answer(save: Option<&Save>, state: &State, question: Question) -> 
     let mut progress = ProgressLine::new(true);
     let mut show_progress_and_continue = || {
         let seconds = progress.elapsed().as_secs();
-        progress.show(|| format!("searching: {seconds} s"));
+        progress.update_text(|| format!("searching: {seconds} s"));
         true
     };
 
@@ -204,7 +205,7 @@ fn search_for_answer(save: Option<&Save>, state: &State, question: Question) -> 
         return ask_of_logs(state, question, &mut show_progress_and_continue);
     };
     match ask(save, question, &mut show_progress_and_continue) {
-        Ok(answer) => Ok(with_names(answer, state)),
+        Ok(answer) => Ok(apply_custom_names(answer, state)),
         Err(error) => Err(state.named(&error)),
     }
 }
@@ -230,8 +231,8 @@ fn save_proof_run(
     path: &Path,
     shelf: &Shelf,
 ) -> Result<(), CliError> {
-    let Some(save) = scene_of(answer, question, &labels.shown_names()) else {
-        super::warn(&format!(
+    let Some(save) = answer_to_scene(answer, question, &labels.display_names()) else {
+        super::print_warning(&format!(
             "{} is not written, because this answer has no run",
             path.display()
         ));
@@ -265,7 +266,7 @@ fn parse_question(args: &PossibleArgs, state: &State) -> Result<ParsedPossibilit
     } else {
         question_words.join(" ")
     };
-    let mut parsed = asked_of(state, &question_text)?;
+    let mut parsed = parse_question_about(state, &question_text)?;
     if args.stay_down {
         parsed.question = parsed.question.while_down()?;
     }

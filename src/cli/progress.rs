@@ -37,7 +37,7 @@ impl ProgressLine {
     }
 
     /// Updates the line, but only a few times per second. Calls `format_text` only for an update.
-    pub(super) fn show(&mut self, format_text: impl FnOnce() -> String) {
+    pub(super) fn update_text(&mut self, format_text: impl FnOnce() -> String) {
         let is_time_to_update = match self.last_update {
             Some(last_update) => last_update.elapsed() >= UPDATE_INTERVAL,
             None => self.started_at.elapsed() >= INITIAL_DELAY,
@@ -51,7 +51,7 @@ impl ProgressLine {
 
 /// Runs `work`, which can't report its progress, and shows the elapsed time meanwhile, e.g.
 /// `building: 3 s`.
-pub(super) fn timed<T>(activity: &str, work: impl FnOnce() -> T) -> T {
+pub(super) fn run_showing_elapsed_time<T>(activity: &str, work: impl FnOnce() -> T) -> T {
     // Nothing is ever sent. Dropping the sender wakes the timer thread and ends its loop.
     let (stop_sender, stop_receiver) = bounded::<()>(0);
     thread::scope(|scope| {
@@ -59,7 +59,7 @@ pub(super) fn timed<T>(activity: &str, work: impl FnOnce() -> T) -> T {
             let mut progress = ProgressLine::new(true);
             while stop_receiver.recv_timeout(UPDATE_INTERVAL) == Err(RecvTimeoutError::Timeout) {
                 let seconds = progress.elapsed().as_secs();
-                progress.show(|| format!("{activity}: {seconds} s"));
+                progress.update_text(|| format!("{activity}: {seconds} s"));
             }
         });
 

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_play_files::__private::{latest_plan, usual_count};
+use raft_play_files::__private::{plan_with_latest_generator, usual_count};
 use raft_play_files::quiz::Plan;
 use raft_play_files::save;
 use raft_play_files::save::{Overwrite, SaveError};
@@ -63,8 +63,10 @@ pub(super) fn random_seed() -> u64 {
 }
 
 /// Opens the quiz on the screen, or with `--sheet`, writes it as pages for printing.
-pub(super) fn quiz(args: &QuizArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let mut plan = args.seed.unwrap_or_else(|| latest_plan(random_seed()));
+pub(super) fn run_quiz_command(args: &QuizArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+    let mut plan = args
+        .seed
+        .unwrap_or_else(|| plan_with_latest_generator(random_seed()));
     for level_or_form in args.level.iter().chain(&args.forms) {
         plan = plan.with(level_or_form).map_err(CliError::Usage)?;
     }

@@ -9,7 +9,7 @@ use std::sync::{Arc, LazyLock};
 use raft_consensus::types::VirtualTime;
 use raft_play_labs::__private::output;
 use raft_play_labs::__private::replay::{
-    DoubtfulViolation, LoggedRun, ParsedLogs, RunBoundaryAmbiguity, read_all,
+    DoubtfulViolation, LoggedRun, ParsedLogs, RunBoundaryAmbiguity, read_log_files,
 };
 use raft_play_labs::replay::Mapping;
 use raft_server::machine::KeyValue;
@@ -24,10 +24,10 @@ use serde::Serialize;
 
 use super::Format;
 use super::report::RunReport;
-use super::run::{print_line, terminal_columns};
+use super::run::{print_story_line, terminal_columns};
 use super::start::{self, StartedCluster, WorldSource};
 use crate::error::CliError;
-use crate::words::{counted, shell_word};
+use crate::words::{counted, quote_for_shell};
 
 /// Options for showing a log.
 #[derive(Clone, Debug, clap::Args)]
@@ -93,12 +93,12 @@ const EVENTS_WITH_TERM_MIN: usize = 3;
 const EXIT_CODE_UNKNOWN: u8 = 3;
 
 /// Reads log files, and shows them on the screen or prints their events.
-pub(super) fn replay(args: &ReplayArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn replay_log_files(args: &ReplayArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let mapping = args.mapping.as_deref().map(Mapping::read).transpose()?;
     let paths = [std::slice::from_ref(&args.file), &args.more].concat();
-    let logs = read_all(&paths, mapping.as_ref())?;
+    let logs = read_log_files(&paths, mapping.as_ref())?;
 
-    let command = format!("raft-play replay {}", shell_word(&args.file));
+    let command = format!("raft-play replay {}", quote_for_shell(&args.file));
     replay_parsed_logs(logs, args, &command, &[], out)
 }
 
@@ -197,7 +197,7 @@ impl<'a> ReplayReport<'a> {
         // Count the events before the run is truncated.
         let events = run.recording.steps.len();
         let events_with_term = run.recording.steps.iter().filter(|step| !step.unknown.term);
-        let is_thin = run.is_text && events_with_term.count() < EVENTS_WITH_TERM_MIN;
+        let is_thin = run.is_library_log && events_with_term.count() < EVENTS_WITH_TERM_MIN;
 
         let suspicion = truncate_at_doubtful_violation(&mut run)?;
         // A run that continues past a stray title lacks no event, so it can't hide a violation.
@@ -207,11 +207,11 @@ impl<'a> ReplayReport<'a> {
         });
 
         let recording = Arc::new(run.recording);
-        let coverage = CheckCoverage::measure(&recording, run.is_compared);
+        let coverage = CheckCoverage::measure(&recording, run.is_checked_against_figure_2);
         let unknown_parts = recording.steps.iter().map(|step| step.unknown);
         let unknown_state = unknown_parts.fold(Unknown::default(), Unknown::or).names();
         let skipped_lines = logs
-            .skipped
+            .skipped_lines_by_file
             .iter()
             .filter(|(_, lines)| !lines.is_empty())
             .map(|(file, lines)| (file.as_str(), lines.as_slice()))
@@ -228,13 +228,13 @@ impl<'a> ReplayReport<'a> {
             unknown_state,
             disabled_checks: coverage.disabled,
             partial_checks: coverage.partial,
-            compared_with_figure_2: recording.is_complete || run.is_compared,
+            compared_with_figure_2: recording.is_complete || run.is_checked_against_figure_2,
             servers: ReplayedCluster {
                 fails_at: run.fails_at,
                 ..ReplayedCluster::new(&recording, run.prints)
             },
             recording,
-            goes_on: run.goes_on,
+            goes_on: run.continues_after_violation,
             suspicion,
             dispute,
             is_thin,
@@ -286,7 +286,10 @@ impl<'a> ReplayReport<'a> {
             counted(self.recording.servers, "server")
         ));
         for (file, lines) in &self.skipped_lines {
-            remarks.push(format!("skipped in {file}: {}", output::lines(lines)));
+            remarks.push(format!(
+                "skipped in {file}: {}",
+                output::format_line_numbers(lines)
+            ));
         }
 
         let ignored_fields: Vec<String> = self
@@ -392,7 +395,7 @@ impl CheckCoverage {
 /// adds a line about the suspicion. Returns that violation.
 fn truncate_at_doubtful_violation(run: &mut LoggedRun) -> Result<Option<DoubtfulViolation>, CliError> {
     // Only a text log, or one with unclear run boundaries, can be misread.
-    if !run.is_text && run.dispute.is_none() {
+    if !run.is_library_log && run.dispute.is_none() {
         return Ok(None);
     }
 
@@ -454,7 +457,7 @@ impl ReplayedCluster {
     /// Starts a simulated cluster whose servers repeat the steps of the log.
     fn start_simulation(&self) -> Result<StartedCluster<KeyValue>, CliError> {
         let source = WorldSource::fresh(self.server_count, 0);
-        start::begin(
+        start::start_cluster(
             MachineVtable::key_value(),
             source,
             Some(&*self.source),
@@ -466,7 +469,7 @@ impl ReplayedCluster {
     /// Replays the log up to its first violation, or to its end. Returns the time at which the
     /// replay stopped, and whether there is a violation.
     #[cfg(feature = "tui")]
-    pub(super) fn first_violation(&self) -> Result<(VirtualTime, bool), CliError> {
+    pub(super) fn run_to_first_violation(&self) -> Result<(VirtualTime, bool), CliError> {
         let mut world = self.start_simulation()?.world;
         world.keep_no_records();
         // Time stops at a violation.
@@ -516,7 +519,7 @@ fn replay_and_print_run(
                 if !report.names.is_empty() {
                     line.long = report.substitute_server_names(&line.long);
                 }
-                print_line(out, &line, columns)?;
+                print_story_line(out, &line, columns)?;
             }
         }
     }
@@ -552,7 +555,7 @@ fn write_json_verdict(
         "no violation"
     };
     let snapshot = world.snapshot();
-    let run_report = RunReport::of::<KeyValue>(
+    let run_report = RunReport::new::<KeyValue>(
         &snapshot,
         (world.violations(), world.wrong_steps()),
         world.requests(),
@@ -607,7 +610,7 @@ fn show_on_screen(
     use clap::Parser as _;
 
     let has_violation =
-        |report: &&ReplayReport<'_>| matches!(report.servers.first_violation(), Ok((_, true)));
+        |report: &&ReplayReport<'_>| matches!(report.servers.run_to_first_violation(), Ok((_, true)));
     let report = match reports {
         [only_report] => only_report,
         _ => reports.iter().find(has_violation).unwrap_or(&reports[0]),

@@ -79,7 +79,7 @@ struct NodeReport {
 
 impl RunReport {
     /// Creates the report of a run. `M` is the type of the state machine.
-    pub(super) fn of<M: Inspect>(
+    pub(super) fn new<M: Inspect>(
         cluster: &ClusterView,
         (violations, wrong_steps): (&[Violation], &[WrongStep]),
         requests: Requests,
@@ -101,7 +101,7 @@ impl RunReport {
                 .iter()
                 .map(RuleBreakingStepReport::from_step)
                 .collect(),
-            trace_hash: hash_text(cluster.trace_hash),
+            trace_hash: format_trace_hash(cluster.trace_hash),
             nodes: cluster.nodes.iter().map(NodeReport::from_node::<M>).collect(),
             messages_delivered: cluster.delivered,
             clients: ClientRequestCounts {
@@ -147,9 +147,12 @@ impl RuleBreakingStepReport {
 }
 
 /// Returns the report of a run as one line of JSON.
-pub(super) fn json_of<M: Inspect + Default>(world: &mut World<M>, names: &ServerNames) -> String {
+pub(super) fn format_run_report_json<M: Inspect + Default>(
+    world: &mut World<M>,
+    names: &ServerNames,
+) -> String {
     let cluster = world.snapshot();
-    let report = RunReport::of::<M>(
+    let report = RunReport::new::<M>(
         &cluster,
         (world.violations(), world.wrong_steps()),
         world.requests(),
@@ -158,7 +161,7 @@ pub(super) fn json_of<M: Inspect + Default>(world: &mut World<M>, names: &Server
 }
 
 /// Formats the hash of a trace as 32 hexadecimal digits.
-pub(super) fn hash_text(hash: u128) -> String {
+pub(super) fn format_trace_hash(hash: u128) -> String {
     format!("{hash:032x}")
 }
 

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use linearizability::{History, json_text, ron_text};
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::played_by;
+use raft_play_files::__private::machine_of_shelf;
 use raft_play_files::save::{Overwrite, Shelf};
 use raft_play_files::{possible, save};
 use raft_play_labs::programs::NamedProgram;
@@ -25,19 +25,19 @@ use raft_simulator::__private::{MachineVtable, ServerNames, error_with_names, hi
 use raft_simulator::check::Property;
 use raft_simulator::playground::{Spacetime, World};
 
-pub(super) use self::line::{print_line, terminal_columns};
+pub(super) use self::line::{print_story_line, terminal_columns};
 use self::long_notes::warn_about_long_notes;
 use self::output::RunOutputWriter;
 use self::plan::{RunPlan, collect_start_args, without_output_files};
 use self::playing::HeadlessRun;
-use super::report::{hash_text, json_of};
+use super::report::{format_run_report_json, format_trace_hash};
 use super::start::{
     self, ExplicitRunOptions, OpenArgs, RuleArgs, RunStartSpec, SceneTexts, StartedCluster, WorldSource,
 };
 use super::values::{self, Expectation};
 use super::{Format, Host};
 use crate::error::CliError;
-use crate::words::shell_word;
+use crate::words::quote_for_shell;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -68,14 +68,14 @@ pub struct RunArgs {
     #[arg(value_name = "FILE", value_parser = values::save_name_parser(), hide_possible_values = true)]
     pub save_to_load: Option<String>,
     /// Number of servers, 1 to 25 [default: 5, or as many as --data-dir holds]
-    #[arg(long, short, value_name = "N", value_parser = values::nodes)]
+    #[arg(long, short, value_name = "N", value_parser = values::parse_node_count)]
     pub nodes: Option<u64>,
     /// Random seed
     #[arg(long, value_name = "S", default_value_t = 1)]
     pub seed: u64,
     /// Simulated time to run, such as 500ms, 10s or 2m. Without this option, a lecture or a script that has
     /// no timestamps runs to its end
-    #[arg(long = "for", value_name = "TIME", default_value = "10s", value_parser = values::duration)]
+    #[arg(long = "for", value_name = "TIME", default_value = "10s", value_parser = values::parse_duration)]
     pub duration: Duration,
     /// Play a script
     #[arg(long, value_name = "FILE")]
@@ -93,7 +93,7 @@ pub struct RunArgs {
     #[arg(long)]
     pub all: bool,
     /// Maximum size of a save file, in MiB
-    #[arg(long, value_name = "MIB", default_value_t = raft_play_files::save::BYTES_MAX >> 20, value_parser = values::save_limit)]
+    #[arg(long, value_name = "MIB", default_value_t = raft_play_files::save::BYTES_MAX >> 20, value_parser = values::parse_save_limit)]
     pub save_limit: u64,
     /// Folder for the servers' files. The next run resumes from these files
     #[arg(long, value_name = "DIR")]
@@ -143,7 +143,7 @@ pub(crate) struct AddedRunArgs {
 /// Executes `raft-play run`: runs each cluster that the options describe, and prints its events.
 ///
 /// The exit code is 0 if nothing failed and the violations match `--expect`.
-pub(super) fn run<M: Inspect + Default>(
+pub(super) fn run_headless<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     args: &RunArgs,
     (added, explicit): (&AddedRunArgs, ExplicitRunOptions),
@@ -156,8 +156,8 @@ pub(super) fn run<M: Inspect + Default>(
         ));
     }
 
-    let shelf = start::shelf(vtable, args.save_limit);
-    let mut start = RunStartSpec::read(&shelf, collect_start_args(args, added, explicit))??;
+    let shelf = start::open_shelf(vtable, args.save_limit);
+    let mut start = RunStartSpec::from_args(&shelf, collect_start_args(args, added, explicit))??;
     start.move_do_lines_into_script(&shelf)?;
 
     #[cfg(feature = "tui")]
@@ -165,7 +165,7 @@ pub(super) fn run<M: Inspect + Default>(
         return recorded::print_recording(path, args, added, out);
     }
 
-    let clusters = start.clusters::<M>(&shelf)?;
+    let clusters = start.prepare_clusters::<M>(&shelf)?;
     for remark in &start.remarks {
         writeln!(stderr, "warning: {remark}")?;
     }
@@ -216,7 +216,7 @@ fn run_cluster<M: Inspect + Default>(
     out: &mut impl Write,
     stderr: &mut impl Write,
 ) -> Result<RunOutcome, CliError> {
-    let vtable = played_by(shelf);
+    let vtable = machine_of_shelf(shelf);
     #[cfg(feature = "tui")]
     if let Some(path) = &args.record {
         write_animation::<M>(vtable, path, &plan, args)?;
@@ -239,7 +239,7 @@ fn run_cluster<M: Inspect + Default>(
         narrator,
         scene,
         scheduled,
-    } = start::begin::<M>(
+    } = start::start_cluster::<M>(
         vtable,
         cluster.source,
         programs.clone().into_source().as_deref(),
@@ -303,7 +303,7 @@ fn run_cluster<M: Inspect + Default>(
         if let Some(past) = &mut past {
             past.extend(run.executed, world.now(), world.carried_out());
         }
-        start::save(
+        start::save_cluster(
             &mut world,
             scene,
             (postponed, past, cluster.joined_commands),
@@ -340,7 +340,7 @@ fn suggest_lecture_option(scene: &SceneTexts, save_name: &str, stderr: &mut impl
     let mut slides = scene.notes.iter().filter_map(|note| note.lecture.as_deref());
     let has_actions = slides.any(|slide| !slide.commands.is_empty());
     if has_actions {
-        let quoted_name = shell_word(save_name);
+        let quoted_name = quote_for_shell(save_name);
         writeln!(
             stderr,
             "This scene waits for your actions. To play them: raft-play run --lecture {quoted_name}"
@@ -385,7 +385,7 @@ fn finish_run<M: Inspect + Default>(
 
     match args.format {
         Format::Text => print_summary(&mut world, names, out)?,
-        Format::Json => writeln!(out, "{}", json_of(&mut world, names))?,
+        Format::Json => writeln!(out, "{}", format_run_report_json(&mut world, names))?,
     }
 
     world.sync_mirrors();
@@ -501,7 +501,7 @@ fn print_summary<M: Inspect + Default>(
     };
     let commit_indexes = cluster.nodes.iter().map(|node| node.commit);
     let highest_commit = commit_indexes.max().unwrap_or_default();
-    let trace_hash = hash_text(world.trace_hash());
+    let trace_hash = format_trace_hash(world.trace_hash());
     writeln!(
         out,
         "{:>9}  end: {leadership}, committed up to {highest_commit}, trace {trace_hash}",

@@ -9,14 +9,14 @@ use std::sync::Arc;
 
 use clap::Args;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::{played_by, playing};
+use raft_play_files::__private::{machine_of_shelf, playing};
 use raft_play_files::lecture::Lecture;
 use raft_play_files::recording;
 use raft_play_files::save::{BYTES_MAX, SavedRun, Shelf};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_screen::__private::{
-    ReplOptions, arrange_view, blank_desk, converse, give_first, labels_on, lesson, mirror_to_temporary,
-    observing, show_as_typed, showing,
+    ReplOptions, apply_view_commands, blank_desk, cluster_labels, lesson, mirror_to_temporary,
+    new_observer_app, run_repl, run_startup_lines, showing, treat_as_typed_logs,
 };
 use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
@@ -41,11 +41,11 @@ use tempfile::TempDir;
 use self::first::ScreenStartupPlan;
 use super::config::{self, ScreenConfig};
 use super::replay::ReplayedCluster;
-use super::report::json_of;
+use super::report::format_run_report_json;
 use super::start::{self, RunSubject};
 use super::{Motion, ScreenArgs, Theme};
 use crate::error::CliError;
-use crate::words::shell_word;
+use crate::words::quote_for_shell;
 
 /// How the screen looks, for commands with few options.
 #[derive(Clone, Debug, Args)]
@@ -65,7 +65,7 @@ pub struct AppearanceArgs {
 }
 
 /// Shows a real cluster, live or recorded, until the user quits. Then prints `farewell`.
-pub(super) fn show_observed(
+pub(super) fn show_real_cluster(
     world: ObservedWorld,
     is_live: bool,
     appearance: &AppearanceArgs,
@@ -76,7 +76,7 @@ pub(super) fn show_observed(
         denominator: 1,
     };
 
-    let config = config::read(appearance.config.as_deref())?;
+    let config = config::load_config(appearance.config.as_deref())?;
     let screen_options = ScreenOptions {
         mouse: choose_mouse_mode(appearance.no_mouse, &config),
         log: None,
@@ -84,7 +84,7 @@ pub(super) fn show_observed(
     };
     let start_options = Start {
         speed: Some(REAL_TIME),
-        theme: theme(appearance.theme.or(config.theme)),
+        theme: choose_theme(appearance.theme.or(config.theme)),
         ascii: appearance.ascii || config.ascii || !supports_unicode(read_env_var),
         motion: choose_motion(config.motion),
         ..Start::default()
@@ -93,10 +93,10 @@ pub(super) fn show_observed(
 
     let recording_end = world.known_until();
     let desk = ObservedDesk {
-        store: start::shelf(MachineVtable::key_value(), BYTES_MAX >> 20),
+        store: start::open_shelf(MachineVtable::key_value(), BYTES_MAX >> 20),
         farewell,
     };
-    let mut app = observing(world, desk, start_options);
+    let mut app = new_observer_app(world, desk, start_options);
     warn_about_wide_symbols(&mut app);
 
     // A recording is played to its end once, so that the user can go to any moment.
@@ -111,7 +111,7 @@ pub(super) fn show_observed(
 /// Reads a recording of a real cluster, and shows it until the user quits.
 fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> {
     if let Some(missing) = terminal::missing() {
-        let headless = format!("raft-play run {}", shell_word(path));
+        let headless = format!("raft-play run {}", quote_for_shell(path));
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
 
@@ -126,12 +126,12 @@ fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> 
         no_mouse: args.no_mouse,
         config: args.config.clone(),
     };
-    let farewell = format!("To see it again: raft-play --load {}", shell_word(path));
-    show_observed(ObservedWorld::recorded(recording), false, &appearance, farewell)
+    let farewell = format!("To see it again: raft-play --load {}", quote_for_shell(path));
+    show_real_cluster(ObservedWorld::recorded(recording), false, &appearance, farewell)
 }
 
 /// Opens `start` on the full screen or at the prompt, and runs until the user quits.
-pub(super) fn screen<M: Inspect + Default>(
+pub(super) fn run_screen_or_prompt<M: Inspect + Default>(
     shelf: Shelf,
     args: &ScreenArgs,
     start: start::RunStartSpec,
@@ -141,7 +141,7 @@ pub(super) fn screen<M: Inspect + Default>(
         if is_prompt || !start.do_lines.is_empty() {
             return Err(CliError::Usage(format!(
                 "a recording takes no commands. This prints it: raft-play run {}",
-                shell_word(path)
+                quote_for_shell(path)
             )));
         }
         return show_recording(path, args);
@@ -152,7 +152,7 @@ pub(super) fn screen<M: Inspect + Default>(
         .as_ref()
         .map(|recording| ReplayedCluster::new(recording, Vec::new()));
 
-    let configured_nodes = config::read(args.config.as_deref())?.nodes;
+    let configured_nodes = config::load_config(args.config.as_deref())?.nodes;
     let file_warnings = start.file_warnings.clone();
     let mut plan = ScreenStartupPlan::new::<M>(start, &shelf, args, configured_nodes)?;
     plan.is_prompt = is_prompt;
@@ -169,10 +169,13 @@ pub(super) fn screen<M: Inspect + Default>(
 }
 
 /// Returns the store for saves, with the size limit from `--save-limit` or the configuration.
-pub(super) fn shelf_for(vtable: &'static MachineVtable, args: &ScreenArgs) -> Result<Shelf, CliError> {
-    let config = config::read(args.config.as_deref())?;
-    let limit_mib = args.save_limit.unwrap_or(config.save_limit());
-    Ok(start::shelf(vtable, limit_mib))
+pub(super) fn open_configured_shelf(
+    vtable: &'static MachineVtable,
+    args: &ScreenArgs,
+) -> Result<Shelf, CliError> {
+    let config = config::load_config(args.config.as_deref())?;
+    let limit_mib = args.save_limit.unwrap_or(config.save_limit_mib());
+    Ok(start::open_shelf(vtable, limit_mib))
 }
 
 /// Shows the log of another implementation, up to its first violation.
@@ -181,7 +184,7 @@ pub(super) fn show_replay(args: &ScreenArgs, replayed: &ReplayedCluster) -> Resu
 }
 
 /// Shows a save that is not in a file, for example a trial of an experiment.
-pub(super) fn show(save: impl Into<SavedRun>) -> Result<ExitCode, CliError> {
+pub(super) fn show_saved_run(save: impl Into<SavedRun>) -> Result<ExitCode, CliError> {
     run_key_value_app(&ScreenArgs::default(), Opening::Run(Box::new(save.into())), None)
 }
 
@@ -203,7 +206,7 @@ fn run_key_value_app(
     opening: Opening,
     replayed: Option<&ReplayedCluster>,
 ) -> Result<ExitCode, CliError> {
-    let shelf = shelf_for(MachineVtable::key_value(), args)?;
+    let shelf = open_configured_shelf(MachineVtable::key_value(), args)?;
     run_app::<KeyValue>(shelf, args, opening.into(), replayed)
 }
 
@@ -214,7 +217,7 @@ fn run_app<M: Inspect + Default>(
     mut plan: ScreenStartupPlan,
     replayed: Option<&ReplayedCluster>,
 ) -> Result<ExitCode, CliError> {
-    let config = config::read(args.config.as_deref())?;
+    let config = config::load_config(args.config.as_deref())?;
     let screen_options = ScreenOptions {
         mouse: choose_mouse_mode(args.no_mouse, &config),
         log: args.log_file.clone(),
@@ -255,10 +258,10 @@ fn run_app<M: Inspect + Default>(
         raft_play_screen::__private::show_place(&mut app, slide).map_err(CliError::Usage)?;
     }
     if let Some(folder) = &args.data_dir {
-        start::labels::write_labels(folder, labels_on(&app))?;
+        start::labels::write_labels(folder, cluster_labels(&app))?;
     }
     if let Some(state) = plan.typed_logs {
-        show_as_typed(&mut app, state);
+        treat_as_typed_logs(&mut app, state);
     }
     warn_about_wide_symbols(&mut app);
     if !plan.remarks.is_empty() {
@@ -274,7 +277,7 @@ fn run_app<M: Inspect + Default>(
     // Queue the part of the run that is played before the user takes over.
     if let Some(rehearsed) = rehearsed {
         app.repeat_script(rehearsed.script);
-        arrange_view(&mut app, &rehearsed.view_commands);
+        apply_view_commands(&mut app, &rehearsed.view_commands);
     }
     if let Some(replayed) = replayed {
         fast_forward_to_failure(&mut app, replayed)?;
@@ -286,11 +289,12 @@ fn run_app<M: Inspect + Default>(
             first_lines: &plan.do_lines,
             log: args.log_file.as_ref(),
             history: prompt_history,
-            report: |world, names| json_of(world.world_mut(), names),
+            report: |world, names| format_run_report_json(world.world_mut(), names),
         };
-        converse(&mut app, &repl_options)
+        run_repl(&mut app, &repl_options)
     } else {
-        give_first(&mut app, &plan.do_lines).map_err(|mistake| CliError::Usage(format!("--do {mistake}")))?;
+        run_startup_lines(&mut app, &plan.do_lines)
+            .map_err(|mistake| CliError::Usage(format!("--do {mistake}")))?;
         play(&mut app, &screen_options).map(Exit::code)
     };
 
@@ -346,10 +350,10 @@ fn fast_forward_to_failure<W: Playable>(
     replayed: &ReplayedCluster,
 ) -> Result<(), CliError> {
     let stop_time = if let Some(failure_time) = replayed.fails_at {
-        raft_play_screen::__private::show_as_failed(app);
+        raft_play_screen::__private::mark_run_as_failed(app);
         failure_time
     } else {
-        let (violation_or_end_time, _) = replayed.first_violation()?;
+        let (violation_or_end_time, _) = replayed.run_to_first_violation()?;
         violation_or_end_time
     };
 
@@ -371,7 +375,7 @@ fn schedule_fast_forward<W: Playable>(app: &mut App<W>, until: VirtualTime) {
 /// Must be called before the servers start their threads, so that only the line editor's thread
 /// gets the signal.
 fn prepare_line_editor(shelf: &Shelf) -> Option<PathBuf> {
-    raft_play_system::__private::accept_resize_signal(false);
+    raft_play_system::__private::set_resize_signal_accepted(false);
 
     let history_path = shelf.automatic("prompt-history")?;
     Some(history_path.with_extension("txt"))
@@ -391,7 +395,7 @@ fn validate_opening<M: Inspect + Default>(
         // All others get a store without the user's data folder.
         _ => {
             let current_dir = std::env::current_dir().unwrap_or_default();
-            playing(Shelf::new(current_dir, None), played_by(&shelf))
+            playing(Shelf::new(current_dir, None), machine_of_shelf(&shelf))
         }
     };
 
@@ -433,7 +437,7 @@ fn build_start_options(args: &ScreenArgs, config: &ScreenConfig) -> Result<Start
         notes: args.replay_notes.iter().map(Into::into).collect(),
         speed: Some(speed),
         host: view::Host::Terminal,
-        theme: theme(args.theme.or(config.theme)),
+        theme: choose_theme(args.theme.or(config.theme)),
         ascii: args.ascii || config.ascii || !supports_unicode(read_env_var),
         motion: choose_motion(args.motion.or(config.motion)),
         ..Start::default()
@@ -452,7 +456,7 @@ fn choose_mouse_mode(no_mouse: bool, config: &ScreenConfig) -> Mouse {
 /// Returns the closest command that needs no screen, e.g. `raft-play run --seed 42 --for 10s`.
 fn suggest_headless_command(args: &ScreenArgs, plan: &ScreenStartupPlan, shelf: &Shelf) -> String {
     let program_options = programs_with_time_travel(&args.programs).options();
-    let executable = &played_by(shelf).program;
+    let executable = &machine_of_shelf(shelf).program;
     if let Some(run_options) = &plan.run_options {
         return format!("{executable} run {run_options}{program_options} --for 10s");
     }
@@ -461,7 +465,7 @@ fn suggest_headless_command(args: &ScreenArgs, plan: &ScreenStartupPlan, shelf: 
         // For these, another subcommand is closer than `run`.
         Opening::Task(task) => return format!("raft-play grade {} SOLUTION.ron", task.name()),
         Opening::Name(name) | Opening::Lecture(name, _) if lesson::text_of(shelf, name).is_some() => {
-            return format!("raft-play check {}", shell_word(name));
+            return format!("raft-play check {}", quote_for_shell(name));
         }
         Opening::Quiz(..) => return "raft-play quiz --sheet quiz.html".to_owned(),
         Opening::Story(rule) => return format!("raft-play without {rule} --format text"),
@@ -470,8 +474,8 @@ fn suggest_headless_command(args: &ScreenArgs, plan: &ScreenStartupPlan, shelf: 
         Opening::New(Some(nodes), Some(seed)) => format!("--nodes {nodes} --seed {seed}{program_options}"),
         Opening::New(None, Some(seed)) => format!("--seed {seed}{program_options}"),
         Opening::Name(name) | Opening::Lecture(name, _) => match Lecture::named(name) {
-            Ok(lecture) => shell_word(&lecture.scenes[0].name),
-            Err(_) => shell_word(name),
+            Ok(lecture) => quote_for_shell(&lecture.scenes[0].name),
+            Err(_) => quote_for_shell(name),
         },
         Opening::Course(_) => "election".to_owned(),
         _ => "SAVE".to_owned(),
@@ -534,7 +538,7 @@ fn warn_about_wide_symbols<W: Playable>(app: &mut App<W>) {
 }
 
 /// Returns the requested theme. The default is mono if `NO_COLOR` is set, and otherwise dark.
-pub(super) fn theme(requested: Option<Theme>) -> ThemeName {
+pub(super) fn choose_theme(requested: Option<Theme>) -> ThemeName {
     let is_no_color_set = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
     match requested {
         Some(Theme::Light) => ThemeName::Light,

@@ -21,7 +21,7 @@ const SCREEN_HEADING: &str = "Options for the screen";
 #[derive(Clone, Debug, Default, Args)]
 pub struct ScreenArgs {
     /// Number of servers, 1 to 25 [default: 5, or as many as --data-dir holds]
-    #[arg(long, short, value_name = "N", value_parser = values::nodes, help_heading = NEW_CLUSTER_HEADING)]
+    #[arg(long, short, value_name = "N", value_parser = values::parse_node_count, help_heading = NEW_CLUSTER_HEADING)]
     pub nodes: Option<u64>,
     /// Random seed. The same seed repeats the same run [default: random]
     #[arg(long, value_name = "S", help_heading = NEW_CLUSTER_HEADING)]
@@ -34,7 +34,7 @@ pub struct ScreenArgs {
     #[arg(long, value_name = "LOGS", allow_hyphen_values = true, help_heading = NEW_CLUSTER_HEADING)]
     pub logs: Option<String>,
     /// Solve a task: a file, or the name of an included task
-    #[arg(long, value_name = "TASK", value_parser = values::task_name(), hide_possible_values = true, help_heading = FILES_HEADING)]
+    #[arg(long, value_name = "TASK", value_parser = values::task_name_parser(), hide_possible_values = true, help_heading = FILES_HEADING)]
     pub task: Option<String>,
     /// Your name. You get an individual variant of the task, and the name is written to your solution
     #[arg(long, value_name = "NAME", value_parser = values::parse_student_name, help_heading = FILES_HEADING)]
@@ -50,7 +50,7 @@ pub struct ScreenArgs {
     #[arg(long, value_name = "CODE", help_heading = FILES_HEADING)]
     pub share: Option<String>,
     /// Maximum size of a save file, in MiB [default: 128]
-    #[arg(long, value_name = "MIB", value_parser = values::save_limit, help_heading = FILES_HEADING)]
+    #[arg(long, value_name = "MIB", value_parser = values::parse_save_limit, help_heading = FILES_HEADING)]
     pub save_limit: Option<u64>,
     /// Folder for the servers' files. The next run resumes from these files [default: a temporary
     /// folder]

@@ -139,7 +139,7 @@ fn parse_peer(text: &str) -> Result<(u64, String), String> {
 
 /// Parses the value of `--election-timeout`, e.g. `500ms` or `2s`, into milliseconds.
 fn parse_election_timeout(text: &str) -> Result<u64, String> {
-    let timeout = super::values::duration(text)?;
+    let timeout = super::values::parse_duration(text)?;
     match u64::try_from(timeout.as_millis()) {
         Ok(milliseconds) if ELECTION_TIMEOUTS_MS.contains(&milliseconds) => Ok(milliseconds),
         _ => Err("write a time from 250ms to 60s".to_owned()),
@@ -147,7 +147,7 @@ fn parse_election_timeout(text: &str) -> Result<u64, String> {
 }
 
 /// Runs the server until it fails or a signal arrives. Also handles `--demo` and `--recover`.
-pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run_server(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let should_stop = Arc::new(AtomicBool::new(false));
     stop_on_signals(args, Arc::clone(&should_stop))?;
     let out = &mut output::BestEffortOutput(out);

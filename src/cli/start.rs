@@ -19,7 +19,7 @@ mod world;
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::played_by;
+use raft_play_files::__private::machine_of_shelf;
 use raft_play_files::__private::slides::{
     ClusterOrigin, ParsedCommandScript, SlideAddress, SlideContentProblem,
 };
@@ -36,11 +36,13 @@ use self::subject::{
     ResolvedFileArgument, resolve_file_argument, warning_about_ambiguous_name, warning_about_lecture,
 };
 pub(super) use self::subject::{RunSubject, SuggestedCommand};
-pub(super) use self::world::{SceneTexts, StartedCluster, WorldSource, begin, save, shelf};
+pub(super) use self::world::{
+    SceneTexts, StartedCluster, WorldSource, open_shelf, save_cluster, start_cluster,
+};
 use crate::error::CliError;
 
 /// Default number of servers.
-pub(super) const NODES: u64 = 5;
+pub(super) const DEFAULT_NODES: u64 = 5;
 /// The seed of a new cluster, except on the screen, which draws a random one.
 const DEFAULT_SEED: u64 = 1;
 
@@ -81,7 +83,7 @@ impl RunStartSpec {
     /// Reads the files that `args` names, and checks that the options fit together.
     ///
     /// Returns `Ok(Err(suggestion))` if a file belongs to another command, e.g. an experiment.
-    pub(super) fn read(
+    pub(super) fn from_args(
         shelf: &Shelf,
         args: StartArgs<'_>,
     ) -> Result<Result<Self, SuggestedCommand>, CliError> {
@@ -128,7 +130,7 @@ impl RunStartSpec {
         }
 
         for warning in &start.file_warnings {
-            super::warn(warning);
+            super::print_warning(warning);
         }
 
         start.set_only_subject(subjects)?;
@@ -181,41 +183,43 @@ impl RunStartSpec {
         };
 
         let do_text = std::mem::take(&mut self.do_lines).join("\n");
-        slides::with_compile_host(save_store, "", |host| plain_script.begin_with(&do_text, host))
+        slides::with_compile_host(save_store, "", |host| {
+            plain_script.prepend_commands(&do_text, host)
+        })
     }
 
     /// Returns true if no script, seed or rule changes the subject, so that it can be opened as it
     /// is.
-    pub(super) fn is_plain(&self) -> bool {
+    pub(super) fn is_subject_unmodified(&self) -> bool {
         self.commands.is_none() && !self.overrides_seed_or_rules()
     }
 
     /// Returns the options that give `run` this start, e.g. `--nodes 3 --seed 42 --figure-2`.
     #[cfg(feature = "tui")]
     pub(super) fn format_as_run_options(&self) -> String {
-        use crate::words::shell_word;
+        use crate::words::quote_for_shell;
 
         let subject_option = match &self.subject {
             // The subject must not be named twice.
             _ if self.is_subject_from_script => None,
             RunSubject::New => self.nodes.map(|nodes| format!("--nodes {nodes}")),
             RunSubject::Logs(state) => Some(format!("--logs \"{state:#}\"")),
-            RunSubject::Save(name) => Some(shell_word(name)),
-            RunSubject::Task(text) => Some(format!("--task {}", shell_word(text.name()))),
+            RunSubject::Save(name) => Some(quote_for_shell(name)),
+            RunSubject::Task(text) => Some(format!("--task {}", quote_for_shell(text.name()))),
             _ => Some("SAVE".to_owned()),
         };
         let seed_option = self.seed.map(|seed| format!("--seed {seed}"));
         let script_option = self
             .script_path
             .as_ref()
-            .map(|path| format!("--commands {}", shell_word(path)));
+            .map(|path| format!("--commands {}", quote_for_shell(path)));
         let options: Vec<String> = [subject_option, seed_option, script_option]
             .into_iter()
             .flatten()
             .collect();
 
         // Each rule option begins with a space, which is unwanted if no other option precedes it.
-        let text = options.join(" ") + &self.rules.options();
+        let text = options.join(" ") + &self.rules.format_as_options();
         text.trim_start().to_owned()
     }
 
@@ -258,9 +262,9 @@ impl RunStartSpec {
         self.has_plain_script = true;
 
         // Findings about file names are reported with the other file warnings.
-        let file_findings = plain_script
-            .findings
-            .extract_if(.., |finding| finding.loss == Some(SlideContentProblem::OtherFile));
+        let file_findings = plain_script.findings.extract_if(.., |finding| {
+            finding.content_problem == Some(SlideContentProblem::OtherFile)
+        });
         self.file_warnings
             .extend(file_findings.map(|finding| finding.text));
 
@@ -285,7 +289,7 @@ impl RunStartSpec {
             subjects.push(NamedSubject::new(name, subject));
         }
 
-        self.commands = if plain_script.is_only_start() {
+        self.commands = if plain_script.has_only_cluster_setup() {
             None
         } else {
             Some(commands)
@@ -343,7 +347,7 @@ impl RunStartSpec {
         };
 
         let problem = match self.subject {
-            _ if played_by(save_store).is_custom_machine() && !supports_custom_machine => {
+            _ if machine_of_shelf(save_store).is_custom_machine() && !supports_custom_machine => {
                 "only raft-play itself opens typed logs, included scenes, tasks, lectures and share codes"
             }
             RunSubject::New if has_programs && self.data_dir.is_some() => {
@@ -359,15 +363,15 @@ impl RunStartSpec {
             RunSubject::Task(_) if self.overrides_seed_or_rules() => {
                 "a task is graded with its own seed and rules. Leave out --seed, --figure-2 and --break"
             }
-            RunSubject::Slides(_) if !self.is_plain() => {
+            RunSubject::Slides(_) if !self.is_subject_unmodified() => {
                 "a lecture has its own clusters and commands. Leave out --seed, --figure-2, --break \
                  and --commands"
             }
-            RunSubject::Code(_) if !self.is_plain() => {
+            RunSubject::Code(_) if !self.is_subject_unmodified() => {
                 "a share code repeats its own run. To add --seed, --figure-2, --break or --commands, save it first: \
                  raft-play run CODE --save FILE.ron"
             }
-            RunSubject::Recording(_) if !self.is_plain() => {
+            RunSubject::Recording(_) if !self.is_subject_unmodified() => {
                 "a recording of real servers can't be changed. Leave out --seed, --figure-2, --break and --commands"
             }
             _ => return Ok(()),

@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, Error};
 
-use crate::words::shell_word;
+use crate::words::quote_for_shell;
 
 /// Each option, and its synonyms separated by spaces.
 const SYNONYMS: [(&str, &str); 10] = [
@@ -29,14 +29,17 @@ const SYNONYMS: [(&str, &str); 10] = [
 /// Without a value, these options continue the last run.
 const RESUME_OPTIONS: [&str; 2] = ["resume", "continue"];
 /// These options mean the subcommand `run`.
-pub(super) const HEADLESS: [&str; 4] = ["headless", "no-ui", "no-tui", "batch"];
+pub(super) const HEADLESS_OPTIONS: [&str; 4] = ["headless", "no-ui", "no-tui", "batch"];
 /// These options ask for random faults.
 const FAULT_OPTIONS: [&str; 3] = ["nemesis", "chaos", "faults"];
 
 /// Parses a command line that may have synonyms, such as `raft-play --servers 3`.
 ///
 /// If it has any, also returns the translated arguments, e.g. `--nodes 3`.
-pub fn matches_of(program: &Command, mut args: Vec<OsString>) -> Result<(ArgMatches, Option<String>), Error> {
+pub fn parse_args_with_synonyms(
+    program: &Command,
+    mut args: Vec<OsString>,
+) -> Result<(ArgMatches, Option<String>), Error> {
     let mut is_translated = false;
 
     // Each round replaces one synonym, until the parser accepts the line.
@@ -59,7 +62,7 @@ pub fn matches_of(program: &Command, mut args: Vec<OsString>) -> Result<(ArgMatc
     if !is_translated {
         return Ok((matches, None));
     }
-    let quoted_args: Vec<String> = args.iter().skip(1).map(shell_word).collect();
+    let quoted_args: Vec<String> = args.iter().skip(1).map(quote_for_shell).collect();
     Ok((matches, Some(quoted_args.join(" "))))
 }
 
@@ -72,7 +75,7 @@ fn unknown_option_name(error: &Error) -> Option<&str> {
 }
 
 /// Returns the option that `synonym` stands for, e.g. `nodes` for `servers`.
-pub(super) fn our_word(synonym: &str) -> Option<&'static str> {
+pub(super) fn find_option_for_synonym(synonym: &str) -> Option<&'static str> {
     for (option, synonyms) in SYNONYMS {
         if synonyms.split(' ').any(|candidate| candidate == synonym) {
             return Some(option);
@@ -109,7 +112,7 @@ fn replace_synonym(program: &Command, args: &[OsString], synonym: &str) -> Optio
     let mut new_args = args.to_vec();
 
     // `--headless` becomes the subcommand `run`.
-    if HEADLESS.contains(&synonym) && inline_value.is_empty() {
+    if HEADLESS_OPTIONS.contains(&synonym) && inline_value.is_empty() {
         new_args.remove(index);
         match subcommand.map(Command::get_name) {
             None => new_args.insert(1, "run".into()),
@@ -119,7 +122,7 @@ fn replace_synonym(program: &Command, args: &[OsString], synonym: &str) -> Optio
         return Some(new_args);
     }
 
-    let option = our_word(synonym)?;
+    let option = find_option_for_synonym(synonym)?;
     if !has_option(subcommand.unwrap_or(program), option) {
         return None;
     }
@@ -139,7 +142,7 @@ fn replace_synonym(program: &Command, args: &[OsString], synonym: &str) -> Optio
 fn suggest_subcommand_for_option(program: &Command, args: &[OsString], option: &str) -> Option<Error> {
     let subcommand_name = find_subcommand(program, args).map(Command::get_name);
     let run_command = program.find_subcommand("run")?;
-    let canonical_name = our_word(option).unwrap_or(option);
+    let canonical_name = find_option_for_synonym(option).unwrap_or(option);
 
     let advice = match subcommand_name {
         None | Some("run") if FAULT_OPTIONS.contains(&option) => {

@@ -8,10 +8,10 @@ use clap::{Arg, Command};
 use raft_consensus::__private::AnyRule;
 use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::any_rule_named;
+use raft_play_files::__private::language::parse_rule_or_part;
 use raft_play_files::save::script::check_student;
 use raft_play_files::save::seconds;
-use raft_play_files::without::rule_named;
+use raft_play_files::without::parse_whole_rule;
 use raft_play_files::{homework, save};
 use raft_simulator::check::Property;
 use raft_simulator::playground::NODES_MAX;
@@ -45,12 +45,12 @@ impl<P: TypedValueParser> TypedValueParser for ShellCompletionParser<P> {
 }
 
 /// Returns the names of the built-in scenes, and `last` and `previous`.
-pub(super) fn scenes() -> Vec<&'static str> {
+pub(super) fn list_scene_names() -> Vec<&'static str> {
     save::shipped_names().chain(["last", "previous"]).collect()
 }
 
 /// Returns the names of the built-in tasks.
-pub(super) fn tasks() -> Vec<&'static str> {
+pub(super) fn list_task_names() -> Vec<&'static str> {
     homework::shipped_names().collect()
 }
 
@@ -72,7 +72,7 @@ fn list_experiment_names() -> Vec<&'static str> {
 }
 
 /// Returns the names of all rules of Raft that can be broken.
-pub(super) fn rules() -> Vec<&'static str> {
+pub(super) fn list_rule_names() -> Vec<&'static str> {
     AnyRule::all().map(AnyRule::word).collect()
 }
 
@@ -88,21 +88,21 @@ fn string_parser_with_completions(
 
 /// Returns the parser for a save: a path, or the name of a scene.
 pub(super) fn save_name_parser() -> ShellCompletionParser<StringValueParser> {
-    string_parser_with_completions(scenes)
+    string_parser_with_completions(list_scene_names)
 }
 
 /// Returns the parser for `FILE`: a path, or the name of a built-in scene, task or lecture.
 pub(super) fn file_name_parser() -> ShellCompletionParser<StringValueParser> {
-    string_parser_with_completions(|| [scenes(), tasks(), list_lecture_names()].concat())
+    string_parser_with_completions(|| [list_scene_names(), list_task_names(), list_lecture_names()].concat())
 }
 
 /// Returns the parser for a task: a path, or the name of a built-in task.
-pub(super) fn task_name() -> ShellCompletionParser<StringValueParser> {
-    string_parser_with_completions(tasks)
+pub(super) fn task_name_parser() -> ShellCompletionParser<StringValueParser> {
+    string_parser_with_completions(list_task_names)
 }
 
 /// Returns the parser for an experiment: a path, or the name of a built-in experiment.
-pub(super) fn experiment_name() -> ShellCompletionParser<StringValueParser> {
+pub(super) fn experiment_name_parser() -> ShellCompletionParser<StringValueParser> {
     string_parser_with_completions(list_experiment_names)
 }
 
@@ -137,26 +137,26 @@ pub(super) fn parse_slide_number(text: &str) -> Result<(usize, usize), String> {
 type ParseValueFn<T> = fn(&str) -> Result<T, String>;
 
 /// Returns the parser for a rule, such as `up-to-date-check`. It rejects the parts of a rule.
-pub(super) fn rule_name() -> ShellCompletionParser<ParseValueFn<Rule>> {
+pub(super) fn whole_rule_parser() -> ShellCompletionParser<ParseValueFn<Rule>> {
     ShellCompletionParser {
-        names: rules,
-        parser: rule_named,
+        names: list_rule_names,
+        parser: parse_whole_rule,
     }
 }
 
 /// Returns a parser that accepts a rule or a part of a rule, and yields the whole rule for both.
 pub(super) fn enclosing_rule_parser() -> ShellCompletionParser<ParseValueFn<Rule>> {
     ShellCompletionParser {
-        names: rules,
-        parser: |text| any_rule_named(text).map(AnyRule::whole),
+        names: list_rule_names,
+        parser: |text| parse_rule_or_part(text).map(AnyRule::whole),
     }
 }
 
 /// Returns the parser for a rule or a part of a rule.
 pub(super) fn any_rule_parser() -> ShellCompletionParser<ParseValueFn<AnyRule>> {
     ShellCompletionParser {
-        names: rules,
-        parser: any_rule_named,
+        names: list_rule_names,
+        parser: parse_rule_or_part,
     }
 }
 
@@ -179,7 +179,7 @@ pub struct Seeds {
 }
 
 /// Parses a range of seeds, such as `1..1000` or `1..`. The range must not be empty.
-pub(super) fn seeds(text: &str) -> Result<Seeds, String> {
+pub(super) fn parse_seed_range(text: &str) -> Result<Seeds, String> {
     let invalid = || format!("`{text}` is not a range of seeds. Examples: 1..1000, or 1.. without an end");
 
     let (first, end) = text.split_once("..").ok_or_else(invalid)?;
@@ -198,7 +198,7 @@ pub(super) fn seeds(text: &str) -> Result<Seeds, String> {
 }
 
 /// Parses the number of servers, such as `5`.
-pub(super) fn nodes(text: &str) -> Result<u64, String> {
+pub(super) fn parse_node_count(text: &str) -> Result<u64, String> {
     match text.parse() {
         Ok(count) if (1..=NODES_MAX).contains(&count) => Ok(count),
         _ => Err(format!("a cluster has 1 to {NODES_MAX} servers")),
@@ -206,7 +206,7 @@ pub(super) fn nodes(text: &str) -> Result<u64, String> {
 }
 
 /// Parses the maximum size of a save in MiB, such as `128`.
-pub(super) fn save_limit(text: &str) -> Result<u64, String> {
+pub(super) fn parse_save_limit(text: &str) -> Result<u64, String> {
     match text.parse() {
         Ok(mebibytes) if (1..=4096).contains(&mebibytes) => Ok(mebibytes),
         _ => Err("the limit for saves is 1 to 4096 MiB".to_owned()),
@@ -229,7 +229,7 @@ pub(super) fn parse_time_range(text: &str) -> Result<(VirtualTime, VirtualTime),
 
 /// Parses a duration, such as `500ms`, `10s`, `1.5s`, `2m` or `1h`. Uses no floating-point numbers,
 /// so the result is exact.
-pub(super) fn duration(text: &str) -> Result<Duration, String> {
+pub(super) fn parse_duration(text: &str) -> Result<Duration, String> {
     const MAX_DECIMALS: usize = 9;
 
     let invalid = || format!("`{text}` is not a length of time. Examples: 500ms, 10s, 2m");
@@ -294,7 +294,7 @@ mod tests {
 
     #[test]
     fn parses_durations_exactly_and_rejects_malformed_ones() {
-        let nanos = |text| duration(text).map(|length| length.as_nanos()).ok();
+        let nanos = |text| parse_duration(text).map(|length| length.as_nanos()).ok();
         assert_eq!(nanos("500ms"), Some(500_000_000));
         assert_eq!(nanos("1.5s"), Some(1_500_000_000));
         assert_eq!(nanos("2m"), Some(120_000_000_000));
@@ -320,10 +320,10 @@ mod tests {
     fn parses_seed_ranges_with_optional_end() {
         let first = 3;
         let end = Some(9);
-        assert_eq!(seeds("3..9"), Ok(Seeds { first, end }));
-        assert_eq!(seeds("3.."), Ok(Seeds { first, end: None }));
+        assert_eq!(parse_seed_range("3..9"), Ok(Seeds { first, end }));
+        assert_eq!(parse_seed_range("3.."), Ok(Seeds { first, end: None }));
         for wrong in ["", "3", "..", "..9", "9..3", "3..3", "3..=9", "-1..3", "a..b"] {
-            assert!(seeds(wrong).is_err(), "{wrong}");
+            assert!(parse_seed_range(wrong).is_err(), "{wrong}");
         }
     }
 

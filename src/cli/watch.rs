@@ -15,11 +15,11 @@ use raft_play_screen::hosts::terminal;
 use raft_play_service::__private::http_client::{agent_with_secret, base_url, parse_server_address};
 use raft_play_service::__private::serve::read_token;
 
-use super::screen::{AppearanceArgs, show_observed};
+use super::screen::{AppearanceArgs, show_real_cluster};
 use crate::error::CliError;
 use crate::watch::collector::{self, WatchedClusterConnection};
 use crate::watch::covers_all_members;
-use crate::words::shell_word;
+use crate::words::quote_for_shell;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -55,7 +55,7 @@ pub struct WatchArgs {
 }
 
 /// Connects to a running cluster, and shows it on the screen until the user quits.
-pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
+pub(super) fn watch_cluster(args: &WatchArgs) -> Result<ExitCode, CliError> {
     // Check this first, because nothing has to be cleaned up yet.
     if let Some(missing) = terminal::missing() {
         let headless = format!("curl {}/status", base_url(&args.servers[0]));
@@ -66,7 +66,7 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
     let observations = wait_for_all_members(&mut connection);
     let request_sender = connection.request_sender();
     let world = ObservedWorld::live(Box::new(connection), observations);
-    let screen_result = show_observed(world, true, &args.look, format_exit_message(args));
+    let screen_result = show_real_cluster(world, true, &args.look, format_exit_message(args));
 
     for message in request_sender.stop_added_servers() {
         // Ignore write errors, because the terminal may already be closed.
@@ -143,7 +143,7 @@ fn format_exit_message(args: &WatchArgs) -> String {
     match &args.record {
         Some(path) => format!(
             "The cluster runs on. To see the recording: raft-play --load {}",
-            shell_word(path)
+            quote_for_shell(path)
         ),
         None => format!(
             "The cluster runs on. To see it again: raft-play watch {}",

@@ -38,7 +38,7 @@ pub struct WebArgs {
 }
 
 /// Serves the web page until the program is stopped.
-pub(super) fn serve(args: &WebArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn serve_web_page(args: &WebArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let address = args.listen;
     let listener = http_server::bind(address).map_err(|error| {
         let next_port = SocketAddr::new(address.ip(), address.port().saturating_add(1));

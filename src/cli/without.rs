@@ -6,8 +6,8 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::language::any_rule_named;
-use raft_play_files::__private::{all_stories, rule_of, story_of};
+use raft_play_files::__private::language::parse_rule_or_part;
+use raft_play_files::__private::{all_stories, rule_broken_by, story_of};
 use raft_play_files::save::{BYTES_MAX, Overwrite};
 use raft_simulator::__private::MachineVtable;
 use serde_json::json;
@@ -26,7 +26,7 @@ Examples:
 #[derive(Clone, Debug, Args)]
 pub(crate) struct WithoutArgs {
     /// The rule to break [default: list all rules]
-    #[arg(value_parser = any_rule_named)]
+    #[arg(value_parser = parse_rule_or_part)]
     rule: Option<AnyRule>,
     /// Print the counterexample instead of opening the screen
     #[arg(long, value_enum)]
@@ -40,9 +40,9 @@ pub(crate) struct WithoutArgs {
 }
 
 /// Shows the counterexample for a rule, on the screen or as text. Without a rule, lists all rules.
-pub(super) fn without(args: &WithoutArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run_without_command(args: &WithoutArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     if let Some(path) = &args.save {
-        super::outputs::check_format(path, raft_play_files::__private::ExportKind::Text)?;
+        super::outputs::check_file_extension(path, raft_play_files::__private::ExportKind::Text)?;
     }
 
     let wants_screen = args.format.is_none() && args.save.is_none() && std::io::stdout().is_terminal();
@@ -61,11 +61,11 @@ pub(super) fn without(args: &WithoutArgs, out: &mut impl Write) -> Result<ExitCo
         if let Some(path) = &args.save {
             let scene = story.scene().map_err(CliError::Usage)?;
             let save_limit_mib = BYTES_MAX >> 20;
-            let shelf = start::shelf(MachineVtable::key_value(), save_limit_mib);
+            let shelf = start::open_shelf(MachineVtable::key_value(), save_limit_mib);
             shelf.write_run(path, &scene, Overwrite::Replace)?;
         }
 
-        let rule = rule_of(story);
+        let rule = rule_broken_by(story);
         let harm = story.harm.words();
         if args.format == Some(Format::Json) {
             let report = json!({"rule": rule.word(), "harm": harm, "actions": story.actions()});

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{StoredCommand, StoredCommands, locate_orders};
+use raft_play_files::__private::language::{StoredCommand, StoredCommands, locate_and_check_commands};
 use raft_play_files::__private::{ConditionWithServerNames, start_after};
 use raft_play_files::lesson::{CommandKind, ConditionError};
 use raft_play_files::save;
@@ -134,7 +134,7 @@ enum MeasureFile {
 impl MeasureFile {
     /// Resolves the server names in the condition, using the starting state of one case.
     fn resolve_for_case(&self, case: &Case) -> Result<Measure, ConditionError> {
-        let resolve = |condition: &ConditionWithServerNames| condition.for_start(&case.labels());
+        let resolve = |condition: &ConditionWithServerNames| condition.resolve_server_names(&case.labels());
         Ok(match self {
             Self::Time { until } => Measure::Time {
                 until: resolve(until)?,
@@ -267,7 +267,7 @@ impl<'a> ExperimentFile<'a> {
         let axis_values = file.vary.iter_mut().flat_map(|axis| axis.values.iter_mut());
         let case_commands = axis_values.flat_map(|value| &mut value.commands.0);
         let common_commands = file.commands.iter_mut().map(|scheduled| &mut scheduled.command);
-        locate_orders(case_commands.chain(common_commands), text)?;
+        locate_and_check_commands(case_commands.chain(common_commands), text)?;
         Ok(file)
     }
 

@@ -122,8 +122,8 @@ impl Experiment {
 
         let end = world.now().after(self.time);
         let rehearsal = Rehearsal::new(world, &[])
-            .up_to(EVENTS_MAX)
-            .skipping_messages(skips_messages);
+            .with_event_budget(EVENTS_MAX)
+            .skipping_irrelevant_condition_checks(skips_messages);
         let mut trial = Trial { rehearsal, end };
         trial.execute_commands(save.then)?;
         Ok(trial)
@@ -155,7 +155,7 @@ impl Trial {
             });
         }
 
-        match self.run_player(CommandPlayer::giving(commands), |_| {})? {
+        match self.run_player(CommandPlayer::for_commands(commands), |_| {})? {
             PlayerStopReason::Refused(command, source) => Err(TrialError::Command {
                 at: command.at,
                 source,
@@ -169,14 +169,16 @@ impl Trial {
 
     /// Runs to the end of the trial, and calls `after_event` after each event.
     fn run_to_end(&mut self, after_event: impl FnMut(&mut Rehearsal)) -> Result<(), TrialError> {
-        self.run_player(CommandPlayer::through(self.end), after_event)?;
+        self.run_player(CommandPlayer::through_time(self.end), after_event)?;
         Ok(())
     }
 
     /// Runs until a condition is met, and returns that time, or `None` if the trial ends first.
     fn run_until(&mut self, condition: &Condition) -> Result<Option<VirtualTime>, TrialError> {
-        let player = self.rehearsal.player_for(&WaitCommand::Until(condition.clone()));
-        let stop_reason = self.run_player(player.up_to(self.end), |_| {})?;
+        let player = self
+            .rehearsal
+            .create_player_for_wait(&WaitCommand::Until(condition.clone()));
+        let stop_reason = self.run_player(player.with_time_limit(self.end), |_| {})?;
         if stop_reason == PlayerStopReason::Goal {
             Ok(Some(self.rehearsal.now()))
         } else {
@@ -219,16 +221,16 @@ impl Trial {
             return Err(TrialError::nothing_to_measure(start, reason));
         }
 
-        let mut watcher = self.rehearsal.watch(condition.clone());
+        let mut watcher = self.rehearsal.create_condition_watch(condition.clone());
         let mut check_condition =
-            |rehearsal: &mut Rehearsal| watcher.is_met(&rehearsal.snapshot(), rehearsal.commands());
+            |rehearsal: &mut Rehearsal| watcher.is_met(&rehearsal.snapshot(), rehearsal.executed_commands());
 
         // The result of a check holds until the next check.
         let mut is_met = check_condition(&mut self.rehearsal);
         let mut last_check = start;
         let mut time_met = Duration::ZERO;
         self.run_to_end(|rehearsal| {
-            if !rehearsal.can_have_changed(condition) {
+            if !rehearsal.can_last_event_affect(condition) {
                 return;
             }
             let now = rehearsal.now();

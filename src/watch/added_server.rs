@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use raft_play_service::__private::serve::LEAVE_TIMEOUT;
 
-use crate::words::shell_word;
+use crate::words::quote_for_shell;
 
 /// Maximum time until a server has left the cluster and stopped.
 const EXIT_TIMEOUT: Duration = LEAVE_TIMEOUT.saturating_add(Duration::from_secs(5));
@@ -92,7 +92,7 @@ impl SpawnedServerProcess {
     fn format_restart_advice(&self) -> String {
         format!(
             "The cluster still counts on it. To continue it: raft-play serve --data-dir {}",
-            shell_word(&self.folder)
+            quote_for_shell(&self.folder)
         )
     }
 

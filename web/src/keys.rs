@@ -4,7 +4,7 @@ use raft_play_screen::input::key::{KeyCode, KeyPress, Modifiers};
 
 /// Parses a key name such as `a`, `ArrowUp` or `F5`. Returns `None` for keys that the screen does
 /// not use, e.g. `Shift`.
-pub fn press(name: &str, modifiers: Modifiers, shift: bool) -> Option<KeyPress> {
+pub fn parse_key_press(name: &str, modifiers: Modifiers, shift: bool) -> Option<KeyPress> {
     let mut characters = name.chars();
     let code = match (characters.next(), characters.next()) {
         (Some(only_character), None) => KeyCode::Char(only_character),
@@ -36,7 +36,7 @@ mod tests {
 
     #[test]
     fn parses_key_names_of_the_web_standard() {
-        let code = |name, shift| press(name, Modifiers::NONE, shift).map(|press| press.code);
+        let code = |name, shift| parse_key_press(name, Modifiers::NONE, shift).map(|press| press.code);
         assert_eq!(code("c", false), Some(KeyCode::Char('c')));
         assert_eq!(code("ü", false), Some(KeyCode::Char('ü')));
         assert_eq!(code("F5", false), Some(KeyCode::F(5)));

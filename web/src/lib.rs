@@ -366,7 +366,7 @@ impl Lab {
         };
         let frame = self.terminal.draw(|frame| self.app.draw(&self.help, frame));
         let mut changes = match frame {
-            Ok(frame) => self.painter.changes(frame.buffer, ink),
+            Ok(frame) => self.painter.collect_changes(frame.buffer, ink),
             // A buffer in memory has no errors.
             Err(error) => match error {},
         };
@@ -384,7 +384,7 @@ impl Lab {
 
     /// Makes the next call of `rows` return all rows.
     pub fn repaint(&mut self) {
-        self.painter.clear();
+        self.painter.forget_rows();
     }
 
     /// Runs a command of the palette, and returns the message that the screen shows.
@@ -474,7 +474,7 @@ impl Lab {
             alt,
             command: false,
         };
-        let Some(press) = keys::press(name, modifiers, shift) else {
+        let Some(press) = keys::parse_key_press(name, modifiers, shift) else {
             return false;
         };
 
@@ -533,7 +533,7 @@ impl Lab {
         let width = columns.clamp(1, SIDE_MAX);
         let height = rows.clamp(1, SIDE_MAX);
         self.terminal.backend_mut().resize(width, height);
-        self.painter.clear();
+        self.painter.forget_rows();
         self.app.update(Action::Resize(Size { width, height }));
     }
 
@@ -654,7 +654,7 @@ fn browser_key_overrides() -> Result<UserKeys, String> {
 /// Returns the names of the built-in scenes.
 #[wasm_bindgen(js_name = sceneNames)]
 pub fn scene_names() -> Vec<String> {
-    store::shipped()
+    store::built_in_saves()
         .list()
         .into_iter()
         .map(|scene| scene.name)

@@ -34,12 +34,12 @@ pub struct PagePainter {
 
 impl PagePainter {
     /// Forgets what the page shows, so that all rows count as changed.
-    pub fn clear(&mut self) {
+    pub fn forget_rows(&mut self) {
         self.rows.clear();
     }
 
     /// Returns the rows and styles that differ from the last call, and remembers them.
-    pub fn changes(&mut self, buffer: &Buffer, ink: Ink<'_>) -> PaintChanges {
+    pub fn collect_changes(&mut self, buffer: &Buffer, ink: Ink<'_>) -> PaintChanges {
         let mut changes = PaintChanges::default();
         for (row_index, row) in picture::styled(buffer, ink).into_iter().enumerate() {
             let runs = row.into_iter().map(|run| {
@@ -89,13 +89,13 @@ mod tests {
         let mut buffer = Buffer::empty(Rect::new(0, 0, 4, 2));
         buffer.set_string(0, 0, "ab", Modifier::BOLD);
         let mut painter = PagePainter::default();
-        let first = painter.changes(&buffer, ink);
+        let first = painter.collect_changes(&buffer, ink);
         assert_eq!((first.looks.len(), first.rows.len()), (2, 2));
         assert_eq!(first.rows[0].1[0], StyledCellRun(0, 2, "ab".to_owned()));
-        assert!(painter.changes(&buffer, ink).rows.is_empty());
+        assert!(painter.collect_changes(&buffer, ink).rows.is_empty());
 
         buffer.set_string(0, 1, "new", Style::new());
-        let second = painter.changes(&buffer, ink);
+        let second = painter.collect_changes(&buffer, ink);
         assert_eq!((second.looks.len(), second.rows.len()), (0, 1));
         assert_eq!(second.rows[0].0, 1);
     }

@@ -1,6 +1,6 @@
 //! Search for the page's menu. These are free functions, because methods of `Lab` would be public.
 
-use raft_play_screen::__private::{notice_for, open_result, results_for};
+use raft_play_screen::__private::{format_search_notice, open_result, results_for};
 use wasm_bindgen::prelude::*;
 
 use crate::{Lab, to_json};
@@ -14,7 +14,7 @@ pub fn search(lab: &Lab, question: &str) -> String {
 /// Returns a notice about the words of a query that were corrected or are unknown.
 #[wasm_bindgen(js_name = searchNotice)]
 pub fn search_notice(question: &str) -> Option<String> {
-    notice_for(question)
+    format_search_notice(question)
 }
 
 /// Opens a search result, given its link.

@@ -93,7 +93,7 @@ impl Store for BrowserStore {
     fn list(&self) -> Vec<OpenRow> {
         let mut rows = self.list_browser_saves();
 
-        for scene in shipped().list() {
+        for scene in built_in_saves().list() {
             let title = match scene.title {
                 Ok(title) => title.unwrap_or_default(),
                 Err(error) => error.to_string(),
@@ -133,7 +133,7 @@ impl Store for BrowserStore {
                     "`{name}` is a file on a computer. Drop it on this page to open it."
                 ));
             }
-            None => shipped().load_run(name),
+            None => built_in_saves().load_run(name),
         };
 
         run.map_err(|error| match error {
@@ -230,7 +230,7 @@ impl Store for BrowserStore {
         }
 
         // `target` is only called to reject invalid and reserved names.
-        shipped().target(name).map_err(to_refusal)?;
+        built_in_saves().target(name).map_err(to_refusal)?;
         if overwrite == Overwrite::No && browser::read_item(&storage_key_for_save(name)).is_some() {
             return Err(Refusal::Exists(PathBuf::from(name)));
         }
@@ -349,13 +349,13 @@ impl Slots for BrowserHistorySlots {
 }
 
 /// Returns a shelf with only the built-in saves, because a page has no folders.
-pub fn shipped() -> Shelf {
+pub fn built_in_saves() -> Shelf {
     Shelf::new("", None)
 }
 
 /// True for the names that are reserved for automatic saves, e.g. `last`.
 fn is_automatic_save(name: &str) -> bool {
-    matches!(shipped().target(name), Err(SaveError::Reserved))
+    matches!(built_in_saves().target(name), Err(SaveError::Reserved))
 }
 
 /// Returns what the list shows in place of a date, e.g. `when you left`.

@@ -4,26 +4,28 @@ pub use crate::language::typed_logs::LogTableLabels;
 pub use crate::renamed::{AnyRule, lessons};
 pub use crate::save::edit::{EditedServer, edited};
 pub use crate::save::export::{ExportKind, WrongExtensionError};
-pub use crate::save::joined::{JoinedCommandPositions, joined_in, with_joined};
+pub use crate::save::joined::{JoinedCommandPositions, joined_commands_of_pose, with_joined_commands};
 pub use crate::save::overview::description_of;
-pub use crate::save::run::{labelled, labels_in, machine_of, parse_run, played_by, playing, with_machine};
-pub use crate::save::shelf::named::{check_known, parse_piped, read_piped};
+pub use crate::save::run::{
+    labelled, labels_in, machine_of_run, machine_of_shelf, parse_run, playing, run_with_machine,
+};
+pub use crate::save::shelf::named::{check_save_name_is_known, parse_piped_save, read_piped_save_text};
 pub use crate::save::start::start_after;
 pub use crate::save::start_labels::{ConditionWithServerNames, StartStateLabels};
-pub use crate::teaching::course::lesson::{CourseLesson, LogFocus, marks_decision};
+pub use crate::teaching::course::lesson::{CourseLesson, LogFocus, should_highlight_decision};
 pub use crate::teaching::course::level::{CourseLevel, RaftGuarantee, TurnEndTrigger};
-pub use crate::teaching::homework::answer::is_exact;
-pub use crate::teaching::homework::goal::goal_with_names;
+pub use crate::teaching::homework::answer::is_unambiguous_answer;
+pub use crate::teaching::homework::goal::describe_goal;
 pub use crate::teaching::homework::permit::AttemptedCommands;
 pub use crate::teaching::homework::question::{
-    asks_for_number, find_choice_by_hidden_letter, offers_letters,
+    asks_for_number, find_choice_by_hidden_letter, has_lettered_choices,
 };
 pub use crate::teaching::homework::referee::TaskLimitEnforcer;
 pub use crate::teaching::homework::score::{PointScore, PointScoreParseError, TaskPointAllocation};
 pub use crate::teaching::homework::solution::fit::{SolutionTaskFit, compare_with_task};
 pub use crate::teaching::homework::task::labels_of_task;
-pub use crate::teaching::quiz::plan::{drill_plan, latest_plan, usual_count};
-pub use crate::teaching::without::any::{all_stories, rule_of, story_in, story_of};
+pub use crate::teaching::quiz::plan::{plan_with_latest_generator, to_drill_plan, usual_count};
+pub use crate::teaching::without::any::{all_stories, identify_story_rule, rule_broken_by, story_of};
 pub use crate::teaching::without::steps::story_as_course;
 
 /// The commands that a user types, and the same commands in files.
@@ -37,11 +39,11 @@ pub mod language {
 
 /// The loop that executes timed commands and advances time.
 pub mod player {
-    pub use crate::lesson::guide::{is_step_over, watches};
+    pub use crate::lesson::guide::{awaited_condition, check_step_finished};
     pub use crate::player::*;
     pub use crate::rehearsal::{
-        CommandPrerequisite, awaits_elections, comes_first, end_of_effect, misses_leader, usual_effect,
-        why_unmet,
+        CommandPrerequisite, default_effect_duration, effect_includes_elections, explain_unmet_condition,
+        find_moment_of_last_change, must_finish_before_next, refers_to_missing_leader,
     };
 }
 
@@ -60,8 +62,9 @@ pub mod typed {
     pub use crate::language::typed_logs::{has_clashing_names, has_numbered_rows};
     pub use crate::teaching::possible::question::ParsedPossibilityQuestion;
     pub use crate::teaching::possible::typed::{
-        asked_of, for_screen, is_logs, is_part_of_a_cluster, labels_of, remarks_on, scene_of, screen_legend,
-        with_figure_2, with_labels, with_names, without_names,
+        answer_to_scene, apply_custom_names, can_occur_in_larger_cluster, describe_filled_logs,
+        fill_unknown_logs, is_text_of_typed_logs, list_parser_remarks, parse_question_about, table_labels_of,
+        with_figure_2, with_labels, without_custom_names,
     };
 }
 
@@ -75,7 +78,7 @@ pub mod drill {
     pub use crate::teaching::drill::kind::ExerciseKind;
     pub use crate::teaching::drill::parse::DrillCaseError;
     pub use crate::teaching::drill::request::DrillOutgoingRequest;
-    pub use crate::teaching::quiz::item::{of_item, of_step};
+    pub use crate::teaching::quiz::item::{drill_exercise_of_item, drill_exercise_of_step};
 }
 
 /// Search across all teaching material.

@@ -27,33 +27,41 @@ mod wait;
 
 use raft_simulator::playground::Command;
 
-pub(crate) use self::arguments::number_of_node;
-pub use self::arguments::{LEADER, ParseContext, bare, count, optional, required, server_number};
-pub use self::cluster::switch;
-pub use self::condition::{ChangeLevel, ambiguities_in, condition_with_names, decider_of, time_of};
-pub use self::faults::{DiskOverrides, remedies};
-pub(crate) use self::message::empty_link;
-pub use self::message::{message_kind, message_label};
-pub use self::names::ServerNameResolver;
-pub use self::rule::{any_rule_named, rule_named};
-pub use self::stored_command::{
-    StoredCommand, StoredCommandError, StoredCommands, TimedStoredCommand, locate_orders,
+pub(crate) use self::arguments::parse_node_id;
+pub use self::arguments::{
+    LEADER, ParseContext, optional_argument, parse_count, parse_server_word, reject_arguments,
+    require_argument,
 };
-pub use self::synonyms::{CommandSynonym, means, unclear};
+pub use self::cluster::parse_switch;
+pub use self::condition::{
+    ChangeLevel, awaited_clock_time, describe_ambiguous_claims, find_awaited_responder,
+    format_condition_with_names,
+};
+pub use self::faults::{DiskOverrides, build_heal_all_commands};
+pub(crate) use self::message::parse_link_without_messages;
+pub use self::message::{format_message_label, message_kind_name};
+pub use self::names::ServerNameResolver;
+pub use self::rule::{parse_rule_or_part, parse_whole_rule};
+pub use self::stored_command::{
+    StoredCommand, StoredCommandError, StoredCommands, TimedStoredCommand, locate_and_check_commands,
+};
+pub use self::synonyms::{CommandSynonym, means, unclear_phrase};
+pub use self::unparse::format_request_to_server;
 pub(crate) use self::unparse::run::RunCommandFormatter;
-pub use self::unparse::run::verb_of;
-pub use self::unparse::settings::spell_changed_settings;
-pub use self::unparse::spell_request_at;
-pub(crate) use self::unparse::spelling_of;
-pub use self::verbs::{ClusterCommandSpec, ParsedCommands, verb_called, verb_in, verbs};
+pub use self::unparse::run::find_verb_for_command;
+pub use self::unparse::settings::format_changed_settings;
+pub(crate) use self::unparse::unparse_command;
+pub use self::verbs::{
+    ClusterCommandSpec, ParsedCommands, find_verb_by_name, parse_verb_and_arguments, verbs,
+};
 pub use self::vocabulary::{CanonicalLine, CommandLookupEntry, CommandLookupError, CommandVocabulary};
-pub use self::wait::{WAIT_MAX, WaitCommand, seed};
+pub use self::wait::{WAIT_MAX, WaitCommand, parse_seed};
 
 /// Splits a line into its command word and its arguments, e.g. `crash 2` into `crash` and `2`.
 ///
 /// A bare assignment such as `x=5` is the argument of `propose`. To resolve synonyms as well, use
-/// [`CommandVocabulary::read`].
-pub fn command_in(line: &str) -> (&str, &str) {
+/// [`CommandVocabulary::resolve_line`].
+pub fn split_command_and_arguments(line: &str) -> (&str, &str) {
     let line = line.trim();
     let (first_word, arguments) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
 
@@ -66,8 +74,9 @@ pub fn command_in(line: &str) -> (&str, &str) {
 }
 
 /// Parses a whole line, e.g. `crash 2,3`, into simulator commands.
-pub(crate) fn commands_of(line: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
-    let (verb, arguments) = verb_in(line, context.machine_vtable).map_err(|error| error.to_string())?;
+pub(crate) fn parse_cluster_commands(line: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
+    let (verb, arguments) =
+        parse_verb_and_arguments(line, context.machine_vtable).map_err(|error| error.to_string())?;
     verb.parse(&arguments, context).map_err(|error| {
         let requires_arguments = verb.usage != verb.name;
         if requires_arguments && arguments.is_empty() {

@@ -11,8 +11,8 @@ mod step;
 
 pub use self::guide::Guide;
 pub use self::lecture_note::LectureNote;
-pub(crate) use self::lecture_note::NEEDS_SCENE;
-pub(crate) use self::short_form::text_or_fields;
+pub(crate) use self::lecture_note::TYPED_COMMAND_NEEDS_SCENE_ERROR;
+pub(crate) use self::short_form::deserialize_text_or_fields;
 pub use self::step::Step;
 pub(crate) use self::step::StepFile;
 pub use crate::language::command_kind::CommandKind;

@@ -18,7 +18,7 @@ pub fn ron_options() -> Options {
 /// Returns the byte range of `slice` in `text`, or `None` if it was not borrowed from `text`.
 ///
 /// This compares addresses instead of searching, so it is exact even if the content occurs twice.
-pub(crate) fn part_of(text: &str, slice: &str) -> Option<Range<usize>> {
+pub(crate) fn find_subslice_range(text: &str, slice: &str) -> Option<Range<usize>> {
     let start = slice.as_ptr().addr().checked_sub(text.as_ptr().addr())?;
     let end = start.checked_add(slice.len())?;
 
@@ -30,7 +30,7 @@ pub(crate) fn part_of(text: &str, slice: &str) -> Option<Range<usize>> {
 /// Errors from parsing the result then have the right positions in `text`.
 ///
 /// Returns all of `text` if the range is invalid.
-pub(crate) fn only_part(text: &str, range: Range<usize>) -> String {
+pub(crate) fn extract_keeping_position(text: &str, range: Range<usize>) -> String {
     let Some(slice) = text.get(range.clone()) else {
         return text.to_owned();
     };

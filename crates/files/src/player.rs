@@ -83,45 +83,45 @@ impl CommandPlayer {
 
     /// Creates a player that executes all events before `time` and the first `event_count` events
     /// at `time`, and leaves the clock at `time`.
-    pub const fn to(time: VirtualTime, event_count: u32) -> Self {
+    pub const fn until_moment(time: VirtualTime, event_count: u32) -> Self {
         Self::new(PlaybackGoal::Moment { time, event_count })
     }
 
     /// Creates a player that executes all events up to and including `time`, and leaves the clock
     /// at `time`.
-    pub const fn through(time: VirtualTime) -> Self {
-        Self::to(time, ALL_EVENTS)
+    pub const fn through_time(time: VirtualTime) -> Self {
+        Self::until_moment(time, ALL_EVENTS)
     }
 
     /// Creates a player that executes `count` events.
-    pub const fn events(count: u64) -> Self {
+    pub const fn for_event_count(count: u64) -> Self {
         Self::new(PlaybackGoal::Events { remaining: count })
     }
 
     /// Creates a player that runs until the caller or the time limit stops it.
     pub const fn endless() -> Self {
-        Self::events(u64::MAX)
+        Self::for_event_count(u64::MAX)
     }
 
     /// Creates a player that stops at the first event that meets `condition`. It gives up after
     /// [`WAIT_MAX`].
     ///
-    /// `latest_leader` is the most recent leader, which may be down. A claim about the user, such
+    /// `find_latest_leader` is the most recent leader, which may be down. A claim about the user, such
     /// as `you crash`, ignores the cluster's first `ignored_commands` commands.
-    pub fn until(
+    pub fn until_condition(
         condition: Condition,
         latest_leader: Option<(Term, NodeId)>,
         ignored_commands: usize,
         now: VirtualTime,
     ) -> Self {
-        let watch = Watch::new(condition).led_by(latest_leader);
+        let watch = Watch::new(condition).with_latest_leader(latest_leader);
         let goal = PlaybackGoal::from_watch(Some(watch), now, ignored_commands);
         Self::with_wait_timeout(goal, now)
     }
 
-    /// Creates a player for an `until` or `wait` line. See [`until`](Self::until) for the other
+    /// Creates a player for an `until` or `wait` line. See [`until_condition`](Self::until_condition) for the other
     /// arguments.
-    pub fn waiting(
+    pub fn for_wait_command(
         wait: &WaitCommand,
         latest_leader: Option<(Term, NodeId)>,
         ignored_commands: usize,
@@ -129,10 +129,10 @@ impl CommandPlayer {
     ) -> Self {
         match wait {
             WaitCommand::Until(condition) => {
-                Self::until(condition.clone(), latest_leader, ignored_commands, now)
+                Self::until_condition(condition.clone(), latest_leader, ignored_commands, now)
             }
-            WaitCommand::For(duration) => Self::to(now.after(*duration), 0),
-            WaitCommand::Events(count) => Self::events(u64::from(*count)),
+            WaitCommand::For(duration) => Self::until_moment(now.after(*duration), 0),
+            WaitCommand::Events(count) => Self::for_event_count(u64::from(*count)),
         }
     }
 
@@ -141,7 +141,7 @@ impl CommandPlayer {
     ///
     /// Call this before executing the note's commands, because the condition can refer to what
     /// they change.
-    pub fn for_note(
+    pub fn for_lecture_note(
         condition: Option<Condition>,
         min_duration: Duration,
         cluster: &mut impl PlayableCluster,
@@ -154,7 +154,7 @@ impl CommandPlayer {
 
         let now = cluster.now();
         let earliest_time = now.after(min_duration);
-        let ignored_commands = cluster.commands().len();
+        let ignored_commands = cluster.executed_commands().len();
         let goal = PlaybackGoal::from_watch(watch, earliest_time, ignored_commands);
         Self::with_wait_timeout(goal, now)
     }
@@ -163,13 +163,13 @@ impl CommandPlayer {
     fn with_wait_timeout(goal: PlaybackGoal, now: VirtualTime) -> Self {
         let earliest_time = goal.earliest_time().unwrap_or_default();
         let time_limit = now.after(WAIT_MAX).max(earliest_time);
-        Self::new(goal).up_to(time_limit)
+        Self::new(goal).with_time_limit(time_limit)
     }
 
     /// Sets the commands to execute before the goal, each at its moment. They must be ordered by
     /// time.
     #[must_use]
-    pub fn after(self, commands: impl IntoIterator<Item = TimedCommand>) -> Self {
+    pub fn with_commands(self, commands: impl IntoIterator<Item = TimedCommand>) -> Self {
         let pending_commands = commands.into_iter().collect();
         Self {
             pending_commands,
@@ -178,13 +178,13 @@ impl CommandPlayer {
     }
 
     /// Creates a player that executes these commands, and stops right after the last one.
-    pub fn giving(commands: impl IntoIterator<Item = TimedCommand>) -> Self {
-        Self::events(0).after(commands)
+    pub fn for_commands(commands: impl IntoIterator<Item = TimedCommand>) -> Self {
+        Self::for_event_count(0).with_commands(commands)
     }
 
     /// Sets the time after which no event or command is executed.
     #[must_use]
-    pub fn up_to(self, time_limit: VirtualTime) -> Self {
+    pub fn with_time_limit(self, time_limit: VirtualTime) -> Self {
         Self {
             time_limit: Some(time_limit),
             ..self
@@ -202,17 +202,17 @@ impl CommandPlayer {
     }
 
     /// Returns the time after which no event or command is executed.
-    pub const fn limit(&self) -> Option<VirtualTime> {
+    pub const fn time_limit(&self) -> Option<VirtualTime> {
         self.time_limit
     }
 
     /// Returns the earliest time at which the goal can be reached. There may be no event then.
-    pub fn time(&self) -> Option<VirtualTime> {
+    pub fn earliest_goal_time(&self) -> Option<VirtualTime> {
         self.goal.earliest_time()
     }
 
     /// Returns the number of commands that have not been executed yet.
-    pub fn commands_left(&self) -> usize {
+    pub fn pending_command_count(&self) -> usize {
         self.pending_commands.len()
     }
 
@@ -223,7 +223,7 @@ impl CommandPlayer {
 
     /// Checks the goal again after something else may have changed the cluster. Returns true if it
     /// is reached.
-    pub fn check(&mut self, cluster: &mut impl PlayableCluster) -> bool {
+    pub fn recheck_goal(&mut self, cluster: &mut impl PlayableCluster) -> bool {
         self.goal.request_recheck();
         self.check_goal(cluster)
     }
@@ -267,31 +267,32 @@ impl CommandPlayer {
 
             // Resume only if another step follows, so a violation in the final step still shows.
             if cluster.is_halted() {
-                cluster.go_on();
+                cluster.resume_after_violation();
             }
 
             match next_step {
                 NextPlayerStep::ExecuteEvent => {
-                    let has_stepped = cluster.step();
+                    let has_stepped = cluster.execute_next_event();
                     if !has_stepped {
                         return PlayerStopReason::Limit;
                     }
 
                     let is_after_last_command = self.pending_commands.is_empty();
-                    self.goal.record_event(is_after_last_command, cluster.news());
+                    self.goal
+                        .record_event(is_after_last_command, cluster.last_event_change_level());
                     is_interrupted = !should_continue(cluster, PlayerStep::Event);
                 }
                 NextPlayerStep::ExecuteCommand => {
                     let timed_command = self.pending_commands.pop_front().expect("a command is next");
-                    cluster.move_to(timed_command.at);
-                    if let Err(error) = cluster.command(timed_command.command.clone()) {
+                    cluster.advance_clock_to(timed_command.at);
+                    if let Err(error) = cluster.execute_command(timed_command.command.clone()) {
                         return PlayerStopReason::Refused(timed_command, error);
                     }
 
                     is_interrupted = !should_continue(cluster, PlayerStep::Command(&timed_command));
                 }
                 NextPlayerStep::AdvanceTime(time) => {
-                    cluster.move_to(time);
+                    cluster.advance_clock_to(time);
                     let is_goal_reachable = self.goal.record_time_advance(cluster.now());
                     if !is_goal_reachable {
                         return PlayerStopReason::Limit;
@@ -314,7 +315,7 @@ impl CommandPlayer {
 
         // If no event is left before that moment, go there directly.
         if let Some((target_time, event_count)) = target_moment
-            && !cluster.is_due_before(target_time, event_count)
+            && !cluster.has_event_before_moment(target_time, event_count)
         {
             if is_past_limit(target_time) {
                 return None;

@@ -17,15 +17,16 @@ use raft_simulator::playground::{
     Checkpoint, ClusterView, Command, CommandError, Record, TimedCommand, World,
 };
 
-pub(crate) use self::effect::takes_time;
+pub(crate) use self::effect::has_delayed_effect;
 pub use self::effect::{
-    CommandPrerequisite, awaits_elections, comes_first, end_of_effect, misses_leader, usual_effect,
+    CommandPrerequisite, default_effect_duration, effect_includes_elections, find_moment_of_last_change,
+    must_finish_before_next, refers_to_missing_leader,
 };
-pub use self::facts::why_unmet;
-use crate::language::condition::{ChangeLevel, Condition, Watch, latest_leader};
+pub use self::facts::explain_unmet_condition;
+use crate::language::condition::{ChangeLevel, Condition, Watch, find_latest_leader};
 use crate::language::{
     ParseContext, ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand, WAIT_MAX,
-    WaitCommand, commands_of, spelling_of,
+    WaitCommand, parse_cluster_commands, unparse_command,
 };
 use crate::lesson::{CommandKind, LectureNote};
 use crate::player::{CommandPlayer, CommandSchedule, PlayableCluster, PlayerStep, PlayerStopReason};
@@ -127,14 +128,14 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Sets the number of events that may be executed.
     #[must_use]
-    pub fn up_to(self, event_budget: u64) -> Self {
+    pub fn with_event_budget(self, event_budget: u64) -> Self {
         Self { event_budget, ..self }
     }
 
     /// Sets whether a condition is checked only after the events that can change it. This saves
     /// time across thousands of long runs.
     #[must_use]
-    pub fn skipping_messages(self, skips_messages: bool) -> Self {
+    pub fn skipping_irrelevant_condition_checks(self, skips_messages: bool) -> Self {
         Self {
             skips_messages,
             ..self
@@ -144,7 +145,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
     /// Sets the state machine that validates typed proposals. It must match `M`. The default is the
     /// key-value store.
     #[must_use]
-    pub fn playing(self, vtable: &'static MachineVtable) -> Self {
+    pub fn with_state_machine(self, vtable: &'static MachineVtable) -> Self {
         Self {
             machine_vtable: vtable,
             ..self
@@ -154,45 +155,48 @@ impl<M: Inspect + Default> Rehearsal<M> {
     /// Sets the server names that commands may use: the names that users type, not the displayed
     /// ones.
     #[must_use]
-    pub fn named(self, names: ServerNames) -> Self {
+    pub fn with_server_names(self, names: ServerNames) -> Self {
         Self { names, ..self }
     }
 
     /// Resolves each line of a script into concrete commands, in the cluster at that line's moment.
     ///
     /// The result includes commands that the cluster refuses, so that the real run reports them.
-    pub fn resolve(self, lines: &[TimedStoredCommand]) -> Result<Vec<TimedCommand>, StoredCommandError> {
-        self.resolve_where(lines, |_, _, _| true)
+    pub fn resolve_script_lines(
+        self,
+        lines: &[TimedStoredCommand],
+    ) -> Result<Vec<TimedCommand>, StoredCommandError> {
+        self.resolve_allowed_script_lines(lines, |_, _, _| true)
     }
 
-    /// Like [`resolve`](Self::resolve), but drops the lines that `is_allowed` rejects.
+    /// Like [`resolve_script_lines`](Self::resolve_script_lines), but drops the lines that `is_allowed` rejects.
     ///
     /// `is_allowed` gets a line, its commands, and the number of commands resolved before it. It is
     /// not called for the lines after the last typed one.
-    pub(crate) fn resolve_where(
+    pub(crate) fn resolve_allowed_script_lines(
         mut self,
         lines: &[TimedStoredCommand],
         mut is_allowed: impl FnMut(&TimedStoredCommand, &[Command], usize) -> bool,
     ) -> Result<Vec<TimedCommand>, StoredCommandError> {
         // Only typed lines, such as `crash leader`, depend on the cluster. So the simulation can
         // stop after the last of them.
-        let last_typed_index = lines.iter().rposition(|line| line.released().is_none());
+        let last_typed_index = lines.iter().rposition(|line| line.to_timed_command().is_none());
         let simulated_count = last_typed_index.map_or(0, |index| index + 1);
         let (simulated_lines, remaining_lines) = lines.split_at(simulated_count);
 
         let mut resolved_commands = Vec::new();
         for line in simulated_lines {
-            self.run_into(line.at, line.after)
-                .map_err(|error| line.stored.error(error))?;
+            self.run_to_moment(line.at, line.after)
+                .map_err(|error| line.stored.build_error(error))?;
 
-            let commands = self.meaning(&line.stored)?;
+            let commands = self.resolve_stored_command(&line.stored)?;
             if !is_allowed(line, &commands, resolved_commands.len()) {
                 continue;
             }
 
             for command in commands {
                 // Keep a refused command too, so that the real run reports it.
-                drop(self.give(command.clone()));
+                drop(self.resume_and_execute(command.clone()));
                 resolved_commands.push(TimedCommand {
                     at: line.at,
                     after: line.after,
@@ -201,49 +205,53 @@ impl<M: Inspect + Default> Rehearsal<M> {
             }
         }
 
-        resolved_commands.extend(remaining_lines.iter().filter_map(TimedStoredCommand::released));
+        resolved_commands.extend(
+            remaining_lines
+                .iter()
+                .filter_map(TimedStoredCommand::to_timed_command),
+        );
         Ok(resolved_commands)
     }
 
     /// Resolves a command from a file, e.g. `Crash(3)` or `"crash leader"`, in the current cluster.
-    pub(crate) fn meaning(
+    pub(crate) fn resolve_stored_command(
         &mut self,
         stored_command: &StoredCommand,
     ) -> Result<Vec<Command>, StoredCommandError> {
-        if let Some(serialized_command) = stored_command.released() {
+        if let Some(serialized_command) = stored_command.as_serialized_command() {
             return Ok(vec![serialized_command.clone()]);
         }
 
-        let typed_line = stored_command.text();
-        self.read(&typed_line)
-            .map_err(|error| stored_command.error(error))
+        let typed_line = stored_command.to_text();
+        self.parse_command_line(&typed_line)
+            .map_err(|error| stored_command.build_error(error))
     }
 
     /// Parses a typed line, e.g. `crash leader`, into commands for the current cluster.
-    pub(crate) fn read(&mut self, line: &str) -> Result<Vec<Command>, RehearsalError> {
-        self.with_cluster(|context| match commands_of(line, context) {
+    pub(crate) fn parse_command_line(&mut self, line: &str) -> Result<Vec<Command>, RehearsalError> {
+        self.with_parse_context(|context| match parse_cluster_commands(line, context) {
             Ok(commands) => Ok(commands),
-            Err(_) if misses_leader(line, context.cluster) => Err(RehearsalError::NoLeader),
+            Err(_) if refers_to_missing_leader(line, context.cluster) => Err(RehearsalError::NoLeader),
             Err(message) => Err(RehearsalError::Unreadable(message)),
         })
     }
 
     /// Returns the server names as messages to the user display them.
-    pub(crate) fn shown_names(&self) -> ServerNames {
-        ServerNameResolver::in_file(&self.names).shown()
+    pub(crate) fn server_display_names(&self) -> ServerNames {
+        ServerNameResolver::for_file(&self.names).display_names()
     }
 
     /// Formats a command as the line that a user would type for it in the current cluster.
-    pub(crate) fn spell(&mut self, command: &Command) -> String {
-        self.with_cluster(|context| spelling_of(command, context))
+    pub(crate) fn format_command_line(&mut self, command: &Command) -> String {
+        self.with_parse_context(|context| unparse_command(command, context))
     }
 
     /// Returns e.g. `S1 leads term 2, S3 down, 4 committed`.
     ///
     /// It includes the highest commit index, because many command blocks change nothing else.
-    pub(crate) fn summary(&mut self) -> String {
+    pub(crate) fn summarize_cluster(&mut self) -> String {
         let cluster = self.view_without_contents();
-        let summary = facts::summarize_cluster(&cluster, &self.shown_names());
+        let summary = facts::summarize_cluster(&cluster, &self.server_display_names());
 
         let commit_indices = cluster.nodes.iter().map(|node| node.commit.number());
         let highest_commit_index = commit_indices.max().unwrap_or(0);
@@ -254,25 +262,27 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Calls `callback` with the context for parsing commands in the current cluster.
-    pub(crate) fn with_cluster<T>(&mut self, callback: impl FnOnce(&ParseContext<'_>) -> T) -> T {
+    pub(crate) fn with_parse_context<T>(&mut self, callback: impl FnOnce(&ParseContext<'_>) -> T) -> T {
         callback(&ParseContext {
             cluster: &self.view_without_contents(),
             selected: None,
             disks: &raft_simulator::__private::own_disks(&self.world),
-            names: ServerNameResolver::in_file(&self.names),
+            names: ServerNameResolver::for_file(&self.names),
             machine_vtable: self.machine_vtable,
         })
     }
 
     /// Resumes the cluster if a violation has halted it, and executes a command.
-    pub(crate) fn give(&mut self, command: Command) -> Result<(), RehearsalError> {
-        self.go_on();
+    pub(crate) fn resume_and_execute(&mut self, command: Command) -> Result<(), RehearsalError> {
+        self.resume_after_violation();
 
-        match self.command(command) {
+        match self.execute_command(command) {
             Ok(()) => Ok(()),
             Err(CommandError::NoLeader) => Err(RehearsalError::NoLeader),
             Err(error) => {
-                let message = self.shown_names().replace_usual_names(&error.to_string());
+                let message = self
+                    .server_display_names()
+                    .replace_usual_names(&error.to_string());
                 Err(RehearsalError::Refused(message))
             }
         }
@@ -280,9 +290,9 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Explains why a server refused the request that was just executed, e.g.
     /// `S2 refuses this, because it does not lead`. Returns `None` if no server did.
-    pub(crate) fn refusal(&self) -> Option<String> {
+    pub(crate) fn describe_latest_refusal(&self) -> Option<String> {
         let message = self.latest_records.iter().find_map(facts::describe_refusal)?;
-        Some(self.shown_names().replace_usual_names(&message))
+        Some(self.server_display_names().replace_usual_names(&message))
     }
 
     fn replace_latest_records(&mut self) {
@@ -291,13 +301,13 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Starts a new block of commands. Claims such as `you crash` then ignore all earlier commands.
-    pub(crate) const fn begin_block(&mut self) {
+    pub(crate) const fn begin_command_block(&mut self) {
         self.progress.ignored_commands = self.progress.executed_commands.len();
     }
 
     /// Creates a player for an `until` or `wait` line.
-    pub fn player_for(&self, wait: &WaitCommand) -> CommandPlayer {
-        CommandPlayer::waiting(
+    pub fn create_player_for_wait(&self, wait: &WaitCommand) -> CommandPlayer {
+        CommandPlayer::for_wait_command(
             wait,
             self.progress.latest_leader,
             self.progress.ignored_commands,
@@ -306,24 +316,24 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Creates a watch for `condition` that knows the latest leader, even if a command has stopped it.
-    pub fn watch(&self, condition: Condition) -> Watch {
-        Watch::new(condition).led_by(self.progress.latest_leader)
+    pub fn create_condition_watch(&self, condition: Condition) -> Watch {
+        Watch::new(condition).with_latest_leader(self.progress.latest_leader)
     }
 
     /// True if the last event can have changed whether `condition` is met.
-    pub fn can_have_changed(&self, condition: &Condition) -> bool {
-        self.news() >= condition.least_news()
+    pub fn can_last_event_affect(&self, condition: &Condition) -> bool {
+        self.last_event_change_level() >= condition.min_relevant_change_level()
     }
 
     /// Advances the cluster as an `until` or `wait` line demands.
-    pub(crate) fn wait(&mut self, wait: &WaitCommand) -> Result<(), RehearsalError> {
+    pub(crate) fn play_wait_command(&mut self, wait: &WaitCommand) -> Result<(), RehearsalError> {
         // Time stands still in manual mode, so only a wait of zero length can finish.
         let is_zero_wait = *wait == WaitCommand::For(Duration::ZERO);
         if self.world.is_manual() && !is_zero_wait {
             return Err(RehearsalError::Manual);
         }
 
-        let player = self.player_for(wait);
+        let player = self.create_player_for_wait(wait);
         match wait {
             WaitCommand::Until(condition) => self.play_to_goal(player, Some(condition)),
             WaitCommand::For(_) | WaitCommand::Events(_) => self.play(player).map(drop),
@@ -334,14 +344,14 @@ impl<M: Inspect + Default> Rehearsal<M> {
     /// duration and condition.
     ///
     /// The outer error comes from `execute_commands`, and the inner one from the wait.
-    pub(crate) fn play_note<E>(
+    pub(crate) fn play_lecture_note<E>(
         &mut self,
         note: &LectureNote,
         execute_commands: impl FnOnce(&mut Self) -> Result<(), E>,
     ) -> Result<Result<(), RehearsalError>, E> {
         // Create the player first, because the condition can refer to what the commands change.
         let min_duration = Duration::from_millis(u64::from(note.for_ms.unwrap_or(0)));
-        let player = CommandPlayer::for_note(note.until.clone(), min_duration, self);
+        let player = CommandPlayer::for_lecture_note(note.until.clone(), min_duration, self);
 
         execute_commands(self)?;
 
@@ -357,7 +367,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
         player: CommandPlayer,
         condition: Option<&Condition>,
     ) -> Result<(), RehearsalError> {
-        let earliest_goal_time = player.time();
+        let earliest_goal_time = player.earliest_goal_time();
         let stop_reason = self.play(player)?;
         if stop_reason == PlayerStopReason::Goal {
             return Ok(());
@@ -368,7 +378,11 @@ impl<M: Inspect + Default> Rehearsal<M> {
             return Err(RehearsalError::Manual);
         }
 
-        Err(why_unmet(condition, &self.world.snapshot(), &self.shown_names()))
+        Err(explain_unmet_condition(
+            condition,
+            &self.world.snapshot(),
+            &self.server_display_names(),
+        ))
     }
 
     /// Like [`CommandPlayer::play`], but fails if the event budget runs out.
@@ -402,14 +416,18 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Executes all events before `time` and the first `event_count` events at `time`, and leaves
     /// the clock at `time`.
-    pub(crate) fn run_into(&mut self, time: VirtualTime, event_count: u32) -> Result<(), RehearsalError> {
-        self.play(CommandPlayer::to(time, event_count))?;
+    pub(crate) fn run_to_moment(
+        &mut self,
+        time: VirtualTime,
+        event_count: u32,
+    ) -> Result<(), RehearsalError> {
+        self.play(CommandPlayer::until_moment(time, event_count))?;
         Ok(())
     }
 
     /// Returns the current time, and the number of events and scheduled commands executed at it.
-    pub(crate) fn moment(&self) -> (VirtualTime, u32) {
-        (self.now(), self.carried_out())
+    pub(crate) fn current_moment(&self) -> (VirtualTime, u32) {
+        (self.now(), self.executed_event_count_at_current_time())
     }
 
     /// Returns the cluster. The rehearsal does not record changes that are made through it.
@@ -421,22 +439,22 @@ impl<M: Inspect + Default> Rehearsal<M> {
         self.world.snapshot()
     }
 
-    pub(crate) const fn budget(&self) -> u64 {
+    pub(crate) const fn remaining_event_budget(&self) -> u64 {
         self.event_budget
     }
 
     /// Returns the scheduled commands that have not been executed yet.
     pub(crate) fn scheduled_commands(&self) -> Vec<TimedCommand> {
-        self.progress.schedule.commands().cloned().collect()
+        self.progress.schedule.pending_commands().cloned().collect()
     }
 
     /// Returns the number of commands executed so far.
-    pub(crate) const fn commands(&self) -> usize {
+    pub(crate) const fn executed_command_count(&self) -> usize {
         self.progress.executed_commands.len()
     }
 
     /// True if a command of this kind was executed.
-    pub(crate) fn has_given(&self, kind: CommandKind) -> bool {
+    pub(crate) fn has_executed(&self, kind: CommandKind) -> bool {
         self.progress
             .executed_commands
             .iter()
@@ -447,7 +465,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
     ///
     /// The segment includes the scheduled commands that were executed, so it must be replayed on a
     /// save that does not schedule them again.
-    pub(crate) fn run_after(&self, skipped_commands: usize) -> RunSegment {
+    pub(crate) fn run_segment_after(&self, skipped_commands: usize) -> RunSegment {
         RunSegment {
             commands: self.progress.executed_commands[skipped_commands..].to_vec(),
             until: self.world.now(),
@@ -458,7 +476,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Saves the current state. Returns `None` if a recent disk failure prevents copying it.
-    pub(crate) fn mark(&mut self) -> Option<RehearsalCheckpoint> {
+    pub(crate) fn create_checkpoint(&mut self) -> Option<RehearsalCheckpoint> {
         Some(RehearsalCheckpoint {
             world: self.world.checkpoint().ok()?,
             progress: self.progress.clone(),
@@ -466,7 +484,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Returns to a saved state. The event budget that was spent since then is not refunded.
-    pub(crate) fn return_to(&mut self, checkpoint: &RehearsalCheckpoint) {
+    pub(crate) fn restore_checkpoint(&mut self, checkpoint: &RehearsalCheckpoint) {
         self.world
             .return_to(&checkpoint.world)
             .expect("a world without programs and files can return to its checkpoint");
@@ -479,20 +497,22 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
         self.world.now()
     }
 
-    fn carried_out(&self) -> u32 {
-        self.progress.schedule.carried_out(&self.world)
+    fn executed_event_count_at_current_time(&self) -> u32 {
+        self.progress
+            .schedule
+            .executed_event_count_at_current_time(&self.world)
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
         self.progress.schedule.next_event_at(&self.world)
     }
 
-    fn step(&mut self) -> bool {
-        let due_command = self.progress.schedule.take_due(&mut self.world);
+    fn execute_next_event(&mut self) -> bool {
+        let due_command = self.progress.schedule.take_due_command(&mut self.world);
         if let Some(scheduled) = due_command {
             // Ignore a refusal: earlier commands may have made this one impossible. The `check`
             // command reports a scheduled command that never works.
-            drop(self.command(scheduled.command));
+            drop(self.execute_command(scheduled.command));
             return true;
         }
 
@@ -501,13 +521,13 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
         has_stepped
     }
 
-    fn move_to(&mut self, time: VirtualTime) {
-        PlayableCluster::move_to(&mut self.world, time);
+    fn advance_clock_to(&mut self, time: VirtualTime) {
+        PlayableCluster::advance_clock_to(&mut self.world, time);
     }
 
-    fn command(&mut self, command: Command) -> Result<(), CommandError> {
+    fn execute_command(&mut self, command: Command) -> Result<(), CommandError> {
         // Remember the leader first, because the command may stop it.
-        let current_leader = latest_leader(&self.view_without_contents());
+        let current_leader = find_latest_leader(&self.view_without_contents());
         self.progress.latest_leader = current_leader.max(self.progress.latest_leader);
 
         let timed_command = TimedCommand {
@@ -526,7 +546,7 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
         self.world.is_halted()
     }
 
-    fn go_on(&mut self) {
+    fn resume_after_violation(&mut self) {
         self.world.go_on();
     }
 
@@ -538,11 +558,11 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
         view_without_contents(&mut self.world)
     }
 
-    fn commands(&self) -> &[TimedCommand] {
+    fn executed_commands(&self) -> &[TimedCommand] {
         &self.progress.executed_commands
     }
 
-    fn news(&self) -> ChangeLevel {
+    fn last_event_change_level(&self) -> ChangeLevel {
         // The highest level makes callers check their condition after every event.
         if !self.skips_messages {
             return ChangeLevel::Anything;

@@ -96,7 +96,7 @@ pub use self::error::{SaveError, SyntaxError};
 pub use self::fingerprint::Fingerprint;
 use self::format::{PastFile, SaveFile, SaveHeader};
 use self::from_file::LocatedSaveProblem;
-use self::locate::{SaveProblemLocation, locate};
+use self::locate::{SaveProblemLocation, find_line_and_column};
 use self::overview::SaveOverview;
 pub use self::past::{Past, SavedRun};
 use self::run::parse_run;
@@ -111,7 +111,7 @@ pub use self::shelf::{SCENES, shipped, shipped_names, shipped_text};
 pub use self::text::TextError;
 use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::Step;
-use crate::notation::{only_part, part_of};
+use crate::notation::{extract_keeping_position, find_subslice_range};
 #[doc(hidden)]
 pub use crate::notation::{ron_options, scalar, seconds};
 
@@ -176,16 +176,20 @@ impl SavedRun {
         name: &str,
         vtable: &'static MachineVtable,
     ) -> Result<Self, SaveError> {
-        let mut file = file_of(text, name)?;
+        let mut file = parse_save_file(text, name)?;
         let (past, pose) = take_past(&mut file, text, name, vtable)?.unzip();
         let labels = file.labels.clone().or_else(|| file.nodes.labels());
 
         // In released saves, `S1` and `1` always mean the first server. So commands and conditions
         // must ignore a `labels` field that gives such a name to a server.
-        if file.labels.as_ref().is_some_and(LogTableLabels::hide_usual_names) {
+        if file
+            .labels
+            .as_ref()
+            .is_some_and(LogTableLabels::shadows_usual_names)
+        {
             file.labels = None;
         }
-        let save = save_of(file, text, name, vtable)?;
+        let save = validate_and_build_save(file, text, name, vtable)?;
 
         Ok(Self {
             save,
@@ -210,11 +214,11 @@ impl SavedRun {
 
     /// Converts the run to the stored format, with the lowest version that can express it.
     fn to_save_file(&self) -> Result<SaveFile, SaveError> {
-        let mut file = to_file::file_of(&self.save, self.machine_vtable);
+        let mut file = to_file::to_save_file(&self.save, self.machine_vtable);
 
         if let Some(past) = &self.past {
-            let past_file = PastFile::of(past, &self.pose, self.machine_vtable)?;
-            file.version = file.version.max(Some(past_file.version(past)));
+            let past_file = PastFile::from_past(past, &self.pose, self.machine_vtable)?;
+            file.version = file.version.max(Some(past_file.required_format_version(past)));
             file.past = Some(past_file);
         }
 
@@ -257,9 +261,9 @@ fn whole_save_error(name: &str, problem: impl Into<String>) -> SaveError {
 
 /// Parses a text such as `(nodes: 5)` into the stored format. Does not check whether its cluster
 /// is possible.
-fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
+fn parse_save_file(text: &str, name: &str) -> Result<SaveFile, SaveError> {
     // The header tells whether the text is a save at all.
-    let header = head_of(text, name).map_err(|error| match error {
+    let header = parse_save_header(text, name).map_err(|error| match error {
         SaveError::Syntax(_) if text.contains("```raft") => whole_save_error(
             name,
             "this is a lecture, not a save. `raft-play --lecture` presents it, and `raft-play check` plays it",
@@ -272,7 +276,7 @@ fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
     }
 
     // Try the current format first, then version 1.
-    let file = match typed::read(text) {
+    let file = match typed::deserialize_save_file(text) {
         Ok(file) => file,
         Err(error) => match try_parse_as_version_1(&header, text, name)? {
             Some(file) => file,
@@ -323,11 +327,12 @@ fn try_parse_as_version_1(
 
 /// Rewrites a text of version 1 in the current format, and parses the result.
 fn migrate_version_1(text: &str, name: &str) -> Result<SaveFile, String> {
-    let Some(migrated) = migration::save_1::migrate(text) else {
+    let Some(migrated) = migration::save_1::migrate_to_version_2(text) else {
         return Err("a part has the wrong form".to_owned());
     };
     check_number_sizes(&migrated).map_err(|number| number.problem)?;
-    typed::read(&migrated).map_err(|error| SyntaxError::of(&error, &migrated, name, SHORTEST_SAVE).problem)
+    typed::deserialize_save_file(&migrated)
+        .map_err(|error| SyntaxError::of(&error, &migrated, name, SHORTEST_SAVE).problem)
 }
 
 /// A number above [`COUNT_MAX`] in the text of a save.
@@ -418,11 +423,16 @@ enum ClusterStartValidation {
 }
 
 /// Validates a parsed file, and converts it to a save. Errors point into `text`, its source.
-fn save_of(file: SaveFile, text: &str, name: &str, vtable: &MachineVtable) -> Result<Save, SaveError> {
+fn validate_and_build_save(
+    file: SaveFile,
+    text: &str,
+    name: &str,
+    vtable: &MachineVtable,
+) -> Result<Save, SaveError> {
     build_save(file, text, name, vtable, ClusterStartValidation::Needed)
 }
 
-/// Like [`save_of`], but the caller decides whether to start the cluster as a check.
+/// Like [`validate_and_build_save`], but the caller decides whether to start the cluster as a check.
 fn build_save(
     file: SaveFile,
     text: &str,
@@ -432,7 +442,7 @@ fn build_save(
 ) -> Result<Save, SaveError> {
     let error_at = |location: Option<SaveProblemLocation>, problem: String| SaveError::Scene {
         name: name.to_owned(),
-        place: place_in(text, location),
+        place: format_error_position(text, location),
         problem,
     };
     let error_at_note =
@@ -441,11 +451,11 @@ fn build_save(
     check_machine_name(&file, name, vtable)?;
 
     // Notes and scheduled commands may be typed commands, which need the cluster. Set them aside.
-    let mut unresolved = typed::UnresolvedSaveParts::of(&file);
+    let mut unresolved = typed::UnresolvedSaveParts::from_save_file(&file);
     unresolved
-        .name_servers()
+        .resolve_server_names()
         .map_err(|(index, error)| error_at_note(index, error.to_string()))?;
-    if vtable.is_custom_machine() && unresolved.is_typed() {
+    if vtable.is_custom_machine() && unresolved.has_typed_commands() {
         return Err(whole_save_error(
             name,
             "only raft-play itself reads typed commands in a save. Use a script",
@@ -457,13 +467,13 @@ fn build_save(
     let is_running_cluster = file.trace.is_some();
 
     // Build the cluster. Starting it shows that it is possible, and yields a command validator.
-    let image = from_file::image_of(file)
+    let image = from_file::build_world_image(file)
         .map_err(|LocatedSaveProblem { location, problem }| error_at(location, problem.0))?;
     let command_validator = match validation {
         ClusterStartValidation::Needed => {
             let validator = (vtable.try_image)(image.clone()).map_err(|source| SaveError::Image {
                 name: name.to_owned(),
-                place: place_in(text, source.node().map(SaveProblemLocation::Node)),
+                place: format_error_position(text, source.node().map(SaveProblemLocation::Node)),
                 source: Box::new(source),
             })?;
             Some(validator)
@@ -471,11 +481,14 @@ fn build_save(
         ClusterStartValidation::Done => None,
     };
 
-    let (notes, scheduled_commands) = unresolved.resolve(&image).map_err(|error| SaveError::Scene {
-        name: name.to_owned(),
-        place: format!("line {}: ", error.line),
-        problem: error.problem,
-    })?;
+    let (notes, scheduled_commands) =
+        unresolved
+            .resolve_typed_commands(&image)
+            .map_err(|error| SaveError::Scene {
+                name: name.to_owned(),
+                place: format!("line {}: ", error.line),
+                problem: error.problem,
+            })?;
 
     // The notes of a running cluster can be about servers that joined or will join.
     if !is_running_cluster
@@ -574,10 +587,10 @@ impl Template {
     /// The same as [`parse`].
     pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
         check_text_size(text, name, BYTES_MAX)?;
-        let file = file_of(text, name)?;
+        let file = parse_save_file(text, name)?;
 
         // Validate the cluster once, so that `with_seed` does not have to start it.
-        save_of(file.clone(), text, name, MachineVtable::key_value())?;
+        validate_and_build_save(file.clone(), text, name, MachineVtable::key_value())?;
         Ok(Self {
             file: Arc::new(file),
             name: name.to_owned(),
@@ -598,8 +611,8 @@ impl Template {
         if let Ok(shorthand) = ron::from_str::<String>(start) {
             return Self::parse_start_shorthand(&shorthand, text, name);
         }
-        match part_of(text, start) {
-            Some(range) => Self::parse(&only_part(text, range), name),
+        match find_subslice_range(text, start) {
+            Some(range) => Self::parse(&extract_keeping_position(text, range), name),
             None => Self::parse(start, name),
         }
     }
@@ -610,9 +623,9 @@ impl Template {
         if let Some(scene_text) = shipped_text(shorthand) {
             return Self::parse(scene_text, shorthand);
         }
-        if let Some(save_text) = typed::start_of(shorthand) {
+        if let Some(save_text) = typed::shorthand_to_save_text(shorthand) {
             return Self::parse(&save_text, name)
-                .map_err(|error| typed::at_start(error, place_of(text, "start")));
+                .map_err(|error| typed::relocate_error(error, place_of(text, "start")));
         }
 
         Err(SaveError::Scene {
@@ -679,14 +692,18 @@ pub fn text_of(save: &Save, max_bytes: u64) -> Result<String, SaveError> {
 
 /// Like [`text_of`], for a save of any state machine.
 fn render_for_machine(save: &Save, max_bytes: u64, vtable: &MachineVtable) -> Result<String, SaveError> {
-    let file = to_file::file_of(save, vtable);
+    let file = to_file::to_save_file(save, vtable);
     let overview = SaveOverview::new(&file, None).format_file_comment(save);
     render_within_limits(&file, Some(&overview), max_bytes)
 }
 
 /// Like [`render_for_machine`], without comments. Hashes in released solutions depend on this text.
-pub(crate) fn bare_text(save: &Save, max_bytes: u64, vtable: &MachineVtable) -> Result<String, SaveError> {
-    render_within_limits(&to_file::file_of(save, vtable), None, max_bytes)
+pub(crate) fn render_without_comments(
+    save: &Save,
+    max_bytes: u64,
+    vtable: &MachineVtable,
+) -> Result<String, SaveError> {
+    render_within_limits(&to_file::to_save_file(save, vtable), None, max_bytes)
 }
 
 /// Serializes `file`, with `overview` as a comment. Fails if the result exceeds `max_bytes` or
@@ -696,8 +713,8 @@ fn render_within_limits(
     overview: Option<&str>,
     max_bytes: u64,
 ) -> Result<String, SaveError> {
-    from_file::check_size(file).map_err(SaveError::Unsavable)?;
-    let text = render::text_of(file, overview).map_err(SaveError::Unsavable)?;
+    from_file::check_total_disk_size(file).map_err(SaveError::Unsavable)?;
+    let text = render::render_save_file(file, overview).map_err(SaveError::Unsavable)?;
 
     check_number_sizes(&text).map_err(|number| SaveError::Unsavable(number.problem))?;
     let name = file.title.as_deref().unwrap_or("the cluster");
@@ -707,7 +724,7 @@ fn render_within_limits(
 
 /// If `text` is a script, a history or a task, returns a message that names the command for it.
 fn explain_wrong_file_kind(text: &str) -> Option<&'static str> {
-    let has_field = |field| locate(text, SaveProblemLocation::Field(field)).is_some();
+    let has_field = |field| find_line_and_column(text, SaveProblemLocation::Field(field)).is_some();
     if has_field("commands") {
         Some("this is a script, not a save. `raft-play run --commands` runs it")
     } else if has_field("operations") {
@@ -721,7 +738,7 @@ fn explain_wrong_file_kind(text: &str) -> Option<&'static str> {
 
 /// Parses only the header fields of a save, e.g. `(version: 2, nodes: 5)`, and rejects versions
 /// that are newer than this build.
-fn head_of(text: &str, name: &str) -> Result<SaveHeader, SaveError> {
+fn parse_save_header(text: &str, name: &str) -> Result<SaveHeader, SaveError> {
     let header: SaveHeader =
         from_ron(text).map_err(|error| SyntaxError::of(&error, text, name, SHORTEST_SAVE))?;
     match header.version {
@@ -748,14 +765,14 @@ fn check_text_size(text: &str, name: &str, max_bytes: u64) -> Result<(), SaveErr
 /// Returns e.g. `line 3, column 5: `, or an empty string if `text` lacks the field.
 #[doc(hidden)]
 pub fn place_of(text: &str, field: &'static str) -> String {
-    place_in(text, Some(SaveProblemLocation::Field(field)))
+    format_error_position(text, Some(SaveProblemLocation::Field(field)))
 }
 
 /// Formats the position of a part of `text` as the prefix of an error message.
 ///
 /// Returns e.g. `line 3, column 5: `, or an empty string if the position is unknown.
-pub(crate) fn place_in(text: &str, location: Option<SaveProblemLocation>) -> String {
-    match location.and_then(|location| locate(text, location)) {
+pub(crate) fn format_error_position(text: &str, location: Option<SaveProblemLocation>) -> String {
+    match location.and_then(|location| find_line_and_column(text, location)) {
         Some((line, column)) => format!("line {line}, column {column}: "),
         None => String::new(),
     }

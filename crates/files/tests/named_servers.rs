@@ -14,30 +14,30 @@ use raft_simulator::playground::{ClusterView, Command};
 struct NoScreen;
 
 impl LectureCompileHost for NoScreen {
-    fn line_of(&self, typed: &str) -> Result<CanonicalLine, String> {
-        let mut vocabulary = CommandVocabulary::of_verbs(MachineVtable::key_value());
+    fn canonicalize_line(&self, typed: &str) -> Result<CanonicalLine, String> {
+        let mut vocabulary = CommandVocabulary::for_cluster_commands(MachineVtable::key_value());
         let others = ["logs", "seed", "until", "wait"].map(|name| CommandLookupEntry {
             name,
             aliases: &[],
             takes_text: true,
-            has_prefixes: false,
+            allows_abbreviation: false,
         });
         vocabulary.lookup_entries.extend(others);
-        vocabulary.read(typed).map_err(|error| error.to_string())
+        vocabulary.resolve_line(typed).map_err(|error| error.to_string())
     }
 
-    fn check_view(&self, line: &str, _: &ClusterView) -> Result<(), String> {
+    fn validate_view_command(&self, line: &str, _: &ClusterView) -> Result<(), String> {
         Err(format!("no screen can do `{line}`"))
     }
 
-    fn load(&self, name: &str) -> Result<SavedRun, String> {
+    fn load_save(&self, name: &str) -> Result<SavedRun, String> {
         Err(format!("there is no file {name}"))
     }
 }
 
 /// Compiles a lesson, and returns the run that leads up to its first slide.
 fn compile_first_setup(text: &str) -> SlideClusterSetup {
-    let mut lecture = CompiledLecture::read(text, "lesson.md", &NoScreen);
+    let mut lecture = CompiledLecture::compile(text, "lesson.md", &NoScreen);
     assert_eq!(lecture.mistakes().next(), None, "{text}");
     lecture.parts.remove(0).setup.unwrap()
 }

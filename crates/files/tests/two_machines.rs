@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use raft_play_files::__private::language::{Rehearsal, WrittenScript};
-use raft_play_files::__private::{machine_of, parse_run, played_by, playing, with_machine};
+use raft_play_files::__private::{machine_of_run, machine_of_shelf, parse_run, playing, run_with_machine};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Origin, Overwrite, Past, SavedRun, Shelf};
 use raft_server::machine::{Machine, Typed};
@@ -44,12 +44,12 @@ fn new_shelves(folder: &Path) -> (Shelf, Shelf) {
 
 #[test]
 fn a_save_is_read_only_for_its_state_machine() {
-    let custom = with_machine(new_run(), *SUM).text(u64::MAX).unwrap();
+    let custom = run_with_machine(new_run(), *SUM).text(u64::MAX).unwrap();
     let key_value = new_run().text(u64::MAX).unwrap();
 
     let read = parse_run(&custom, "own", *SUM).unwrap();
-    assert_eq!(machine_of(&read), *SUM);
-    assert!(!machine_of(&SavedRun::parse(&key_value, "usual").unwrap()).is_custom_machine());
+    assert_eq!(machine_of_run(&read), *SUM);
+    assert!(!machine_of_run(&SavedRun::parse(&key_value, "usual").unwrap()).is_custom_machine());
 
     let error = SavedRun::parse(&custom, "own").unwrap_err().to_string();
     assert!(error.contains("belongs to the state machine"), "{error}");
@@ -62,7 +62,7 @@ fn state_machines_have_separate_automatic_saves_and_lists() {
     let folder = tempfile::tempdir().unwrap();
     let (custom, key_value) = new_shelves(folder.path());
     assert_eq!(
-        (played_by(&custom), played_by(&key_value)),
+        (machine_of_shelf(&custom), machine_of_shelf(&key_value)),
         (*SUM, MachineVtable::key_value())
     );
 
@@ -71,8 +71,8 @@ fn state_machines_have_separate_automatic_saves_and_lists() {
     assert!(custom_path.starts_with(folder.path().join("state/machines")));
     assert_eq!(key_value_path, folder.path().join("state/last.ron"));
 
-    assert_eq!(machine_of(&custom.load_run("last").unwrap()), *SUM);
-    assert!(!machine_of(&key_value.load_run("last").unwrap()).is_custom_machine());
+    assert_eq!(machine_of_run(&custom.load_run("last").unwrap()), *SUM);
+    assert!(!machine_of_run(&key_value.load_run("last").unwrap()).is_custom_machine());
 
     let has_scenes = |shelf: &Shelf| shelf.list().iter().any(|save| save.origin == Origin::Shipped);
     assert_eq!((has_scenes(&custom), has_scenes(&key_value)), (false, true));
@@ -83,7 +83,7 @@ fn a_shelf_writes_no_run_that_it_could_not_read() {
     let folder = tempfile::tempdir().unwrap();
     let (custom, key_value) = new_shelves(folder.path());
     let path = folder.path().join("run.ron");
-    let run = with_machine(new_run(), *SUM);
+    let run = run_with_machine(new_run(), *SUM);
 
     key_value.write_run(&path, &run, Overwrite::Ask).unwrap_err();
     custom.write_run(&path, &new_run(), Overwrite::Ask).unwrap_err();
@@ -98,22 +98,22 @@ fn each_state_machine_checks_its_own_typed_proposals() {
     let script = |text: &str| WrittenScript::parse(&format!("(commands: [(at: 1, do: {text:?})])")).unwrap();
     let custom = || {
         let world = World::<Typed<Sum>>::restore(new_run().save.image, HostKind::Inline, None);
-        Rehearsal::new(world.unwrap(), &[]).playing(*SUM)
+        Rehearsal::new(world.unwrap(), &[]).with_state_machine(*SUM)
     };
 
     script("write 7").resolve(custom()).unwrap();
     let error = script("write x=1").resolve(custom()).unwrap_err();
     assert!(error.problem.contains("`x=1` is no command"), "{error}");
 
-    let key_value = Rehearsal::of(&new_run().save).unwrap();
+    let key_value = Rehearsal::from_save(&new_run().save).unwrap();
     script("write x=1").resolve(key_value).unwrap();
 }
 
 #[test]
 fn custom_state_machine_rejects_key_value_commands() {
-    use raft_play_files::__private::language::{CommandLookupError, verb_in};
+    use raft_play_files::__private::language::{CommandLookupError, parse_verb_and_arguments};
 
-    let name = |line| verb_in(line, *SUM).map(|(verb, _)| verb.name);
+    let name = |line| parse_verb_and_arguments(line, *SUM).map(|(verb, _)| verb.name);
     for line in ["set x 1", "put x 1", "get x", "del x", "add 6", "x = 5", "incr x"] {
         assert_eq!(name(line), Err(CommandLookupError::OtherMachine(line.to_owned())));
     }

@@ -19,6 +19,6 @@ pub use self::error::GradeError;
 
 /// Replaces line breaks and control characters in untrusted text, so that a student's input can't
 /// pose as a line of our output.
-pub fn line_of(text: &str) -> String {
+pub fn to_safe_line(text: &str) -> String {
     neutralised(text).replace('\n', " ")
 }

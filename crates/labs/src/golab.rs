@@ -110,12 +110,12 @@ impl<'a> CompiledGoLab<'a> {
         let mut outputs = Vec::new();
         for seed in [1, 2, 2, 2] {
             let run = self.run_test_binary(RUN_NO_TESTS, seed, &[("RAFT_PLAY_MODE", "self-test")])?;
-            if run.end != GoTestOutcome::Passed {
+            if run.outcome != GoTestOutcome::Passed {
                 return Ok(false);
             }
             let timed_lines: Vec<_> = run
                 .output
-                .lines()
+                .collect_printed_lines()
                 .into_iter()
                 .map(|line| (line.at, line.text))
                 .collect();
@@ -138,19 +138,23 @@ impl<'a> CompiledGoLab<'a> {
     }
 
     /// Returns the names of the tests that match a pattern of `go test -run`.
-    pub fn list(&self, pattern: &str) -> Result<Vec<String>, GoLabError> {
+    pub fn list_tests(&self, pattern: &str) -> Result<Vec<String>, GoLabError> {
         let run = self.run_test_binary(&format!("-test.list={pattern}"), 0, &[])?;
-        if run.end != GoTestOutcome::Passed {
-            return Err(GoLabError::List(failure::sentence(&run)));
+        if run.outcome != GoTestOutcome::Passed {
+            return Err(GoLabError::List(failure::describe_outcome(&run)));
         }
 
-        let lines = run.output.lines().into_iter().map(|print| print.text);
+        let lines = run
+            .output
+            .collect_printed_lines()
+            .into_iter()
+            .map(|print| print.text);
         let is_test_name = |line: &String| line.starts_with("Test") && !line.contains(' ');
         Ok(lines.filter(is_test_name).collect())
     }
 
     /// Runs a test with a seed. If `probe` is given, also checks each step against Figure 2.
-    pub fn test(
+    pub fn run_test(
         &self,
         test: &str,
         seed: u64,
@@ -160,9 +164,9 @@ impl<'a> CompiledGoLab<'a> {
         self.run_test_in_mode(mode, test, seed, probe)
     }
 
-    /// Repeats the run of [`test`](Self::test), and records a log for the replay. The log contains
+    /// Repeats the run of [`run_test`](Self::run_test), and records a log for the replay. The log contains
     /// server states only if `probe` is given.
-    pub fn log(
+    pub fn run_test_with_log(
         &self,
         test: &str,
         seed: u64,
@@ -192,7 +196,11 @@ impl<'a> CompiledGoLab<'a> {
 
     /// Runs three servers to infer what the solution's struct fields mean. `hints` are the values
     /// of `--map`.
-    pub fn probe(&self, hints: &[String], ignore_persister: bool) -> Result<GoFieldProbeReport, GoLabError> {
+    pub fn probe_fields(
+        &self,
+        hints: &[String],
+        ignore_persister: bool,
+    ) -> Result<GoFieldProbeReport, GoLabError> {
         if !self.is_raft() {
             return Err(GoLabError::NoRaft);
         }
@@ -204,8 +212,8 @@ impl<'a> CompiledGoLab<'a> {
         ];
         let run = self.run_test_binary(RUN_NO_TESTS, 0, &environment)?;
 
-        let report: GoFieldProbeReport = serde_json::from_str(&run.output.json())
-            .map_err(|_| GoLabError::Probe(failure::sentence(&run)))?;
+        let report: GoFieldProbeReport = serde_json::from_str(&run.output.collect_json_lines())
+            .map_err(|_| GoLabError::Probe(failure::describe_outcome(&run)))?;
         if report.question.is_empty() {
             Ok(report)
         } else {
@@ -214,7 +222,7 @@ impl<'a> CompiledGoLab<'a> {
     }
 
     /// Compiles a standalone program that runs one server of the solution, and writes it to `path`.
-    pub fn write_program(&self, probe: &GoFieldProbeReport, path: &Path) -> Result<(), GoLabError> {
+    pub fn compile_server_program(&self, probe: &GoFieldProbeReport, path: &Path) -> Result<(), GoLabError> {
         if !probe.unfit.is_empty() {
             return Err(GoLabError::Unfit(probe.unfit.clone()));
         }
@@ -232,7 +240,7 @@ impl<'a> CompiledGoLab<'a> {
     }
 
     /// Runs `go vet` on the instrumented copy, with the patched runtime.
-    pub fn vet(&self) -> Result<(), GoLabError> {
+    pub fn run_go_vet(&self) -> Result<(), GoLabError> {
         self.toolchain.run_vet(&self.build_folder.path().join("src"))
     }
 }

@@ -8,4 +8,4 @@ pub mod stages;
 mod tests;
 
 /// Number of seeds that each situation runs with. The seed changes the timing.
-pub const SEEDS: u64 = 10;
+pub const SEEDS_PER_SITUATION: u64 = 10;

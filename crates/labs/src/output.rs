@@ -10,7 +10,7 @@ const LISTED_LINES_MAX: usize = 10;
 
 /// Reads a log of up to `max_bytes`, and strips colour codes and stray bytes from it. Line numbers
 /// don't change.
-pub fn read(path: &Path, max_bytes: u64) -> Result<String, TextError> {
+pub fn read_clean_text(path: &Path, max_bytes: u64) -> Result<String, TextError> {
     let text = read_output(path, max_bytes)?;
     let is_plain_ascii = text
         .bytes()
@@ -32,7 +32,7 @@ pub fn read(path: &Path, max_bytes: u64) -> Result<String, TextError> {
 
 /// Formats line numbers, e.g. `line 4` or `lines 4, 7`. A long list is cut off, and starts with its
 /// length, e.g. `78 lines: `.
-pub fn lines(line_numbers: &[usize]) -> String {
+pub fn format_line_numbers(line_numbers: &[usize]) -> String {
     let listed: Vec<String> = line_numbers
         .iter()
         .take(LISTED_LINES_MAX)

@@ -26,7 +26,7 @@ use raft_simulator::playground::{Program, ProgramSource};
 
 pub(crate) use self::fields::TypoCheckedObject;
 use self::history::{ForwardOnlyProgram, RewindableProgram};
-pub(crate) use self::message::{read_log, read_message};
+pub(crate) use self::message::{parse_log_json, parse_message_json};
 use self::process::ProgramLauncher;
 
 /// A program that the user named: `python3 raft.py` for all servers, or `3=./mine` for one.

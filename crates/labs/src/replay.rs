@@ -24,7 +24,7 @@ use std::path::Path;
 
 use raft_simulator::playground::Recording;
 
-use self::logs::{parse_all, read_all};
+use self::logs::{parse_log_texts, read_log_files};
 
 /// Maximum length of a line that an error quotes, in characters.
 const QUOTED_LENGTH: usize = 200;
@@ -60,7 +60,7 @@ pub enum ReplayError {
 ///
 /// Says which line is wrong, and why.
 pub fn read(path: &Path, mapping: Option<&Mapping>) -> Result<Recording, ReplayError> {
-    read_all(&[path.to_owned()], mapping)?.into_single_recording()
+    read_log_files(&[path.to_owned()], mapping)?.into_single_recording()
 }
 
 /// Parses the text of a log that contains exactly one run. `name` is used in error messages.
@@ -69,7 +69,7 @@ pub fn read(path: &Path, mapping: Option<&Mapping>) -> Result<Recording, ReplayE
 ///
 /// Says which line is wrong, and why.
 pub fn parse(name: &str, text: &str, mapping: Option<&Mapping>) -> Result<Recording, ReplayError> {
-    parse_all(&[(name, text)], mapping)?.into_single_recording()
+    parse_log_texts(&[(name, text)], mapping)?.into_single_recording()
 }
 
 /// Cuts a line off with `…` after `QUOTED_LENGTH` characters, and removes control characters.

@@ -3,7 +3,8 @@
 /// Functions that read lessons in the same way as the screen does.
 pub mod lesson {
     pub use crate::store::lesson::{
-        around_file, overflow, overflows, read_file, read_shared, read_written, text_of,
+        compile_exported_lesson, compile_shared_lesson, describe_note_overflow, find_overflowing_slides,
+        read_file, text_of, with_compile_host,
     };
 }
 
@@ -12,35 +13,36 @@ use raft_play_files::recording::Observation;
 
 pub use crate::app::exports::take_export;
 pub use crate::app::handout::{handout, lecture_on};
-pub use crate::app::line_runner::{LineError, give_first};
+pub use crate::app::line_runner::{LineError, run_startup_lines};
 pub use crate::app::repl::{JsonReportFn, Repl, ReplReply};
-pub use crate::app::search::{notice_for, open_result, results_for, takes_text};
+pub use crate::app::search::{format_search_notice, open_result, results_for, takes_text};
 pub use crate::app::slides::{lay_out_by_host, show_place, slide_html};
 #[cfg(feature = "terminal")]
-pub use crate::app::start::observing;
+pub use crate::app::start::new_observer_app;
 pub use crate::app::start::{
-    arrange_view, labels_on, mirror_to_temporary, show_as_failed, show_as_typed, showing,
+    apply_view_commands, cluster_labels, mark_run_as_failed, mirror_to_temporary, showing,
+    treat_as_typed_logs,
 };
 pub use crate::app::travel::visit;
-pub use crate::cluster::details::{drain_told, label};
+pub use crate::cluster::details::{drain_narrated_lines, label};
 #[cfg(feature = "terminal")]
 use crate::cluster::observed::ObservedWorld;
 pub use crate::draw::plain::PlainPrintout;
-pub use crate::draw::plain::status::status_of;
+pub use crate::draw::plain::status::format_cluster_status;
 pub use crate::export::handout::LectureHandout;
 #[cfg(feature = "terminal")]
-pub use crate::hosts::repl::{ReplOptions, converse};
+pub use crate::hosts::repl::{ReplOptions, run_repl};
 pub use crate::released::renamed::Dialogue;
 pub use crate::store::begin::{ClusterDataFolder, blank_desk, cluster_at};
 
 /// Creates a world that replays a recording, like [`ObservedWorld::recorded`], but uses the
 /// notation that the `run` command prints.
 #[cfg(feature = "terminal")]
-pub fn printed_recording(observations: Vec<Observation>) -> ObservedWorld {
-    ObservedWorld::of(observations, true)
+pub fn observed_world_for_printing(observations: Vec<Observation>) -> ObservedWorld {
+    ObservedWorld::from_recording(observations, true)
 }
 
 /// Returns `[syntax, example]` of a typed command for the manual, or `None` for an unknown command.
 pub fn syntax_of(command_name: &str) -> Option<[&'static str; 2]> {
-    crate::input::palette::syntax_of(command_name)
+    crate::input::palette::find_syntax_and_example(command_name)
 }

@@ -50,7 +50,7 @@ impl Default for UserActivity {
 
 impl UserActivity {
     /// Returns the name by which the web page identifies the activity, e.g. `lecture`.
-    pub(crate) const fn kind(&self) -> &'static str {
+    pub(crate) const fn kind_name(&self) -> &'static str {
         match self {
             Self::Free(_) => "free",
             Self::Task(_) => "task",
@@ -62,7 +62,7 @@ impl UserActivity {
     }
 
     /// Returns the lecture that is running, or the one that free play or a story has interrupted.
-    pub(crate) fn lecture(&self) -> Option<&LectureActivity> {
+    pub(crate) fn ongoing_lecture(&self) -> Option<&LectureActivity> {
         match self {
             Self::Free(free) => free.lecture.as_deref(),
             Self::Lecture(lecture) => Some(lecture),
@@ -73,7 +73,7 @@ impl UserActivity {
 
     /// Returns the time until the lesson file must be polled for edits, or `None` if no file is
     /// watched.
-    pub(crate) fn rests_for(&self) -> Option<Duration> {
+    pub(crate) fn time_until_file_poll(&self) -> Option<Duration> {
         match self {
             Self::Lecture(lecture) => lecture.time_until_file_poll(),
             Self::Free(_) | Self::Task(_) | Self::Course(_) | Self::Quiz(_) | Self::Story(_) => None,
@@ -89,21 +89,25 @@ impl UserActivity {
     }
 
     /// Returns the request that reopens the lecture, course, quiz or story at its current position.
-    pub(crate) fn position(&self) -> Option<Opening> {
-        if let Some(lecture) = self.lecture() {
-            return Some(lecture.position());
+    pub(crate) fn opening_at_current_position(&self) -> Option<Opening> {
+        if let Some(lecture) = self.ongoing_lecture() {
+            return Some(lecture.opening_at_current_slide());
         }
 
         match self {
             Self::Free(_) | Self::Lecture(_) | Self::Task(_) => None,
-            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => Some(course.position()),
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
+                Some(course.opening_to_resume())
+            }
         }
     }
 
     /// Returns what `PgDn` does next in a script.
     pub(crate) fn next_turn(&self) -> Option<NextTurn> {
         match self {
-            Self::Free(_) | Self::Lecture(_) => self.lecture().map(|lecture| lecture.playback.next_turn()),
+            Self::Free(_) | Self::Lecture(_) => {
+                self.ongoing_lecture().map(|lecture| lecture.playback.next_turn())
+            }
             Self::Task(_) => None,
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
                 Some(course.playback.next_turn())
@@ -113,7 +117,7 @@ impl UserActivity {
 
     /// Refuses "Can this happen?" while the user must find the answer without help: during a task,
     /// or while a question is open.
-    pub(crate) fn check_may_ask(&self, view: &View) -> Result<(), String> {
+    pub(crate) fn check_may_ask_possibility(&self, view: &View) -> Result<(), String> {
         match self {
             Self::Task(_) => Err("This is off during a task".to_owned()),
             Self::Free(_) | Self::Lecture(_) if !view.notes.ask() => Ok(()),
@@ -122,22 +126,22 @@ impl UserActivity {
     }
 
     /// Stops playing the current note. Must be called before another cluster is shown.
-    pub(crate) fn interrupt(&mut self) {
+    pub(crate) fn stop_playback(&mut self) {
         match self {
             Self::Free(_) | Self::Task(_) => {}
-            Self::Lecture(lecture) => lecture.playback.stop(),
-            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.playback.stop(),
+            Self::Lecture(lecture) => lecture.playback.stop_playing(),
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.playback.stop_playing(),
         }
     }
 
     /// Goes to the next or the previous note.
-    pub(crate) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
+    pub(crate) fn turn_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
         if let Self::Free(free) = self
             && free.should_resume_lecture(cx.view, step)
         {
             // The lecture replaces the user's cluster, so that cluster must be saved first.
-            if let Err(error) = cx.keep_before_opening() {
-                cx.complain(error);
+            if let Err(error) = cx.save_before_opening() {
+                cx.show_error(error);
                 return;
             }
             *self = free.lecture.take().map(Self::Lecture).unwrap_or_default();
@@ -147,13 +151,13 @@ impl UserActivity {
             Self::Free(free) => notes::turn_note(&mut free.guide, cx, step),
             Self::Task(task) => notes::turn_note(&mut task.guide, cx, step),
             Self::Lecture(lecture) => lecture.turn_slide(cx, step),
-            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.turn(cx, step),
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.step_playback(cx, step),
         }
     }
 
     /// Updates the activity's notes, panels and timers. Must be called after each tick with the
     /// tick's `wall_time`, and after each user action with `None`.
-    pub(crate) fn follow<W: Playable>(
+    pub(crate) fn update<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         wall_time: Option<Duration>,
@@ -162,23 +166,35 @@ impl UserActivity {
             Self::Free(free) => free.update(cx, wall_time),
             Self::Task(task) => task.update(cx, wall_time),
             Self::Lecture(lecture) => lecture.update(cx, wall_time),
-            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.follow(cx),
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
+                course.refresh_step_and_panel(cx)
+            }
         }
     }
 
     /// Lets the activity react to the reason why a tick stopped, such as a violation. Returns false
     /// if the activity leaves that to the application.
-    pub(crate) fn handles<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) -> bool {
+    pub(crate) fn handle_tick_result<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        ticked: Ticked,
+    ) -> bool {
         match self {
             Self::Free(_) | Self::Task(_) => false,
-            Self::Lecture(lecture) => lecture.playback.handles(cx, ticked),
-            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.handles(cx, ticked),
+            Self::Lecture(lecture) => lecture.playback.handle_violation_during_note(cx, ticked),
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
+                course.handle_tick_outcome(cx, ticked)
+            }
         }
     }
 
     /// Moves on if the current note's condition or goal is met. Must be called after the cluster's
     /// time has advanced.
-    pub(crate) fn has_run<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) {
+    pub(crate) fn handle_time_passed<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        ticked: Ticked,
+    ) {
         let is_goal_met = ticked == Ticked::Goal;
         match self {
             Self::Free(free) => free.advance_notes(cx, true),
@@ -191,7 +207,7 @@ impl UserActivity {
     }
 
     /// Returns the guide that tracks the conditions of the notes. Scripted activities have none.
-    pub(crate) fn guide(&mut self) -> Option<&mut Guide> {
+    pub(crate) fn guide_mut(&mut self) -> Option<&mut Guide> {
         match self {
             Self::Free(free) => Some(&mut free.guide),
             Self::Task(task) => Some(&mut task.guide),
@@ -200,8 +216,8 @@ impl UserActivity {
     }
 
     /// Passes the cluster's state to the guide. Must be called whenever the cluster has changed.
-    pub(crate) fn look(&mut self, cluster: &raft_simulator::playground::ClusterView) {
-        if let Some(guide) = self.guide() {
+    pub(crate) fn observe_cluster(&mut self, cluster: &raft_simulator::playground::ClusterView) {
+        if let Some(guide) = self.guide_mut() {
             guide.look(cluster);
         }
     }

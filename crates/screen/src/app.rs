@@ -51,7 +51,7 @@ use crate::activity::UserActivity;
 use crate::activity::autosave::AutosaveState;
 use crate::activity::context::{self, ToastState};
 use crate::activity::free::FreePlay;
-use crate::activity::notes::with_steps;
+use crate::activity::notes::notes_from_steps;
 pub use crate::activity::playback::NextTurn;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
@@ -68,8 +68,8 @@ use crate::state::frame::FrameInput;
 use crate::state::overlay::Mode;
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Motion, OpenRow, Pace, PaneInput, View};
-use crate::store::files::Owner;
 pub use crate::store::files::Repeat;
+use crate::store::files::ScreenFilesOwner;
 
 /// The screen size until the host reports the real one.
 const DEFAULT_SIZE: Size = Size {
@@ -86,10 +86,10 @@ pub struct App<W: Playable> {
     /// The run of a script or a share code, until [`App::catch_up`] has replayed it.
     pending_run_replay: replay::PendingRunReplay,
     /// The number in the last proposal of `Action::ProposeNext`.
-    proposed: u64,
+    last_proposed_number: u64,
 
     activity: UserActivity,
-    openings: opening::NavigationHistory,
+    navigation_history: opening::NavigationHistory,
 
     /// The open window, the selection and the display settings.
     view: View,
@@ -101,11 +101,11 @@ pub struct App<W: Playable> {
 
     pending_keys: keys::PendingKeys,
     /// The start of a drag, while the mouse button is down.
-    pressed: Option<MousePressTarget>,
+    drag_start: Option<MousePressTarget>,
     /// The name of the typed command that is being executed.
     typed_verb: Option<&'static str>,
 
-    files: Owner<W>,
+    files: ScreenFilesOwner<W>,
     autosave: AutosaveState,
     background_save: Option<saving::BackgroundSave>,
     host_output: PendingHostOutput,
@@ -159,9 +159,9 @@ pub struct Start {
 
 impl<W: Playable> App<W> {
     /// Creates an application that shows `world`. The caller must then begin an activity.
-    fn new_without_activity(world: W, files: Owner<W>, start: Start) -> Self {
+    fn new_without_activity(world: W, files: ScreenFilesOwner<W>, start: Start) -> Self {
         let mut session = Session::new(world);
-        session.end_at(files.get().ends_at());
+        session.end_at(files.get().task_end_time());
 
         let servers = if session.is_live() {
             Servers::Live
@@ -176,7 +176,7 @@ impl<W: Playable> App<W> {
             let (first_steps, notes) = FirstSteps::new(session.snapshot());
             (Some(first_steps), notes)
         } else {
-            (None, with_steps(start.notes))
+            (None, notes_from_steps(start.notes))
         };
 
         let pace = if start.is_paused {
@@ -195,7 +195,7 @@ impl<W: Playable> App<W> {
             motion: start.motion,
             violation: session.violation(),
             servers,
-            permitted: files.get().permitted(),
+            permitted: files.get().permitted_command_kinds(),
             welcomes: first_steps.is_some(),
             ..View::default()
         };
@@ -207,28 +207,28 @@ impl<W: Playable> App<W> {
             session,
             recovery: None,
             pending_run_replay: replay::PendingRunReplay::default(),
-            proposed: 0,
+            last_proposed_number: 0,
             activity: UserActivity::Free(free_play),
-            openings: opening::NavigationHistory::default(),
+            navigation_history: opening::NavigationHistory::default(),
             view,
             windows: windows::WindowStates::default(),
             toast_state: ToastState::default(),
             size: DEFAULT_SIZE,
             is_laid_out_by_host: false,
             pending_keys: keys::PendingKeys::default(),
-            pressed: None,
+            drag_start: None,
             typed_verb: None,
             files,
             autosave: AutosaveState::default(),
             background_save: None,
             host_output: PendingHostOutput::default(),
         };
-        app.cx().begin_keeping(None);
+        app.activity_context().reset_autosave(None);
         app
     }
 
     /// Borrows the current activity together with the context that it operates on.
-    fn parts(&mut self) -> (&mut UserActivity, context::ActivityContext<'_, W>) {
+    fn activity_and_context(&mut self) -> (&mut UserActivity, context::ActivityContext<'_, W>) {
         let cx = context::ActivityContext {
             session: &mut self.session,
             view: &mut self.view,
@@ -236,14 +236,14 @@ impl<W: Playable> App<W> {
             toast_state: &mut self.toast_state,
             autosave: &mut self.autosave,
             recovery: &mut self.recovery,
-            proposed: &mut self.proposed,
+            last_proposed_value: &mut self.last_proposed_number,
         };
         (&mut self.activity, cx)
     }
 
     /// Borrows the session, the view, the files and the other state that an activity operates on.
-    fn cx(&mut self) -> context::ActivityContext<'_, W> {
-        self.parts().1
+    fn activity_context(&mut self) -> context::ActivityContext<'_, W> {
+        self.activity_and_context().1
     }
 
     /// Lets the activity and the automatic saves react to changes in the cluster.
@@ -253,9 +253,9 @@ impl<W: Playable> App<W> {
         // Report a background save that has finished in the meantime, without blocking.
         self.wait_for_background_save(std::time::Duration::ZERO);
 
-        let (activity, mut cx) = self.parts();
-        activity.follow(&mut cx, elapsed);
-        cx.keep(elapsed.unwrap_or_default());
+        let (activity, mut cx) = self.activity_and_context();
+        activity.update(&mut cx, elapsed);
+        cx.autosave_if_due(elapsed.unwrap_or_default());
     }
 
     /// Updates the parts of the view that are derived from the cluster, such as the followed
@@ -263,10 +263,10 @@ impl<W: Playable> App<W> {
     fn refresh_view(&mut self) {
         self.view.last_leader = self.view.followed_leader(self.session.snapshot());
         self.view.stopped_last = self.find_server_to_restart();
-        self.follow_explanation();
+        self.close_outdated_explanation();
         self.view.requests = match self.session.moment_preview() {
             Some(moment_preview) => moment_preview.requests.clone(),
-            None => self.session.requests(request::SHOWN),
+            None => self.session.latest_client_requests(request::SHOWN_REQUEST_COUNT),
         };
 
         // Once the welcome has ended, it never comes back.
@@ -274,26 +274,26 @@ impl<W: Playable> App<W> {
             self.view.welcomes = false;
         }
 
-        self.activity.look(self.session.snapshot());
+        self.activity.observe_cluster(self.session.snapshot());
         self.drop_outdated_toast();
     }
 
     /// Returns the cluster, its story and the view.
     pub fn scene(&self) -> PaneInput<'_> {
-        FrameInput::of(&self.session, &self.view).pane_input
+        FrameInput::from_session(&self.session, &self.view).pane_input
     }
 
     /// Collects all the state that is needed to draw a frame.
-    pub(crate) fn frame(&self) -> FrameInput<'_> {
+    pub(crate) fn frame_input(&self) -> FrameInput<'_> {
         let overlay = self.view.overlay.as_ref();
         FrameInput {
             slide: self.shown_slide(),
-            search: self.search(),
-            arrival: self.windows.why.arrival_in(overlay),
-            explanation: self.windows.why.explanation_in(overlay),
+            search: self.active_search(),
+            arrival_preview: self.windows.why.arrival_preview_for_overlay(overlay),
+            explanation: self.windows.why.explanation_for_overlay(overlay),
             is_unsaved: self.unsaved().is_some(),
-            offers_name: self.windows.save_dialog.offers_name(overlay),
-            ..FrameInput::shown(&self.session, &self.view)
+            offers_previous_name: self.windows.save_dialog.offers_name(overlay),
+            ..FrameInput::from_session_with_preview(&self.session, &self.view)
         }
     }
 
@@ -344,7 +344,7 @@ impl<W: Playable> App<W> {
 
     /// Sets the watcher that receives the progress of long operations, and can cancel them.
     pub fn watch(&mut self, watcher: Watcher) {
-        self.files.get_mut().watch(&watcher);
+        self.files.get_mut().set_watcher(&watcher);
         self.session.watch(watcher);
     }
 
@@ -354,20 +354,20 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the names of the servers.
-    fn names(&self) -> &ServerNames {
+    fn server_names(&self) -> &ServerNames {
         self.session.story().names()
     }
 
     /// Returns the rectangle that covers the whole screen.
-    fn area(&self) -> Rect {
+    fn screen_area(&self) -> Rect {
         Rect::new(0, 0, self.size.width, self.size.height)
     }
 
     /// Returns everything that a typed command can refer to.
-    pub(crate) fn scope(&self) -> CommandScope<'_> {
+    pub(crate) fn command_scope(&self) -> CommandScope<'_> {
         let cluster = self.session.snapshot();
         CommandScope {
-            names: self.names(),
+            names: self.server_names(),
             machine_vtable: self.machine_vtable(),
             cluster,
             selected: self.view.selected(cluster),
@@ -379,7 +379,7 @@ impl<W: Playable> App<W> {
 
     /// Returns the key bindings of the main screen, as the help lists them.
     pub fn keys(&self) -> Vec<KeyHint> {
-        keymap::help_in(self.view.servers, self.machine_vtable())
+        keymap::list_main_screen_keys(self.view.servers, self.machine_vtable())
     }
 
     /// Starts the journal of events and messages to the user, see
@@ -391,7 +391,7 @@ impl<W: Playable> App<W> {
 
     /// Returns the journal lines since the last call. Empty if no journal is kept.
     pub fn drain_journal(&mut self) -> Vec<String> {
-        self.cx().note_story();
+        self.activity_context().flush_story_to_journal();
 
         match &mut self.toast_state.journal {
             Some(journal) => std::mem::take(journal),
@@ -402,26 +402,26 @@ impl<W: Playable> App<W> {
     /// Shows an error that did not come from the cluster, and stops keeping the journal.
     pub fn warn(&mut self, message: &str) {
         self.toast_state.journal = None;
-        self.complain(message);
+        self.show_error(message);
     }
 
-    fn tell(&mut self, text: impl Into<String>) {
-        self.cx().tell(text);
+    fn show_notice(&mut self, text: impl Into<String>) {
+        self.activity_context().show_notice(text);
     }
 
     /// Shows a notice that names keys. Hosts with buttons show `for_buttons` instead.
-    fn tell_keys(&mut self, text: impl Into<String>, for_buttons: impl Into<String>) {
-        self.cx().tell_keys(text, for_buttons);
+    fn show_notice_with_keys(&mut self, text: impl Into<String>, for_buttons: impl Into<String>) {
+        self.activity_context().show_notice_with_keys(text, for_buttons);
     }
 
-    fn complain(&mut self, text: impl Into<String>) {
-        self.cx().complain(text);
+    fn show_error(&mut self, text: impl Into<String>) {
+        self.activity_context().show_error(text);
     }
 
     /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
     pub fn draw(&self, help: &[KeyHint], frame: &mut ratatui::Frame<'_>) {
-        let key_bar = self.bar(frame.area().width);
-        draw_frame(&self.frame(), &self.help_rows(help), &key_bar, frame);
+        let key_bar = self.key_bar_hints(frame.area().width);
+        draw_frame(&self.frame_input(), &self.help_rows(help), &key_bar, frame);
     }
 }
 

@@ -60,7 +60,7 @@ use ratatui::Frame as Canvas;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-pub(crate) use self::help::{HelpContent, signs_with};
+pub(crate) use self::help::{HelpContent, find_legend_items};
 use self::layout::Layout;
 use self::logs::table::LogTableLayout;
 use self::theme::{Theme, to_ascii};
@@ -112,14 +112,14 @@ pub enum Hit {
 
 /// Returns the name of the key that a click on the key bar or on the course presses. `bar_hints`
 /// must be the hints that were drawn.
-pub(crate) fn key_in(
+pub(crate) fn find_clicked_key(
     frame: &FrameInput<'_>,
     bar_hints: &[KeyHint],
     screen: Rect,
     position: Position,
 ) -> Option<String> {
     let input = &frame.pane_input;
-    let layout = Layout::of_frame(screen, frame)?;
+    let layout = Layout::from_frame(screen, frame)?;
     if let Some(panel) = &input.view.course
         && input.view.overlay.is_none()
     {
@@ -151,8 +151,8 @@ pub(crate) fn draw_frame(
 ) {
     let input = &frame.pane_input;
     let theme = Theme::of(input.view)
-        .for_terms_of(input.snapshot)
-        .for_names(input.story.names());
+        .with_distinct_term_colours(input.snapshot)
+        .with_server_names(input.story.names());
 
     if input.view.ascii {
         let help_hints = spell_out_arrows(help_hints, &theme);
@@ -177,7 +177,7 @@ fn draw_layers(
     let buffer = canvas.buffer_mut();
     buffer.set_style(screen, theme.base);
 
-    let slide_layout = layout::plan_of(frame, screen);
+    let slide_layout = layout::lay_out_slide(frame, screen);
     let Some(mut layout) = Layout::from_slide_layout(screen, frame, slide_layout.as_ref()) else {
         too_small::draw(input.view.host, theme, screen, buffer);
         return;
@@ -225,7 +225,7 @@ fn format_footer_log_legend(
         return None;
     }
     let table = lay_out_log_table(input, layout)?;
-    Some(logs::hint(input, &table, theme, screen.width / 5 * 3))
+    Some(logs::format_hint(input, &table, theme, screen.width / 5 * 3))
 }
 
 /// Draws the header, the timeline, the key bar, and each pane that has an area in `layout`.
@@ -237,7 +237,7 @@ fn draw_main_screen(
     buffer: &mut Buffer,
 ) {
     let input = &frame.pane_input;
-    let faults = frame.faults();
+    let faults = frame.active_fault_labels();
     let slide_hides_counts = layout.is_bare && frame.slide.is_some_and(|slide| slide.hides_counts);
     let shows_counts = !slide_hides_counts;
 
@@ -263,7 +263,7 @@ fn draw_main_screen(
 
     // The logs leave out what the cluster pane already shows.
     let cluster_parts = match layout.cluster {
-        Some(area) => cluster::draw(input, &faults, shows_counts, theme, area, buffer),
+        Some(area) => cluster::draw_cluster_pane(input, &faults, shows_counts, theme, area, buffer),
         None => cluster::DrawnClusterParts::default(),
     };
     if let Some(area) = layout.story {
@@ -274,22 +274,22 @@ fn draw_main_screen(
     }
     if let Some(area) = layout.logs {
         if input.view.shows_fields {
-            fields::draw(input, theme, area, buffer);
+            fields::draw_fields_pane(input, theme, area, buffer);
         } else if layout.is_large {
-            let table = LogTableLayout::of(input, area, true)
-                .with_counts(shows_counts)
-                .without_remarks_on(cluster_parts.remarked);
-            logs::draw(input, &table, theme, buffer);
+            let table = LogTableLayout::new(input, area, true)
+                .with_replica_counts(shows_counts)
+                .without_remarks_on(cluster_parts.servers_with_remark);
+            logs::draw_table(input, &table, theme, buffer);
         } else {
-            logs::draw_pane(input, cluster_parts.remarked, theme, area, buffer);
+            logs::draw_pane(input, cluster_parts.servers_with_remark, theme, area, buffer);
             if !cluster_parts.has_client {
-                status::draw_on_edge(input, theme, pane::edge(area, area.bottom() - 1), buffer);
+                status::draw_on_edge(input, theme, pane::edge_row(area, area.bottom() - 1), buffer);
             }
         }
     }
 
     if let Some(area) = layout.state {
-        state::draw(frame, theme, area, buffer);
+        state::draw_state_pane(frame, theme, area, buffer);
     }
     if let Some(area) = layout.inspector {
         inspector::draw(input, theme, area, buffer);
@@ -303,14 +303,14 @@ pub fn help_pages(keys: &[KeyHint], area: Rect) -> usize {
         lecture_keys: &[],
         lists_commands: false,
     };
-    help.pages(area)
+    help.count_pages(area)
 }
 
 /// Returns the newest log indices that are visible without a fold, on a screen of this size.
-pub(crate) fn visible_indices(frame: &FrameInput<'_>, screen: Rect) -> Option<RangeInclusive<u64>> {
-    let layout = Layout::of_frame(screen, frame)?;
+pub(crate) fn visible_log_indices(frame: &FrameInput<'_>, screen: Rect) -> Option<RangeInclusive<u64>> {
+    let layout = Layout::from_frame(screen, frame)?;
     let table = lay_out_log_table(&frame.pane_input, &layout)?;
-    Some(logs::in_view(&table))
+    Some(logs::newest_unfolded_range(&table))
 }
 
 /// Returns the layout of the log table, or `None` if the table is not on the screen.
@@ -324,52 +324,52 @@ fn lay_out_log_table<'a>(input: &PaneInput<'a>, layout: &Layout) -> Option<LogTa
     let table_area = if layout.is_large {
         pane_area
     } else {
-        pane::inner(pane_area)
+        pane::area_inside_frame(pane_area)
     };
-    Some(LogTableLayout::of(input, table_area, true))
+    Some(LogTableLayout::new(input, table_area, true))
 }
 
 /// Returns the indices of the story lines that are visible on a screen of this size.
-pub(crate) fn visible_lines(frame: &FrameInput<'_>, screen: Rect) -> Option<Range<usize>> {
-    let story_area = Layout::of_frame(screen, frame)?.story?;
-    Some(story::in_view(&frame.pane_input, story_area))
+pub(crate) fn visible_story_lines(frame: &FrameInput<'_>, screen: Rect) -> Option<Range<usize>> {
+    let story_area = Layout::from_frame(screen, frame)?.story?;
+    Some(story::visible_line_range(&frame.pane_input, story_area))
 }
 
 /// Returns the first and the last visible disk record. Records are counted from the start of the
 /// disk's log.
-pub(crate) fn visible_writes(frame: &FrameInput<'_>, screen: Rect) -> Option<(u64, u64)> {
-    let inspector_area = Layout::of_frame(screen, frame)?.inspector?;
-    inspector::writes_in_view(&frame.pane_input, inspector_area)
+pub(crate) fn visible_disk_records(frame: &FrameInput<'_>, screen: Rect) -> Option<(u64, u64)> {
+    let inspector_area = Layout::from_frame(screen, frame)?.inspector?;
+    inspector::visible_disk_write_range(&frame.pane_input, inspector_area)
 }
 
 /// Returns the line of the step at `position` in the open chain of causes.
-pub(crate) fn step_at(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Option<usize> {
-    let layout = Layout::of_frame(screen, frame)?;
-    why::step_at(&frame.pane_input, frame.explanation?, layout.why?, position)
+pub(crate) fn cause_step_at(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Option<usize> {
+    let layout = Layout::from_frame(screen, frame)?;
+    why::step_line_at_position(&frame.pane_input, frame.explanation?, layout.why?, position)
 }
 
 /// Returns the index of the story row at `position`, or `None` while a window or the course is open.
-pub(crate) fn row_at(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Option<usize> {
+pub(crate) fn story_row_at(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Option<usize> {
     let input = &frame.pane_input;
-    let layout = Layout::of_frame(screen, frame)?;
+    let layout = Layout::from_frame(screen, frame)?;
 
     // An open chain of causes is drawn between the rows of the story.
     if let Some(why::ExplanationPosition::Chain(chain_area)) = layout.why
         && let Some(explanation) = frame.explanation
     {
-        return story::opened::row_at(input, explanation, chain_area, position);
+        return story::opened::closed_row_at_position(input, explanation, chain_area, position);
     }
 
     if input.view.overlay.is_some() || input.view.course.is_some() {
         return None;
     }
-    story::row_at(input, layout.story?, position)
+    story::row_at_position(input, layout.story?, position)
 }
 
 /// Returns the mouse target at `position` on a screen of this size.
-pub(crate) fn hit_in(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Hit {
+pub(crate) fn hit_test_screen(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Hit {
     let input = &frame.pane_input;
-    let Some(layout) = Layout::of_frame(screen, frame) else {
+    let Some(layout) = Layout::from_frame(screen, frame) else {
         return Hit::Nothing;
     };
 
@@ -390,14 +390,14 @@ pub(crate) fn hit_in(frame: &FrameInput<'_>, screen: Rect, position: Position) -
     if let Some(area) = layout.cluster
         && is_under_mouse(area)
     {
-        cluster::hit(input, area, position)
+        cluster::hit_test(input, area, position)
     } else if let Some(area) = layout.story
         && is_under_mouse(area)
     {
-        story::hit(input, area, position)
+        story::hit_test(input, area, position)
     } else if layout.logs.is_some_and(is_under_mouse) {
         match lay_out_log_table(input, &layout) {
-            Some(table) => logs::hit(&table, position),
+            Some(table) => logs::hit_test(&table, position),
             None => Hit::Pane(Pane::Logs),
         }
     } else if layout.inspector.is_some_and(is_under_mouse) {

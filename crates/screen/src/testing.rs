@@ -50,16 +50,16 @@ pub(crate) struct Keyboard {
 impl Keyboard {
     /// Creates a cluster that is paused at its start.
     pub(crate) fn new(nodes: u64, seed: u64) -> Self {
-        Self::showing(Opening::New(Some(nodes), Some(seed)))
+        Self::from_opening(Opening::New(Some(nodes), Some(seed)))
     }
 
     /// Opens an included scene or task, paused.
-    pub(crate) fn opens(name: &str) -> Self {
-        Self::showing(Opening::Name(name.to_owned()))
+    pub(crate) fn open_by_name(name: &str) -> Self {
+        Self::from_opening(Opening::Name(name.to_owned()))
     }
 
     /// Starts the application, paused, with the cluster, lecture or course that `opening` names.
-    pub(crate) fn showing(opening: Opening) -> Self {
+    pub(crate) fn from_opening(opening: Opening) -> Self {
         let start = Start {
             is_paused: true,
             first_steps: true,
@@ -82,7 +82,7 @@ impl Keyboard {
         let mut keyboard = Self::new(nodes, seed);
         keyboard
             .press("Space")
-            .type_in(":speed 10")
+            .type_text(":speed 10")
             .press("Enter")
             .wait(2_000)
             .press("Space a");
@@ -93,7 +93,7 @@ impl Keyboard {
     /// Presses a sequence of keys, e.g. `Esc 1 p Enter`. The names are those in the help.
     pub(crate) fn press(&mut self, keys: &str) -> &mut Self {
         for name in keys.split(' ') {
-            self.press_key(key(name));
+            self.press_key(key_press_from_name(name));
         }
         self
     }
@@ -103,7 +103,7 @@ impl Keyboard {
     }
 
     /// Presses the key of each character in `text`.
-    pub(crate) fn type_in(&mut self, text: &str) -> &mut Self {
+    pub(crate) fn type_text(&mut self, text: &str) -> &mut Self {
         for character in text.chars() {
             self.press_key(KeyPress::plain(KeyCode::Char(character)));
         }
@@ -112,7 +112,7 @@ impl Keyboard {
 
     /// Opens the palette with `:`, types a command such as `crash 1`, and presses `Enter`.
     pub(crate) fn type_command(&mut self, line: &str) {
-        self.press(":").type_in(line).press("Enter");
+        self.press(":").type_text(line).press("Enter");
     }
 
     /// Runs a command such as `crash 1` without opening the palette, as a key binding does.
@@ -157,13 +157,13 @@ impl Keyboard {
     }
 
     /// Returns the short text of the newest story line, or an empty string if there is none.
-    pub(crate) fn last_line(&self) -> &str {
+    pub(crate) fn last_story_line(&self) -> &str {
         self.app.scene().story.last().map_or("", |line| &line.short)
     }
 }
 
 /// Parses the name of a key, e.g. `x`, `Enter`, `↑` or `Ctrl-C`.
-pub(crate) fn key(name: &str) -> KeyPress {
+pub(crate) fn key_press_from_name(name: &str) -> KeyPress {
     if let Some(letter) = name.strip_prefix("Ctrl-") {
         let letter = letter.chars().next().unwrap().to_ascii_lowercase();
         return KeyPress {

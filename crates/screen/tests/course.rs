@@ -35,7 +35,7 @@ fn play_lesson(
     mut inspect: impl FnMut(&Learner, Duration),
 ) {
     let course = Course::included();
-    let CourseLesson { title, chapters, .. } = &CourseLesson::all(&course)[lesson];
+    let CourseLesson { title, chapters, .. } = &CourseLesson::list_in_course(&course)[lesson];
     let folder = tempfile::tempdir().expect("there is a folder");
     let mut learner = Learner::new(folder.path());
     learner.send_command("speed auto");
@@ -71,7 +71,7 @@ pub(crate) fn levels(course: &Course) -> impl Iterator<Item = (&Chapter, &Course
     course
         .chapters
         .iter()
-        .filter_map(|chapter| Some((chapter, CourseLevel::of(chapter)?)))
+        .filter_map(|chapter| Some((chapter, CourseLevel::from_chapter(chapter)?)))
 }
 
 /// Plays moves such as `p3 n1 h`, and waits for the end of each. A move is the key of a tool,
@@ -337,7 +337,7 @@ fn a_question_gives_its_rule_and_marks_the_entries_that_will_decide() {
                 asked = bracketed_entries(learner);
                 assert_eq!(
                     asked.len(),
-                    LogFocus::of(step).entries.len(),
+                    LogFocus::from_step(step).entries.len(),
                     "{}",
                     learner.screen()
                 );
@@ -451,7 +451,7 @@ fn the_manual_has_the_goal_and_the_rule_of_each_level() {
             "| {}, `{}` | {}. | {}. |",
             chapter.title,
             chapter.name,
-            level.promise.aim(),
+            level.promise.goal_text(),
             chapter.rule
         );
         assert!(manual.contains(&row), "{row}");

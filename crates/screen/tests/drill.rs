@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use raft_play_files::__private::drill::of_item;
-use raft_play_files::__private::{drill_plan, latest_plan};
+use raft_play_files::__private::drill::drill_exercise_of_item;
+use raft_play_files::__private::{plan_with_latest_generator, to_drill_plan};
 
 use crate::learner::Learner;
 
@@ -13,11 +13,11 @@ fn each_answer_shows_all_its_steps_and_a_missed_kind_comes_again() {
     let mut learner = Learner::new(folder.path());
     let mut screens = Vec::new();
     for (seed, missed) in [(1, 4), (2, 11), (3, 0), (4, 8)] {
-        let plan = drill_plan(latest_plan(seed), &[]);
+        let plan = to_drill_plan(plan_with_latest_generator(seed), &[]);
         learner.send_command(&format!("quiz {plan}"));
         let items = plan.items(12);
         for (place, item) in items.iter().enumerate() {
-            let exercise = of_item(item).unwrap();
+            let exercise = drill_exercise_of_item(item).unwrap();
             assert!(!learner.screen_words().contains("Figure 2"));
 
             let chosen = (item.right + usize::from(place == missed)) % item.choices.len();
@@ -32,7 +32,11 @@ fn each_answer_shows_all_its_steps_and_a_missed_kind_comes_again() {
             learner.press("Enter");
         }
 
-        let repeated_item = &drill_plan(plan.next(), &[of_item(&items[missed]).unwrap().kind]).items(1)[0];
+        let repeated_item = &to_drill_plan(
+            plan.next(),
+            &[drill_exercise_of_item(&items[missed]).unwrap().kind],
+        )
+        .items(1)[0];
         learner
             .assert_shows(&["Question 1 of 1", &repeated_item.text])
             .press(&(repeated_item.right + 1).to_string());

@@ -14,10 +14,10 @@ use std::path::Path;
 
 use raft_consensus::Rule;
 use raft_play_files::__private::slides::CompiledLecture;
-use raft_play_files::__private::{all_stories, rule_of};
+use raft_play_files::__private::{all_stories, rule_broken_by};
 use raft_play_files::save::{Overwrite, SavedRun, Shelf};
 use raft_play_files::without::Story;
-use raft_play_screen::__private::lesson::{overflows, read_file};
+use raft_play_screen::__private::lesson::{find_overflowing_slides, read_file};
 use raft_play_screen::app::{AppRequest, NextTurn};
 use raft_play_screen::state::opening::Opening;
 
@@ -298,11 +298,11 @@ fn the_manuals_split_vote_ties_and_each_slide_shows_its_number() {
 fn all_scenes_and_stories_play_and_fit() {
     let stories = all_stories()
         .into_iter()
-        .map(|story| format!("without {}", rule_of(&story)));
+        .map(|story| format!("without {}", rule_broken_by(&story)));
     for line in stories.chain(presentable_scenes().map(|name| format!("open {name}"))) {
         let lecture = compile_lesson(&format!("```raft\n{line}\n```"));
         assert_eq!(
-            (&lecture.findings, overflows(&lecture)),
+            (&lecture.findings, find_overflowing_slides(&lecture)),
             (&Vec::new(), Vec::new()),
             "{line}"
         );
@@ -428,7 +428,7 @@ fn the_included_lesson_can_be_copied() {
 
     let lecture = compile_lesson(&fs::read_to_string(&path).unwrap());
     assert_eq!(
-        (&lecture.findings, overflows(&lecture)),
+        (&lecture.findings, find_overflowing_slides(&lecture)),
         (&Vec::new(), Vec::new())
     );
     assert_eq!(

@@ -211,7 +211,7 @@ fn the_first_hint_gives_the_idea_and_the_introduction_and_the_second_a_move() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     for chapter in &Course::included().chapters {
-        let Some(level) = CourseLevel::of(chapter) else {
+        let Some(level) = CourseLevel::from_chapter(chapter) else {
             continue;
         };
         let introduction = chapter.steps[0].text.replace('*', "");

@@ -24,24 +24,25 @@ pub use crate::playground::world::{
 pub mod explain {
     pub use crate::explain::cause::{
         ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, EventReason, ExplainedViolation,
-        MissedHeartbeatReason, StoryLineCause, StoryLineId, UnsafeStep, harm_of,
+        MissedHeartbeatReason, StoryLineCause, StoryLineId, UnsafeStep, describe_harm,
     };
     pub use crate::explain::decision::{ConsistencyCheck, ConsistencyCheckResult, ServerDecision};
     pub use crate::explain::effects::{ServerEffect, ServerEffectExtractor};
     pub use crate::explain::election::{ElectionAttempt, VoteExchange, VoterDecision};
     pub use crate::explain::faults::reach::{LostContactDirection, ReachableVoters};
-    pub use crate::explain::faults::{FaultHistory, FaultKind, InjectedFault, is_delayed};
+    pub use crate::explain::faults::{FaultHistory, FaultKind, InjectedFault, is_slower_than_usual};
     pub use crate::explain::line_facts::{
         AppendPurpose, LabelledEntryRange, LabelledLogEntry, LifelineRole, LifelineServerState, LineFacts,
         RequestAnswer, RequestContent, StoryEvent,
     };
     pub use crate::explain::memory::traffic::DeliveryProblem;
     pub use crate::explain::narrator::{
-        credit_to_script, keep_notation, plain_meaning, tell_command_with_meaning, tell_with_meanings,
-        trace_facts_of, with_names, without_log_file,
+        attribute_commands_to_script, enable_compact_notation, narrate_command_with_facts,
+        narrate_records_with_facts, standalone_line_facts, strip_log_file_name, trace_facts_of,
+        with_server_names,
     };
     pub use crate::explain::outlook::commit::{
-        NextCommitStatus, ReplicationDelayReason, ReplicationStage, acknowledged,
+        NextCommitStatus, ReplicationDelayReason, ReplicationStage, find_acknowledging_servers,
     };
     pub use crate::explain::outlook::forecast::{
         CampaignObstacle, ElectionForecast, Feasibility, UncertaintyFactor, VoteProspect,
@@ -49,9 +50,9 @@ pub mod explain {
     pub use crate::explain::outlook::situation::{LeadershipSituation, NoLeaderReason};
     pub use crate::explain::outlook::wait::{WaitReason, WaitReasonKind};
     pub use crate::explain::outlook::{ClusterOutlook, TraceFacts, UnreachableReason};
-    pub use crate::explain::words::content::{change_of_members, content_of};
-    pub use crate::explain::words::list_of;
-    pub use crate::explain::words::naming::by_position;
+    pub use crate::explain::words::content::{format_entry_content, format_membership_change};
+    pub use crate::explain::words::format_server_list;
+    pub use crate::explain::words::naming::format_range_with_terms;
 }
 
 /// The rows of the Story, and their words.
@@ -61,11 +62,12 @@ pub mod story {
     pub use crate::explain::story::row::StoryRow;
     pub use crate::explain::story::row_content::{
         ElectionSummary, ElectionWinner, LogRepairSummary, RequestStatus, RequestStoryLineIds, RowContent,
-        RowEventKind, TrackedRequest, verb_and_server,
+        RowEventKind, TrackedRequest, command_verb_and_server,
     };
     pub use crate::explain::story::rows::StoryRows;
     pub use crate::explain::story::sentence::{
-        SentencePart, SentenceTone, StyledSentence, of_event, piece, plain, text_of,
+        SentencePart, SentenceTone, StyledSentence, line_sentence_variants, plain_part, styled_part,
+        unstyled_sentence_text,
     };
     pub use crate::playground::spacetime::add_to_diagram;
 }

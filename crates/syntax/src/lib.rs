@@ -14,7 +14,7 @@ mod unit;
 /// Items for the other crates of raft-play. They are not public API and can change in any release.
 #[doc(hidden)]
 pub mod __private {
-    pub use crate::spelling::{is_same_name, name_begins_with, plain};
+    pub use crate::spelling::{is_same_name, name_begins_with, normalize_name};
 }
 
 use std::ops::Range;

@@ -2,7 +2,7 @@
 
 /// Lowercases a name and removes hyphens and underscores: `CutPower` and `cut-power` both become
 /// `cutpower`.
-pub fn plain(name: &str) -> String {
+pub fn normalize_name(name: &str) -> String {
     normalized_chars(name).collect()
 }
 
@@ -34,7 +34,7 @@ mod tests {
     #[test]
     fn name_comparison_ignores_case_hyphens_and_underscores() {
         for spelling in ["cut-power", "CutPower", "CUT_POWER", "-cutpower-"] {
-            assert_eq!(plain(spelling), "cutpower");
+            assert_eq!(normalize_name(spelling), "cutpower");
             assert!(is_same_name(spelling, "cut-power"));
             assert!(name_begins_with(spelling, "Cut-P"));
         }

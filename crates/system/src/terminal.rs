@@ -13,7 +13,7 @@ pub struct TerminalModes {
 
 impl TerminalModes {
     /// Saves the current modes.
-    pub fn current() -> Self {
+    pub fn save_current() -> Self {
         Self {
             #[cfg(unix)]
             saved: tcgetattr(std::io::stdin()).ok(),
@@ -25,7 +25,7 @@ impl TerminalModes {
 /// line editor reads them. Otherwise, pasted text would be echoed into the middle of the output.
 ///
 /// Keys such as `Ctrl-C` still send their signals.
-pub fn hold_typed_input() {
+pub fn disable_echo_and_line_buffering() {
     #[cfg(unix)]
     if let Ok(mut modes) = tcgetattr(std::io::stdin()) {
         modes.local_modes -= LocalModes::ECHO | LocalModes::ICANON;
@@ -38,7 +38,7 @@ pub fn hold_typed_input() {
 ///
 /// The system delivers a signal to any one thread that accepts it, but the line editor notices it
 /// only on its own thread.
-pub fn accept_resize_signal(should_accept: bool) {
+pub fn set_resize_signal_accepted(should_accept: bool) {
     #[cfg(unix)]
     {
         use nix::sys::signal::{SigSet, Signal};

@@ -30,7 +30,7 @@ const EXPORT_MARKER: &str = "<!-- Written by raft-play check, which replaces thi
 pub(super) fn print_slide_list(lecture: &CompiledLecture, out: &mut impl Write) -> Result<(), CliError> {
     for (part, part_number) in lecture.parts.iter().zip(1..) {
         for (slide, slide_number) in part.slides.iter().zip(1..) {
-            let mut address = SlideAddress::before((part.number_at(part_number), slide_number));
+            let mut address = SlideAddress::unplayed((part.number_in_links(part_number), slide_number));
             let shows_title = lecture.is_deck && slide_number == 1 && part.heading.is_some();
             let text = if shows_title {
                 &part.title
@@ -40,7 +40,7 @@ pub(super) fn print_slide_list(lecture: &CompiledLecture, out: &mut impl Write) 
             let cluster_state = if slide.visibility == ClusterVisibility::Hidden {
                 ""
             } else {
-                &slide.state
+                &slide.cluster_summary
             };
             print_slide_row(&address.to_string(), text, cluster_state, out)?;
 
@@ -51,9 +51,9 @@ pub(super) fn print_slide_list(lecture: &CompiledLecture, out: &mut impl Write) 
 
             // The next slide's row shows the result of a block. The last slide needs an extra row.
             let is_last_in_part = slide_number == part.slides.len();
-            if let Some(final_state) = &slide.ending
+            if let Some(final_state) = &slide.final_cluster_summary
                 && is_last_in_part
-                && slide.plays()
+                && slide.changes_cluster()
             {
                 address.is_played = true;
                 print_slide_row(&address.to_string(), "(after its block)", final_state, out)?;
@@ -94,7 +94,7 @@ impl<'a> SlideExport<'a> {
                            check thursday.md --slides week-9";
             CliError::Usage(problem.to_owned())
         };
-        if !start.is_plain() {
+        if !start.is_subject_unmodified() {
             return Err(usage_error());
         }
 

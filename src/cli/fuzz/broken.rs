@@ -2,7 +2,7 @@
 
 use clap::{ArgMatches, Args, Command, FromArgMatches};
 use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::language::any_rule_named;
+use raft_play_files::__private::language::parse_rule_or_part;
 
 /// The rules to break. `FuzzArgs::rules` declares the option, but its type can't represent a part
 /// of a rule. So this type declares no option, and parses the same values a second time.
@@ -23,7 +23,7 @@ impl FromArgMatches for RulesToBreak {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         // The option's value parser has already rejected unknown names, so nothing is dropped here.
         let names = matches.get_raw("rules").into_iter().flatten();
-        let rules = names.filter_map(|name| any_rule_named(name.to_str()?).ok());
+        let rules = names.filter_map(|name| parse_rule_or_part(name.to_str()?).ok());
         Ok(Self(rules.collect()))
     }
 

@@ -27,7 +27,7 @@ use super::super::FuzzArgs;
 use super::super::start::{self, SceneTexts, WorldSource};
 use super::format_rerun_command;
 use crate::error::CliError;
-use crate::words::shell_word;
+use crate::words::quote_for_shell;
 
 const NONDETERMINISM_HINT: &str = "The same seed gave another result the second time. So the state machine uses a clock, \
     randomness, a global variable or the order of a `HashMap`";
@@ -96,22 +96,25 @@ pub(super) fn report_failure<M: Workload>(
 }
 
 /// Maximum number of wrong steps that explain a failure.
-pub(in crate::cli) const EXPLAINED_MAX: usize = 3;
+pub(in crate::cli) const EXPLAINED_STEPS_MAX: usize = 3;
 
 /// Explains a failure with the first steps that break a rule of Figure 2. Leaves out a step that
 /// is the failure itself.
 ///
 /// Yields e.g. `Wrong at 0.036 s: S3 stays in term 0, but S1's RequestVote has term 1 (§5.1)`.
-pub(in crate::cli) fn explanation(steps: &[WrongStep], failure_detail: &str) -> impl Iterator<Item = String> {
+pub(in crate::cli) fn describe_wrong_steps(
+    steps: &[WrongStep],
+    failure_detail: &str,
+) -> impl Iterator<Item = String> {
     steps
         .iter()
-        .take(EXPLAINED_MAX)
+        .take(EXPLAINED_STEPS_MAX)
         .filter(move |step| !failure_detail.starts_with(&step.to_string()))
         .map(|step| format!("Wrong at {} s: {step}", step.at))
 }
 
 fn print_wrong_steps(steps: &[WrongStep], failure_detail: &str, out: &mut impl Write) -> io::Result<()> {
-    for sentence in explanation(steps, failure_detail) {
+    for sentence in describe_wrong_steps(steps, failure_detail) {
         writeln!(out, "  {sentence}")?;
     }
     Ok(())
@@ -180,7 +183,10 @@ impl FuzzFailureFiles {
     /// the initial cluster, first writes a save of it for these command lines to load.
     fn prepare_reproduction<M: Workload>(&self, plan: &Plan) -> Result<ReproductionCommands, CliError> {
         let program_options = self.program_options.as_deref().unwrap_or_default();
-        let script_options = format!("--commands {}{program_options}", shell_word(&self.script_path));
+        let script_options = format!(
+            "--commands {}{program_options}",
+            quote_for_shell(&self.script_path)
+        );
 
         let Some(mut world) = unusual_start::<M>(plan, self.rules) else {
             let options = format!("--nodes {} --seed {} {script_options}", plan.nodes, plan.seed);
@@ -199,7 +205,7 @@ impl FuzzFailureFiles {
         };
         save::write(&self.start_save_path, &save, Overwrite::Replace)?;
 
-        let start_save = shell_word(&self.start_save_path);
+        let start_save = quote_for_shell(&self.start_save_path);
         Ok(ReproductionCommands {
             headless: format!("raft-play run {start_save} {script_options}"),
             screen: format!("raft-play --load {start_save} {script_options}"),
@@ -265,9 +271,10 @@ impl FuzzFailureFiles {
         end: Moment,
     ) -> Result<(World<M>, Vec<TimedCommand>), CliError> {
         let source = WorldSource::fresh(plan.nodes, plan.seed);
-        let mut world = start::begin::<M>(self.machine_vtable, source, None, HostKind::Inline, None)?.world;
-        let mut player = CommandPlayer::to(end.at, end.after)
-            .after(plan.commands.iter().cloned())
+        let mut world =
+            start::start_cluster::<M>(self.machine_vtable, source, None, HostKind::Inline, None)?.world;
+        let mut player = CommandPlayer::until_moment(end.at, end.after)
+            .with_commands(plan.commands.iter().cloned())
             .stopping_at_violations(true);
 
         let mut executed_commands = Vec::new();
@@ -322,8 +329,8 @@ impl FuzzFailureFiles {
         };
 
         let save_limit_mib = save::BYTES_MAX >> 20;
-        let save_store = start::shelf(self.machine_vtable, save_limit_mib);
-        start::save(
+        let save_store = start::open_shelf(self.machine_vtable, save_limit_mib);
+        start::save_cluster(
             &mut world,
             scene,
             (Vec::new(), Some(past), JoinedCommandPositions::new()),
@@ -334,7 +341,7 @@ impl FuzzFailureFiles {
             out,
             "  on the screen: {} --load {}",
             self.machine_vtable.program,
-            shell_word(&self.failure_save_path)
+            quote_for_shell(&self.failure_save_path)
         )?;
         Ok(())
     }
@@ -352,7 +359,7 @@ impl FuzzFailureFiles {
         } = last_good_state;
         let failure = &shrunk.failure;
 
-        let save_argument = shell_word(&self.failure_save_path);
+        let save_argument = quote_for_shell(&self.failure_save_path);
         let duration = format_run_duration(image.now, shrunk.end.at);
         let expect_option = format_expect_option(failure);
         let command_line = format!("raft-play run {save_argument} --for {duration}{expect_option}");

@@ -123,26 +123,30 @@ impl GoTestTally {
     /// Counts a run, and records its warnings and its failure, if any.
     pub(super) fn record_run(&mut self, seed: u64, run: &TestRun) {
         self.runs += 1;
-        if run.end.is_stopped() {
+        if run.outcome.is_stopped() {
             self.stopped_runs += 1;
         }
         self.simulated_time += run.output.now.since(VirtualTime::default());
-        self.disabled_checks.extend(run.output.unchecked());
+        self.disabled_checks.extend(run.output.collect_disabled_checks());
 
-        let explanation = finding::explain(run);
+        let explanation = finding::explain_failure(run);
         let explained_rules: BTreeSet<String> = match &explanation.harm {
-            Some(harm) => harm.rules().collect(),
+            Some(harm) => harm.rule_names_with_causes().collect(),
             None => BTreeSet::new(),
         };
         self.record_warnings(seed, run, &explained_rules);
-        if run.end == GoTestOutcome::Passed {
+        if run.outcome == GoTestOutcome::Passed {
             return;
         }
 
         // The kind includes the root cause: two mistakes can give the same message, and each needs
         // a separate fix.
-        let sentence = failure::sentence(run);
-        let kind = format!("{} {}", failure::kind(&sentence), explanation.root());
+        let sentence = failure::describe_outcome(run);
+        let kind = format!(
+            "{} {}",
+            failure::to_grouping_key(&sentence),
+            explanation.root_cause_name()
+        );
         let finding = GoTestSeedFinding {
             sentence,
             details: explanation.lines,
@@ -150,21 +154,21 @@ impl GoTestTally {
         };
         self.failures.insert(kind, seed, finding);
 
-        if let Some(folders) = &run.changed {
-            let file_names = folders.written().into_iter().map(|(name, _)| name);
+        if let Some(folders) = &run.changed_folders {
+            let file_names = folders.list_written_files().into_iter().map(|(name, _)| name);
             self.first_written_file = file_names.chain(self.first_written_file.take()).min();
         }
     }
 
     /// Records each rule that the run has certainly broken, unless it explains the run's failure.
     fn record_warnings(&mut self, seed: u64, run: &TestRun, explained_rules: &BTreeSet<String>) {
-        for violation in run.output.broken() {
+        for violation in run.output.collect_violations() {
             if violation.is_doubtful || explained_rules.contains(&violation.rule) {
                 continue;
             }
 
             // The first line is the headline. The details below it start without indentation.
-            let mut details = violation.lines();
+            let mut details = violation.format_explanation();
             let sentence = details.remove(0);
             if let Some(first_detail) = details.first_mut() {
                 *first_detail = first_detail.trim_start().to_owned();
@@ -173,7 +177,7 @@ impl GoTestTally {
             let finding = GoTestSeedFinding {
                 sentence,
                 details,
-                rules: violation.rules().collect(),
+                rules: violation.rule_names_with_causes().collect(),
             };
             self.warnings.insert(violation.rule, seed, finding);
         }

@@ -11,13 +11,13 @@ use raft_play_labs::__private::golab::finding::FailureExplanation;
 use raft_play_labs::__private::golab::output::GoHookObservation;
 use raft_play_labs::__private::golab::run::{GoTestOutcome, TestRun};
 use raft_play_labs::__private::golab::{CompiledGoLab, GoFieldProbeReport, GoLabError, failure, finding};
-use raft_play_labs::__private::replay::{ParsedLogs, parse_all};
+use raft_play_labs::__private::replay::{ParsedLogs, parse_log_texts};
 use raft_play_labs::replay::ReplayError;
 use raft_simulator::__private::{RecordedRaftMistake, with_network};
 use raft_simulator::playground::{RecordedPrint, node_names};
 
 use super::super::Format;
-use super::super::progress::timed;
+use super::super::progress::run_showing_elapsed_time;
 use super::super::replay::{ReplayArgs, replay_parsed_logs};
 use super::{GoFieldNameHints, find_matching_tests, format_show_command};
 use crate::error::CliError;
@@ -50,32 +50,38 @@ pub(super) fn show_test_run(
 ) -> Result<ExitCode, CliError> {
     let test = find_single_test(&lab, &args.run)?;
     if !lab.is_raft() {
-        let run = timed("running", || lab.test(&test, args.seed, None))?;
+        let run = run_showing_elapsed_time("running", || lab.run_test(&test, args.seed, None))?;
         return print_run_without_replay(&run, &test, args, out);
     }
 
-    let probe = lab.probe(&args.hints.map, false);
-    let run = timed("running", || lab.log(&test, args.seed, probe.as_ref().ok()))?;
-    if run.output.json().is_empty() {
+    let probe = lab.probe_fields(&args.hints.map, false);
+    let run = run_showing_elapsed_time("running", || {
+        lab.run_test_with_log(&test, args.seed, probe.as_ref().ok())
+    })?;
+    if run.output.collect_json_lines().is_empty() {
         return print_run_without_replay(&run, &test, args, out);
     }
 
     let files_note = keep_written_files(&run)?;
     drop(lab);
-    if run.end == GoTestOutcome::Interrupted {
+    if run.outcome == GoTestOutcome::Interrupted {
         return Err(CliError::Interrupted);
     }
 
     // Convert the run to a log that `replay` can show.
-    let verdict = format!("{test} with seed {}: {}", args.seed, failure::sentence(&run));
-    let explanation = finding::explain(&run);
+    let verdict = format!(
+        "{test} with seed {}: {}",
+        args.seed,
+        failure::describe_outcome(&run)
+    );
+    let explanation = finding::explain_failure(&run);
     let is_compared_with_figure_2 = probe.is_ok();
     let mut notes = collect_notes(&run, &verdict, files_note.as_deref(), probe);
     let Some(mut logs) = build_replay_logs(&test, &run, &explanation, &mut notes) else {
         return Err(CliError::Usage(format!("no server has started. {verdict}")));
     };
     logs.seed = args.seed;
-    logs.runs[0].is_compared = is_compared_with_figure_2;
+    logs.runs[0].is_checked_against_figure_2 = is_compared_with_figure_2;
 
     let replay_args = ReplayArgs {
         file: args.folder.clone(),
@@ -99,7 +105,7 @@ pub(super) fn show_test_run(
         writeln!(out, "{files_note}")?;
     }
 
-    if args.format.is_some() && run.end != GoTestOutcome::Passed {
+    if args.format.is_some() && run.outcome != GoTestOutcome::Passed {
         return Ok(ExitCode::FAILURE);
     }
     Ok(replay_exit_code)
@@ -125,8 +131,14 @@ fn collect_notes(
     probe: Result<GoFieldProbeReport, GoLabError>,
 ) -> Vec<String> {
     let mut headline = verdict.to_owned();
-    let has_passed = run.end == GoTestOutcome::Passed;
-    if has_passed && run.output.broken().iter().any(|violation| !violation.is_doubtful) {
+    let has_passed = run.outcome == GoTestOutcome::Passed;
+    if has_passed
+        && run
+            .output
+            .collect_violations()
+            .iter()
+            .any(|violation| !violation.is_doubtful)
+    {
         headline += ". A broken rule is still a mistake, which another run can turn into a failure";
     }
 
@@ -158,13 +170,13 @@ fn print_run_without_replay(
     args: &ShowArgs,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let verdict = failure::sentence(run);
-    let details = finding::explain(run).lines;
+    let verdict = failure::describe_outcome(run);
+    let details = finding::explain_failure(run).lines;
     if args.format == Some(Format::Json) {
         let json = serde_json::json!({"message": verdict, "details": details});
         writeln!(out, "{json}")?;
     } else {
-        for line in run.output.lines() {
+        for line in run.output.collect_printed_lines() {
             writeln!(out, "{:>9}  {}", line.at, line.text)?;
         }
 
@@ -178,7 +190,7 @@ fn print_run_without_replay(
         writeln!(out, "{test} with seed {}: {verdict}", args.seed)?;
     }
 
-    match run.end {
+    match run.outcome {
         GoTestOutcome::Passed => Ok(ExitCode::SUCCESS),
         GoTestOutcome::Interrupted => Err(CliError::Interrupted),
         _ => Ok(ExitCode::FAILURE),
@@ -188,10 +200,10 @@ fn print_run_without_replay(
 /// Copies the files that the run has written to a permanent folder. Returns a note that names the
 /// folder, or `None` if there are no such files.
 fn keep_written_files(run: &TestRun) -> Result<Option<String>, CliError> {
-    let Some(folders) = &run.changed else {
+    let Some(folders) = &run.changed_folders else {
         return Ok(None);
     };
-    let folder = folders.keep()?;
+    let folder = folders.save_written_files()?;
     Ok(folder.map(|folder| format!("The files that this run has written are in {}", folder.display())))
 }
 
@@ -202,16 +214,16 @@ fn build_replay_logs(
     explanation: &FailureExplanation,
     notes: &mut Vec<String>,
 ) -> Option<ParsedLogs> {
-    let mut logs = parse_valid_log_prefix(test, &test_run.output.json(), notes)?;
+    let mut logs = parse_valid_log_prefix(test, &test_run.output.collect_json_lines(), notes)?;
 
     let run = &mut logs.runs[0];
     run.prints.extend(collect_story_prints(test_run, explanation));
     run.prints.sort_by_key(|print| (print.after, print.at));
-    run.goes_on = true;
-    run.fails_at = if test_run.end == GoTestOutcome::Passed {
+    run.continues_after_violation = true;
+    run.fails_at = if test_run.outcome == GoTestOutcome::Passed {
         None
     } else if let Some(harm) = &explanation.harm {
-        Some(harm.at())
+        Some(harm.time())
     } else {
         Some(test_run.output.now)
     };
@@ -221,11 +233,11 @@ fn build_replay_logs(
 /// Parses a log up to the first state that no Raft server can have. If there is such a state, adds
 /// a note about it.
 fn parse_valid_log_prefix(test: &str, log: &str, notes: &mut Vec<String>) -> Option<ParsedLogs> {
-    match parse_all(&[(test, log)], None) {
+    match parse_log_texts(&[(test, log)], None) {
         Err(ReplayError::Line { line, problem, .. }) => {
             notes.push(format!("The servers are shown only until {problem}"));
             let valid_lines: String = log.split_inclusive('\n').take(line - 1).collect();
-            parse_all(&[(test, &valid_lines)], None).ok()
+            parse_log_texts(&[(test, &valid_lines)], None).ok()
         }
         result => result.ok(),
     }
@@ -237,7 +249,7 @@ fn collect_story_prints(run: &TestRun, explanation: &FailureExplanation) -> Vec<
     let print_at_end = |text| RecordedPrint::new(run.output.now, usize::MAX, None, text);
 
     let mut prints = Vec::new();
-    for (time, steps_before, observation) in run.output.go_hook_observations() {
+    for (time, steps_before, observation) in run.output.parse_hook_observations() {
         if let Some(print) = observation_to_print(observation, time, steps_before) {
             prints.push(print);
         }
@@ -247,8 +259,8 @@ fn collect_story_prints(run: &TestRun, explanation: &FailureExplanation) -> Vec<
     }
 
     // Output that comes from no server is attributed to the test.
-    let mut output = run.output.lines();
-    output.push(print_at_end(failure::sentence(run)));
+    let mut output = run.output.collect_printed_lines();
+    output.push(print_at_end(failure::describe_outcome(run)));
     for print in output.iter_mut().filter(|print| print.node.is_none()) {
         print.text.insert_str(0, "Test: ");
     }
@@ -276,7 +288,9 @@ fn observation_to_print(
         }
         GoHookObservation::Broken(violation) if !violation.is_doubtful => {
             let wrong_step = violation.step_rule().map(RecordedRaftMistake::WrongStep);
-            let channel_violation = violation.on_channel().map(RecordedRaftMistake::Violation);
+            let channel_violation = violation
+                .apply_channel_property()
+                .map(RecordedRaftMistake::Violation);
             let mistake = wrong_step.or(channel_violation)?;
             let print = new_print(Some(NodeId::new(violation.server)), violation.sentence);
             Some(mistake.attach_to(print))

@@ -33,7 +33,7 @@ pub(crate) struct TestArgs {
     #[arg(long, value_name = "PATTERN", default_value = ".", hide_default_value = true)]
     run: String,
     /// The seeds, without B. `1..` goes on until a run fails
-    #[arg(long, value_name = "A..B", default_value = "1..11", value_parser = values::seeds)]
+    #[arg(long, value_name = "A..B", default_value = "1..11", value_parser = values::parse_seed_range)]
     seeds: Seeds,
     /// Only this seed
     #[arg(long, value_name = "N", conflicts_with = "seeds", value_parser = clap::value_parser!(u64).range(..u64::MAX))]
@@ -87,7 +87,7 @@ impl<Jobs: Iterator<Item = GoTestJob>> SharedGoTestWork<Jobs> {
         let runs = count_runs(&self.tallies);
         let failed_runs = count_failed_runs(&self.tallies);
         self.progress
-            .show(|| format!("seed {}: {runs} runs, {failed_runs} failed", job.seed));
+            .update_text(|| format!("seed {}: {runs} runs, {failed_runs} failed", job.seed));
     }
 }
 
@@ -109,7 +109,7 @@ pub(super) fn run_and_report_tests(
 ) -> Result<ExitCode, CliError> {
     let test_names = find_matching_tests(lab, &args.run)?;
     // The tests can run without a probe, so its failure is an error only if the user gave `--map`.
-    let probe = match lab.probe(&args.hints.map, false) {
+    let probe = match lab.probe_fields(&args.hints.map, false) {
         Ok(probe) => Some(probe),
         Err(problem) if !args.hints.map.is_empty() => return Err(problem.into()),
         Err(_) => None,
@@ -184,10 +184,10 @@ fn run_tests_in_parallel(
     let take_next_job = || work.lock().expect(NO_PANIC).take_next_job(interrupted);
     let run_jobs = || -> Result<(), GoLabError> {
         while let Some(job) = take_next_job() {
-            let run = lab.test(&test_names[job.test_index], job.seed, probe)?;
+            let run = lab.run_test(&test_names[job.test_index], job.seed, probe)?;
             // Ctrl-C also ends the test's process, which must not count as a failure. The flag is
             // set only a moment later.
-            if run.end == GoTestOutcome::Interrupted || interrupted.load(Ordering::Relaxed) {
+            if run.outcome == GoTestOutcome::Interrupted || interrupted.load(Ordering::Relaxed) {
                 break;
             }
             work.lock().expect(NO_PANIC).record_run(&job, &run);

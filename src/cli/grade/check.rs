@@ -11,7 +11,7 @@ use raft_play_files::homework;
 use raft_play_files::homework::{Grade, Task};
 use raft_play_files::lesson::Fact;
 use raft_play_files::save::script::Script;
-use raft_play_grading::__private::grade::graded::is_idle;
+use raft_play_grading::__private::grade::graded::is_no_better_than_waiting;
 use raft_simulator::playground::{Command, TimedCommand};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
@@ -65,8 +65,8 @@ pub(super) fn report_effortless_points(
     }
 
     // A task with a revision gives no points to a solution that achieves no more than waiting does.
-    let earns_nothing =
-        free_points == PointScore::default() || (task.revision.is_some() && is_idle(task, &empty_grade));
+    let earns_nothing = free_points == PointScore::default()
+        || (task.revision.is_some() && is_no_better_than_waiting(task, &empty_grade));
     if earns_nothing {
         writeln!(out, "\nThe empty solution earns nothing.")?;
     } else {

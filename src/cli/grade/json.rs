@@ -9,14 +9,14 @@ use raft_play_grading::__private::grade::marks::PointTotals;
 use serde::Serialize;
 use serde_json::json;
 
-use crate::cli::report::hash_text;
+use crate::cli::report::format_trace_hash;
 
 /// Prints a line of JSON for each submission. An unreadable file has only `file` and `error`.
 pub(super) fn print_json_grades(rows: &[SubmissionGradeRow], out: &mut impl Write) -> io::Result<()> {
     for SubmissionGradeRow { file, result, .. } in rows {
         match result {
             Ok(graded) => {
-                let grade = graded.decided();
+                let grade = graded.grade_with_teacher_marks();
                 serde_json::to_writer(&mut *out, &GradeReport::new(graded, &grade, file))?;
             }
             Err(error) => serde_json::to_writer(&mut *out, &json!({"file": file, "error": error}))?,
@@ -76,7 +76,7 @@ impl<'a> GradeReport<'a> {
     /// `grade` is the result of `graded.decided()`. The caller keeps it, because the report borrows
     /// it.
     fn new(graded: &'a GradedSolution, grade: &'a Grade, file: &str) -> Self {
-        let goals_with_points = grade.goals.iter().zip(&graded.scale.goals);
+        let goals_with_points = grade.goals.iter().zip(&graded.point_allocation.goals);
         let goals = goals_with_points.map(|(goal, points)| GoalGradeReport {
             goal: &goal.goal,
             aim: goal.aim,
@@ -86,7 +86,7 @@ impl<'a> GradeReport<'a> {
             points_possible: *points,
         });
 
-        let questions_with_points = grade.questions.iter().zip(&graded.scale.questions);
+        let questions_with_points = grade.questions.iter().zip(&graded.point_allocation.questions);
         let questions = questions_with_points.map(|(question, points)| QuestionGradeReport {
             question: &question.question,
             answer: &question.answer,
@@ -97,18 +97,18 @@ impl<'a> GradeReport<'a> {
 
         Self {
             file: file.to_owned(),
-            points: graded.points(),
+            points: graded.point_totals(),
             task: &graded.task.title,
             student: graded.task.variant.student.as_deref(),
             passed: grade.verdict(),
             remarks: &graded.remarks,
             faults: &grade.faults,
-            duplicates: &graded.alike,
+            duplicates: &graded.warnings,
             goals: goals.collect(),
             questions: questions.collect(),
             commands: grade.commands,
             end_s: to_seconds(grade.end),
-            trace_hash: hash_text(grade.trace_hash),
+            trace_hash: format_trace_hash(grade.trace_hash),
         }
     }
 }

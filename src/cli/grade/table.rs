@@ -60,7 +60,7 @@ fn build_error_row(file: &str, error: &str) -> Vec<String> {
 
 /// Returns the cells of a graded solution, in the order of the header.
 fn build_graded_row(file: &str, graded: &GradedSolution, question_count: usize) -> Vec<String> {
-    let grade = &graded.decided();
+    let grade = &graded.grade_with_teacher_marks();
     let student = graded.task.variant.student.clone().unwrap_or_default();
     let passed = match grade.verdict() {
         Some(has_passed) => has_passed.to_string(),
@@ -70,7 +70,7 @@ fn build_graded_row(file: &str, graded: &GradedSolution, question_count: usize) 
     let judged_answers = || grade.questions.iter().filter_map(|question| question.is_right);
     let answers_right = judged_answers().filter(|is_right| *is_right).count();
     let problems = [&grade.faults[..], &graded.remarks].concat().join("; ");
-    let duplicates = graded.alike.join("; ");
+    let duplicates = graded.warnings.join("; ");
     let no_error = String::new();
 
     let mut cells = vec![
@@ -94,7 +94,13 @@ fn build_graded_row(file: &str, graded: &GradedSolution, question_count: usize) 
     // questions.
     cells.resize(FIXED_COLUMNS.len() + question_count, String::new());
 
-    cells.extend(graded.points().cells());
-    cells.extend(graded.marks().iter().take(grade.goals.len()).map(ItemMark::cell));
+    cells.extend(graded.point_totals().to_table_cells());
+    cells.extend(
+        graded
+            .build_marks()
+            .iter()
+            .take(grade.goals.len())
+            .map(ItemMark::format_earned_points),
+    );
     cells
 }

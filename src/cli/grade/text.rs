@@ -3,13 +3,13 @@
 use std::io::{self, Write};
 
 use raft_play_files::__private::labels_of_task;
-use raft_play_files::__private::language::condition_with_names;
+use raft_play_files::__private::language::format_condition_with_names;
 use raft_play_files::homework::{Grade, Task};
 use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow};
-use raft_play_grading::__private::grade::line_of;
+use raft_play_grading::__private::grade::to_safe_line;
 
 use super::count_unanswered_questions;
-use crate::cli::report::hash_text;
+use crate::cli::report::format_trace_hash;
 
 /// Prints a report for each submission, with blank lines between the reports.
 pub(super) fn print_text_grades(rows: &[SubmissionGradeRow], out: &mut impl Write) -> io::Result<()> {
@@ -19,7 +19,7 @@ pub(super) fn print_text_grades(rows: &[SubmissionGradeRow], out: &mut impl Writ
         }
         match &row.result {
             Ok(graded) => print_solution_report(graded, &row.file, out)?,
-            Err(error) => writeln!(out, "not graded: {}", line_of(error))?,
+            Err(error) => writeln!(out, "not graded: {}", to_safe_line(error))?,
         }
     }
     Ok(())
@@ -27,23 +27,28 @@ pub(super) fn print_text_grades(rows: &[SubmissionGradeRow], out: &mut impl Writ
 
 /// Prints the report for one solution: heading, problems, goals, answers, points and verdict.
 fn print_solution_report(graded: &GradedSolution, file: &str, out: &mut impl Write) -> io::Result<()> {
-    let grade = &graded.decided();
+    let grade = &graded.grade_with_teacher_marks();
     print_heading(&graded.task, grade, file, out)?;
 
     for remark in &graded.remarks {
         writeln!(out, "note  {remark}")?;
     }
     for fault in &grade.faults {
-        writeln!(out, "{}  {}", format_run_result(grade, false), line_of(fault))?;
+        writeln!(
+            out,
+            "{}  {}",
+            format_run_result(grade, false),
+            to_safe_line(fault)
+        )?;
     }
-    for possible_copy in &graded.alike {
-        writeln!(out, "copy? {}", line_of(possible_copy))?;
+    for possible_copy in &graded.warnings {
+        writeln!(out, "copy? {}", to_safe_line(possible_copy))?;
     }
 
     print_goals(&graded.task, grade, out)?;
     print_answers(grade, out)?;
 
-    writeln!(out, "points: {}", graded.points())?;
+    writeln!(out, "points: {}", graded.point_totals())?;
     let verdict = grade.verdict().map_or("unknown", format_pass_or_fail);
     writeln!(out, "{verdict}: {}", summarize_grade(grade))
 }
@@ -62,9 +67,9 @@ fn print_heading(task: &Task, grade: &Grade, file: &str, out: &mut impl Write) -
         out,
         "{}{student}: {}, {commands} until {}, trace {}",
         task.title,
-        line_of(file),
+        to_safe_line(file),
         grade.end,
-        hash_text(grade.trace_hash)
+        format_trace_hash(grade.trace_hash)
     )
 }
 
@@ -78,7 +83,7 @@ fn print_goals(task: &Task, grade: &Grade, out: &mut impl Write) -> io::Result<(
             Some(time) => format!(": not at {time}"),
             None => String::new(),
         };
-        let condition = condition_with_names(goal.aim.condition(), &server_names);
+        let condition = format_condition_with_names(goal.aim.condition(), &server_names);
         writeln!(
             out,
             "{verdict}  {}{when}   ({}: {condition})",
@@ -99,7 +104,7 @@ fn print_answers(grade: &Grade, out: &mut impl Write) -> io::Result<()> {
         };
         let answer = match question.answer.trim() {
             "" => "(no answer)".to_owned(),
-            answer => line_of(answer),
+            answer => to_safe_line(answer),
         };
         let expected = match &question.expected {
             Some(right_answer) => format!("   (expected: {right_answer})"),

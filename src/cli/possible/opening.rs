@@ -1,16 +1,16 @@
 //! Opens the file that a question is about, in the same way as `run`.
 
-use raft_play_files::__private::lookup::{means_included, warning_about_save};
+use raft_play_files::__private::lookup::{find_ambiguous_save_warning, is_included_lecture_or_task};
 use raft_play_files::__private::slides::lecture_names;
 use raft_play_files::possible::State;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::share::Code;
 use raft_play_files::save::{SavedRun, Shelf, shipped};
 
+use crate::cli::print_warning;
 use crate::cli::start::{RunStartSpec, RunSubject, StartArgs};
-use crate::cli::warn;
 use crate::error::CliError;
-use crate::words::shell_word;
+use crate::words::quote_for_shell;
 
 /// The cluster that a question is about.
 pub(super) enum PossibilityQueryCluster {
@@ -25,9 +25,9 @@ pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<PossibilityQuery
     // Questions are never about lectures or tasks. So if a save has the name of a built-in one, the
     // user means the save.
     let has_file = shelf.file_of(name).is_some();
-    if has_file && means_included(shelf, name) {
-        if let Some(warning) = warning_about_save(shelf, name) {
-            warn(&warning);
+    if has_file && is_included_lecture_or_task(shelf, name) {
+        if let Some(warning) = find_ambiguous_save_warning(shelf, name) {
+            print_warning(&warning);
         }
         return load_save(name);
     }
@@ -37,8 +37,8 @@ pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<PossibilityQuery
         file: Some(name),
         ..StartArgs::default()
     };
-    let start = RunStartSpec::read(shelf, start_args)??;
-    if !start.is_plain() {
+    let start = RunStartSpec::from_args(shelf, start_args)??;
+    if !start.is_subject_unmodified() {
         return Err(unplayed_run_error(name));
     }
 
@@ -81,7 +81,7 @@ pub(super) fn task_refusal_error(name: &str) -> CliError {
 
 /// Returns the error for a file that must be played before it has a state to ask about.
 fn unplayed_run_error(name: &str) -> CliError {
-    let quoted_name = neutralised(&shell_word(name));
+    let quoted_name = neutralised(&quote_for_shell(name));
     CliError::Usage(format!(
         "a question needs a save or typed logs. Save the end of this run, and ask about that file: \
          raft-play run {quoted_name} --save FILE.ron"

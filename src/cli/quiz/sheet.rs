@@ -24,7 +24,7 @@ pub(super) fn render_exam(exercises: &[Item]) -> String {
     const DRILL_INSTRUCTIONS: &str = "<p>If you are a server, follow Figure 2 of the paper. There, a log lists the terms of its entries, from index 1.</p>";
 
     // Give only the instructions that these exercises need.
-    let drill_count = exercises.iter().filter_map(drill::of_item).count();
+    let drill_count = exercises.iter().filter_map(drill::drill_exercise_of_item).count();
     let introduction = if drill_count == 0 {
         format!("{NAME_FIELD}\n{LOG_INSTRUCTIONS}")
     } else if drill_count == exercises.len() {
@@ -52,7 +52,7 @@ pub(super) fn render_answer_key(exercises: &[Item], seed: Plan, page_url: &str) 
         exercises.len(),
         encode_text(page_url)
     );
-    let render_answer = |exercise: &Item| match drill::of_item(exercise) {
+    let render_answer = |exercise: &Item| match drill::drill_exercise_of_item(exercise) {
         Some(drill) => render_drill_answer(drill, &exercise.choices[exercise.right], page_url),
         None => render_answer_with_proof(exercise, page_url),
     };
@@ -124,7 +124,7 @@ fn render_page(
 ) -> String {
     let has_only_drills = exercises
         .iter()
-        .all(|exercise| drill::of_item(exercise).is_some());
+        .all(|exercise| drill::drill_exercise_of_item(exercise).is_some());
     let topic = if has_only_drills {
         "you are the server"
     } else {
@@ -154,11 +154,11 @@ fn render_figure(exercise: &Item) -> String {
     if let Some((state, _)) = &exercise.logs {
         return render_log_table(state);
     }
-    let Some(drill) = drill::of_item(exercise) else {
+    let Some(drill) = drill::drill_exercise_of_item(exercise) else {
         return String::new();
     };
 
-    let [server_card, message_card] = drill.case.cards();
+    let [server_card, message_card] = drill.case.build_server_and_message_cards();
     [render_card(&server_card), render_card(&message_card)].concat()
 }
 

@@ -9,7 +9,7 @@ use raft_simulator::playground::StoryLine;
 const TIME_COLUMN_WIDTH: u16 = 11;
 
 /// Prints a line of the story after its time. `columns` is the terminal's width, if there is one.
-pub(in crate::cli) fn print_line(
+pub(in crate::cli) fn print_story_line(
     out: &mut impl Write,
     line: &StoryLine,
     columns: Option<u16>,

@@ -4,15 +4,15 @@ use std::io::{self, Write};
 
 use raft_play_files::__private::slides::StatusOutputFormat;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::explain::{credit_to_script, tell_with_meanings};
+use raft_simulator::__private::explain::{attribute_commands_to_script, narrate_records_with_facts};
 use raft_simulator::__private::request_ids;
 use raft_simulator::__private::story::add_to_diagram;
 use raft_simulator::playground::{Narrator, Record, Spacetime, TraceEvent, Weight, World};
 
 use super::AddedRunArgs;
-use super::line::{print_line, terminal_columns};
+use super::line::{print_story_line, terminal_columns};
 use super::story::StoryPrinter;
-use crate::cli::report::json_of;
+use crate::cli::report::format_run_report_json;
 use crate::cli::start::SceneTexts;
 use crate::cli::{Format, RunArgs};
 
@@ -84,7 +84,7 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
                 },
             };
             if let Some(line) = self.narrator.tell(&record) {
-                print_line(self.out, &line, self.columns)?;
+                print_story_line(self.out, &line, self.columns)?;
             }
         }
         Ok(())
@@ -104,10 +104,10 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
         // Only the diagram and the Story need the meaning of each line.
         let mut narrated_lines = Vec::new();
         if self.diagram.is_some() || matches!(self.printer, EventPrinter::Story(_)) {
-            narrated_lines = tell_with_meanings(&mut self.narrator, &records, &requests);
+            narrated_lines = narrate_records_with_facts(&mut self.narrator, &records, &requests);
         }
         if is_scripted {
-            credit_to_script(&mut narrated_lines);
+            attribute_commands_to_script(&mut narrated_lines);
         }
 
         if let Some(diagram) = &mut self.diagram {
@@ -121,7 +121,7 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
                 // The narrator needs all records, including those of hidden lines.
                 for line in records.iter().filter_map(|record| narrator.tell(record)) {
                     if line.weight >= *min_weight {
-                        print_line(self.out, &line, self.columns)?;
+                        print_story_line(self.out, &line, self.columns)?;
                     }
                 }
             }
@@ -139,10 +139,14 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
         self.flush_story()?;
 
         match format {
-            StatusOutputFormat::Json => writeln!(self.out, "{}", json_of(world, &scene.server_names())),
+            StatusOutputFormat::Json => writeln!(
+                self.out,
+                "{}",
+                format_run_report_json(world, &scene.server_names())
+            ),
             #[cfg(feature = "tui")]
             StatusOutputFormat::Table => {
-                let status = raft_play_screen::__private::status_of(world, scene.labels.as_ref());
+                let status = raft_play_screen::__private::format_cluster_status(world, scene.labels.as_ref());
                 write!(self.out, "{}", status.text(self.columns, false))
             }
             #[cfg(not(feature = "tui"))]

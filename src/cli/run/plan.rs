@@ -105,7 +105,7 @@ impl RunTimeline {
         let script_form = script.map(|script| &script.form);
         let stops_at_violations = !matches!(script_form, Some(ScriptForm::Plain(_) | ScriptForm::Exact(_)));
         let has_only_do_lines =
-            matches!(script_form, Some(ScriptForm::Plain(plain)) if plain.is_only_added());
+            matches!(script_form, Some(ScriptForm::Plain(plain)) if plain.has_only_command_line_commands());
         let script_decides_end = !explicit.has_duration && script.is_some_and(ScriptCommands::has_end);
 
         let duration_end = cluster.start_time().after(args.duration);
@@ -131,7 +131,7 @@ impl RunTimeline {
         if args.format == Format::Json {
             status_requests.clear();
         }
-        let late_status_count = status_requests.extract_if(.., |status| status.at > end).count();
+        let late_status_count = status_requests.extract_if(.., |status| status.time > end).count();
 
         Ok(Self {
             commands: schedule.commands,

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::player::{CommandPlayer, PlayerStep, PlayerStopReason};
-use raft_play_labs::__private::programs::check_starts;
+use raft_play_labs::__private::programs::check_no_spawn_error;
 use raft_play_labs::programs::Programs;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{Rewind, TimedCommand, World};
@@ -87,14 +87,14 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
 
         // Stop at each `status` line of the script to print the cluster.
         for status in &timeline.status_requests {
-            let player = CommandPlayer::to(status.at, status.events);
-            self.play_commands(world, player, &commands[..status.commands], script_path)?;
-            self.output.print_status(world, status.form, scene)?;
+            let player = CommandPlayer::until_moment(status.time, status.events);
+            self.play_commands(world, player, &commands[..status.command_count], script_path)?;
+            self.output.print_status(world, status.format, scene)?;
         }
 
         // Play the rest.
         let due_count = commands.partition_point(|command| command.at <= timeline.end);
-        let player = CommandPlayer::to(timeline.end, timeline.events_at_end)
+        let player = CommandPlayer::until_moment(timeline.end, timeline.events_at_end)
             .stopping_at_violations(timeline.stops_at_violations);
         let executed_all = self.play_commands(world, player, &commands[..due_count], script_path)?;
 
@@ -164,7 +164,7 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
 
         // The callback can only return whether to continue, so its error is stored in
         // `step_result`.
-        let mut player = player.after(pending.iter().cloned());
+        let mut player = player.with_commands(pending.iter().cloned());
         let mut event_count: u32 = 0;
         let mut step_result = Ok(());
         let stop_reason = player.play_while(world, |world, step| {
@@ -189,7 +189,7 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
             PlayerStopReason::Goal
             | PlayerStopReason::Limit
             | PlayerStopReason::Interrupted
-            | PlayerStopReason::Violation => Ok(player.commands_left() == 0),
+            | PlayerStopReason::Violation => Ok(player.pending_command_count() == 0),
         }
     }
 
@@ -208,7 +208,8 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
 
         if is_command_next || is_batch_full {
             self.flush_events(world)?;
-            self.progress.show(|| format!("running: {} s", world.now()));
+            self.progress
+                .update_text(|| format!("running: {} s", world.now()));
         }
         Ok(())
     }
@@ -241,7 +242,7 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
         if self.interrupted.load(Ordering::Relaxed) {
             return Err(CliError::Interrupted);
         }
-        check_starts(&self.programs)?;
+        check_no_spawn_error(&self.programs)?;
 
         Ok(self.output.print_new_events(world, false)?)
     }

@@ -10,11 +10,11 @@ use raft_play_screen::cluster::session::Playable as _;
 use raft_simulator::playground::{Rewind as _, Weight};
 
 use super::story::StoryPrinter;
-use super::{AddedRunArgs, print_line, terminal_columns};
+use super::{AddedRunArgs, print_story_line, terminal_columns};
 use crate::cli::values::Expectation;
 use crate::cli::{Format, RunArgs};
 use crate::error::CliError;
-use crate::words::shell_word;
+use crate::words::quote_for_shell;
 
 /// Prints the events of a recording, and a summary. The exit code is 0 if the violations match
 /// `--expect`.
@@ -28,7 +28,7 @@ pub(super) fn print_recording(
         return Err(CliError::Usage(format!(
             "{} is a recording of real servers. It can only be shown as text, or on the screen: raft-play --load {}",
             path.display(),
-            shell_word(path)
+            quote_for_shell(path)
         )));
     }
 
@@ -36,7 +36,7 @@ pub(super) fn print_recording(
         path: path.to_owned(),
         problem,
     })?;
-    let mut world = raft_play_screen::__private::printed_recording(recording);
+    let mut world = raft_play_screen::__private::observed_world_for_printing(recording);
     print_all_events(&mut world, added.story, out)?;
 
     let cluster = world.snapshot();
@@ -68,12 +68,12 @@ fn print_all_events(world: &mut ObservedWorld, prints_story: bool, out: &mut imp
     let mut story = prints_story.then(StoryPrinter::new);
 
     while world.step() || world.is_halted() {
-        let lines = raft_play_screen::__private::drain_told(world);
+        let lines = raft_play_screen::__private::drain_narrated_lines(world);
         if let Some(story) = &mut story {
             story.add_lines(&lines, out)?;
         } else {
             for (line, _) in lines.iter().filter(|(line, _)| line.weight > Weight::Routine) {
-                print_line(out, line, columns)?;
+                print_story_line(out, line, columns)?;
             }
         }
 

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::slides::{SlideAddress, included_text};
-use raft_play_files::__private::{TaskLimitEnforcer, labelled, played_by, with_machine};
+use raft_play_files::__private::slides::{SlideAddress, find_included_lesson_text};
+use raft_play_files::__private::{TaskLimitEnforcer, labelled, machine_of_shelf, run_with_machine};
 use raft_play_files::possible::State;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{SavedRun, Shelf};
@@ -113,7 +113,10 @@ impl ScreenStartupPlan {
             _ => None,
         };
 
-        let cluster = start.clusters::<M>(shelf)?.pop().expect("a start has a cluster");
+        let cluster = start
+            .prepare_clusters::<M>(shelf)?
+            .pop()
+            .expect("a start has a cluster");
         let opening = match &cluster.source {
             &WorldSource::Fresh { nodes, seed, rules } => {
                 if let Some(folder) = &mut data_folder {
@@ -124,7 +127,7 @@ impl ScreenStartupPlan {
             }
             WorldSource::Save(save, labels) => {
                 let run = SavedRun::new((**save).clone(), cluster.past.clone());
-                let run = with_machine(run, played_by(shelf));
+                let run = run_with_machine(run, machine_of_shelf(shelf));
                 Opening::Run(Box::new(labelled(run, labels.clone())))
             }
         };
@@ -194,7 +197,7 @@ impl ScreenStartupPlan {
         if cluster.task_limits.is_none()
             && let WorldSource::Save(save, _) = &cluster.source
         {
-            cluster.task_limits = TaskLimitEnforcer::of_save(save);
+            cluster.task_limits = TaskLimitEnforcer::from_save(save);
         }
 
         let programs = programs_with_time_travel(&args.programs).into_source();
@@ -228,7 +231,7 @@ impl ScreenStartupPlan {
 /// Moves the commands that the save has scheduled up to the script's end into the script.
 ///
 /// The screen counts scheduled commands as events, and `run` doesn't, so their runs would differ.
-/// `all_commands` has the commands of both the save and the script, in order.
+/// `list_commands_by_topic` has the commands of both the save and the script, in order.
 fn move_scheduled_commands_into_script(
     run: &mut SavedRun,
     script: &mut Script,
@@ -280,7 +283,7 @@ fn align_script_with_saved_moment(run: &mut SavedRun, script: &mut Script) {
 ///
 /// Returns `None` if the command line changes the subject, or if the subject has no such opening.
 fn find_direct_opening(start: &RunStartSpec, args: &ScreenArgs) -> Option<Opening> {
-    if !start.is_plain() {
+    if !start.is_subject_unmodified() {
         return None;
     }
 
@@ -293,7 +296,7 @@ fn find_direct_opening(start: &RunStartSpec, args: &ScreenArgs) -> Option<Openin
         RunSubject::Code(code) => Opening::Code(code),
         RunSubject::Slides(name) => {
             // Without `--lecture`, a lesson opens for a student who goes through it alone.
-            let is_scene_list = included_text(&name).is_none() && !Path::new(&name).exists();
+            let is_scene_list = find_included_lesson_text(&name).is_none() && !Path::new(&name).exists();
             if args.lecture.is_some() || is_scene_list {
                 Opening::Lecture(name, args.from.unwrap_or(SlideAddress::FIRST.numbers))
             } else {

@@ -36,7 +36,7 @@ impl RuleArgs {
     }
 
     /// Returns e.g. ` --figure-2 --break up-to-date-check`. Each option begins with a space.
-    pub(crate) fn options(&self) -> String {
+    pub(crate) fn format_as_options(&self) -> String {
         let mut options = Vec::new();
         if self.is_figure_2 {
             options.push(" --figure-2".to_owned());
@@ -63,7 +63,7 @@ pub(crate) struct OpenArgs {
     #[arg(long, value_name = "LOGS", allow_hyphen_values = true)]
     pub(crate) logs: Option<String>,
     /// Start with the cluster of this task
-    #[arg(long, value_name = "TASK", value_parser = values::task_name(), hide_possible_values = true)]
+    #[arg(long, value_name = "TASK", value_parser = values::task_name_parser(), hide_possible_values = true)]
     pub(crate) task: Option<String>,
     /// Use this student's variant of the task
     #[arg(long, value_name = "NAME", value_parser = values::parse_student_name)]

@@ -7,9 +7,10 @@ use raft_consensus::RuleSet;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{Rehearsal, StoredCommandError};
 use raft_play_files::__private::slides::{ClusterOrigin, RunRecipe, SlideContentProblem, unpack_lesson};
-use raft_play_files::__private::typed::remarks_on;
+use raft_play_files::__private::typed::list_parser_remarks;
 use raft_play_files::__private::{
-    JoinedCommandPositions, TaskLimitEnforcer, joined_in, labelled, labels_in, labels_of_task, played_by,
+    JoinedCommandPositions, TaskLimitEnforcer, joined_commands_of_pose, labelled, labels_in, labels_of_task,
+    machine_of_shelf,
 };
 use raft_play_files::homework::TaskText;
 use raft_play_files::save;
@@ -21,7 +22,9 @@ use raft_simulator::__private::{MachineVtable, has_figure_2, restore_world, stor
 use raft_simulator::playground::{HostKind, ProgramSource, Settings, TimedCommand};
 
 use super::script::{RunSchedule, ScriptCommands, ScriptForm};
-use super::{DEFAULT_SEED, NODES, RunStartSpec, RunSubject, StartedCluster, WorldSource, begin, slides};
+use super::{
+    DEFAULT_NODES, DEFAULT_SEED, RunStartSpec, RunSubject, StartedCluster, WorldSource, slides, start_cluster,
+};
 use crate::error::CliError;
 
 /// A cluster that is ready to start, and its script.
@@ -57,17 +60,17 @@ impl RunStartSpec {
     /// Prepares the clusters of the run, in order. Only a lesson or a lecture has several.
     ///
     /// The last cluster gets the data folder, and the script is moved out of `self` into it.
-    pub(crate) fn clusters<M: Inspect + Default>(
+    pub(crate) fn prepare_clusters<M: Inspect + Default>(
         &mut self,
         save_store: &Shelf,
     ) -> Result<Vec<PreparedCluster>, CliError> {
         let mut clusters = match self.subject.clone() {
             RunSubject::New => {
                 self.inherit_figure_2_from_data_dir();
-                vec![self.prepare_new_cluster::<M>(played_by(save_store))?]
+                vec![self.prepare_new_cluster::<M>(machine_of_shelf(save_store))?]
             }
             RunSubject::Logs(state) => {
-                self.remarks.extend(remarks_on(&state));
+                self.remarks.extend(list_parser_remarks(&state));
                 vec![self.prepare_with_seed_and_rules(ClusterOrigin::Logs(state))?]
             }
             RunSubject::Save(name) => vec![self.prepare_saved_cluster(save_store.load_run(&name)?, name)?],
@@ -106,7 +109,7 @@ impl RunStartSpec {
         let mut clusters = Vec::new();
         for lesson in slides::load_lessons(save_store, name)? {
             for finding in &lesson.findings {
-                if finding.loss == Some(SlideContentProblem::OtherFile) {
+                if finding.content_problem == Some(SlideContentProblem::OtherFile) {
                     self.remarks.push(finding.text.clone());
                 }
             }
@@ -155,7 +158,7 @@ impl RunStartSpec {
         let has_only_figure_2_option =
             self.rules.is_figure_2 && self.rules.broken.is_empty() && !self.has_plain_script;
         if has_only_figure_2_option && !vtable.is_custom_machine() && !self.data_dir_has_cluster(vtable)? {
-            let nodes = self.nodes.unwrap_or(NODES);
+            let nodes = self.nodes.unwrap_or(DEFAULT_NODES);
             let mut run = SavedRun::parse(&format!("(nodes: {nodes}, seed: {seed})"), "the new cluster")?;
             let settings = &mut run.save.image.settings;
             settings.rules = self.with_rule_overrides(settings.rules);
@@ -173,7 +176,7 @@ impl RunStartSpec {
 
         // The past of a save can describe a fresh cluster only with the default rules. So a cluster
         // with other rules is started once, and the run begins from an image of that state.
-        let mut started = begin::<M>(vtable, source, None, HostKind::Inline, None)?;
+        let mut started = start_cluster::<M>(vtable, source, None, HostKind::Inline, None)?;
         let save = Save {
             title: None,
             notes: Vec::new(),
@@ -190,7 +193,7 @@ impl RunStartSpec {
             seed: self.seed,
             ..origin.into()
         };
-        let mut run = recipe.cluster().map_err(CliError::Usage)?;
+        let mut run = recipe.build_cluster().map_err(CliError::Usage)?;
 
         let settings = &mut run.save.image.settings;
         settings.rules = self.with_rule_overrides(settings.rules);
@@ -227,7 +230,7 @@ impl RunStartSpec {
             return Ok(PreparedCluster {
                 name,
                 past,
-                joined_commands: joined_in(&run.pose).clone(),
+                joined_commands: joined_commands_of_pose(&run.pose).clone(),
                 ..WorldSource::from_saved_run(run).into()
             });
         }
@@ -283,7 +286,7 @@ impl RunStartSpec {
             ..task.start.clone()
         };
 
-        let source = WorldSource::Save(Box::new(save), labels_of_task(&task).for_run());
+        let source = WorldSource::Save(Box::new(save), labels_of_task(&task).to_run_labels());
         Ok(PreparedCluster {
             task_limits: Some(TaskLimitEnforcer::new(task)),
             ..source.into()
@@ -383,7 +386,7 @@ impl PreparedCluster {
             folder_to_resume = Some(folder.clone());
         }
         let has_files = folder_to_resume.is_some();
-        let mut started = begin::<M>(
+        let mut started = start_cluster::<M>(
             vtable,
             self.source.clone(),
             programs,
@@ -400,7 +403,7 @@ impl PreparedCluster {
     }
 
     /// Starts a copy of the cluster, on which typed commands can be tried out before the real run.
-    pub(crate) fn rehearsal<M: Inspect + Default>(
+    pub(crate) fn start_rehearsal<M: Inspect + Default>(
         &self,
         vtable: &'static MachineVtable,
         programs: Option<&dyn ProgramSource>,
@@ -416,25 +419,28 @@ impl PreparedCluster {
         // of the typed logs was called `1`.
         let server_names = scene.server_names();
         Ok(Rehearsal::new(world, &scheduled)
-            .playing(vtable)
-            .named(server_names))
+            .with_state_machine(vtable)
+            .with_server_names(server_names))
     }
 
     /// Applies the limits of the cluster's task to a script. Returns the first timed command that
     /// the task refuses.
-    pub(crate) fn hold_to_task(&self, form: &mut ScriptForm) -> Result<Option<StoredCommandError>, CliError> {
+    pub(crate) fn enforce_task_limits(
+        &self,
+        form: &mut ScriptForm,
+    ) -> Result<Option<StoredCommandError>, CliError> {
         let Some(task_limits) = &self.task_limits else {
             return Ok(None);
         };
 
         match form {
             ScriptForm::Timed(timed) | ScriptForm::Recorded(timed) => {
-                let rehearsal = self.rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
-                Ok(task_limits.check(rehearsal, &timed.orders).err())
+                let rehearsal = self.start_rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
+                Ok(task_limits.check_script(rehearsal, &timed.orders).err())
             }
             // Plain lines have no moments yet, so they are checked while they play.
             ScriptForm::Plain(plain_script) => {
-                plain_script.referee = Some(Box::new(task_limits.clone()));
+                plain_script.limit_enforcer = Some(Box::new(task_limits.clone()));
                 Ok(None)
             }
             ScriptForm::Exact(_) => Ok(None),
@@ -455,16 +461,16 @@ impl PreparedCluster {
             });
         };
 
-        if let Some(refusal) = self.hold_to_task(&mut script.form)? {
+        if let Some(refusal) = self.enforce_task_limits(&mut script.form)? {
             return Err(CliError::Usage(format!("{}: {refusal}", script.path.display())));
         }
 
         // A time limit bounds the rehearsal of timed commands, so it needs no budget of events.
         let is_bounded_by_time = time_limit.is_some() && !matches!(script.form, ScriptForm::Plain(_));
         let start_rehearsal = || {
-            let rehearsal = self.rehearsal::<M>(played_by(save_store), programs)?;
+            let rehearsal = self.start_rehearsal::<M>(machine_of_shelf(save_store), programs)?;
             if is_bounded_by_time {
-                Ok(rehearsal.up_to(u64::MAX))
+                Ok(rehearsal.with_event_budget(u64::MAX))
             } else {
                 Ok(rehearsal)
             }
@@ -479,7 +485,7 @@ impl PreparedCluster {
         let origin = match &self.source {
             WorldSource::Fresh { .. } if self.data_dir.is_some() => return None,
             &WorldSource::Fresh { nodes, seed, .. } => share::Begun::Fresh {
-                nodes: nodes.unwrap_or(NODES),
+                nodes: nodes.unwrap_or(DEFAULT_NODES),
                 seed,
             },
             WorldSource::Save(save, _) if save.then.is_empty() => {

@@ -2,7 +2,7 @@
 
 use linearizability::syntax::skip_blank;
 use raft_play_files::__private::slides::{ParsedCommandScript, is_lesson};
-use raft_play_files::__private::typed::{has_clashing_names, has_numbered_rows, is_logs};
+use raft_play_files::__private::typed::{has_clashing_names, has_numbered_rows, is_text_of_typed_logs};
 use raft_play_files::save::{Shelf, place_of};
 
 use super::slides::with_compile_host;
@@ -79,7 +79,7 @@ impl FileKind {
             // This must precede the test for logs: `crash 2` is also the log of a server called
             // `crash`.
             Self::Script
-        } else if is_logs(text) || has_numbered_rows(text) || has_clashing_names(text) {
+        } else if is_text_of_typed_logs(text) || has_numbered_rows(text) || has_clashing_names(text) {
             Self::Logs
         } else {
             Self::Unknown
@@ -101,7 +101,10 @@ impl FileKind {
 /// Returns true if a line of `text` is a command, such as `crash 2`. Always false in a build
 /// without the screen, which can't parse commands.
 pub(super) fn has_plain_command(shelf: &Shelf, name: &str, text: &str) -> bool {
-    with_compile_host(shelf, name, |host| ParsedCommandScript::has_command(text, host)).unwrap_or(false)
+    with_compile_host(shelf, name, |host| {
+        ParsedCommandScript::has_cluster_command(text, host)
+    })
+    .unwrap_or(false)
 }
 
 /// Removes the comment from a line such as `crash 2 # the leader`.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{Rehearsal, RunSegment, WrittenScript};
 use raft_play_files::__private::slides::{
-    AuthorFinding, ParsedCommandScript, PlayedScript, ScriptStatusRequest, has_block,
+    AuthorFinding, ParsedCommandScript, PlayedScript, ScriptStatusRequest, has_raft_code_block,
 };
 use raft_play_files::save::Shelf;
 use raft_play_files::save::scalar::neutralised;
@@ -90,7 +90,7 @@ impl ScriptText {
     pub(super) fn parse(self, save_store: &Shelf) -> Result<ScriptCommands, CliError> {
         let name = self.path.display().to_string();
         let begins_like_ron = is_ron(&self.text);
-        if has_block(&self.text) && !begins_like_ron {
+        if has_raft_code_block(&self.text) && !begins_like_ron {
             let name = neutralised(&name);
             return Err(CliError::Usage(format!(
                 "{name} is a lecture, not a script. Leave out --commands"
@@ -107,7 +107,7 @@ impl ScriptText {
             ScriptForm::Timed(self.parse_timed()?)
         } else {
             let script = with_compile_host(save_store, &name, |host| {
-                ParsedCommandScript::read(&self.text, host)
+                ParsedCommandScript::parse(&self.text, host)
             })?;
             ScriptForm::Plain(script)
         };
@@ -187,7 +187,7 @@ impl ScriptCommands {
 /// number.
 fn drop_typed_commands_after(script: &mut WrittenScript, time_limit: VirtualTime) -> usize {
     let dropped = script.orders.extract_if(.., |command| {
-        command.at > time_limit && command.released().is_none()
+        command.at > time_limit && command.to_timed_command().is_none()
     });
     dropped.count()
 }
@@ -213,8 +213,8 @@ impl RunSchedule {
             script,
             end: Some(end),
             dropped_command_count: 0,
-            view_commands: played.view,
-            statuses: played.statuses,
+            view_commands: played.view_commands,
+            statuses: played.status_requests,
             remarks,
         })
     }

@@ -118,7 +118,8 @@ mod with_screen {
     use raft_play_files::__private::labels_in;
     use raft_play_files::__private::lookup::check_scene_files;
     use raft_play_files::__private::slides::{
-        CompiledLecture, ExportedLecture, FirstSlideMoment, LectureCompileHost, has_marks, write_lesson,
+        CompiledLecture, ExportedLecture, FirstSlideMoment, LectureCompileHost, has_exportable_bookmarks,
+        write_lesson,
     };
     use raft_play_files::lecture::Lecture;
     use raft_play_files::save::Shelf;
@@ -133,13 +134,13 @@ mod with_screen {
         name: &str,
         callback: impl FnOnce(&dyn LectureCompileHost) -> T,
     ) -> Result<T, CliError> {
-        Ok(lesson::around_file(shelf, name, callback))
+        Ok(lesson::with_compile_host(shelf, name, callback))
     }
 
     /// Compiles the Markdown of a lesson from a share code.
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
     pub(crate) fn compile_shared_lesson(text: &str) -> Result<CompiledLecture, CliError> {
-        Ok(lesson::read_shared(text))
+        Ok(lesson::compile_shared_lesson(text))
     }
 
     /// Loads the lesson `name`. If `name` is a list of scenes, returns a lesson for each scene.
@@ -170,18 +171,18 @@ mod with_screen {
 
         let exported = match &run.past {
             // If the save has bookmarks, a lecture shows them in place of the notes.
-            Some(past) if has_marks(past) => {
+            Some(past) if has_exportable_bookmarks(past) => {
                 write_lesson(past, labels_in(&run), name, FirstSlideMoment::Start)
                     .map_err(|error| invalid_scene(error.to_string()))?
             }
             // Otherwise, the lesson only opens the scene.
             _ => ExportedLecture {
                 text: "## Scene\n```raft\nopen scene.ron\n```\n".to_owned(),
-                start: Some((String::new(), run)),
+                start_save: Some((String::new(), run)),
             },
         };
 
-        let mut compiled = lesson::read_written(&exported, name).map_err(invalid_scene)?;
+        let mut compiled = lesson::compile_exported_lesson(&exported, name).map_err(invalid_scene)?;
         for part in &mut compiled.parts {
             part.title.clone_from(&title);
         }

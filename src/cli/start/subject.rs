@@ -2,9 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::lookup::{find_included_task, means_included, warning_about_name};
-use raft_play_files::__private::slides::{is_lesson_name, lecture_names, pack_lesson};
-use raft_play_files::__private::{check_known, parse_piped, played_by, read_piped};
+use raft_play_files::__private::lookup::{
+    find_ambiguous_name_warning, find_included_task, is_included_lecture_or_task,
+};
+use raft_play_files::__private::slides::{has_markdown_extension, lecture_names, pack_lesson};
+use raft_play_files::__private::{
+    check_save_name_is_known, machine_of_shelf, parse_piped_save, read_piped_save_text,
+};
 use raft_play_files::homework::TaskText;
 use raft_play_files::lecture::Lecture;
 use raft_play_files::possible::State;
@@ -18,7 +22,7 @@ use super::kind::{FileKind, contains_share_code};
 use super::script::ScriptText;
 use crate::error::CliError;
 use crate::experiment;
-use crate::words::shell_word;
+use crate::words::quote_for_shell;
 
 /// What a run starts from.
 #[derive(Clone, Debug)]
@@ -65,7 +69,7 @@ impl From<SuggestedCommand> for CliError {
     /// Returns e.g. `a.ron is an experiment. This command reads it: raft-play experiment a.ron`.
     fn from(suggestion: SuggestedCommand) -> Self {
         let name = neutralised(&suggestion.file);
-        let quoted_name = neutralised(&shell_word(&suggestion.file));
+        let quoted_name = neutralised(&quote_for_shell(&suggestion.file));
         Self::Usage(format!(
             "{name} is {}. This command reads it: raft-play {} {quoted_name}",
             suggestion.description, suggestion.command
@@ -82,7 +86,7 @@ pub(super) fn resolve_file_argument(shelf: &Shelf, name: &str) -> Result<Resolve
         return resolve_piped_input(shelf, name);
     }
 
-    if means_included(shelf, name) {
+    if is_included_lecture_or_task(shelf, name) {
         return resolve_name_without_file(shelf, name);
     }
     let Some(shelf_path) = shelf.file_of(name) else {
@@ -128,16 +132,16 @@ pub(super) fn warning_about_ambiguous_name(
 
     // If the included task opens although a nearby file has its name, that file is a solution, and
     // hides nothing.
-    if is_included_task && !means_included(shelf, name) {
+    if is_included_task && !is_included_lecture_or_task(shelf, name) {
         return None;
     }
-    warning_about_name(shelf, name)
+    find_ambiguous_name_warning(shelf, name)
 }
 
 /// Returns a warning if `--lecture` names a file with a list of scenes that hides an included lecture.
 pub(super) fn warning_about_lecture(shelf: &Shelf, name: &str) -> Option<String> {
-    // A pipe never gets a warning, so this returns before `Lecture::in_file` could consume it.
-    let warning = warning_about_name(shelf, name)?;
+    // A pipe never gets a warning, so this returns before `Lecture::for_file` could consume it.
+    let warning = find_ambiguous_name_warning(shelf, name)?;
 
     let is_scene_list = Lecture::in_file(name).is_some();
     is_scene_list.then_some(warning)
@@ -146,7 +150,7 @@ pub(super) fn warning_about_lecture(shelf: &Shelf, name: &str) -> Option<String>
 /// Reads standard input or a named pipe. It can be read only once, so the result holds its
 /// contents.
 fn resolve_piped_input(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
-    let text = read_piped(shelf, name)?;
+    let text = read_piped_save_text(shelf, name)?;
 
     let subject = match FileKind::detect(shelf, name, &text) {
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
@@ -156,7 +160,7 @@ fn resolve_piped_input(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument
             RunSubject::Code(code)
         }
         FileKind::Save | FileKind::Lecture | FileKind::Unknown => {
-            RunSubject::Loaded(Box::new(parse_piped(shelf, &text, name)?))
+            RunSubject::Loaded(Box::new(parse_piped_save(shelf, &text, name)?))
         }
         kind => {
             let resolved = resolve_file_contents(kind, name.to_owned(), text)?;
@@ -230,7 +234,7 @@ fn unknown_file_error(file: &str, text: &str) -> CliError {
         return CliError::Usage(format!("{name} seems to have typed logs. {mistake}"));
     }
 
-    let quoted_name = neutralised(&shell_word(file));
+    let quoted_name = neutralised(&quote_for_shell(file));
     CliError::Usage(format!(
         "{name} is no save, script, lecture or other file of raft-play. If it is the log of another \
          implementation: raft-play replay {quoted_name}"
@@ -242,7 +246,7 @@ fn unknown_file_error(file: &str, text: &str) -> CliError {
 fn resolve_name_without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
     let subject = if let Some(task) = find_included_task(name) {
         RunSubject::Task(task)
-    } else if lecture_names().any(|lecture| lecture == name) || is_lesson_name(name) {
+    } else if lecture_names().any(|lecture| lecture == name) || has_markdown_extension(name) {
         RunSubject::Slides(name.to_owned())
     } else if contains_share_code(name) {
         RunSubject::Code(name.to_owned())
@@ -262,19 +266,19 @@ fn resolve_name_without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileAr
 /// Returns true if an included experiment has this name, and no save or scene has it.
 fn names_only_an_experiment(shelf: &Shelf, name: &str) -> bool {
     let is_experiment = experiment::shipped().any(|experiment| experiment == name);
-    is_experiment && check_known(shelf, name, &[]).is_err()
+    is_experiment && check_save_name_is_known(shelf, name, &[]).is_err()
 }
 
 /// Fails if `name` is not a path, and no save or scene has it. The error suggests similar names.
 fn check_save_name(shelf: &Shelf, name: &str) -> Result<(), CliError> {
     // A custom state machine can't open tasks or lectures, so they are not suggested for it.
-    let other_names: Vec<&str> = if played_by(shelf).is_custom_machine() {
+    let other_names: Vec<&str> = if machine_of_shelf(shelf).is_custom_machine() {
         Vec::new()
     } else {
         homework::shipped_names().chain(lecture_names()).collect()
     };
 
-    check_known(shelf, name, &other_names).map_err(|error| match error {
+    check_save_name_is_known(shelf, name, &other_names).map_err(|error| match error {
         // `--load` without a value gives an empty name.
         SaveError::Unknown { hint, shipped, .. } if name.is_empty() => {
             CliError::Usage(format!("name the save to open.{hint} The scenes are {shipped}"))

@@ -4,12 +4,13 @@ use std::path::{Path, PathBuf};
 
 use raft_consensus::RuleSet;
 use raft_play_files::__private::{
-    JoinedCommandPositions, LogTableLabels, labelled, labels_in, playing, with_joined, with_machine,
+    JoinedCommandPositions, LogTableLabels, labelled, labels_in, playing, run_with_machine,
+    with_joined_commands,
 };
 use raft_play_files::lesson::Step;
 use raft_play_files::save::{Overwrite, Past, Save, SavedRun, Shelf};
 use raft_server::machine::Inspect;
-use raft_simulator::__private::explain::with_names;
+use raft_simulator::__private::explain::with_server_names;
 use raft_simulator::__private::{
     MachineVtable, ServerNames, begin_world, narrator_for, played_in, restore_world, stored_nodes_of,
 };
@@ -17,7 +18,7 @@ use raft_simulator::playground::{
     HostKind, Narrator, ProgramSource, Settings, TimedCommand, World, WorldOptions,
 };
 
-use super::NODES;
+use super::DEFAULT_NODES;
 use super::labels::{read_labels, write_labels};
 use crate::error::CliError;
 
@@ -56,7 +57,7 @@ impl WorldSource {
 
 /// Returns the store for saves in the current folder and in the user's data folder. `limit_mib` is
 /// the maximum size of a save.
-pub(crate) fn shelf(vtable: &'static MachineVtable, limit_mib: u64) -> Shelf {
+pub(crate) fn open_shelf(vtable: &'static MachineVtable, limit_mib: u64) -> Shelf {
     let limit_bytes = limit_mib << 20;
     playing(Shelf::here(), vtable).reading_up_to(limit_bytes)
 }
@@ -84,13 +85,13 @@ impl SceneTexts {
     pub(crate) fn server_names(&self) -> ServerNames {
         self.labels
             .as_ref()
-            .map(LogTableLabels::shown_names)
+            .map(LogTableLabels::display_names)
             .unwrap_or_default()
     }
 }
 
 /// Starts the cluster that `source` describes. Only a fresh cluster runs the user's `programs`.
-pub(crate) fn begin<M: Inspect + Default>(
+pub(crate) fn start_cluster<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     source: WorldSource,
     programs: Option<&dyn ProgramSource>,
@@ -104,7 +105,7 @@ pub(crate) fn begin<M: Inspect + Default>(
                 None => None,
             };
             let options = WorldOptions {
-                nodes: nodes.or(stored_nodes).unwrap_or(NODES),
+                nodes: nodes.or(stored_nodes).unwrap_or(DEFAULT_NODES),
                 seed,
                 settings: Settings {
                     rules,
@@ -139,7 +140,7 @@ fn start_fresh_cluster<M: Inspect + Default>(
     let narrator = narrator_for(&world, Narrator::new(M::describe));
     Ok(StartedCluster {
         world,
-        narrator: with_names(narrator, scene.server_names()),
+        narrator: with_server_names(narrator, scene.server_names()),
         scene,
         scheduled: Vec::new(),
     })
@@ -168,7 +169,7 @@ fn restore_saved_cluster<M: Inspect + Default>(
     }
 
     let narrator = Narrator::from_here::<M>(&world.snapshot());
-    let narrator = with_names(narrator_for(&world, narrator), scene.server_names());
+    let narrator = with_server_names(narrator_for(&world, narrator), scene.server_names());
     Ok(StartedCluster {
         world,
         narrator,
@@ -179,7 +180,7 @@ fn restore_saved_cluster<M: Inspect + Default>(
 
 /// Saves a cluster to `path`. Replaces an existing file, because the user has named it on the
 /// command line.
-pub(crate) fn save<M: Inspect + Default>(
+pub(crate) fn save_cluster<M: Inspect + Default>(
     world: &mut World<M>,
     scene: SceneTexts,
     (scheduled, past, joined_commands): (Vec<TimedCommand>, Option<Past>, JoinedCommandPositions),
@@ -195,8 +196,8 @@ pub(crate) fn save<M: Inspect + Default>(
     };
 
     // Attach the data that `Save` has no fields for.
-    let mut run = with_machine(SavedRun::new(save, past), played_in(world));
-    run.pose = with_joined(run.pose, joined_commands);
+    let mut run = run_with_machine(SavedRun::new(save, past), played_in(world));
+    run.pose = with_joined_commands(run.pose, joined_commands);
     let run = labelled(run, labels);
 
     shelf.write_run(path, &run, Overwrite::Replace)?;

@@ -14,17 +14,17 @@ const DICTIONARY_MAX: u32 = 16 << 20;
 #[derive(Clone, Copy)]
 pub enum Effort {
     /// For tests, whose program is three times as large.
-    Least,
-    Most,
+    Fast,
+    Best,
 }
 
 /// Compresses `program` with LZMA, and puts `unpacker` and its length in front.
-pub fn of(unpacker: &[u8], program: &[u8], effort: Effort) -> Result<Vec<u8>, Box<dyn Error>> {
+pub fn build_archive(unpacker: &[u8], program: &[u8], effort: Effort) -> Result<Vec<u8>, Box<dyn Error>> {
     let options = match effort {
-        Effort::Least => LzmaOptions::with_preset(1),
+        Effort::Fast => LzmaOptions::with_preset(1),
         // WebAssembly instructions are not aligned. So the model ignores the position (`pb`), and
         // uses the whole previous byte as its context (`lc`).
-        Effort::Most => LzmaOptions {
+        Effort::Best => LzmaOptions {
             dict_size: u32::try_from(program.len())?.min(DICTIONARY_MAX),
             pb: 0,
             lc: 8,

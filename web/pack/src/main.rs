@@ -39,11 +39,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     let lab = generate_bindings(&compiled_folder.join("raft_play_web.wasm"), "lab")?;
     let unpacker = generate_bindings(&compiled_folder.join("raft_play_unpack.wasm"), "unpack")?;
     let effort = if compiled_folder.ends_with("debug") {
-        Effort::Least
+        Effort::Fast
     } else {
-        Effort::Most
+        Effort::Best
     };
-    let program = archive::of(&unpacker.module, &lab.module, effort)?;
+    let program = archive::build_archive(&unpacker.module, &lab.module, effort)?;
     let program_name = format!("lab-{:08x}.wasm", crc32c::crc32c(&program));
 
     // Build the HTML.
@@ -97,7 +97,7 @@ fn generate_bindings(wasm_path: &Path, name: &str) -> Result<ModuleWithBindings,
         .typescript(false)
         .generate_output()?;
     Ok(ModuleWithBindings {
-        module: order::sorted(&output.wasm_mut().emit_wasm())?,
+        module: order::sort_and_merge_functions(&output.wasm_mut().emit_wasm())?,
         script: output.js().to_owned(),
     })
 }

@@ -27,7 +27,7 @@ const MIN_INSTRUCTIONS_TO_SORT_BY_NAME: usize = 16;
 type Reencoded<T> = Result<T, reencode::Error<Infallible>>;
 
 /// Returns the module with its functions merged and sorted. Drops custom sections, e.g. the names.
-pub fn sorted(module: &[u8]) -> Result<Vec<u8>, Box<dyn Error>> {
+pub fn sort_and_merge_functions(module: &[u8]) -> Result<Vec<u8>, Box<dyn Error>> {
     let mut order = FunctionOrder::from_module(module)?;
     let mut new_module = Module::new();
     order.parse_core_module(&mut new_module, Parser::new(0), module)?;

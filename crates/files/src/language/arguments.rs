@@ -33,9 +33,9 @@ pub struct ParseContext<'a> {
 
 impl ParseContext<'_> {
     /// Parses a reference to an existing server: `3`, `S3`, `leader` or a custom name.
-    pub fn node(&self, text: &str) -> Result<NodeId, String> {
+    pub fn parse_node(&self, text: &str) -> Result<NodeId, String> {
         // A custom name takes precedence over `leader` and over a number.
-        let custom_name_match = self.node_called(text);
+        let custom_name_match = self.find_node_by_custom_name(text);
         if custom_name_match.is_none() && text == LEADER {
             return match self.cluster.leaders().first() {
                 Some(leader) => Ok(leader.id),
@@ -43,10 +43,10 @@ impl ParseContext<'_> {
             };
         }
 
-        let Some(id) = custom_name_match.or_else(|| number_of_node(text)) else {
+        let Some(id) = custom_name_match.or_else(|| parse_node_id(text)) else {
             return Err(format!(
                 "`{text}` is not a server. Name one as {}.",
-                self.examples()
+                self.format_node_name_examples()
             ));
         };
 
@@ -63,12 +63,12 @@ impl ParseContext<'_> {
         let (Some(first), Some(last)) = (nodes.first(), nodes.last()) else {
             return format!("There is no {id}, because there are no servers");
         };
-        if self.names.shown().is_empty() {
+        if self.names.display_names().is_empty() {
             return format!("There is no {id}. The servers are {} to {}", first.id, last.id);
         }
 
         // List custom names one by one: they form no range, and one of them may be `S0`.
-        let servers: Vec<String> = nodes.iter().map(|node| self.name(node.id)).collect();
+        let servers: Vec<String> = nodes.iter().map(|node| self.display_name(node.id)).collect();
         let servers = servers.join(", ");
         if text.starts_with(['S', 's']) {
             format!("There is no {id}. The servers are {servers}")
@@ -78,10 +78,10 @@ impl ParseContext<'_> {
     }
 
     /// Returns the server whose custom name is `word`, e.g. `Alice`.
-    pub(crate) fn node_called(&self, word: &str) -> Option<NodeId> {
+    pub(crate) fn find_node_by_custom_name(&self, word: &str) -> Option<NodeId> {
         let exists = |id| self.cluster.node(id).is_some();
-        let is_default_name = word == LEADER || number_of_node(word).is_some_and(exists);
-        if let Some(id) = self.names.find(word, is_default_name) {
+        let is_default_name = word == LEADER || parse_node_id(word).is_some_and(exists);
+        if let Some(id) = self.names.find_by_custom_name(word, is_default_name) {
             return Some(id);
         }
 
@@ -90,17 +90,17 @@ impl ParseContext<'_> {
     }
 
     /// True if the text has the form of a server's name. The server need not exist.
-    pub(super) fn names_node(&self, text: &str) -> bool {
-        text == LEADER || number_of_node(text).is_some() || self.node_called(text).is_some()
+    pub(super) fn is_node_name(&self, text: &str) -> bool {
+        text == LEADER || parse_node_id(text).is_some() || self.find_node_by_custom_name(text).is_some()
     }
 
     /// Returns a server's name for messages to the user, e.g. `S3` or `Alice`.
-    pub(super) fn name(&self, id: NodeId) -> String {
-        self.names.shown().of(id).to_string()
+    pub(super) fn display_name(&self, id: NodeId) -> String {
+        self.names.display_names().of(id).to_string()
     }
 
     /// Formats a server as a command argument: its custom name (`Alice`), or else its number (`3`).
-    pub fn argument(&self, id: NodeId) -> String {
+    pub fn format_node_argument(&self, id: NodeId) -> String {
         let names = self.names.names_for_commands();
         if names.is_empty() {
             id.number().to_string()
@@ -110,7 +110,7 @@ impl ParseContext<'_> {
     }
 
     /// Lists ways to name a server, e.g. `3, S3 or leader` or `Tom, Bob, Olivia or leader`.
-    pub(super) fn examples(&self) -> String {
+    pub(super) fn format_node_name_examples(&self) -> String {
         let names = self.names.names_for_commands();
         if names.is_empty() {
             return "3, S3 or leader".to_owned();
@@ -128,32 +128,32 @@ impl ParseContext<'_> {
         for (index, separator) in text.match_indices(separators) {
             let left = text[..index].trim();
             let right = text[index + separator.len()..].trim();
-            if self.names_node(left) && self.names_node(right) {
+            if self.is_node_name(left) && self.is_node_name(right) {
                 return Some((left, right));
             }
         }
         None
     }
 
-    /// Like [`node`](Self::node), but an empty text means the selected server.
-    pub(super) fn node_or_selected(&self, text: &str) -> Result<NodeId, String> {
+    /// Like [`parse_node`](Self::parse_node), but an empty text means the selected server.
+    pub(super) fn parse_node_or_selected(&self, text: &str) -> Result<NodeId, String> {
         if !text.is_empty() {
-            return self.node(text);
+            return self.parse_node(text);
         }
         self.selected
-            .ok_or_else(|| format!("Name a server: {}", self.examples()))
+            .ok_or_else(|| format!("Name a server: {}", self.format_node_name_examples()))
     }
 
     /// Parses a list of servers and ranges, separated by commas or spaces, e.g. `1,3-5`.
-    pub(super) fn nodes(&self, text: &str) -> Result<Vec<NodeId>, String> {
+    pub(super) fn parse_node_list(&self, text: &str) -> Result<Vec<NodeId>, String> {
         let mut nodes = Vec::new();
         for item in text.split([',', ' ']).filter(|item| !item.is_empty()) {
             // A custom name that looks like a range is not a range.
             if let Some((first, last)) = self.split_node_pair(item, &['-'])
-                && !self.names_node(item)
+                && !self.is_node_name(item)
             {
-                let first = self.node(first)?;
-                let last = self.node(last)?;
+                let first = self.parse_node(first)?;
+                let last = self.parse_node(last)?;
                 if first > last {
                     return Err(format!(
                         "`{item}` is an empty range. Write the lower number first."
@@ -162,7 +162,7 @@ impl ParseContext<'_> {
                 let ids = self.cluster.nodes.iter().map(|node| node.id);
                 nodes.extend(ids.filter(|id| (first..=last).contains(id)));
             } else {
-                nodes.push(self.node(item)?);
+                nodes.push(self.parse_node(item)?);
             }
         }
         Ok(nodes)
@@ -173,7 +173,7 @@ impl ParseContext<'_> {
     pub(super) fn parse_partition_groups(&self, text: &str) -> Result<Vec<Vec<NodeId>>, String> {
         let mut groups = Vec::new();
         for group_text in text.split('|') {
-            let group = self.nodes(group_text)?;
+            let group = self.parse_node_list(group_text)?;
             if !group.is_empty() {
                 groups.push(group);
             }
@@ -183,7 +183,7 @@ impl ParseContext<'_> {
         for &id in groups.iter().flatten() {
             let is_new = listed_ids.insert(id);
             if !is_new {
-                return Err(format!("{} is in two groups", self.name(id)));
+                return Err(format!("{} is in two groups", self.display_name(id)));
             }
         }
 
@@ -204,7 +204,7 @@ impl ParseContext<'_> {
 
     /// Parses a link between two different servers: `1>4` for one direction, `1-4` or `1 4` for
     /// both.
-    pub(super) fn link(&self, text: &str) -> Result<LinkEndpoints, String> {
+    pub(super) fn parse_link(&self, text: &str) -> Result<LinkEndpoints, String> {
         if let Some((from, to)) = text.split_once(['>', '→']) {
             // The arrow may also be written as `->` or `=>`.
             let from = from.trim_end_matches(['-', '=']);
@@ -227,10 +227,10 @@ impl ParseContext<'_> {
         to: &str,
         directions: LinkDirections,
     ) -> Result<LinkEndpoints, String> {
-        let from = self.node(from.trim())?;
-        let to = self.node(to.trim())?;
+        let from = self.parse_node(from.trim())?;
+        let to = self.parse_node(to.trim())?;
         if from == to {
-            return Err(format!("{} has no link to itself", self.name(from)));
+            return Err(format!("{} has no link to itself", self.display_name(from)));
         }
         Ok(LinkEndpoints { from, to, directions })
     }
@@ -244,17 +244,17 @@ impl ParseContext<'_> {
         let Some((link_text, value)) = text.rsplit_once(char::is_whitespace) else {
             return Ok((None, text));
         };
-        let link = self.link(link_text.trim())?;
+        let link = self.parse_link(link_text.trim())?;
         Ok((Some(link), value))
     }
 
-    /// Like [`node`](Self::node), but also accepts `node 2`, `n2`, `the leader` and `a follower`.
-    pub fn server(&self, text: &str) -> Result<NodeId, String> {
-        if let Ok(id) = self.node(text) {
+    /// Like [`parse_node`](Self::parse_node), but also accepts `node 2`, `n2`, `the leader` and `a follower`.
+    pub fn parse_node_leniently(&self, text: &str) -> Result<NodeId, String> {
+        if let Ok(id) = self.parse_node(text) {
             return Ok(id);
         }
-        let normalized = super::normalize::servers_in(text, self)?;
-        self.node(&normalized)
+        let normalized = super::normalize::normalize_server_text(text, self)?;
+        self.parse_node(&normalized)
     }
 }
 
@@ -274,15 +274,15 @@ pub(super) enum LinkDirections {
 }
 
 /// Parses `3` or `S3`.
-pub(crate) fn number_of_node(text: &str) -> Option<NodeId> {
+pub(crate) fn parse_node_id(text: &str) -> Option<NodeId> {
     let digits = text.strip_prefix(['S', 's']).unwrap_or(text);
     parse_digits(digits).map(NodeId::new)
 }
 
 /// Parses a one-word reference to a server: `2`, `S2`, `n2`, `node2`, `server-2` or `#2`.
 ///
-/// Custom names are not recognized, so prefer [`ParseContext::server`] if a cluster is available.
-pub fn server_number(word: &str) -> Option<NodeId> {
+/// Custom names are not recognized, so prefer [`ParseContext::parse_node_leniently`] if a cluster is available.
+pub fn parse_server_word(word: &str) -> Option<NodeId> {
     const PREFIXES: [&str; 9] = ["", "#", "s", "n", "node", "server", "member", "peer", "replica"];
 
     let first_digit = word.find(|character: char| character.is_ascii_digit())?;
@@ -301,7 +301,7 @@ pub fn server_number(word: &str) -> Option<NodeId> {
     {
         return None;
     }
-    number_of_node(digits)
+    parse_node_id(digits)
 }
 
 /// Parses a range of milliseconds: `20..30`, `0.5..2`, or `20` for a fixed value.
@@ -349,7 +349,7 @@ pub(super) fn parse_election_timeout_range(text: &str) -> Result<(u64, u64), Str
 }
 
 /// Parses a whole number from 1 to `max`, e.g. `8`.
-pub fn count(text: &str, max: u32) -> Result<u32, String> {
+pub fn parse_count(text: &str, max: u32) -> Result<u32, String> {
     if let Some(number) = parse_whole_number(text)
         && let Ok(number) = u32::try_from(number)
         && (1..=max).contains(&number)
@@ -385,17 +385,17 @@ pub(super) fn parse_time_as_millis(text: &str) -> Result<u64, String> {
 }
 
 /// Returns the text of a required argument, or an error if it is empty.
-pub fn required(text: &str) -> Result<&str, String> {
-    optional(text).ok_or_else(|| "An argument is missing".to_owned())
+pub fn require_argument(text: &str) -> Result<&str, String> {
+    optional_argument(text).ok_or_else(|| "An argument is missing".to_owned())
 }
 
 /// Returns the text of an optional argument, or `None` if it is empty.
-pub fn optional(text: &str) -> Option<&str> {
+pub fn optional_argument(text: &str) -> Option<&str> {
     if text.is_empty() { None } else { Some(text) }
 }
 
 /// Returns `command` if `arguments` is empty, or else an error. For commands without arguments.
-pub fn bare<T>(arguments: &str, command: T) -> Result<T, String> {
+pub fn reject_arguments<T>(arguments: &str, command: T) -> Result<T, String> {
     if arguments.is_empty() {
         Ok(command)
     } else {

@@ -6,11 +6,11 @@ use raft_consensus::types::{NodeId, SerialNumber, SessionId};
 use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::{Command, Load};
 
-use super::arguments::{ParseContext, optional, parse_time_as_millis, required};
+use super::arguments::{ParseContext, optional_argument, parse_time_as_millis, require_argument};
 
 /// Parses `x=7` (proposed to the leader) or `2 x=7` (proposed to S2).
 pub(super) fn parse_propose(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let text = required(text)?;
+    let text = require_argument(text)?;
     let (to, command) = split_off_receiver(text, context)?;
     Ok(Command::Propose {
         to,
@@ -31,12 +31,12 @@ fn split_off_receiver<'t>(
 
     // A server may be named `Set` or `(a)`, but `set x 1` and `a = 1` do not address that server.
     let is_store_command = KeyValueCommand::parse(text.as_bytes()).is_ok() || payload.starts_with('=');
-    let is_name_clash = is_store_command && context.node_called(first_word).is_some();
-    if !context.names_node(first_word) || is_name_clash {
+    let is_name_clash = is_store_command && context.find_node_by_custom_name(first_word).is_some();
+    if !context.is_node_name(first_word) || is_name_clash {
         return Ok((None, text));
     }
 
-    let receiver = context.node(first_word)?;
+    let receiver = context.parse_node(first_word)?;
     Ok((Some(receiver), payload))
 }
 
@@ -51,7 +51,7 @@ fn validate_machine_command(command: &str, context: &ParseContext<'_>) -> Result
 
 /// Parses `5` (requests per second), `5 keys 10 skew 80 reads 50 at 2` or `off`.
 pub(super) fn parse_workload(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let text = required(text)?;
+    let text = require_argument(text)?;
     if text == "off" {
         return Ok(Command::Load(None));
     }
@@ -68,7 +68,7 @@ pub(super) fn parse_workload(text: &str, context: &ParseContext<'_>) -> Result<C
             "keys" => load.keys = parse_workload_number(value, keyword)?,
             "skew" => load.skew = parse_workload_number(value, keyword)?,
             "reads" => load.reads = parse_workload_number(value, keyword)?,
-            "at" => load.at = Some(context.node(value.unwrap_or_default())?),
+            "at" => load.at = Some(context.parse_node(value.unwrap_or_default())?),
             _ => {
                 return Err(format!(
                     "Unknown word `{keyword}`. Use keys, skew, reads and at, as in 5 keys 3 skew 80 reads 30 at 2"
@@ -92,7 +92,7 @@ fn parse_workload_number(word: Option<&str>, label: &str) -> Result<u32, String>
 
 /// Parses the time after which an unused session expires: `10s`, `500ms`. The argument is optional.
 pub(super) fn parse_open_session(text: &str, _: &ParseContext<'_>) -> Result<Command, String> {
-    let timeout_ms = match optional(text) {
+    let timeout_ms = match optional_argument(text) {
         None => Command::SESSION_TIMEOUT_MS,
         Some(text) => parse_time_as_millis(text)?,
     };
@@ -103,10 +103,10 @@ pub(super) fn parse_open_session(text: &str, _: &ParseContext<'_>) -> Result<Com
 pub(super) fn parse_close_session(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let syntax_error = || format!("`{text}` is not a session. Write 4 for the session that entry 4 opened");
 
-    let mut words = required(text)?.split_whitespace();
+    let mut words = require_argument(text)?.split_whitespace();
     let session_text = words.next().ok_or_else(syntax_error)?;
     let to = match words.next() {
-        Some(receiver) => Some(context.node(receiver)?),
+        Some(receiver) => Some(context.parse_node(receiver)?),
         None => None,
     };
     if words.next().is_some() {
@@ -127,7 +127,7 @@ fn parse_session_id(text: &str) -> Option<SessionId> {
 /// number).
 pub(super) fn parse_propose_in(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let syntax_error = || format!("`{text}` needs a session and a command, as in 4 x=1");
-    let (session_and_serial, request) = required(text)?
+    let (session_and_serial, request) = require_argument(text)?
         .split_once(char::is_whitespace)
         .ok_or_else(syntax_error)?;
 
@@ -151,7 +151,7 @@ pub(super) fn parse_propose_in(text: &str, context: &ParseContext<'_>) -> Result
 
 /// Parses `x` (read from the leader), `3 x` (read from S3) or `x by lease`.
 pub(super) fn parse_read(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let text = required(text)?;
+    let text = require_argument(text)?;
     let (request, way) = match text.rsplit_once(" by ") {
         Some((request, "log")) => (request, ReadWay::Log),
         Some((request, "index")) => (request, ReadWay::Index),

@@ -3,8 +3,8 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Switch};
 
-use super::arguments::{ParseContext, count, required};
-use super::rule::{any_rule_named, rule_named};
+use super::arguments::{ParseContext, parse_count, require_argument};
+use super::rule::{parse_rule_or_part, parse_whole_rule};
 
 /// Parses arguments that may end in `via` and a server, e.g. `3 via 2`. The command is then sent to
 /// that server instead of the leader. `parse_arguments` parses the text before `via`.
@@ -16,19 +16,22 @@ fn parse_with_optional_via(
     if let Some((arguments, receiver)) = text.rsplit_once("via ")
         && !is_end_of_custom_name(arguments, "via", context)
     {
-        let node = context.node(receiver.trim())?;
-        let arguments = required(arguments.trim())?;
+        let node = context.parse_node(receiver.trim())?;
+        let arguments = require_argument(arguments.trim())?;
         let command = Box::new(parse_arguments(arguments)?);
         return Ok(Command::Via { node, command });
     }
 
-    parse_arguments(required(text)?)
+    parse_arguments(require_argument(text)?)
 }
 
 /// True if `keyword` is really the end of a server's custom name, such as `via` in `Olivia`.
 fn is_end_of_custom_name(preceding_text: &str, keyword: &str, context: &ParseContext<'_>) -> bool {
     let name_start = preceding_text.rsplit([' ', ',', '+']).next().unwrap_or_default();
-    !name_start.is_empty() && context.node_called(&format!("{name_start}{keyword}")).is_some()
+    !name_start.is_empty()
+        && context
+            .find_node_by_custom_name(&format!("{name_start}{keyword}"))
+            .is_some()
 }
 
 /// Parses `3` or `3 via 2`, for commands whose only argument is a server.
@@ -37,14 +40,16 @@ pub(super) fn parse_node_command_with_via(
     context: &ParseContext<'_>,
     make_command: fn(NodeId) -> Command,
 ) -> Result<Command, String> {
-    parse_with_optional_via(text, context, |server| context.node(server).map(make_command))
+    parse_with_optional_via(text, context, |server| {
+        context.parse_node(server).map(make_command)
+    })
 }
 
 /// Parses `2`, or `2 force` for a learner that is down or far behind.
 pub(super) fn parse_promote(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     parse_with_optional_via(text, context, |arguments| {
         let (server, is_forced) = strip_force_keyword(arguments, context);
-        let learner = context.node(server)?;
+        let learner = context.parse_node(server)?;
         if is_forced {
             Ok(Command::ForcePromote(learner))
         } else {
@@ -71,8 +76,8 @@ pub(super) fn parse_reconfigure(text: &str, context: &ParseContext<'_>) -> Resul
 fn parse_configuration(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let (members, is_forced) = strip_force_keyword(text, context);
     let (voter_list, learner_list) = members.split_once('+').unwrap_or((members, ""));
-    let voters = context.nodes(voter_list)?;
-    let learners = context.nodes(learner_list)?;
+    let voters = context.parse_node_list(voter_list)?;
+    let learners = context.parse_node_list(learner_list)?;
     if voters.is_empty() {
         return Err("Name the voters, as in 1,2,6".to_owned());
     }
@@ -86,7 +91,7 @@ fn parse_configuration(text: &str, context: &ParseContext<'_>) -> Result<Command
 
 /// Parses when to take snapshots: `8` (entries), `8 keep 3`, `4096 bytes keep 3` or `off`.
 pub(super) fn parse_compact(text: &str, _: &ParseContext<'_>) -> Result<Command, String> {
-    let words: Vec<&str> = required(text)?.split_whitespace().collect();
+    let words: Vec<&str> = require_argument(text)?.split_whitespace().collect();
 
     // `keep 3` retains three entries in the log after a snapshot.
     let (threshold_words, keep) = match words.as_slice() {
@@ -99,7 +104,7 @@ pub(super) fn parse_compact(text: &str, _: &ParseContext<'_>) -> Result<Command,
         all_words => (all_words, 0),
     };
 
-    let parse_threshold = |number: &str| count(number, u32::MAX).map(u64::from);
+    let parse_threshold = |number: &str| parse_count(number, u32::MAX).map(u64::from);
     let (entries, bytes) = match threshold_words {
         ["off"] => (None, None),
         [entries] => (Some(parse_threshold(entries)?), None),
@@ -110,7 +115,7 @@ pub(super) fn parse_compact(text: &str, _: &ParseContext<'_>) -> Result<Command,
 }
 
 /// Parses `on` or `off`.
-pub fn switch(text: &str) -> Result<Switch, String> {
+pub fn parse_switch(text: &str) -> Result<Switch, String> {
     match text {
         "on" => Ok(Switch::On),
         "off" => Ok(Switch::Off),
@@ -120,7 +125,7 @@ pub fn switch(text: &str) -> Result<Switch, String> {
 
 /// Parses the rule to break, e.g. `one-vote-per-term`. Fails if the rule is already broken.
 pub(super) fn parse_break_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let rule = rule_named(text)?;
+    let rule = parse_whole_rule(text)?;
     if context.cluster.settings.rules.keeps(rule) {
         Ok(Command::Break(rule))
     } else {
@@ -131,7 +136,7 @@ pub(super) fn parse_break_rule(text: &str, context: &ParseContext<'_>) -> Result
 /// Parses the rule to restore, e.g. `one-vote-per-term`. Naming a part of a rule restores the whole
 /// rule. Fails if the rule is not broken.
 pub(super) fn parse_keep_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let rule = any_rule_named(text)?;
+    let rule = parse_rule_or_part(text)?;
     let mut broken_rules = context.cluster.settings.rules.broken();
     if broken_rules.any(|broken_rule| broken_rule == rule.whole()) {
         Ok(Command::Keep(rule.whole()))

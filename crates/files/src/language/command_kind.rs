@@ -6,7 +6,7 @@ use std::str::FromStr;
 use raft_play_syntax::nearest::nearest;
 use raft_simulator::playground::Command;
 
-use crate::language::{ClusterCommandSpec, verb_called, verbs};
+use crate::language::{ClusterCommandSpec, find_verb_by_name, verbs};
 
 /// Defines [`CommandKind`] together with the list of its variants and their names.
 macro_rules! command_kinds {
@@ -90,7 +90,7 @@ command_kinds! {
 
 impl CommandKind {
     /// Returns the most familiar verb of this kind, e.g. `latency` for [`Self::Link`].
-    pub(crate) fn verb(self) -> &'static str {
+    pub(crate) fn typical_verb(self) -> &'static str {
         match self {
             Self::Time => "elect",
             Self::Link => "latency",
@@ -165,7 +165,7 @@ impl FromStr for CommandKind {
         if let Some(kind) = Self::ALL.iter().find(|kind| kind.word() == text) {
             return Ok(*kind);
         }
-        if let Some(verb) = verb_called(text) {
+        if let Some(verb) = find_verb_by_name(text) {
             return Ok(verb.kind);
         }
         Err(format_unknown_kind_error(text))
@@ -182,7 +182,7 @@ fn format_unknown_kind_error(text: &str) -> String {
         .filter(|character| !character.is_control())
         .collect();
 
-    let typical_verbs: Vec<&str> = CommandKind::ALL.iter().map(|kind| kind.verb()).collect();
+    let typical_verbs: Vec<&str> = CommandKind::ALL.iter().map(|kind| kind.typical_verb()).collect();
     let all_verb_names = verbs().flat_map(ClusterCommandSpec::names);
     let candidates = typical_verbs.iter().copied().chain(all_verb_names);
     let hint = match nearest(&excerpt, candidates) {

@@ -25,9 +25,9 @@ pub use self::parse::ConditionError;
 pub(crate) use self::parse::WrittenCondition;
 use self::parse::to_index_predicate;
 use self::predicate::ClusterPredicate;
-pub use self::servers::condition_with_names;
+pub use self::servers::format_condition_with_names;
 pub use self::watch::Watch;
-pub(crate) use self::watch::{has_entry, latest_leader};
+pub(crate) use self::watch::{find_latest_leader, has_command_in_log};
 
 /// Facts joined by `and`, `or` and `not`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -112,12 +112,12 @@ impl Condition {
     }
 
     /// True if the condition has a claim that a [`Fact`] can't express.
-    pub(crate) fn has_signs(&self) -> bool {
+    pub(crate) fn has_predicates(&self) -> bool {
         self.predicates().next().is_some()
     }
 
     /// Creates the condition that a message from `from` to `to` is in flight: `S1 sends to S2`.
-    pub(crate) fn message(from: NodeId, to: NodeId) -> Self {
+    pub(crate) fn for_message_in_flight(from: NodeId, to: NodeId) -> Self {
         let claim = PredicateClaim {
             predicate: ClusterPredicate::MessageInFlight(from, to),
             tense: ClaimTense::Now,
@@ -132,9 +132,10 @@ impl Condition {
 
     /// Returns the lowest level of change that can affect whether the condition is met. After an
     /// event of a lower level, callers can skip the check.
-    pub(crate) fn least_news(&self) -> ChangeLevel {
+    pub(crate) fn min_relevant_change_level(&self) -> ChangeLevel {
         // `entry 3 committed` can be evaluated as a predicate, too.
-        let uses_predicates = self.has_signs() || self.facts().any(|fact| to_index_predicate(fact).is_some());
+        let uses_predicates =
+            self.has_predicates() || self.facts().any(|fact| to_index_predicate(fact).is_some());
         // Messages also provide the moments at which a duration is checked.
         let is_timed = |fact: &Fact| matches!(fact, Fact::NoLeader { .. } | Fact::Time(_));
         if uses_predicates || self.timing.is_some() || self.facts().any(is_timed) {
@@ -217,17 +218,17 @@ fn estimate_time_to_reach_term(term: Term, cluster: &ClusterView) -> Duration {
 
 /// Returns the clock time that a condition such as `time 2 s` waits for, or `None` if it has any
 /// other claim. There may be no event at that time.
-pub fn time_of(condition: &Condition) -> Option<VirtualTime> {
+pub fn awaited_clock_time(condition: &Condition) -> Option<VirtualTime> {
     let facts: Vec<&Fact> = condition.facts().collect();
     match facts[..] {
-        [Fact::Time(time)] if !condition.has_signs() => Some(VirtualTime::default().after(*time)),
+        [Fact::Time(time)] if !condition.has_predicates() => Some(VirtualTime::default().after(*time)),
         _ => None,
     }
 }
 
 /// Returns a warning for the author about each claim such as `entry 3 committed`, whose number can
 /// be an index or a command.
-pub fn ambiguities_in(condition: &Condition) -> impl Iterator<Item = String> {
+pub fn describe_ambiguous_claims(condition: &Condition) -> impl Iterator<Item = String> {
     condition.facts().filter_map(|fact| {
         let by_index = to_index_predicate(fact)?;
         Some(format!(
@@ -237,7 +238,7 @@ pub fn ambiguities_in(condition: &Condition) -> impl Iterator<Item = String> {
 }
 
 /// Returns the server whose RPC response a condition waits for, e.g. S2 for `S2 votes for S1`.
-pub fn decider_of(condition: &Condition) -> Option<NodeId> {
+pub fn find_awaited_responder(condition: &Condition) -> Option<NodeId> {
     condition.predicates().find_map(ClusterPredicate::responder)
 }
 

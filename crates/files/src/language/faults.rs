@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::explain::is_delayed;
+use raft_simulator::__private::explain::is_slower_than_usual;
 use raft_simulator::playground::{
     ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView,
 };
@@ -15,7 +15,7 @@ pub type DiskOverrides = BTreeMap<NodeId, DiskSettings>;
 /// start all servers.
 ///
 /// A scene may have links and disks that are faster than the default. They keep their speed.
-pub fn remedies(cluster: &ClusterView, disks: &DiskOverrides) -> Vec<Command> {
+pub fn build_heal_all_commands(cluster: &ClusterView, disks: &DiskOverrides) -> Vec<Command> {
     let mut commands = Vec::new();
     if !cluster.cut.is_empty() {
         commands.push(Command::Heal);
@@ -32,7 +32,7 @@ pub fn remedies(cluster: &ClusterView, disks: &DiskOverrides) -> Vec<Command> {
     }
 
     let common_disk = cluster.settings.disk;
-    let is_slow = |disk: &DiskSettings| is_delayed(disk.latency, DiskSettings::default().latency);
+    let is_slow = |disk: &DiskSettings| is_slower_than_usual(disk.latency, DiskSettings::default().latency);
     if is_slow(&common_disk) || disks.values().any(is_slow) {
         let settings = if is_slow(&common_disk) {
             DiskSettings::default()
@@ -51,7 +51,7 @@ pub fn remedies(cluster: &ClusterView, disks: &DiskOverrides) -> Vec<Command> {
 /// Returns the default link settings, but keeps the latency unless it is high enough to be a fault.
 fn remove_link_faults(link: LinkSettings) -> LinkSettings {
     let defaults = LinkSettings::default();
-    if is_delayed(link.latency, defaults.latency) {
+    if is_slower_than_usual(link.latency, defaults.latency) {
         return defaults;
     }
     LinkSettings {

@@ -4,17 +4,17 @@ use raft_consensus::types::{Message, MessageKind, NodeId};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{Command, MessageId, MessageView, Whereabouts};
 
-use super::arguments::{LinkDirections, LinkEndpoints, ParseContext, required};
+use super::arguments::{LinkDirections, LinkEndpoints, ParseContext, require_argument};
 
 /// Returns a message's kind and link, e.g. `append S1→S3`.
-pub fn message_label(message: &MessageView, names: &ServerNames) -> String {
+pub fn format_message_label(message: &MessageView, names: &ServerNames) -> String {
     let from = names.of(message.envelope.from);
     let to = names.of(message.envelope.to);
-    format!("{} {from}→{to}", message_kind(&message.envelope.message))
+    format!("{} {from}→{to}", message_kind_name(&message.envelope.message))
 }
 
 /// Returns a short name for the kind of a message, e.g. `vote-request`.
-pub fn message_kind(message: &Message) -> &'static str {
+pub fn message_kind_name(message: &Message) -> &'static str {
     match message.kind() {
         MessageKind::RequestVote => "vote-request",
         MessageKind::RequestVoteResponse => "vote",
@@ -40,11 +40,11 @@ pub(super) fn parse_message_command(
     context: &ParseContext<'_>,
     make_command: fn(MessageId) -> Command,
 ) -> Result<Command, String> {
-    let text = required(text)?;
+    let text = require_argument(text)?;
     let (first_word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
     let is_link = first_word.contains(['>', '→']) || rest.starts_with(['>', '→']);
     if is_link {
-        let link = context.link(text)?;
+        let link = context.parse_link(text)?;
         return build_command_for_oldest_message(link, context, make_command);
     }
 
@@ -60,7 +60,7 @@ pub(super) fn parse_message_command(
 
     // The label after the number is optional, but it must describe this message.
     let typed_label = rest.trim();
-    let actual_label = message_label(message, &context.names.shown());
+    let actual_label = format_message_label(message, &context.names.display_names());
     if typed_label.is_empty() || typed_label == actual_label || matches_label(message, typed_label, context) {
         Ok(make_command(message.id))
     } else {
@@ -79,16 +79,19 @@ fn matches_label(message: &MessageView, label: &str, context: &ParseContext<'_>)
         to: message.envelope.to,
         directions: LinkDirections::One,
     };
-    kind == message_kind(&message.envelope.message) && context.link(link_text) == Ok(actual_link)
+    kind == message_kind_name(&message.envelope.message) && context.parse_link(link_text) == Ok(actual_link)
 }
 
 /// Parses a one-way link, e.g. `1>3`. Returns its sender and receiver only if no message is on it.
-pub(crate) fn empty_link(text: &str, context: &ParseContext<'_>) -> Option<(NodeId, NodeId)> {
-    let link = match context.link(text) {
+pub(crate) fn parse_link_without_messages(
+    text: &str,
+    context: &ParseContext<'_>,
+) -> Option<(NodeId, NodeId)> {
+    let link = match context.parse_link(text) {
         Ok(link) if link.directions == LinkDirections::One => link,
         _ => {
-            let normalized = super::normalize::link_in(text, context).ok()?;
-            context.link(&normalized).ok()?
+            let normalized = super::normalize::normalize_link_text(text, context).ok()?;
+            context.parse_link(&normalized).ok()?
         }
     };
     if link.directions != LinkDirections::One {
@@ -140,7 +143,7 @@ fn format_empty_link_error(link: LinkEndpoints, context: &ParseContext<'_>) -> S
     };
     format!(
         "No message is on its way from {} to {}. {advice}",
-        context.name(link.from),
-        context.name(link.to)
+        context.display_name(link.from),
+        context.display_name(link.to)
     )
 }

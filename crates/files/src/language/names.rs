@@ -10,8 +10,8 @@ mod tests;
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
 
-use super::arguments::{LEADER, number_of_node};
-use crate::language::typed_logs::shown_names;
+use super::arguments::{LEADER, parse_node_id};
+use crate::language::typed_logs::to_display_names;
 
 /// Keywords of the command language. A keyword refers to a server only if the server's name matches
 /// it in case too, so a server named `To` does not capture `to`.
@@ -36,33 +36,33 @@ enum CommandSource {
 
 impl<'a> ServerNameResolver<'a> {
     /// Creates a resolver for servers without custom names.
-    pub fn usual() -> Self {
-        Self::on_screen(ServerNames::usual())
+    pub fn without_custom_names() -> Self {
+        Self::for_screen(ServerNames::usual())
     }
 
     /// Creates a resolver for commands typed on the screen. `names` may be in their typed or their
     /// displayed form.
-    pub const fn on_screen(names: &'a ServerNames) -> Self {
+    pub const fn for_screen(names: &'a ServerNames) -> Self {
         let source = CommandSource::Screen;
         Self { names, source }
     }
 
     /// Creates a resolver for commands in a file. `names` must be in their typed form.
-    pub(crate) const fn in_file(names: &'a ServerNames) -> Self {
+    pub(crate) const fn for_file(names: &'a ServerNames) -> Self {
         let source = CommandSource::File;
         Self { names, source }
     }
 
     /// Returns the names in their displayed form, for messages to the user.
-    pub fn shown(self) -> ServerNames {
-        shown_names(self.names)
+    pub fn display_names(self) -> ServerNames {
+        to_display_names(self.names)
     }
 
     /// Returns the names to write into commands. Each of them parses back to the same server.
     pub(super) fn names_for_commands(self) -> ServerNames {
         match self.source {
             CommandSource::File => self.names.clone(),
-            CommandSource::Screen => self.shown(),
+            CommandSource::Screen => self.display_names(),
         }
     }
 
@@ -75,8 +75,8 @@ impl<'a> ServerNameResolver<'a> {
             return false;
         }
 
-        let displayed_name = self.shown().of(id).to_string();
-        number_of_node(&displayed_name).is_some_and(|displayed_id| displayed_id != id)
+        let displayed_name = self.display_names().of(id).to_string();
+        parse_node_id(&displayed_name).is_some_and(|displayed_id| displayed_id != id)
     }
 
     /// Returns the server among `ids` that joined after the custom names were assigned, and that
@@ -86,7 +86,7 @@ impl<'a> ServerNameResolver<'a> {
             return None;
         }
 
-        let displayed_names = self.shown();
+        let displayed_names = self.display_names();
         let named_server_count = displayed_names.all().count() as u64;
         let mut joined_ids = ids.filter(|id| id.number() > named_server_count);
         joined_ids.find(|id| displayed_names.of(*id).to_string().eq_ignore_ascii_case(word))
@@ -96,14 +96,14 @@ impl<'a> ServerNameResolver<'a> {
     ///
     /// `is_default_name` says that `word` also refers to a server without custom names, as `3`,
     /// `S3` and `leader` do.
-    pub(super) fn find(self, word: &str, is_default_name: bool) -> Option<NodeId> {
+    pub(super) fn find_by_custom_name(self, word: &str, is_default_name: bool) -> Option<NodeId> {
         if self.names.is_empty() {
             return None;
         }
 
         // List the forms to search, by priority. Only some forms may override a default name.
         let typed = self.names;
-        let displayed = self.shown();
+        let displayed = self.display_names();
         let short = displayed.shortened();
         let forms: &[&ServerNames] = match self.source {
             CommandSource::File if is_default_name => &[typed],

@@ -3,12 +3,12 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, LinkSettings};
 
-use super::arguments::{LinkDirections, LinkEndpoints, ParseContext, required};
-use super::faults::remedies;
+use super::arguments::{LinkDirections, LinkEndpoints, ParseContext, require_argument};
+use super::faults::build_heal_all_commands;
 
 /// Parses the link to cut: `1>4` for one direction, or `1-4` for both.
 pub(super) fn parse_cut(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let LinkEndpoints { from, to, directions } = context.link(required(text)?)?;
+    let LinkEndpoints { from, to, directions } = context.parse_link(require_argument(text)?)?;
     Ok(match directions {
         LinkDirections::One => Command::CutOneWay { from, to },
         LinkDirections::Both => Command::Cut { from, to },
@@ -17,7 +17,7 @@ pub(super) fn parse_cut(text: &str, context: &ParseContext<'_>) -> Result<Comman
 
 /// Parses the link to restore: `1>4` for one direction, or `1-4` for both.
 pub(super) fn parse_restore(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let LinkEndpoints { from, to, directions } = context.link(required(text)?)?;
+    let LinkEndpoints { from, to, directions } = context.parse_link(require_argument(text)?)?;
     Ok(match directions {
         LinkDirections::One => Command::MendOneWay { from, to },
         LinkDirections::Both => Command::Mend { from, to },
@@ -26,12 +26,15 @@ pub(super) fn parse_restore(text: &str, context: &ParseContext<'_>) -> Result<Co
 
 /// Parses the server to cut off from all others, e.g. `3`. The default is the selected server.
 pub(super) fn parse_isolate(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let isolated_id = context.node_or_selected(text)?;
+    let isolated_id = context.parse_node_or_selected(text)?;
 
     let ids = context.cluster.nodes.iter().map(|node| node.id);
     let other_ids: Vec<NodeId> = ids.filter(|id| *id != isolated_id).collect();
     if other_ids.is_empty() {
-        return Err(format!("{} is the only server", context.name(isolated_id)));
+        return Err(format!(
+            "{} is the only server",
+            context.display_name(isolated_id)
+        ));
     }
     Ok(Command::Partition(vec![vec![isolated_id], other_ids]))
 }
@@ -41,9 +44,9 @@ pub(super) fn parse_isolate(text: &str, context: &ParseContext<'_>) -> Result<Co
 pub(super) fn parse_heal(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
     match text {
         "" => Ok(vec![Command::Heal]),
-        "all" => Ok(remedies(context.cluster, context.disks)),
+        "all" => Ok(build_heal_all_commands(context.cluster, context.disks)),
         server => {
-            let id = context.node(server)?;
+            let id = context.parse_node(server)?;
             Ok(vec![build_reconnect_command(id, context)?])
         }
     }
@@ -55,7 +58,7 @@ fn build_reconnect_command(id: NodeId, context: &ParseContext<'_>) -> Result<Com
     let (server_cuts, other_cuts): (Vec<_>, Vec<_>) =
         cut_links.partition(|(from, to)| *from == id || *to == id);
     if server_cuts.is_empty() {
-        return Err(format!("No link of {} is cut", context.name(id)));
+        return Err(format!("No link of {} is cut", context.display_name(id)));
     }
     if other_cuts.is_empty() {
         return Ok(Command::Heal);
@@ -103,7 +106,7 @@ fn move_to_largest_group(
     if is_current_group(largest_group) {
         return Err(format!(
             "{} is in the largest group already. `heal` ends the partition",
-            context.name(id)
+            context.display_name(id)
         ));
     }
 
@@ -119,7 +122,7 @@ pub(super) fn parse_link_setting(
     context: &ParseContext<'_>,
     set_value: fn(&mut LinkSettings, &str) -> Result<(), String>,
 ) -> Result<Vec<Command>, String> {
-    let (link, value) = context.split_link_and_value(required(text)?)?;
+    let (link, value) = context.split_link_and_value(require_argument(text)?)?;
 
     // Without a link, change the settings that all links share.
     let Some(link) = link else {

@@ -3,7 +3,9 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Condition, DiskFault, DiskSettings, NodeView};
 
-use super::arguments::{ParseContext, count, parse_millis_range, parse_percent_as_ppm, required};
+use super::arguments::{
+    ParseContext, parse_count, parse_millis_range, parse_percent_as_ppm, require_argument,
+};
 
 /// Parses `3`, `2,3`, `1-3` or `all`, and builds one command for each of these servers.
 ///
@@ -16,10 +18,10 @@ pub(super) fn parse_node_list_command(
     make_command: fn(&NodeView) -> Command,
 ) -> Result<Vec<Command>, String> {
     let all_nodes = context.cluster.nodes.iter();
-    let targets: Vec<&NodeView> = if required(text)? == "all" {
+    let targets: Vec<&NodeView> = if require_argument(text)? == "all" {
         all_nodes.filter(|node| is_applicable(node.condition)).collect()
     } else {
-        let ids = context.nodes(text)?;
+        let ids = context.parse_node_list(text)?;
         all_nodes.filter(|node| ids.contains(&node.id)).collect()
     };
     if targets.is_empty() {
@@ -35,7 +37,10 @@ pub(super) fn parse_node_list_command(
             Condition::Frozen => "frozen",
             Condition::Down => "down",
         };
-        return Err(format!("{} is {condition}. Leave it out.", context.name(node.id)));
+        return Err(format!(
+            "{} is {condition}. Leave it out.",
+            context.display_name(node.id)
+        ));
     }
 
     Ok(targets.into_iter().map(make_command).collect())
@@ -57,7 +62,7 @@ pub(super) fn is_frozen(condition: Condition) -> bool {
 /// Parses the servers that take a snapshot, e.g. `2,3`. The default is the selected server.
 pub(super) fn parse_snapshot(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
     if text.is_empty() {
-        let selected_id = context.node_or_selected(text)?;
+        let selected_id = context.parse_node_or_selected(text)?;
         return Ok(vec![Command::Snapshot(selected_id)]);
     }
     parse_node_list_command(text, context, is_up, |node| Command::Snapshot(node.id))
@@ -74,14 +79,14 @@ pub(super) fn parse_restart(text: &str, context: &ParseContext<'_>) -> Result<Ve
 
 /// Parses the server that starts an election, e.g. `2`. The default is the selected server.
 pub(super) fn parse_elect(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let id = context.node_or_selected(text)?;
+    let id = context.parse_node_or_selected(text)?;
 
     let is_leader = context.cluster.leaders().iter().any(|leader| leader.id == id);
     if is_leader {
-        let example_server = context.argument(NodeId::new(3));
+        let example_server = context.format_node_argument(NodeId::new(3));
         return Err(format!(
             "{} is the leader already. Name another server, as in `elect {example_server}`.",
-            context.name(id)
+            context.display_name(id)
         ));
     }
 
@@ -95,16 +100,16 @@ pub(super) fn parse_node_command(
     context: &ParseContext<'_>,
     make_command: fn(NodeId) -> Command,
 ) -> Result<Command, String> {
-    let id = context.node(required(text)?)?;
+    let id = context.parse_node(require_argument(text)?)?;
     Ok(make_command(id))
 }
 
 /// Parses a server and its clock drift: `3 30%` for a fast clock, or `3 -30%` for a slow one.
 pub(super) fn parse_drift(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let (server, percentage) = required(text)?
+    let (server, percentage) = require_argument(text)?
         .split_once(char::is_whitespace)
         .ok_or("Name the server and the percentage, as in 3 -30%")?;
-    let node = context.node(server)?;
+    let node = context.parse_node(server)?;
 
     let percentage = percentage.trim();
     let magnitude = parse_percent_as_ppm(percentage.trim_start_matches('-'))?;
@@ -120,8 +125,8 @@ pub(super) fn parse_drift(text: &str, context: &ParseContext<'_>) -> Result<Comm
 /// Parses `1..3` (latency of all disks), `2 50..80` (latency of S2's disk), or a server and a
 /// fault, e.g. `2 fails`.
 pub(super) fn parse_disk(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let (node, setting) = match required(text)?.split_once(char::is_whitespace) {
-        Some((server, setting)) => (Some(context.node(server)?), setting.trim()),
+    let (node, setting) = match require_argument(text)?.split_once(char::is_whitespace) {
+        Some((server, setting)) => (Some(context.parse_node(server)?), setting.trim()),
         None => (None, text),
     };
 
@@ -143,7 +148,7 @@ fn parse_disk_fault(text: &str) -> Result<Option<DiskFault>, String> {
         ["fails"] => Some(DiskFault::SyncsFail),
         ["full"] => Some(DiskFault::Full(0)),
         ["full", free_space] => {
-            let free_space = count(free_space, u32::MAX)?;
+            let free_space = parse_count(free_space, u32::MAX)?;
             Some(DiskFault::Full(u64::from(free_space)))
         }
         ["repaired"] => Some(DiskFault::Mended),

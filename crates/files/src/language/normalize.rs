@@ -21,11 +21,11 @@ pub(super) enum ArgumentForm {
     /// One or more servers.
     Servers,
     /// The server to isolate.
-    Isolated,
+    IsolateTarget,
     /// A server, a link, or nothing.
-    Healed,
+    HealTarget,
     /// The server that joins.
-    Newcomer,
+    JoiningServer,
     /// The groups of a partition.
     Groups,
     /// A link between two servers.
@@ -42,7 +42,7 @@ pub(super) enum ArgumentForm {
 
 /// Rewrites the arguments of `verb` into the canonical syntax. Returns the name of the verb to run
 /// and its arguments, because the verb can change: `heal 1 to 2` becomes `("restore", "1-2")`.
-pub(super) fn reworded(
+pub(super) fn normalize_arguments(
     verb: &ClusterCommandSpec,
     text: &str,
     context: &ParseContext<'_>,
@@ -59,9 +59,9 @@ pub(super) fn reworded(
     let arguments = match verb.form {
         ArgumentForm::Text => text.to_owned(),
         ArgumentForm::Servers => normalize_servers(&tokenize()?),
-        ArgumentForm::Isolated => return network::normalize_isolate_command(&tokenize()?, context),
-        ArgumentForm::Healed => return network::normalize_heal_command(&tokenize()?, context),
-        ArgumentForm::Newcomer => normalize_join_arguments(&tokenize()?, context)?,
+        ArgumentForm::IsolateTarget => return network::normalize_isolate_command(&tokenize()?, context),
+        ArgumentForm::HealTarget => return network::normalize_heal_command(&tokenize()?, context),
+        ArgumentForm::JoiningServer => normalize_join_arguments(&tokenize()?, context)?,
         ArgumentForm::Groups => network::normalize_partition_groups(&tokenize()?, context)?,
         ArgumentForm::Link => network::normalize_link(&tokenize_with_prefixes()?),
         ArgumentForm::Amount => normalize_amount(&tokenize_with_prefixes()?),
@@ -73,13 +73,13 @@ pub(super) fn reworded(
 }
 
 /// Rewrites a list of servers into the canonical syntax: `nodes 2 and 3` becomes `2,3`.
-pub(super) fn servers_in(text: &str, context: &ParseContext<'_>) -> Result<String, String> {
+pub(super) fn normalize_server_text(text: &str, context: &ParseContext<'_>) -> Result<String, String> {
     let words = tokenize_arguments(text, CommandKind::Crash, context)?;
     Ok(normalize_servers(&words))
 }
 
 /// Rewrites a link into the canonical syntax: `from 1 to 2` becomes `1>2`.
-pub(super) fn link_in(text: &str, context: &ParseContext<'_>) -> Result<String, String> {
+pub(super) fn normalize_link_text(text: &str, context: &ParseContext<'_>) -> Result<String, String> {
     let words = tokenize_arguments(text, CommandKind::Cut, context)?;
     Ok(network::normalize_link(&words))
 }
@@ -159,8 +159,8 @@ fn normalize_join_arguments(words: &[ArgumentWord], context: &ParseContext<'_>) 
     let highest_id = context.cluster.nodes.iter().map(|node| node.id.number()).max();
     let next_id = NodeId::new(highest_id.unwrap_or(0) + 1);
     let is_next_server = |word: &ArgumentWord| {
-        super::number_of_node(&word.text) == Some(next_id)
-            || word.text.eq_ignore_ascii_case(&context.name(next_id))
+        super::parse_node_id(&word.text) == Some(next_id)
+            || word.text.eq_ignore_ascii_case(&context.display_name(next_id))
     };
 
     match words {
@@ -168,7 +168,7 @@ fn normalize_join_arguments(words: &[ArgumentWord], context: &ParseContext<'_>) 
         [first, server] if first.is_one_of("as") && is_next_server(server) => Ok(String::new()),
         [first, ..] if first.is_one_of("as") => Err(format!(
             "The next new server is {}, and `join` adds it. `restart` starts a stopped one",
-            context.name(next_id)
+            context.display_name(next_id)
         )),
         _ => Ok(join_words(words)),
     }

@@ -28,8 +28,8 @@ const SYNONYMS: [(Rule, &str); 4] = [
 /// # Errors
 ///
 /// Fails if the name is unknown, or if it names only a part of a rule.
-pub fn rule_named(text: &str) -> Result<Rule, String> {
-    match any_rule_named(text)? {
+pub fn parse_whole_rule(text: &str) -> Result<Rule, String> {
+    match parse_rule_or_part(text)? {
         AnyRule::Whole(rule) => Ok(rule),
         part @ AnyRule::Part(_) => Err(format!(
             "`{part}` can be off only from the start of a run, with --break. To see the harm, type: without {part}"
@@ -37,12 +37,12 @@ pub fn rule_named(text: &str) -> Result<Rule, String> {
     }
 }
 
-/// Like [`rule_named`], but also accepts a part of a rule.
+/// Like [`parse_whole_rule`], but also accepts a part of a rule.
 ///
 /// # Errors
 ///
 /// Fails if the name is unknown. The message suggests a similar name, or lists all rules.
-pub fn any_rule_named(text: &str) -> Result<AnyRule, String> {
+pub fn parse_rule_or_part(text: &str) -> Result<AnyRule, String> {
     if let Some(rule) = AnyRule::all().find(|rule| rule.word() == text || rule.name() == text) {
         return Ok(rule);
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, LinkSettings, Span};
 
-use super::arguments::{ParseContext, required};
+use super::arguments::{ParseContext, require_argument};
 
 /// Loss rate of a flaky network, in parts per million.
 const FLAKY_LOSS_PPM: u32 = 200_000;
@@ -18,9 +18,9 @@ const FLAKY_MAX_LATENCY: Duration = Duration::from_millis(80);
 /// Parses a shape: `ring`, `star 3`, `bridge 3`, `one-way 3`, `minority 3` or `flaky`. The default
 /// server is the selected one.
 pub(super) fn parse_shape(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let text = required(text)?;
+    let text = require_argument(text)?;
     let (shape, server) = match text.split_once(' ') {
-        Some((shape, server)) => (shape, Some(context.node(server.trim())?)),
+        Some((shape, server)) => (shape, Some(context.parse_node(server.trim())?)),
         None => (text, context.selected),
     };
     let ids: Vec<NodeId> = context.cluster.nodes.iter().map(|node| node.id).collect();

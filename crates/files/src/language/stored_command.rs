@@ -10,12 +10,12 @@ use ron::value::RawValue;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::verb_in;
+use super::parse_verb_and_arguments;
 use crate::language::command_kind::CommandKind;
-use crate::notation::scalar::{brief, is_unsafe};
-use crate::notation::{only_part, ron_options};
+use crate::notation::scalar::{brief, is_unsafe_to_print};
+use crate::notation::{extract_keeping_position, ron_options};
 
-/// A command as written in a file. After deserializing, [`locate_orders`] must validate it.
+/// A command as written in a file. After deserializing, [`locate_and_check_commands`] must validate it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredCommand {
     spelling: CommandSpelling,
@@ -77,11 +77,11 @@ impl From<TimedCommand> for TimedStoredCommand {
 impl TimedStoredCommand {
     /// Returns the timed command if it is stored in serialized form. Returns `None` for a typed
     /// line, whose meaning depends on the cluster.
-    pub fn released(&self) -> Option<TimedCommand> {
+    pub fn to_timed_command(&self) -> Option<TimedCommand> {
         Some(TimedCommand {
             at: self.at,
             after: self.after,
-            command: self.stored.released()?.clone(),
+            command: self.stored.as_serialized_command()?.clone(),
         })
     }
 }
@@ -89,7 +89,7 @@ impl TimedStoredCommand {
 impl StoredCommand {
     /// Returns the command if it is stored in serialized form, e.g. `Crash(3)`. Returns `None` for
     /// a typed line, whose meaning depends on the cluster.
-    pub const fn released(&self) -> Option<&Command> {
+    pub const fn as_serialized_command(&self) -> Option<&Command> {
         match &self.spelling {
             CommandSpelling::Released(command) => Some(command),
             CommandSpelling::Typed(_) | CommandSpelling::Wrong(_) => None,
@@ -101,7 +101,7 @@ impl StoredCommand {
         match &self.spelling {
             CommandSpelling::Released(command) => Some(CommandKind::of(command)),
             CommandSpelling::Typed(line) => {
-                let (verb, _) = verb_in(line, MachineVtable::key_value()).ok()?;
+                let (verb, _) = parse_verb_and_arguments(line, MachineVtable::key_value()).ok()?;
                 Some(verb.kind)
             }
             CommandSpelling::Wrong(_) => None,
@@ -109,10 +109,10 @@ impl StoredCommand {
     }
 
     /// Returns the name of a typed line's verb, e.g. `crash` for `kill 2`.
-    pub(crate) fn verb(&self) -> Option<&'static str> {
+    pub(crate) fn typed_verb_name(&self) -> Option<&'static str> {
         match &self.spelling {
             CommandSpelling::Typed(line) => {
-                let (verb, _) = verb_in(line, MachineVtable::key_value()).ok()?;
+                let (verb, _) = parse_verb_and_arguments(line, MachineVtable::key_value()).ok()?;
                 Some(verb.name)
             }
             CommandSpelling::Released(_) | CommandSpelling::Wrong(_) => None,
@@ -120,7 +120,7 @@ impl StoredCommand {
     }
 
     /// Returns the command as text, e.g. `crash leader` or `Crash(3)`.
-    pub(crate) fn text(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         match &self.spelling {
             CommandSpelling::Released(command) => super::unparse::format_as_ron(command),
             CommandSpelling::Typed(text) | CommandSpelling::Wrong(text) => text.clone(),
@@ -128,10 +128,10 @@ impl StoredCommand {
     }
 
     /// Builds an error that quotes this command and gives its line number.
-    pub(crate) fn error(&self, problem: impl std::fmt::Display) -> StoredCommandError {
+    pub(crate) fn build_error(&self, problem: impl std::fmt::Display) -> StoredCommandError {
         StoredCommandError {
             line: self.line,
-            problem: format!("`{}`: {problem}", brief(&self.text())),
+            problem: format!("`{}`: {problem}", brief(&self.to_text())),
         }
     }
 
@@ -143,7 +143,7 @@ impl StoredCommand {
             CommandSpelling::Wrong(ron) => {
                 // Parse the command again with the text before it blanked out. RON then reports
                 // the error at its position in the file.
-                let isolated_text = only_part(file_text, offset..offset + ron.len());
+                let isolated_text = extract_keeping_position(file_text, offset..offset + ron.len());
                 ron_options().from_str::<Command>(&isolated_text)?;
                 Ok(())
             }
@@ -156,10 +156,10 @@ impl StoredCommand {
 
 /// Checks that a typed command is a single line with a known verb. Its arguments are not checked.
 fn check_typed_line(line: &str) -> Result<(), String> {
-    if line.contains(is_unsafe) || line.contains('\n') {
+    if line.contains(is_unsafe_to_print) || line.contains('\n') {
         return Err("a command is one line without control characters".to_owned());
     }
-    verb_in(line, MachineVtable::key_value()).map_err(|error| error.to_string())?;
+    parse_verb_and_arguments(line, MachineVtable::key_value()).map_err(|error| error.to_string())?;
     Ok(())
 }
 
@@ -177,7 +177,7 @@ fn build_error_at_offset(message: String, file_text: &str, offset: usize) -> Spa
 ///
 /// `file_text` must be the very string that the commands were deserialized from, not a copy,
 /// because they are located by their memory addresses.
-pub fn locate_orders<'a>(
+pub fn locate_and_check_commands<'a>(
     stored_commands: impl IntoIterator<Item = &'a mut StoredCommand>,
     file_text: &str,
 ) -> Result<(), SpannedError> {
@@ -194,7 +194,7 @@ pub fn locate_orders<'a>(
 
 impl<'de> Deserialize<'de> for StoredCommand {
     /// Reads `"crash 3"`, `":crash 3"` or `Crash(3)`. Any other RON value is kept as text, so that
-    /// [`locate_orders`] can report it with its position.
+    /// [`locate_and_check_commands`] can report it with its position.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let source = <&RawValue>::deserialize(deserializer)?.trim().get_ron();
 

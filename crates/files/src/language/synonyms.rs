@@ -9,7 +9,7 @@ mod pattern;
 
 pub(super) use self::pattern::SynonymMatch;
 use self::pattern::store_synonym;
-pub use self::pattern::{CommandSynonym, means, unclear};
+pub use self::pattern::{CommandSynonym, means, unclear_phrase};
 
 /// All synonyms of the language. The first match wins. [`CommandSynonym`] explains the patterns.
 pub(super) static SYNONYMS: &[CommandSynonym] = &[
@@ -40,7 +40,7 @@ pub(super) static SYNONYMS: &[CommandSynonym] = &[
     means("move-leader [to] SERVER", "transfer SERVER"),
     means("transfer-leader|transfer-leadership|hand-over X", "transfer X"),
     means("leader SERVER", "transfer SERVER"),
-    unclear(
+    unclear_phrase(
         "step-down|resign|abdicate …",
         "`transfer 3` hands the leadership to a server, and `crash leader` stops the leader",
     ),
@@ -111,11 +111,11 @@ pub(super) static SYNONYMS: &[CommandSynonym] = &[
     means("delay LINK [by] X", "latency LINK X"),
     means("lag|network-delay X", "latency X"),
     means("delay message X", "hold X"),
-    unclear(
+    unclear_phrase(
         "delay …",
         "`latency 100` delays all messages by 100 ms, and `hold 1>3` holds one message",
     ),
-    unclear(
+    unclear_phrase(
         "slow|slow-down SERVER",
         "`disk 3 50..80` slows the disk of a server, `drift 3 -30%` its clock, and `latency 1>3 100` a link to it",
     ),
@@ -183,7 +183,7 @@ pub(super) static SYNONYMS: &[CommandSynonym] = &[
     store_synonym("RECEIVER ASSIGNMENT", "propose RECEIVER ASSIGNMENT"),
     store_synonym("get|query|fetch|lookup WORD", "read WORD"),
     store_synonym("get|query WORD from|at|on RECEIVER", "read RECEIVER WORD"),
-    unclear(
+    unclear_phrase(
         "delete|rm SERVER",
         "`remove 3` removes a server, and `propose delete x` deletes a key",
     ),
@@ -196,12 +196,12 @@ pub(super) static SYNONYMS: &[CommandSynonym] = &[
     store_synonym("one VALUE", "propose x=VALUE"),
     store_synonym("request|client-request [to|at] RECEIVER", "propose RECEIVER x=1"),
     means("request|client-request|submit|client …", "propose …"),
-    unclear(
+    unclear_phrase(
         "set|put|append …",
         "Name a key and a value, each as one word: `x=1`",
     )
     .for_store_only(),
-    unclear(
+    unclear_phrase(
         "incr|decr|incrby|decrby|increment|decrement …",
         "The store can't calculate. It has `x=1`, `append x 1` and `cas x 1 2`",
     )

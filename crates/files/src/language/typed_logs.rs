@@ -24,7 +24,7 @@ use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::NODES_MAX;
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::names::{number_in, shown_names};
+pub(crate) use self::names::{parse_number_in_name, to_display_names};
 pub(crate) use self::row::{LogRowParseError, TypedLogEntry, TypedLogRow};
 
 /// Maximum number of entries in a typed log.
@@ -200,7 +200,7 @@ pub fn has_clashing_names(text: &str) -> bool {
 /// Parses a single log, which can follow its indices: `1 1 2` or `10 11 12 / 3 3 4`.
 ///
 /// Returns the terms from index 1, or `None` if the text contains anything else.
-pub(crate) fn terms_of_log(text: &str) -> Option<Vec<u64>> {
+pub(crate) fn parse_log_terms(text: &str) -> Option<Vec<u64>> {
     let (unwritten_count, log) = match text.split_once('/') {
         Some((index_row, log)) => (indices::count_entries_before(index_row)?, log),
         None => (0, text),
@@ -279,7 +279,7 @@ fn lacks_spaces_between_terms(rows: &[TypedLogRow]) -> bool {
 
 /// Returns a warning if a row is named `Leader`, but no row is marked as a leader.
 fn find_leader_name_ambiguity(rows: &[TypedLogRow]) -> Option<LogNotationAmbiguity> {
-    let has_leader = rows.iter().any(|row| row.leads);
+    let has_leader = rows.iter().any(|row| row.is_leader);
     let has_row_named_leader = rows
         .iter()
         .any(|row| row.name.as_deref().is_some_and(label::is_leader));
@@ -291,7 +291,7 @@ fn find_leader_name_ambiguity(rows: &[TypedLogRow]) -> Option<LogNotationAmbigui
 /// In `Leader Log: 1 2 / Follower 1: 1`, both rows would be S1, so the first is named `Leader`. If
 /// the unnamed row is not the only leader, the clash is an error.
 fn resolve_position_clashes(rows: &mut [TypedLogRow]) -> Result<(), TypedLogsError> {
-    let has_one_leader = rows.iter().filter(|row| row.leads).count() == 1;
+    let has_one_leader = rows.iter().filter(|row| row.is_leader).count() == 1;
     let taken_names: BTreeSet<String> = rows
         .iter()
         .filter_map(|row| row.name.as_deref())
@@ -304,7 +304,7 @@ fn resolve_position_clashes(rows: &mut [TypedLogRow]) -> Result<(), TypedLogsErr
             continue;
         }
 
-        let can_be_named_leader = row.leads && has_one_leader && !taken_names.contains("leader");
+        let can_be_named_leader = row.is_leader && has_one_leader && !taken_names.contains("leader");
         if !can_be_named_leader {
             return Err(TypedLogsError::TakenPosition(row_number));
         }
@@ -324,7 +324,7 @@ fn check_unique_names(rows: &[TypedLogRow]) -> Result<(), TypedLogsError> {
         }
 
         // The user may have typed `Node 2` and not `S2`, so this case has a separate explanation.
-        return Err(match number_in(&name) {
+        return Err(match parse_number_in_name(&name) {
             Some(number) if name == format!("S{number}") => TypedLogsError::SameNumber(number),
             Some(_) | None => TypedLogsError::SameName(name),
         });
@@ -338,7 +338,7 @@ fn sort_numbered_rows(rows: &mut Vec<TypedLogRow>) {
     let numbers: Vec<Option<u64>> = rows
         .iter()
         .zip(1..)
-        .map(|(row, row_number)| number_in(&row_name_or_default(row, row_number)))
+        .map(|(row, row_number)| parse_number_in_name(&row_name_or_default(row, row_number)))
         .collect();
     let is_numbered_from_one = (1..=rows.len() as u64).all(|id| numbers.contains(&Some(id)));
     if !is_numbered_from_one {
@@ -360,13 +360,17 @@ fn sort_numbered_rows(rows: &mut Vec<TypedLogRow>) {
 
 /// Infers the current term of each leader for which the user gave none.
 fn fill_in_leader_terms(rows: &mut [TypedLogRow]) {
-    let newest_entry = rows.iter().map(TypedLogRow::last).max().unwrap_or_default();
+    let newest_entry = rows
+        .iter()
+        .map(TypedLogRow::last_term_and_index)
+        .max()
+        .unwrap_or_default();
     let (newest_term, _) = newest_entry;
-    let has_one_leader = rows.iter().filter(|row| row.leads).count() == 1;
+    let has_one_leader = rows.iter().filter(|row| row.is_leader).count() == 1;
 
-    for leader in rows.iter_mut().filter(|row| row.leads && row.term.is_none()) {
+    for leader in rows.iter_mut().filter(|row| row.is_leader && row.term.is_none()) {
         // A sole leader that lacks the newest entry must have just won a later term.
-        let is_newly_elected = has_one_leader && leader.last() != newest_entry;
+        let is_newly_elected = has_one_leader && leader.last_term_and_index() != newest_entry;
         leader.term = Some(if is_newly_elected {
             newest_term + 1
         } else {

@@ -13,12 +13,13 @@ use ron::Options;
 use ron::extensions::Extensions;
 
 use super::shape::find_shape_arguments;
-use super::{ParseContext, commands_of};
+use super::{ParseContext, parse_cluster_commands};
 
 /// Returns a line that parses to exactly this command in the cluster, e.g. `crash S3`. If there is
 /// no such line, returns the command in RON.
-pub(crate) fn spelling_of(command: &Command, context: &ParseContext<'_>) -> String {
-    let parses_back = |line: &str| commands_of(line, context).is_ok_and(|parsed| parsed == [command.clone()]);
+pub(crate) fn unparse_command(command: &Command, context: &ParseContext<'_>) -> String {
+    let parses_back =
+        |line: &str| parse_cluster_commands(line, context).is_ok_and(|parsed| parsed == [command.clone()]);
 
     list_candidate_lines(command, context)
         .into_iter()
@@ -35,7 +36,11 @@ fn is_safe_in_lesson(line: &str) -> bool {
 
 /// Returns the line that sends a client request to `server` instead of the leader, e.g.
 /// `write S2 x=1`. Returns `None` for any other command.
-pub fn spell_request_at(request: &Command, server: NodeId, context: &ParseContext<'_>) -> Option<String> {
+pub fn format_request_to_server(
+    request: &Command,
+    server: NodeId,
+    context: &ParseContext<'_>,
+) -> Option<String> {
     let mut request = request.clone();
     match &mut request {
         Command::Propose { to, .. }

@@ -11,7 +11,7 @@ use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::Command;
 
 use super::arguments::ParseContext;
-use super::normalize::{ArgumentForm, reworded};
+use super::normalize::{ArgumentForm, normalize_arguments};
 use super::vocabulary::{CommandLookupEntry, CommandLookupError, CommandVocabulary};
 use crate::language::command_kind::CommandKind;
 
@@ -36,7 +36,7 @@ pub struct ClusterCommandSpec {
     /// The full syntax, with alternatives, and with optional arguments in brackets.
     pub syntax: &'static str,
     /// A one-sentence description of the effect.
-    pub what: &'static str,
+    pub description: &'static str,
     /// The kind of command that a homework task must permit for this verb to be allowed.
     pub kind: CommandKind,
     /// An example line for five servers with a leader other than S2. Some examples need an earlier
@@ -97,7 +97,7 @@ impl ClusterCommandSpec {
             aliases: &[],
             usage,
             syntax: usage,
-            what: description,
+            description,
             kind,
             example: name,
             form: ArgumentForm::Words,
@@ -114,7 +114,7 @@ impl ClusterCommandSpec {
     }
 
     /// Sets the form of the arguments, and an example line that has such arguments.
-    const fn like(self, form: ArgumentForm, example: &'static str) -> Self {
+    const fn with_form_and_example(self, form: ArgumentForm, example: &'static str) -> Self {
         Self {
             example,
             form,
@@ -128,7 +128,7 @@ impl ClusterCommandSpec {
             name: self.name,
             aliases: self.aliases,
             takes_text: self.form == ArgumentForm::Text,
-            has_prefixes: true,
+            allows_abbreviation: true,
         }
     }
 
@@ -139,12 +139,17 @@ impl ClusterCommandSpec {
 
     /// Parses the verb's arguments into commands, e.g. `2,3` or `2 and 3` for `crash`.
     pub fn parse(&self, arguments: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
-        self.read(arguments, context).map(|parsed| parsed.commands)
+        self.parse_and_normalize(arguments, context)
+            .map(|parsed| parsed.commands)
     }
 
     /// Like [`parse`](Self::parse), but also returns the normalized line if the arguments are not
     /// in standard syntax, e.g. `crash 2,3` for `2 and 3`.
-    pub fn read(&self, arguments: &str, context: &ParseContext<'_>) -> Result<ParsedCommands, String> {
+    pub fn parse_and_normalize(
+        &self,
+        arguments: &str,
+        context: &ParseContext<'_>,
+    ) -> Result<ParsedCommands, String> {
         // Try the arguments as typed first, so that normalizing never changes a valid line.
         let original_error = match self.parse_standard_syntax(arguments, context) {
             Ok(commands) => {
@@ -157,8 +162,8 @@ impl ClusterCommandSpec {
         };
 
         // Normalize the arguments and try again. This may also select another verb.
-        let (verb_name, new_arguments) = reworded(self, arguments, context)?;
-        let verb = verb_called(verb_name).expect("arguments are reworded only for verbs that exist");
+        let (verb_name, new_arguments) = normalize_arguments(self, arguments, context)?;
+        let verb = find_verb_by_name(verb_name).expect("arguments are reworded only for verbs that exist");
         match verb.parse_standard_syntax(&new_arguments, context) {
             Ok(commands) => Ok(ParsedCommands {
                 commands,
@@ -198,17 +203,17 @@ pub fn verbs() -> impl Iterator<Item = &'static ClusterCommandSpec> {
 }
 
 /// Returns the verb with this name or alias.
-pub fn verb_called(name: &str) -> Option<&'static ClusterCommandSpec> {
+pub fn find_verb_by_name(name: &str) -> Option<&'static ClusterCommandSpec> {
     verbs().find(|verb| verb.names().any(|candidate| is_same_name(candidate, name)))
 }
 
 /// Splits a line into its verb and its arguments, and resolves aliases, prefixes and synonyms. For
 /// example, `shut down 2` yields the verb `crash` and the arguments `2`.
-pub fn verb_in(
+pub fn parse_verb_and_arguments(
     line: &str,
     vtable: &'static MachineVtable,
 ) -> Result<(&'static ClusterCommandSpec, String), CommandLookupError> {
-    let line = CommandVocabulary::of_verbs(vtable).read(line)?;
-    let verb = verb_called(line.name).expect("this vocabulary has only verbs");
+    let line = CommandVocabulary::for_cluster_commands(vtable).resolve_line(line)?;
+    let verb = find_verb_by_name(line.name).expect("this vocabulary has only verbs");
     Ok((verb, line.arguments))
 }

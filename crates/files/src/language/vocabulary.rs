@@ -4,11 +4,11 @@
 
 use std::fmt;
 
-use raft_play_syntax::__private::{is_same_name, name_begins_with, plain};
+use raft_play_syntax::__private::{is_same_name, name_begins_with, normalize_name};
 use raft_play_syntax::nearest::nearest;
 use raft_simulator::__private::MachineVtable;
 
-use super::command_in;
+use super::split_command_and_arguments;
 use super::synonyms::{CommandSynonym, SYNONYMS, SynonymMatch};
 use super::verbs::verbs;
 use crate::notation::scalar::brief;
@@ -26,7 +26,7 @@ pub struct CommandLookupEntry {
     /// True if the argument is free text, which is never rewritten.
     pub takes_text: bool,
     /// True if the names can be abbreviated to a unique prefix.
-    pub has_prefixes: bool,
+    pub allows_abbreviation: bool,
 }
 
 impl CommandLookupEntry {
@@ -44,7 +44,7 @@ pub struct CommandVocabulary {
     /// Additional synonyms for this vocabulary. They take precedence over the shared ones.
     pub synonyms: &'static [CommandSynonym],
     /// Names of commands in other vocabularies. They are not accepted as abbreviations in this one.
-    pub reserved: &'static [&'static str],
+    pub reserved_names: &'static [&'static str],
     /// The state machine. Only the key-value store has `set` and `get`.
     pub machine_vtable: &'static MachineVtable,
 }
@@ -118,26 +118,26 @@ fn format_unknown_command_hint(similar_name: Option<&str>) -> String {
 
 impl CommandVocabulary {
     /// Creates the vocabulary that has only the commands for a cluster, and none for the screen.
-    pub fn of_verbs(vtable: &'static MachineVtable) -> Self {
+    pub fn for_cluster_commands(vtable: &'static MachineVtable) -> Self {
         Self {
             lookup_entries: verbs().map(super::ClusterCommandSpec::lookup_entry).collect(),
             synonyms: &[],
             // On the screen, `open` opens a save. It must not mean `open-session` in a file.
-            reserved: &["open"],
+            reserved_names: &["open"],
             machine_vtable: vtable,
         }
     }
 
     /// Returns the command with this name or alias.
-    pub fn called(&self, word: &str) -> Option<&CommandLookupEntry> {
+    pub fn find_by_name(&self, word: &str) -> Option<&CommandLookupEntry> {
         self.lookup_entries
             .iter()
             .find(|entry| entry.names().any(|name| is_same_name(name, word)))
     }
 
     /// Returns the command with this name, alias or unique prefix.
-    pub fn find(&self, word: &str) -> Result<&CommandLookupEntry, CommandLookupError> {
-        if let Some(entry) = self.called(word) {
+    pub fn find_by_name_or_prefix(&self, word: &str) -> Result<&CommandLookupEntry, CommandLookupError> {
+        if let Some(entry) = self.find_by_name(word) {
             return Ok(entry);
         }
 
@@ -146,7 +146,7 @@ impl CommandVocabulary {
             [entry] => Ok(entry),
             [] => Err(CommandLookupError::Unknown {
                 word: word.to_owned(),
-                near: self.nearest(word),
+                near: self.suggest_command(word),
             }),
             [..] => Err(CommandLookupError::Ambiguous {
                 word: word.to_owned(),
@@ -157,31 +157,31 @@ impl CommandVocabulary {
 
     /// Returns all commands whose name or alias can be abbreviated to `prefix`.
     fn find_all_by_prefix(&self, prefix: &str) -> Vec<&CommandLookupEntry> {
-        let normalized_prefix = plain(prefix);
-        if normalized_prefix.is_empty() || self.reserved.contains(&normalized_prefix.as_str()) {
+        let normalized_prefix = normalize_name(prefix);
+        if normalized_prefix.is_empty() || self.reserved_names.contains(&normalized_prefix.as_str()) {
             return Vec::new();
         }
 
         self.lookup_entries
             .iter()
-            .filter(|entry| entry.has_prefixes)
+            .filter(|entry| entry.allows_abbreviation)
             .filter(|entry| entry.names().any(|name| name_begins_with(name, prefix)))
             .collect()
     }
 
     /// Suggests a command for an unknown word, e.g. `crash` for `crsh`.
-    pub fn nearest(&self, word: &str) -> Option<&'static str> {
+    pub fn suggest_command(&self, word: &str) -> Option<&'static str> {
         let word = word.to_lowercase();
 
         // The word may be the keyword of a synonym.
-        if let Some(name) = self.meant_by(&word).first().copied() {
+        if let Some(name) = self.find_commands_by_keyword(&word).first().copied() {
             return Some(name);
         }
 
         // Or it may be a misspelled name or alias.
         let all_names = self.lookup_entries.iter().flat_map(CommandLookupEntry::names);
         if let Some(similar_name) = nearest(&word, all_names)
-            && let Some(entry) = self.called(similar_name)
+            && let Some(entry) = self.find_by_name(similar_name)
         {
             return Some(entry.name);
         }
@@ -189,18 +189,18 @@ impl CommandVocabulary {
         // Or it may be a misspelled keyword of a synonym.
         let all_keywords = self.all_synonyms().flat_map(CommandSynonym::keywords);
         let similar_keyword = nearest(&word, all_keywords)?;
-        self.meant_by(similar_keyword).first().copied()
+        self.find_commands_by_keyword(similar_keyword).first().copied()
     }
 
     /// Returns the names of the commands that have a synonym with this keyword, the most likely
     /// command first.
-    pub fn meant_by(&self, word: &str) -> Vec<&'static str> {
+    pub fn find_commands_by_keyword(&self, word: &str) -> Vec<&'static str> {
         // The earlier the word stands among a synonym's keywords, the better its command ranks.
         let mut ranked_names = Vec::new();
         for synonym in self.all_synonyms() {
             if let Some(rank) = synonym.keywords().position(|keyword| is_same_name(keyword, word))
-                && let Some(command_name) = synonym.command()
-                && let Some(entry) = self.called(command_name)
+                && let Some(command_name) = synonym.command_name()
+                && let Some(entry) = self.find_by_name(command_name)
             {
                 ranked_names.push((rank, entry.name));
             }
@@ -211,10 +211,10 @@ impl CommandVocabulary {
     }
 
     /// Returns the keywords of a command's synonyms. This is the inverse of
-    /// [`meant_by`](Self::meant_by).
-    pub fn synonyms_of(&self, command_name: &str) -> impl Iterator<Item = &'static str> {
+    /// [`find_commands_by_keyword`](Self::find_commands_by_keyword).
+    pub fn list_synonym_keywords(&self, command_name: &str) -> impl Iterator<Item = &'static str> {
         self.all_synonyms()
-            .filter(move |synonym| synonym.command() == Some(command_name))
+            .filter(move |synonym| synonym.command_name() == Some(command_name))
             .flat_map(CommandSynonym::keywords)
     }
 
@@ -224,12 +224,12 @@ impl CommandVocabulary {
 
     /// Resolves a typed line to a command's main name and its arguments. For example, `kill 2` and
     /// `please shut down 2.` both become `crash 2`.
-    pub fn read(&self, typed_line: &str) -> Result<CanonicalLine, CommandLookupError> {
+    pub fn resolve_line(&self, typed_line: &str) -> Result<CanonicalLine, CommandLookupError> {
         let line = strip_preambles(typed_line.trim());
 
         // A command that takes free text keeps it unchanged. No synonym may match `save to disk`.
-        let (first_word, arguments) = command_in(line);
-        if let Ok(entry) = self.find(first_word)
+        let (first_word, arguments) = split_command_and_arguments(line);
+        if let Ok(entry) = self.find_by_name_or_prefix(first_word)
             && entry.takes_text
         {
             return Ok(CanonicalLine::new(entry, arguments));
@@ -247,8 +247,8 @@ impl CommandVocabulary {
                     return Err(CommandLookupError::OtherMachine(line.to_owned()));
                 }
             };
-            let (name, arguments) = command_in(&translated_line);
-            if let Some(entry) = self.called(name) {
+            let (name, arguments) = split_command_and_arguments(&translated_line);
+            if let Some(entry) = self.find_by_name(name) {
                 return Ok(CanonicalLine {
                     is_translated: true,
                     ..CanonicalLine::new(entry, arguments)
@@ -257,8 +257,8 @@ impl CommandVocabulary {
         }
 
         // Otherwise the first word must be a name, an alias or a unique prefix.
-        let (first_word, arguments) = command_in(&cleaned_line);
-        let entry = self.find(first_word)?;
+        let (first_word, arguments) = split_command_and_arguments(&cleaned_line);
+        let entry = self.find_by_name_or_prefix(first_word)?;
         Ok(CanonicalLine::new(entry, arguments))
     }
 }
@@ -267,7 +267,7 @@ impl CommandVocabulary {
 fn strip_preambles(mut line: &str) -> &str {
     for preamble in PREAMBLES {
         // Leave a proposal unchanged: `cfg.x=1` sets the key `cfg.x`.
-        let (command_word, _) = command_in(line);
+        let (command_word, _) = split_command_and_arguments(line);
         if command_word != "propose" {
             line = line.strip_prefix(preamble).unwrap_or(line).trim_start();
         }

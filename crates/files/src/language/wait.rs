@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_consensus::types::VirtualTime;
 
 use super::condition::Condition;
-use super::{ParseContext, condition_with_names};
+use super::{ParseContext, format_condition_with_names};
 use crate::notation::scalar::brief;
 use crate::notation::seconds;
 
@@ -28,26 +28,26 @@ pub enum WaitCommand {
 
 impl WaitCommand {
     /// Parses the text after `until`, e.g. `S2 leads`.
-    pub fn until(text: &str, context: &ParseContext<'_>) -> Result<Self, String> {
+    pub fn parse_until(text: &str, context: &ParseContext<'_>) -> Result<Self, String> {
         // For `until 2s`, suggest the equivalent `wait` command.
-        if let Ok(wait) = Self::time(text) {
+        if let Ok(wait) = Self::parse_wait(text) {
             return Err(format!("`{text}` is no condition. Write: {wait}"));
         }
 
-        Condition::typed(text, |word| context.node_called(word))
+        Condition::parse_typed(text, |word| context.find_node_by_custom_name(word))
             .map(Self::Until)
             .map_err(|error| error.to_string())
     }
 
     /// Returns the line that a user would type, e.g. `wait 300ms` or `until Bob leads`. Returns
     /// `None` if custom server names would give that line another meaning.
-    pub(crate) fn spelled(&self, context: &ParseContext<'_>) -> Option<String> {
+    pub(crate) fn to_command_line(&self, context: &ParseContext<'_>) -> Option<String> {
         let Self::Until(condition) = self else {
             return Some(self.to_string());
         };
 
-        let condition_text = condition_with_names(condition, &context.names.names_for_commands());
-        let reparsed = Self::until(&condition_text, context).ok()?;
+        let condition_text = format_condition_with_names(condition, &context.names.names_for_commands());
+        let reparsed = Self::parse_until(&condition_text, context).ok()?;
         if reparsed != *self {
             return None;
         }
@@ -55,7 +55,7 @@ impl WaitCommand {
     }
 
     /// Parses the text after `wait`: `300ms`, `1.5s` or `3 events`.
-    pub fn time(text: &str) -> Result<Self, String> {
+    pub fn parse_wait(text: &str) -> Result<Self, String> {
         let unit_start = text.find(char::is_alphabetic).unwrap_or(text.len());
         let (number, unit) = text.split_at(unit_start);
         let number = number.trim();
@@ -100,7 +100,7 @@ impl fmt::Display for WaitCommand {
 }
 
 /// Parses the text after `seed`, e.g. `7`.
-pub fn seed(text: &str) -> Result<u64, String> {
+pub fn parse_seed(text: &str) -> Result<u64, String> {
     text.parse().map_err(|_| {
         format!(
             "`{}` is not a seed. Write a whole number, as in: seed 7",

@@ -4,7 +4,7 @@ use raft_consensus::types::{NodeId, Term};
 use raft_simulator::playground::{ClusterView, TimedCommand};
 
 use super::Step;
-use crate::language::condition::{Condition, Watch, latest_leader};
+use crate::language::condition::{Condition, Watch, find_latest_leader};
 
 /// Follows the user through the steps, and decides when a waiting step is done.
 #[derive(Clone, Debug, Default)]
@@ -30,7 +30,7 @@ impl Guide {
     /// Records the cluster's latest leader, so that a later step can refer to it even after it has
     /// crashed.
     pub fn look(&mut self, cluster: &ClusterView) {
-        self.latest_leader = latest_leader(cluster).max(self.latest_leader);
+        self.latest_leader = find_latest_leader(cluster).max(self.latest_leader);
     }
 
     /// Returns true if the current step waits for something that has not happened yet.
@@ -64,7 +64,7 @@ impl Guide {
     }
 
     fn begin_step(&mut self, step: &Step, step_index: usize, command_count: usize) {
-        let new_watch = |condition| Watch::new(condition).led_by(self.latest_leader);
+        let new_watch = |condition| Watch::new(condition).with_latest_leader(self.latest_leader);
         self.watch = step.until.clone().map(new_watch);
         self.step_index = Some(step_index);
         self.commands_before_step = command_count;
@@ -92,7 +92,7 @@ impl Guide {
 }
 
 /// Returns the condition that the current step waits for, unless an event has already met it.
-pub fn watches(guide: &Guide) -> Option<&Condition> {
+pub fn awaited_condition(guide: &Guide) -> Option<&Condition> {
     if guide.is_step_finished {
         return None;
     }
@@ -101,7 +101,7 @@ pub fn watches(guide: &Guide) -> Option<&Condition> {
 
 /// Checks the current step's condition after an event, and returns true if the step is finished. In
 /// that case, the next call of [`Guide::follow`] returns true as well.
-pub fn is_step_over(guide: &mut Guide, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
+pub fn check_step_finished(guide: &mut Guide, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
     guide.check_condition(cluster, commands);
     guide.is_step_finished
 }

@@ -71,14 +71,19 @@ impl LectureNoteFile {
     /// and a condition with custom server names.
     pub(super) fn into_note_and_commands(self) -> (LectureNote, Vec<StoredCommand>) {
         let StoredCommands(stored_commands) = self.commands;
-        let serialized_commands = stored_commands.iter().filter_map(StoredCommand::released);
+        let serialized_commands = stored_commands
+            .iter()
+            .filter_map(StoredCommand::as_serialized_command);
 
         let note = LectureNote {
             show: self.show,
             say: self.say,
             again: self.again,
             commands: serialized_commands.cloned().collect(),
-            until: self.until.as_ref().and_then(WrittenCondition::usual),
+            until: self
+                .until
+                .as_ref()
+                .and_then(WrittenCondition::resolve_with_usual_names),
             for_ms: self.for_ms,
             then: self.then,
         };
@@ -107,7 +112,7 @@ impl TryFrom<LectureNoteFile> for LectureNote {
         // A standalone note has no cluster, so its condition must use the default server names.
         if let Some(until) = &file.until {
             until
-                .named(ServerNameResolver::usual())
+                .resolve_with_names(ServerNameResolver::without_custom_names())
                 .map_err(|error| error.to_string())?;
         }
 
@@ -115,14 +120,14 @@ impl TryFrom<LectureNoteFile> for LectureNote {
         let (note, stored_commands) = file.into_note_and_commands();
         let has_typed_commands = note.commands.len() < stored_commands.len();
         if has_typed_commands {
-            return Err(NEEDS_SCENE.to_owned());
+            return Err(TYPED_COMMAND_NEEDS_SCENE_ERROR.to_owned());
         }
         Ok(note)
     }
 }
 
 /// Error message for a note that has typed commands, but no cluster to resolve them in.
-pub(crate) const NEEDS_SCENE: &str = "only the notes of a scene can have this `do`";
+pub(crate) const TYPED_COMMAND_NEEDS_SCENE_ERROR: &str = "only the notes of a scene can have this `do`";
 
 #[expect(
     clippy::trivially_copy_pass_by_ref,

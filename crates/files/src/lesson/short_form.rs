@@ -11,7 +11,7 @@ use serde::{Deserialize, Deserializer};
 /// `(text: "Who wins?", answer: "S3")`.
 ///
 /// `expected` describes both forms, for the error message about any other input.
-pub(crate) fn text_or_fields<'de, T, Fields: Deserialize<'de>, D: Deserializer<'de>>(
+pub(crate) fn deserialize_text_or_fields<'de, T, Fields: Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
     expected: &'static str,
     from_text: impl FnOnce(&str) -> Result<T, String>,

@@ -4,8 +4,8 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::CommandKind;
-use super::lecture_note::{LectureNote, LectureNoteFile, NEEDS_SCENE};
-use super::short_form::text_or_fields;
+use super::lecture_note::{LectureNote, LectureNoteFile, TYPED_COMMAND_NEEDS_SCENE_ERROR};
+use super::short_form::deserialize_text_or_fields;
 use crate::language::condition::{Condition, ConditionError, WrittenCondition};
 use crate::language::{ServerNameResolver, StoredCommand};
 
@@ -150,10 +150,10 @@ impl<'de> Deserialize<'de> for Step {
         let mut file = StepFile::deserialize(deserializer)?;
 
         // A standalone step has no cluster, so it can't use custom server names or typed commands.
-        file.name_servers(ServerNameResolver::usual())
+        file.resolve_server_names(ServerNameResolver::without_custom_names())
             .map_err(serde::de::Error::custom)?;
-        if file.is_typed() {
-            return Err(serde::de::Error::custom(NEEDS_SCENE));
+        if file.has_typed_commands() {
+            return Err(serde::de::Error::custom(TYPED_COMMAND_NEEDS_SCENE_ERROR));
         }
         Ok(file.step)
     }
@@ -192,7 +192,10 @@ impl StepFile {
         let mut step_file = Self::from(Step {
             text: fields.text,
             answer: fields.answer,
-            until: fields.until.as_ref().and_then(WrittenCondition::usual),
+            until: fields
+                .until
+                .as_ref()
+                .and_then(WrittenCondition::resolve_with_usual_names),
             lecture: None,
             is_current: fields.current,
             shows_commits: fields.shows_commits,
@@ -209,22 +212,27 @@ impl StepFile {
     }
 
     /// Resolves the server names in the written conditions, and stores the results in the step.
-    pub(crate) fn name_servers(&mut self, names: ServerNameResolver<'_>) -> Result<(), ConditionError> {
+    pub(crate) fn resolve_server_names(
+        &mut self,
+        names: ServerNameResolver<'_>,
+    ) -> Result<(), ConditionError> {
         if let Some(condition) = &self.conditions.on_screen {
-            self.step.until = Some(condition.named(names)?);
+            self.step.until = Some(condition.resolve_with_names(names)?);
         }
         if let Some(condition) = &self.conditions.in_lecture
             && let Some(note) = &mut self.step.lecture
         {
-            note.until = Some(condition.named(names)?);
+            note.until = Some(condition.resolve_with_names(names)?);
         }
         Ok(())
     }
 
     /// True if the lecture note has a typed command, e.g. `"crash leader"`, whose meaning depends
     /// on the cluster.
-    pub(crate) fn is_typed(&self) -> bool {
-        self.orders.iter().any(|command| command.released().is_none())
+    pub(crate) fn has_typed_commands(&self) -> bool {
+        self.orders
+            .iter()
+            .any(|command| command.as_serialized_command().is_none())
     }
 }
 
@@ -242,6 +250,6 @@ impl<'de> Deserialize<'de> for StepFile {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let expected = "a note: a text, or (text: \"…\", answer: \"…\"), or (text: \"…\", until: \"…\")";
         let from_text = |text: &str| Ok(Self::from(Step::from(text)));
-        text_or_fields(deserializer, expected, from_text, Self::from_fields)
+        deserialize_text_or_fields(deserializer, expected, from_text, Self::from_fields)
     }
 }

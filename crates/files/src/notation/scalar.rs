@@ -25,7 +25,7 @@ pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 
 /// Serializes an optional value without `Some`, which RON would add to raw numbers.
 #[expect(clippy::ref_option, reason = "serde requires this signature")]
-pub(crate) fn plain<T: Serialize, S: Serializer>(
+pub(crate) fn serialize_without_some<T: Serialize, S: Serializer>(
     value: &Option<T>,
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
@@ -43,15 +43,15 @@ pub(crate) fn plain<T: Serialize, S: Serializer>(
 pub struct Seconds(VirtualTime);
 
 impl Seconds {
-    pub(crate) const fn at(time: VirtualTime) -> Self {
+    pub(crate) const fn from_time(time: VirtualTime) -> Self {
         Self(time)
     }
 
-    pub(crate) fn of(duration: Duration) -> Self {
+    pub(crate) fn from_duration(duration: Duration) -> Self {
         Self(VirtualTime::default().after(duration))
     }
 
-    pub(crate) const fn instant(self) -> VirtualTime {
+    pub(crate) const fn to_virtual_time(self) -> VirtualTime {
         self.0
     }
 
@@ -100,7 +100,7 @@ impl Serialize for Milliseconds {
 
         // Scale up to reuse the format of seconds: 1.5 ms becomes `1.5`, and 2 ms becomes `2`.
         let scaled_time = VirtualTime::from_nanos(nanos.saturating_mul(MILLIS_PER_SECOND));
-        let text = seconds::text(scaled_time);
+        let text = seconds::format_seconds(scaled_time);
         let text = text.strip_suffix(".0").unwrap_or(&text);
 
         let raw_number = RawValue::from_boxed_ron(text.into()).map_err(S::Error::custom)?;
@@ -169,7 +169,7 @@ impl<T, const MAX_LEN: usize> IntoIterator for List<T, MAX_LEN> {
 
 impl<T, const MAX_LEN: usize> List<T, MAX_LEN> {
     /// Returns an error if the list is too long to be deserialized again.
-    pub(crate) fn check(&self) -> Result<(), String> {
+    pub(crate) fn check_length(&self) -> Result<(), String> {
         if self.0.len() > MAX_LEN {
             return Err(format_list_too_long_error(MAX_LEN));
         }
@@ -179,7 +179,7 @@ impl<T, const MAX_LEN: usize> List<T, MAX_LEN> {
 
 impl<T: Serialize, const MAX_LEN: usize> Serialize for List<T, MAX_LEN> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.check().map_err(S::Error::custom)?;
+        self.check_length().map_err(S::Error::custom)?;
         self.0.serialize(serializer)
     }
 }
@@ -345,7 +345,7 @@ impl From<TraceHash> for String {
 /// breaks are kept.
 pub fn neutralised(text: &str) -> String {
     let replace_if_unsafe = |character: char| {
-        if is_unsafe(character) {
+        if is_unsafe_to_print(character) {
             char::REPLACEMENT_CHARACTER
         } else {
             character
@@ -356,11 +356,11 @@ pub fn neutralised(text: &str) -> String {
 
 /// True for control characters, and for characters that are invisible or change the direction of
 /// text. A line break is allowed.
-pub(crate) fn is_unsafe(character: char) -> bool {
-    character != '\n' && (is_hidden(character) || is_variation(character))
+pub(crate) fn is_unsafe_to_print(character: char) -> bool {
+    character != '\n' && (is_hidden(character) || is_variation_selector(character))
 }
 
 /// True for variation selectors, which are invisible but harmless.
-pub(crate) fn is_variation(character: char) -> bool {
+pub(crate) fn is_variation_selector(character: char) -> bool {
     matches!(character, '\u{fe00}'..='\u{fe0f}' | '\u{e0100}'..='\u{e01ef}')
 }

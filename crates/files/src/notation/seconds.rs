@@ -11,7 +11,7 @@ const NANOS_PER_SECOND: u64 = 1_000_000_000;
 const DECIMALS: usize = 9;
 
 /// Formats a time in seconds, with at least one decimal and no exponent, e.g. `12.402` or `12.0`.
-pub(crate) fn text(time: VirtualTime) -> String {
+pub(crate) fn format_seconds(time: VirtualTime) -> String {
     let whole_seconds = time.nanos() / NANOS_PER_SECOND;
     let subsecond_nanos = time.nanos() % NANOS_PER_SECOND;
 
@@ -67,7 +67,7 @@ pub(super) fn excerpt_for_error(text: &str) -> String {
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde requires this signature")]
 pub(crate) fn serialize<S: Serializer>(time: &VirtualTime, serializer: S) -> Result<S::Ok, S::Error> {
     // Write the digits as raw RON, because an `f64` would lose nanoseconds.
-    let raw_number = RawValue::from_boxed_ron(text(*time).into()).map_err(S::Error::custom)?;
+    let raw_number = RawValue::from_boxed_ron(format_seconds(*time).into()).map_err(S::Error::custom)?;
     raw_number.serialize(serializer)
 }
 
@@ -111,7 +111,7 @@ mod tests {
         #[test]
         fn times_survive_writing_and_reading(nanos: u64) {
             let time = VirtualTime::from_nanos(nanos);
-            prop_assert_eq!(parse(&text(time)), Ok(time));
+            prop_assert_eq!(parse(&format_seconds(time)), Ok(time));
         }
     }
 }

@@ -3,8 +3,8 @@
 use raft_consensus::types::VirtualTime;
 
 use super::{ALL_EVENTS, PlayableCluster};
+use crate::language::awaited_clock_time;
 use crate::language::condition::{ChangeLevel, Condition, Watch};
-use crate::language::time_of;
 
 #[derive(Clone, Debug)]
 pub(super) enum PlaybackGoal {
@@ -43,10 +43,10 @@ impl PlaybackGoal {
         ignored_commands: usize,
     ) -> Self {
         let condition = watch.as_ref().map(Watch::condition);
-        let min_change_level = condition.map_or(ChangeLevel::Message, Condition::least_news);
+        let min_change_level = condition.map_or(ChangeLevel::Message, Condition::min_relevant_change_level);
 
         // A condition such as `time 2 s` can't be met before the time that it names.
-        let time_in_condition = condition.and_then(time_of).unwrap_or_default();
+        let time_in_condition = condition.and_then(awaited_clock_time).unwrap_or_default();
 
         Self::Condition(Box::new(AwaitedCondition {
             watch,
@@ -121,7 +121,7 @@ impl PlaybackGoal {
     pub(super) fn check_reached(&mut self, cluster: &mut impl PlayableCluster) -> bool {
         let is_reached = match self {
             Self::Moment { time, event_count } => {
-                cluster.now() >= *time && !cluster.is_due_before(*time, *event_count)
+                cluster.now() >= *time && !cluster.has_event_before_moment(*time, *event_count)
             }
             Self::Events { remaining } => *remaining == 0,
             Self::Condition(awaited) => awaited.check_condition(cluster),
@@ -151,7 +151,7 @@ impl AwaitedCondition {
 
         let view = cluster.snapshot();
         let new_commands = cluster
-            .commands()
+            .executed_commands()
             .get(self.ignored_commands..)
             .unwrap_or_default();
         watch.is_met(&view, new_commands)

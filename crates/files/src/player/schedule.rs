@@ -29,7 +29,7 @@ impl CommandSchedule {
     }
 
     /// Schedules more commands. They run after existing commands that have the same moment.
-    pub fn add(&mut self, commands: &[TimedCommand]) {
+    pub fn add_commands(&mut self, commands: &[TimedCommand]) {
         self.commands.extend(commands.iter().cloned());
         self.commands
             .make_contiguous()
@@ -37,7 +37,7 @@ impl CommandSchedule {
     }
 
     /// Returns the pending commands.
-    pub fn commands(&self) -> impl Iterator<Item = &TimedCommand> {
+    pub fn pending_commands(&self) -> impl Iterator<Item = &TimedCommand> {
         self.commands.iter()
     }
 
@@ -60,7 +60,7 @@ impl CommandSchedule {
     }
 
     /// Returns the number of events and scheduled commands that were executed at the current time.
-    pub fn carried_out<M: Inspect + Default>(&self, world: &World<M>) -> u32 {
+    pub fn executed_event_count_at_current_time<M: Inspect + Default>(&self, world: &World<M>) -> u32 {
         let commands_at_current_time = if self.last_taken_at == world.now() {
             self.taken_count
         } else {
@@ -71,12 +71,12 @@ impl CommandSchedule {
 
     /// If the next command is due before the world's next event, advances time to the command and
     /// removes it from the queue. The caller must execute the returned command.
-    pub fn take_due<M: Inspect + Default>(&mut self, world: &mut World<M>) -> Option<TimedCommand> {
+    pub fn take_due_command<M: Inspect + Default>(&mut self, world: &mut World<M>) -> Option<TimedCommand> {
         let command = self.peek_reachable_command(world)?;
         if world.is_halted() {
             return None;
         }
-        let has_earlier_event = PlayableCluster::is_due_before(world, command.at, command.after);
+        let has_earlier_event = PlayableCluster::has_event_before_moment(world, command.at, command.after);
         if has_earlier_event {
             return None;
         }

@@ -12,25 +12,25 @@ pub trait PlayableCluster {
     fn now(&self) -> VirtualTime;
 
     /// Returns the number of events that were executed at the current time.
-    fn carried_out(&self) -> u32;
+    fn executed_event_count_at_current_time(&self) -> u32;
 
     /// Returns the time of the next event, or `None` if nothing is scheduled.
     fn next_event_at(&self) -> Option<VirtualTime>;
 
     /// Executes the next event. Returns false if that is impossible.
-    fn step(&mut self) -> bool;
+    fn execute_next_event(&mut self) -> bool;
 
     /// Advances the clock to `time`. No event may be scheduled before `time`.
-    fn move_to(&mut self, time: VirtualTime);
+    fn advance_clock_to(&mut self, time: VirtualTime);
 
     /// Executes a command now.
-    fn command(&mut self, command: Command) -> Result<(), CommandError>;
+    fn execute_command(&mut self, command: Command) -> Result<(), CommandError>;
 
     /// True if a violation has stopped time.
     fn is_halted(&self) -> bool;
 
     /// Lets time continue after a violation.
-    fn go_on(&mut self);
+    fn resume_after_violation(&mut self);
 
     /// Returns the current state.
     fn snapshot(&mut self) -> ClusterView;
@@ -41,19 +41,23 @@ pub trait PlayableCluster {
     }
 
     /// Returns the commands executed so far. The default is for clusters that don't record them.
-    fn commands(&self) -> &[TimedCommand] {
+    fn executed_commands(&self) -> &[TimedCommand] {
         &[]
     }
 
     /// Returns how much the last event can have changed. Most conditions need no check after a
     /// minor event, such as a delivered message.
-    fn news(&self) -> ChangeLevel {
+    fn last_event_change_level(&self) -> ChangeLevel {
         ChangeLevel::Anything
     }
 
     /// True if the next event is before `time`, or among the first `event_count` events at `time`.
-    fn is_due_before(&self, time: VirtualTime, event_count: u32) -> bool {
-        let executed_at_time = if self.now() == time { self.carried_out() } else { 0 };
+    fn has_event_before_moment(&self, time: VirtualTime, event_count: u32) -> bool {
+        let executed_at_time = if self.now() == time {
+            self.executed_event_count_at_current_time()
+        } else {
+            0
+        };
         let Some(next_event_time) = self.next_event_at() else {
             return false;
         };
@@ -67,7 +71,7 @@ impl<M: Inspect + Default> PlayableCluster for World<M> {
         World::now(self)
     }
 
-    fn carried_out(&self) -> u32 {
+    fn executed_event_count_at_current_time(&self) -> u32 {
         self.carried_out()
     }
 
@@ -75,15 +79,15 @@ impl<M: Inspect + Default> PlayableCluster for World<M> {
         World::next_event_at(self)
     }
 
-    fn step(&mut self) -> bool {
+    fn execute_next_event(&mut self) -> bool {
         self.step()
     }
 
-    fn move_to(&mut self, time: VirtualTime) {
+    fn advance_clock_to(&mut self, time: VirtualTime) {
         self.run_into(time, 0);
     }
 
-    fn command(&mut self, command: Command) -> Result<(), CommandError> {
+    fn execute_command(&mut self, command: Command) -> Result<(), CommandError> {
         self.command(command)
     }
 
@@ -91,7 +95,7 @@ impl<M: Inspect + Default> PlayableCluster for World<M> {
         World::is_halted(self)
     }
 
-    fn go_on(&mut self) {
+    fn resume_after_violation(&mut self) {
         self.go_on();
     }
 

@@ -29,7 +29,7 @@ fn command_at(millis: u64, command: Command) -> TimedCommand {
 }
 
 fn player_until(text: &str) -> CommandPlayer {
-    CommandPlayer::until(text.parse().unwrap(), None, 0, at_millis(0))
+    CommandPlayer::until_condition(text.parse().unwrap(), None, 0, at_millis(0))
 }
 
 const S1: NodeId = NodeId::new(1);
@@ -40,12 +40,15 @@ fn reports_refused_command_and_then_resumes() {
         command_at(100, Command::Restart(S1)),
         command_at(700, Command::Crash(S1)),
     ];
-    let mut player = CommandPlayer::through(at_millis(1_000)).after(commands.clone());
+    let mut player = CommandPlayer::through_time(at_millis(1_000)).with_commands(commands.clone());
     let mut cluster = new_world();
     assert!(
         matches!(player.play(&mut cluster), PlayerStopReason::Refused(command, _) if command == commands[0])
     );
-    assert_eq!((cluster.now(), player.commands_left()), (at_millis(100), 1));
+    assert_eq!(
+        (cluster.now(), player.pending_command_count()),
+        (at_millis(100), 1)
+    );
     assert_eq!(player.play(&mut cluster), PlayerStopReason::Goal);
 
     let mut expected = new_world();
@@ -79,7 +82,7 @@ fn frames_and_interruptions_do_not_move_the_goal() {
         let mut player = player_until(text);
         let mut frame_millis = 0;
         while !player.is_done() {
-            player = player.up_to(at_millis(frame_millis));
+            player = player.with_time_limit(at_millis(frame_millis));
             if player.play_while(&mut framed, |_, _| false) == PlayerStopReason::Limit {
                 framed.run_until(at_millis(frame_millis));
                 frame_millis += 7;
@@ -94,7 +97,9 @@ fn frames_and_interruptions_do_not_move_the_goal() {
 fn stays_at_the_last_event_before_the_limit() {
     let mut world = new_world();
     assert_eq!(
-        player_until("term 9").up_to(at_millis(900)).play(&mut world),
+        player_until("term 9")
+            .with_time_limit(at_millis(900))
+            .play(&mut world),
         PlayerStopReason::Limit
     );
     assert!(world.now() <= at_millis(900) && world.next_event_at() > Some(at_millis(900)));
@@ -103,7 +108,7 @@ fn stays_at_the_last_event_before_the_limit() {
 #[test]
 fn counts_events_after_the_last_command() {
     let mut event_times = Vec::new();
-    let mut player = CommandPlayer::events(3).after([command_at(900, Command::Crash(S1))]);
+    let mut player = CommandPlayer::for_event_count(3).with_commands([command_at(900, Command::Crash(S1))]);
     player.play_while(&mut new_world(), |world, step| {
         if step == PlayerStep::Event {
             event_times.push(world.now());
@@ -120,7 +125,7 @@ fn counts_events_after_the_last_command() {
 fn stops_at_a_violation_only_if_asked() {
     let scene = Story::of(Rule::OneVotePerTerm).scene().unwrap().save;
     let restore_world = || World::<KeyValue>::restore(scene.image.clone(), HostKind::Inline, None).unwrap();
-    let player = CommandPlayer::through(at_millis(2_000)).after(scene.then.clone());
+    let player = CommandPlayer::through_time(at_millis(2_000)).with_commands(scene.then.clone());
 
     let mut stopped = restore_world();
     let stop = player.clone().stopping_at_violations(true).play(&mut stopped);
@@ -140,8 +145,8 @@ fn manual_mode_executes_commands_at_once_and_never_reaches_a_later_time() {
         command_at(500, Command::Crash(S1)),
     ];
     assert_eq!(
-        CommandPlayer::through(at_millis(900))
-            .after(commands)
+        CommandPlayer::through_time(at_millis(900))
+            .with_commands(commands)
             .play(&mut world),
         PlayerStopReason::Goal
     );

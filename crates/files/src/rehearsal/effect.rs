@@ -7,7 +7,7 @@ use raft_server::machine::Inspect;
 use raft_simulator::playground::{ClusterView, Command, Condition, NodeView, Requests, RoleView};
 
 use super::{Rehearsal, RehearsalError};
-use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, empty_link};
+use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, parse_link_without_messages};
 use crate::lesson::{self, CommandKind};
 use crate::player::{CommandPlayer, PlayableCluster};
 
@@ -77,7 +77,7 @@ fn is_next_event_election_timeout(cluster: &ClusterView, next_event_time: Virtua
 
 /// True for a command that the servers need time to act on, such as a write or an election. A fault
 /// or a setting takes effect immediately.
-pub(crate) fn takes_time(command: &Command) -> bool {
+pub(crate) fn has_delayed_effect(command: &Command) -> bool {
     use CommandKind::{Join, Propose, Read, Reconfigure, Retry, Session, Transfer};
 
     match command {
@@ -93,7 +93,7 @@ pub(crate) fn takes_time(command: &Command) -> bool {
 
 /// True if `command` must take full effect before the next line of its block runs. For example,
 /// readers expect `elect S1` to finish before `write x=1`.
-pub fn comes_first(command: &Command, next_kind: CommandKind) -> bool {
+pub fn must_finish_before_next(command: &Command, next_kind: CommandKind) -> bool {
     use CommandKind::{Deliver, Drop, Duplicate, Hold, Propose, Time};
 
     // Consecutive writes or elections start together. Two `elect` lines describe a split vote.
@@ -102,12 +102,12 @@ pub fn comes_first(command: &Command, next_kind: CommandKind) -> bool {
     // A line such as `drop` acts on the messages of `command`, so they must still be in flight.
     let next_acts_on_messages = matches!(next_kind, Drop | Hold | Deliver | Duplicate);
 
-    takes_time(command) && !is_concurrent && !next_acts_on_messages
+    has_delayed_effect(command) && !is_concurrent && !next_acts_on_messages
 }
 
 /// True if an election after a timeout counts as part of the effect of these commands, as it does
 /// after the leader crashes.
-pub fn awaits_elections<'a>(mut commands: impl Iterator<Item = &'a Command>) -> bool {
+pub fn effect_includes_elections<'a>(mut commands: impl Iterator<Item = &'a Command>) -> bool {
     // After a timer command such as `elect`, any further election is a separate matter.
     commands.all(|command| CommandKind::of(command) != CommandKind::Time)
 }
@@ -124,7 +124,11 @@ pub enum CommandPrerequisite {
 impl CommandPrerequisite {
     /// Returns the message that a command such as `drop 1>3` must wait for, because its link is
     /// still empty. Returns `None` if the command needs no message, or if one is in flight.
-    pub fn message(verb: &ClusterCommandSpec, arguments: &str, context: &ParseContext<'_>) -> Option<Self> {
+    pub fn for_message_in_flight(
+        verb: &ClusterCommandSpec,
+        arguments: &str,
+        context: &ParseContext<'_>,
+    ) -> Option<Self> {
         use CommandKind::{Deliver, Drop, Duplicate, Hold};
 
         let acts_on_message = matches!(verb.kind, Drop | Hold | Deliver | Duplicate);
@@ -132,22 +136,22 @@ impl CommandPrerequisite {
             return None;
         }
 
-        let (sender, receiver) = empty_link(arguments, context)?;
+        let (sender, receiver) = parse_link_without_messages(arguments, context)?;
         Some(Self::Message(sender, receiver))
     }
 
     /// Returns the command that waits until the prerequisite is met.
-    pub fn wait(self) -> WaitCommand {
+    pub fn to_wait_command(self) -> WaitCommand {
         let condition = match self {
             Self::Leader => "a leader".parse().expect("this is a condition"),
-            Self::Message(sender, receiver) => lesson::Condition::message(sender, receiver),
+            Self::Message(sender, receiver) => lesson::Condition::for_message_in_flight(sender, receiver),
         };
         WaitCommand::Until(condition)
     }
 }
 
 /// True if a typed line has the word `leader`, as in `crash leader`, but the cluster has no leader.
-pub fn misses_leader(line: &str, cluster: &ClusterView) -> bool {
+pub fn refers_to_missing_leader(line: &str, cluster: &ClusterView) -> bool {
     let mut words = line.split(|character: char| !character.is_alphabetic());
     let mentions_leader = words.any(|word| word == "leader");
     mentions_leader && cluster.leaders().is_empty()
@@ -155,7 +159,7 @@ pub fn misses_leader(line: &str, cluster: &ClusterView) -> bool {
 
 /// Returns how long to run after commands whose effect has no known end. This is long enough for an
 /// election to begin.
-pub fn usual_effect(cluster: &ClusterView) -> Duration {
+pub fn default_effect_duration(cluster: &ClusterView) -> Duration {
     cluster.settings.election_timeout.max() + cluster.settings.link.latency.max()
 }
 
@@ -166,7 +170,7 @@ pub fn usual_effect(cluster: &ClusterView) -> Duration {
 ///
 /// A change is only known to be the last one after a quiet period, so `execute_event` takes the
 /// cluster beyond the returned moment.
-pub fn end_of_effect<S: PlayableCluster, E>(
+pub fn find_moment_of_last_change<S: PlayableCluster, E>(
     cluster: &mut S,
     includes_elections: bool,
     count_requests: impl Fn(&mut S) -> Requests,
@@ -174,7 +178,7 @@ pub fn end_of_effect<S: PlayableCluster, E>(
 ) -> Result<(VirtualTime, u32), E> {
     let mut view = cluster.view_without_contents();
     let start_time = view.now;
-    let default_duration = usual_effect(&view);
+    let default_duration = default_effect_duration(&view);
     let quiet_period = (default_duration * TIMEOUTS_PER_QUIET_PERIOD).min(super::WAIT_MAX);
 
     // A minority campaigns forever. So terms and votes only count as changes if the search stops
@@ -190,7 +194,7 @@ pub fn end_of_effect<S: PlayableCluster, E>(
 
     let mut previous_state = capture_visible_state(&view, cluster);
     let mut last_change_time = cluster.now();
-    let mut last_change_event_count = cluster.carried_out();
+    let mut last_change_event_count = cluster.executed_event_count_at_current_time();
 
     while let Some(next_event_time) = cluster.next_event_at() {
         let has_settled = next_event_time > last_change_time.after(quiet_period);
@@ -214,28 +218,30 @@ pub fn end_of_effect<S: PlayableCluster, E>(
         if state != previous_state {
             previous_state = state;
             last_change_time = cluster.now();
-            last_change_event_count = cluster.carried_out();
+            last_change_event_count = cluster.executed_event_count_at_current_time();
         }
     }
     Ok((last_change_time, last_change_event_count))
 }
 
 impl<M: Inspect + Default> Rehearsal<M> {
-    /// Runs until the latest commands have taken full effect. See [`end_of_effect`].
-    pub(crate) fn settle(&mut self, includes_elections: bool) -> Result<(), RehearsalError> {
+    /// Runs until the latest commands have taken full effect. See [`find_moment_of_last_change`].
+    pub(crate) fn run_until_settled(&mut self, includes_elections: bool) -> Result<(), RehearsalError> {
         // Looking ahead needs a checkpoint to return to. Without one, run for a fixed duration.
-        let Some(checkpoint) = self.mark() else {
-            let default_duration = usual_effect(&self.world.snapshot());
-            return self.run_into(self.now().after(default_duration), 0);
+        let Some(checkpoint) = self.create_checkpoint() else {
+            let default_duration = default_effect_duration(&self.world.snapshot());
+            return self.run_to_moment(self.now().after(default_duration), 0);
         };
 
         // Run ahead to find the last change.
         let count_requests = |rehearsal: &mut Self| rehearsal.world.requests();
-        let execute_event = |rehearsal: &mut Self| rehearsal.play(CommandPlayer::events(1)).map(drop);
-        let (end_time, event_count) = end_of_effect(self, includes_elections, count_requests, execute_event)?;
+        let execute_event =
+            |rehearsal: &mut Self| rehearsal.play(CommandPlayer::for_event_count(1)).map(drop);
+        let (end_time, event_count) =
+            find_moment_of_last_change(self, includes_elections, count_requests, execute_event)?;
 
         // The search has overshot, so rewind and replay up to that change.
-        self.return_to(&checkpoint);
-        self.run_into(end_time, event_count)
+        self.restore_checkpoint(&checkpoint);
+        self.run_to_moment(end_time, event_count)
     }
 }

@@ -8,7 +8,7 @@ use raft_simulator::playground::{
 };
 
 use super::RehearsalError;
-use crate::language::condition::{Condition, Fact, has_entry};
+use crate::language::condition::{Condition, Fact, has_command_in_log};
 
 /// Lists the leaders, the candidates, differences between logs, and faults.
 ///
@@ -60,7 +60,7 @@ pub(super) fn summarize_cluster(cluster: &ClusterView, names: &ServerNames) -> S
 
 /// Builds the error for a wait that did not reach its condition. The error says that the condition
 /// is impossible, or describes the actual state, e.g. `x=1 is in no log, no server leads`.
-pub fn why_unmet(
+pub fn explain_unmet_condition(
     condition: Option<&Condition>,
     cluster: &ClusterView,
     names: &ServerNames,
@@ -115,7 +115,7 @@ pub(super) fn describe_refusal(record: &Record) -> Option<String> {
 fn describe_state_relevant_to(fact: &Fact, cluster: &ClusterView, names: &ServerNames) -> Option<String> {
     let description = match fact {
         Fact::Entry(command, _) => {
-            match format_matching_servers(cluster, names, |node| has_entry(node, command)) {
+            match format_matching_servers(cluster, names, |node| has_command_in_log(node, command)) {
                 Some(servers) => format!("{command} is in the log of {servers}"),
                 None => format!("{command} is in no log"),
             }

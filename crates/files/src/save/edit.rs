@@ -7,7 +7,7 @@ use raft_simulator::playground::{BacklogImage, Condition};
 
 use super::format::{EntryFile, NodeCountersFile, NodeFile, NodesFile, PayloadFile};
 use super::scalar::{List, TraceHash};
-use super::{Save, SaveError, save_of, to_file};
+use super::{Save, SaveError, to_file, validate_and_build_save};
 
 /// The new state of a server without a snapshot.
 #[derive(Clone, Debug)]
@@ -27,7 +27,7 @@ pub struct EditedServer {
 /// Everything that depends on the server's old state is dropped: the messages that it sent, its
 /// pending writes and requests, and a leader's replication progress for it.
 pub fn edited(save: &Save, server: &EditedServer, vtable: &MachineVtable) -> Result<Save, SaveError> {
-    let mut file = to_file::file_of(save, vtable);
+    let mut file = to_file::to_save_file(save, vtable);
 
     // No run has led to the new state.
     file.counters.records = 0;
@@ -43,7 +43,7 @@ pub fn edited(save: &Save, server: &EditedServer, vtable: &MachineVtable) -> Res
         _ => true,
     };
 
-    let NodesFile::Each(List(nodes)) = &mut file.nodes else {
+    let NodesFile::Listed(List(nodes)) = &mut file.nodes else {
         unreachable!("a written save lists its nodes");
     };
     let original_nodes = nodes.clone();
@@ -54,7 +54,7 @@ pub fn edited(save: &Save, server: &EditedServer, vtable: &MachineVtable) -> Res
             *node = apply_edit_to_node(std::mem::take(node), server, &original_nodes);
         }
     }
-    save_of(file, "", "the edited logs", vtable)
+    validate_and_build_save(file, "", "the edited logs", vtable)
 }
 
 /// Returns the edited node in the form of a handwritten save, so that loading derives its disk

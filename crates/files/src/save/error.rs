@@ -39,7 +39,7 @@ impl SyntaxError {
         } = &mut error.code
         {
             match struct_name.as_str() {
-                "Node" => *expected = NodeFile::WRITTEN_BY_HAND,
+                "Node" => *expected = NodeFile::HAND_WRITTEN_FIELDS,
                 "Save" => *expected = without_servers_alias(expected),
                 _ => {}
             }

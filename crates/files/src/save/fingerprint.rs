@@ -14,7 +14,7 @@ use crate::digest::number_below;
 pub struct Fingerprint(u64);
 
 impl Fingerprint {
-    pub(crate) fn of_text(text: &str) -> Self {
+    pub(crate) fn from_text(text: &str) -> Self {
         Self(number_below(1 << 32, text))
     }
 
@@ -64,6 +64,6 @@ impl Fingerprint {
             }
         }
 
-        Self::of_text(&text)
+        Self::from_text(&text)
     }
 }

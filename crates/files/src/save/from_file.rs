@@ -130,9 +130,9 @@ fn sanitize_violations(
 }
 
 /// Fails if the nodes' disks together are too large for a save.
-pub(super) fn check_size(file: &SaveFile) -> Result<(), String> {
+pub(super) fn check_total_disk_size(file: &SaveFile) -> Result<(), String> {
     match &file.nodes {
-        NodesFile::Each(nodes) => {
+        NodesFile::Listed(nodes) => {
             disk::check_total_size(nodes.iter()).map_err(|SaveProblem(message)| message)
         }
         NodesFile::Count(_) | NodesFile::Typed(_) => Ok(()),
@@ -140,7 +140,7 @@ pub(super) fn check_size(file: &SaveFile) -> Result<(), String> {
 }
 
 /// Validates a parsed save and builds the image from which the simulator restores the world.
-pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, LocatedSaveProblem> {
+pub(super) fn build_world_image(file: SaveFile) -> Result<WorldImage, LocatedSaveProblem> {
     // The ignored fields are not part of the world's state.
     let SaveFile {
         version: _,
@@ -180,7 +180,7 @@ pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, LocatedSaveProblem>
     // settings and links.
     let mut image = WorldImage {
         seed,
-        now: now.instant(),
+        now: now.to_virtual_time(),
         settings: Settings::try_from(settings).map_err(locate_in_field("settings"))?,
         next_ordinal: counters.records,
         trace_hash: trace_hash.0,
@@ -400,7 +400,7 @@ fn index_nodes_by_id(nodes: NodesFile) -> Result<BTreeMap<NodeId, NodeFile>, Sav
             Ok(length) if length <= NODES_MAX => vec![NodeFile::default(); length],
             _ => return Err(wrong_count_problem(count)),
         },
-        NodesFile::Each(nodes) => nodes.0,
+        NodesFile::Listed(nodes) => nodes.0,
         NodesFile::Typed(logs) => node::typed_logs_to_node_files(&logs),
     };
     if nodes.is_empty() {

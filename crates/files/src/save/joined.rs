@@ -12,19 +12,19 @@ use super::past::{Past, Pose};
 pub type JoinedCommandPositions = BTreeSet<(usize, usize)>;
 
 /// Returns the commands that belong to the same typed line as the command before them.
-pub const fn joined_in(pose: &Pose) -> &JoinedCommandPositions {
+pub const fn joined_commands_of_pose(pose: &Pose) -> &JoinedCommandPositions {
     &pose.joined
 }
 
 /// Returns `pose` with its joined commands replaced.
 #[must_use]
-pub fn with_joined(pose: Pose, joined: JoinedCommandPositions) -> Pose {
+pub fn with_joined_commands(pose: Pose, joined: JoinedCommandPositions) -> Pose {
     Pose { joined, ..pose }
 }
 
 /// True if a command can be joined to the one before it: both must have been given in this branch,
 /// at the same time.
-pub(super) fn fits((branch_index, index_in_run): (usize, usize), past: &Past) -> bool {
+pub(super) fn can_join_previous_command((branch_index, index_in_run): (usize, usize), past: &Past) -> bool {
     let Some(branch) = past.branches.get(branch_index) else {
         return false;
     };

@@ -21,7 +21,7 @@ pub(crate) enum SaveProblemLocation {
 }
 
 /// Returns the line and column where a part of a save begins, both counted from 1.
-pub(crate) fn locate(text: &str, location: SaveProblemLocation) -> Option<(usize, usize)> {
+pub(crate) fn find_line_and_column(text: &str, location: SaveProblemLocation) -> Option<(usize, usize)> {
     let save_body = range_inside_brackets(text, 0..text.len())?;
     let find_top_level_field = |name: &str| match find_field_value(text, save_body.clone(), name) {
         // `servers` is an alias of `nodes`.
@@ -61,17 +61,22 @@ fn parse_id_field(text: &str, node: Range<usize>) -> Option<u64> {
 
 /// Returns the byte range of a field's value within a struct body such as `id: 3, term: 2`.
 fn find_field_value(text: &str, struct_body: Range<usize>, name: &str) -> Option<Range<usize>> {
-    parts(text, struct_body).into_iter().find_map(|field| {
-        let after_name = text.get(field.clone())?.strip_prefix(name)?;
-        let after_colon = after_name.trim_start().strip_prefix(':')?;
-        let value = skip_blank(after_colon);
-        Some(field.end - value.len()..field.end)
-    })
+    split_at_top_level_commas(text, struct_body)
+        .into_iter()
+        .find_map(|field| {
+            let after_name = text.get(field.clone())?.strip_prefix(name)?;
+            let after_colon = after_name.trim_start().strip_prefix(':')?;
+            let value = skip_blank(after_colon);
+            Some(field.end - value.len()..field.end)
+        })
 }
 
 /// Returns the byte range of each element of a list such as `[1, 2]`.
 fn split_list(text: &str, list: Range<usize>) -> Option<Vec<Range<usize>>> {
-    Some(parts(text, range_inside_brackets(text, list)?))
+    Some(split_at_top_level_commas(
+        text,
+        range_inside_brackets(text, list)?,
+    ))
 }
 
 /// Narrows `range` to the text between its first opening and its last closing bracket.
@@ -92,7 +97,7 @@ fn range_inside_brackets(text: &str, range: Range<usize>) -> Option<Range<usize>
 /// `1, (2, 3)` has two parts.
 ///
 /// Returns byte ranges in `text`, without leading white space and comments. Omits empty parts.
-pub(super) fn parts(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
+pub(super) fn split_at_top_level_commas(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
     let Some(source) = text.get(range.clone()) else {
         return Vec::new();
     };
@@ -160,10 +165,14 @@ Save(
             (SaveProblemLocation::Node(NodeId::new(4)), None),
         ];
         for (location, line_and_column) in expected {
-            assert_eq!(locate(TEXT, location), line_and_column, "{location:?}");
+            assert_eq!(
+                find_line_and_column(TEXT, location),
+                line_and_column,
+                "{location:?}"
+            );
         }
         assert_eq!(
-            locate("(nodes: 3)", SaveProblemLocation::Node(NodeId::new(2))),
+            find_line_and_column("(nodes: 3)", SaveProblemLocation::Node(NodeId::new(2))),
             None
         );
     }
@@ -177,7 +186,7 @@ Save(
                 SaveProblemLocation::Element("notes", 0),
                 SaveProblemLocation::Node(NodeId::new(2)),
             ] {
-                locate(&text, location);
+                find_line_and_column(&text, location);
             }
         }
         for malformed in [
@@ -190,7 +199,7 @@ Save(
             "(nodes: [/*",
             "(ü: [é], nodes: [ß])",
         ] {
-            locate(malformed, SaveProblemLocation::Node(NodeId::new(1)));
+            find_line_and_column(malformed, SaveProblemLocation::Node(NodeId::new(1)));
         }
     }
 }

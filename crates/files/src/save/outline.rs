@@ -19,7 +19,7 @@ impl SavedRun {
         }
 
         let outline = reduce_to_outline(self.to_save_file()?);
-        let outline_text = render::text_of(&outline, None).map_err(SaveError::Unsavable)?;
+        let outline_text = render::render_save_file(&outline, None).map_err(SaveError::Unsavable)?;
 
         // With broken rules, servers reach states that an outline can't describe.
         let preserves_state = Self::parse(&outline_text, "")
@@ -64,7 +64,9 @@ fn reduce_node_to_outline(node: NodeFile) -> NodeFile {
 /// the start of the past has them.
 fn reduce_to_outline(file: SaveFile) -> SaveFile {
     let nodes = match file.nodes {
-        NodesFile::Each(nodes) => NodesFile::Each(nodes.into_iter().map(reduce_node_to_outline).collect()),
+        NodesFile::Listed(nodes) => {
+            NodesFile::Listed(nodes.into_iter().map(reduce_node_to_outline).collect())
+        }
         shorthand @ (NodesFile::Count(_) | NodesFile::Typed(_)) => shorthand,
     };
 

@@ -13,7 +13,7 @@ use super::format::{NodeFile, NodesFile, SaveFile};
 use super::joined::JoinedCommandPositions;
 use super::past::{Begun, Past, Position};
 use super::scalar::neutralised;
-use super::{Save, SaveError, check_machine_name, file_of, shipped, take_past};
+use super::{Save, SaveError, check_machine_name, parse_save_file, shipped, take_past};
 use crate::language::RunCommandFormatter;
 use crate::language::typed_logs::LogTableLabels;
 
@@ -53,7 +53,7 @@ struct CommandHistory<'a> {
 ///
 /// If the text does not have the structure of a save for this state machine.
 pub fn description_of(text: &str, name: &str, vtable: &MachineVtable) -> Result<String, SaveError> {
-    let mut file = file_of(text, name)?;
+    let mut file = parse_save_file(text, name)?;
     check_machine_name(&file, name, vtable)?;
 
     let past_and_pose = take_past(&mut file, text, name, vtable)?;
@@ -122,7 +122,7 @@ impl<'a> SaveOverview<'a> {
             &mut self.new_command_formatter(),
             executed_lines,
             BRIEF_MAX,
-            RunCommandFormatter::line,
+            RunCommandFormatter::format_line,
         );
         if latest_lines.is_empty() {
             return title.unwrap_or_else(|| format!("{servers}{}", self.format_leader_clause()));
@@ -140,7 +140,7 @@ impl<'a> SaveOverview<'a> {
     fn server_count(&self) -> usize {
         match &self.file.nodes {
             NodesFile::Count(count) => usize::try_from(*count).unwrap_or(usize::MAX),
-            NodesFile::Each(nodes) => nodes.len(),
+            NodesFile::Listed(nodes) => nodes.len(),
             NodesFile::Typed(logs) => logs.rows.len(),
         }
     }
@@ -148,7 +148,7 @@ impl<'a> SaveOverview<'a> {
     /// Returns the nodes with their IDs. Empty if the file has only a count or typed logs.
     fn nodes_with_ids(&self) -> impl Iterator<Item = (NodeId, &NodeFile)> {
         let nodes = match &self.file.nodes {
-            NodesFile::Each(nodes) => &nodes[..],
+            NodesFile::Listed(nodes) => &nodes[..],
             NodesFile::Count(_) | NodesFile::Typed(_) => &[],
         };
         let default_ids = (1..).map(NodeId::new);
@@ -163,7 +163,7 @@ impl<'a> SaveOverview<'a> {
             .nodes_with_ids()
             .filter(|(_, node)| node.role == RoleName::Leader);
         match leaders.max_by_key(|(_, node)| node.term) {
-            Some((id, _)) => format!(", {} leads", self.labels.shown_names().of(id)),
+            Some((id, _)) => format!(", {} leads", self.labels.display_names().of(id)),
             None => String::new(),
         }
     }
@@ -172,7 +172,7 @@ impl<'a> SaveOverview<'a> {
     /// and below it a row for each server.
     fn format_cluster_table(&self, save: &Save) -> String {
         let image = &save.image;
-        let names = self.labels.shown_names();
+        let names = self.labels.display_names();
 
         let servers = format_count(self.server_count(), "server", "servers");
         let mut heading_parts = vec![format!("{servers} at {} s", image.now)];
@@ -211,10 +211,10 @@ impl<'a> SaveOverview<'a> {
 
         match self.past.and_then(|past| past.start.as_ref()) {
             Some(Begun::Fresh { .. }) => formatter.with_common_link(LinkSettings::default()),
-            Some(Begun::Save(start)) => formatter.with_links_of(&start.image),
+            Some(Begun::Save(start)) => formatter.with_initial_links(&start.image),
             // Loading a scene is slow, and only link commands need its settings.
             Some(Begun::Shipped(name)) if self.history.has_link_command() => match shipped(name) {
-                Some(Ok(start)) => formatter.with_links_of(&start.image),
+                Some(Ok(start)) => formatter.with_initial_links(&start.image),
                 Some(Err(_)) | None => formatter,
             },
             Some(Begun::Shipped(_)) | None => formatter,
@@ -305,7 +305,7 @@ fn format_last_lines(
 
         // The formatter tracks link settings, so it must see the omitted commands too.
         for command in commands {
-            formatter.pass(command);
+            formatter.track_link_settings(command);
         }
     }
     texts
@@ -317,7 +317,7 @@ fn format_timetable(formatter: &mut RunCommandFormatter, lines: &[CommandsOfLine
         formatter,
         lines,
         LINES_MAX,
-        RunCommandFormatter::line_with_receiver,
+        RunCommandFormatter::format_line_with_receiver,
     );
     let omitted_count = lines.len() - texts.len();
 

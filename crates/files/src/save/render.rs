@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::format::SaveFile;
 use super::ron_options;
 use super::scalar::is_default;
-use super::script::{Script, line_of};
+use super::script::{Script, format_timed_command};
 
 const HEADER: &str = "// A save of raft-play: open it with `raft-play --load` and this file's name.\n";
 const EDITING_ADVICE: &str = "\
@@ -25,7 +25,7 @@ const LINE_PER_PAST_COMMAND: usize = 4;
 
 /// Renders a save, with `overview` as a comment after the title. Without an overview, the text has
 /// no comments at all. Fails if a field exceeds the limits that the parser enforces.
-pub(super) fn text_of(file: &SaveFile, overview: Option<&str>) -> Result<String, String> {
+pub(super) fn render_save_file(file: &SaveFile, overview: Option<&str>) -> Result<String, String> {
     let SaveFile {
         version,
         trace,
@@ -91,10 +91,13 @@ pub(super) fn text_of(file: &SaveFile, overview: Option<&str>) -> Result<String,
     append_inline_field(&mut text, "joining", joining)?;
 
     // Scheduled commands and the solution are formatted like scripts.
-    then.check()?;
+    then.check_length()?;
     if !then.is_empty() {
         let options = ron_options();
-        let lines: String = then.iter().map(|line| line_of(line, &options)).collect();
+        let lines: String = then
+            .iter()
+            .map(|line| format_timed_command(line, &options))
+            .collect();
         text.extend([INDENT, "then: [\n", &lines, INDENT, "],\n"]);
     }
     if let Some(solution) = solution {
@@ -121,7 +124,7 @@ fn append_overview_comment(text: &mut String, overview: &str) {
 fn append_solution(text: &mut String, solution: &Script) -> Result<(), String> {
     solution.check().map_err(|error| error.to_string())?;
 
-    let script_text = solution.ron(None, &ron_options());
+    let script_text = solution.render_ron(None, &ron_options());
     let indented_script = indent_continuation_lines(script_text.trim_end());
     text.extend([INDENT, "solution: ", &indented_script, ",\n"]);
     Ok(())

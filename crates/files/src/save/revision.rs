@@ -47,7 +47,7 @@ impl Included {
 
     /// Returns the name with an explicit revision, e.g. `figure-8@1`, which later builds resolve to
     /// the same text.
-    pub(crate) fn pinned(&self, name: &str) -> String {
+    pub(crate) fn name_with_revision(&self, name: &str) -> String {
         let (base_name, revision) = self.split(name);
         format!("{base_name}@{revision}")
     }
@@ -63,7 +63,7 @@ impl Included {
     }
 
     /// Returns the text for a name such as `figure-8` or `figure-8@1`.
-    pub(crate) fn text(&self, name: &str) -> Option<&'static str> {
+    pub(crate) fn find_text(&self, name: &str) -> Option<&'static str> {
         let (base_name, revision) = self.split(name);
         if revision != self.latest_revision(base_name) {
             return self.find_earlier_text(base_name, revision);
@@ -78,7 +78,7 @@ impl Included {
     /// Returns the revision under which the text of `revision` is stored.
     ///
     /// Many files were equal in the first two revisions. Those are stored only as the second.
-    pub(crate) fn stored(&self, name: &str, revision: u32) -> u32 {
+    pub(crate) fn resolve_stored_revision(&self, name: &str, revision: u32) -> u32 {
         if revision == FIRST && self.find_earlier_text(name, FIRST).is_none() {
             SECOND
         } else {
@@ -109,14 +109,19 @@ impl Included {
     /// Returns the expected lines of `digests.txt`: the name and the digest of each revision.
     #[cfg(test)]
     fn compute_digest_lines(&self) -> Vec<String> {
-        let current_names = self.current.iter().map(|(name, _)| self.pinned(name));
+        let current_names = self.current.iter().map(|(name, _)| self.name_with_revision(name));
         let earlier_names = self
             .earlier
             .iter()
             .map(|&(name, revision, _)| self.name_of(name, revision));
         current_names
             .chain(earlier_names)
-            .map(|name| format!("{name} {:032x}", crate::digest::digest(self.text(&name).unwrap())))
+            .map(|name| {
+                format!(
+                    "{name} {:032x}",
+                    crate::digest::digest(self.find_text(&name).unwrap())
+                )
+            })
             .collect()
     }
 }
@@ -127,7 +132,7 @@ const DIGESTS: &str = crate::included!("assets/revisions/digests.txt");
 
 /// True if a revision of this scene has a digest, so that links can rely on the scene.
 #[cfg(test)]
-pub(crate) fn is_protected(scene: &str) -> bool {
+pub(crate) fn has_stored_digest(scene: &str) -> bool {
     DIGESTS.lines().any(|line| name_in_digest_line(line) == scene)
 }
 
@@ -139,7 +144,7 @@ fn name_in_digest_line(line: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::{DIGESTS, is_protected, name_in_digest_line};
+    use super::{DIGESTS, has_stored_digest, name_in_digest_line};
     use crate::save::SCENES;
     use crate::teaching::homework::TASKS;
 
@@ -156,7 +161,7 @@ mod tests {
     #[test]
     fn revisions_never_change() {
         let mut scene_lines = SCENES.compute_digest_lines();
-        scene_lines.retain(|line| is_protected(name_in_digest_line(line)));
+        scene_lines.retain(|line| has_stored_digest(name_in_digest_line(line)));
         let actual_lines = [scene_lines, TASKS.compute_digest_lines()].concat();
 
         let is_changed = |stored_line: &&str| actual_lines.iter().all(|line| line != stored_line);

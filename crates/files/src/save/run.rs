@@ -17,7 +17,7 @@ pub fn parse_run(text: &str, name: &str, vtable: &'static MachineVtable) -> Resu
 
 /// Returns `run` with its state machine replaced.
 #[must_use]
-pub fn with_machine(run: SavedRun, vtable: &'static MachineVtable) -> SavedRun {
+pub fn run_with_machine(run: SavedRun, vtable: &'static MachineVtable) -> SavedRun {
     SavedRun {
         machine_vtable: vtable,
         ..run
@@ -25,7 +25,7 @@ pub fn with_machine(run: SavedRun, vtable: &'static MachineVtable) -> SavedRun {
 }
 
 /// Returns the state machine of a run.
-pub const fn machine_of(run: &SavedRun) -> &'static MachineVtable {
+pub const fn machine_of_run(run: &SavedRun) -> &'static MachineVtable {
     run.machine_vtable
 }
 
@@ -48,6 +48,6 @@ pub fn playing(mut shelf: Shelf, vtable: &'static MachineVtable) -> Shelf {
 }
 
 /// Returns the state machine of a shelf.
-pub const fn played_by(shelf: &Shelf) -> &'static MachineVtable {
+pub const fn machine_of_shelf(shelf: &Shelf) -> &'static MachineVtable {
     shelf.machine_vtable
 }

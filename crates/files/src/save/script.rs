@@ -36,7 +36,7 @@ use ron::extensions::Extensions;
 use serde::{Deserialize, Serialize};
 
 use self::written::WrittenScript;
-use super::scalar::{Seconds, TraceHash, is_unsafe, is_variation};
+use super::scalar::{Seconds, TraceHash, is_unsafe_to_print, is_variation_selector};
 use super::text::{TextError, format_byte_size, read_text};
 use super::{Fingerprint, revision, seconds};
 use crate::language::{StoredCommand, TimedStoredCommand};
@@ -293,8 +293,9 @@ impl Script {
         }
 
         // Unlike names, answers may contain tabs and variation selectors.
-        let is_forbidden_in_answer =
-            |character| character != '\t' && !is_variation(character) && is_unsafe(character);
+        let is_forbidden_in_answer = |character| {
+            character != '\t' && !is_variation_selector(character) && is_unsafe_to_print(character)
+        };
         for answer in self.answers.iter().chain([&self.answer]) {
             if answer.len() > SCRIPT_ANSWER_MAX {
                 return Err(FormatError::Answer(answer.len()));
@@ -304,7 +305,11 @@ impl Script {
             }
         }
 
-        if self.task.as_ref().is_some_and(|task| task.contains(is_unsafe)) {
+        if self
+            .task
+            .as_ref()
+            .is_some_and(|task| task.contains(is_unsafe_to_print))
+        {
             return Err(FormatError::Control("the task's name"));
         }
         if let Some(student) = &self.student {
@@ -319,24 +324,24 @@ impl Script {
     /// Serializes the script, with one command per line. `comment` goes at the top, for example to
     /// explain how to run the script.
     pub fn text(&self, comment: &str) -> String {
-        self.text_with(None, comment)
+        self.render_with_basis(None, comment)
     }
 
     /// Like [`text`](Self::text), and also writes the `basis` field of a solution.
-    pub(crate) fn text_with(&self, basis: Option<&SolvedTaskFingerprints>, comment: &str) -> String {
+    pub(crate) fn render_with_basis(&self, basis: Option<&SolvedTaskFingerprints>, comment: &str) -> String {
         let comment_lines: Vec<String> = comment.lines().map(|line| format!("// {line}\n")).collect();
-        comment_lines.concat() + &self.ron(basis, &script_ron_options())
+        comment_lines.concat() + &self.render_ron(basis, &script_ron_options())
     }
 
     /// Serializes the script without a comment, for a parser with these options.
-    pub(super) fn ron(&self, basis: Option<&SolvedTaskFingerprints>, options: &Options) -> String {
+    pub(super) fn render_ron(&self, basis: Option<&SolvedTaskFingerprints>, options: &Options) -> String {
         let version = self.lowest_format_version(basis.is_some());
         let optional_fields = self.format_optional_fields(basis, options);
         let answer = to_ron(options, &self.answer);
         let commands: String = self
             .commands
             .iter()
-            .map(|timed| line_of(&ScriptLineFile::<Command>::from(timed.clone()), options))
+            .map(|timed| format_timed_command(&ScriptLineFile::<Command>::from(timed.clone()), options))
             .collect();
         format!(
             "(\n    version: {version},\n{optional_fields}    answer: {answer},\n    commands: [\n{commands}    ],\n)\n"
@@ -367,7 +372,7 @@ impl Script {
             ("trace", self.trace.map(|trace| trace.to_string())),
             ("start", self.start.map(|hash| format!("\"{hash:032x}\""))),
             ("basis", basis.map(|basis| to_ron(options, basis))),
-            ("until", self.until.map(seconds::text)),
+            ("until", self.until.map(seconds::format_seconds)),
             ("after", self.after.map(|after| after.to_string())),
             ("result", self.result.map(|result| to_ron(options, &result))),
         ];
@@ -405,12 +410,12 @@ impl Script {
         // The first two releases recorded no revision, but their trace version implies it.
         match self.trace {
             None => None,
-            Some(_) if self.is_of_first_release() => Some(revision::FIRST),
+            Some(_) if self.is_recorded_by_first_release() => Some(revision::FIRST),
             Some(_) => Some(revision::SECOND),
         }
     }
 
-    pub(crate) fn is_of_first_release(&self) -> bool {
+    pub(crate) fn is_recorded_by_first_release(&self) -> bool {
         self.trace.is_some_and(|trace| trace <= FIRST_TRACE)
     }
 
@@ -444,7 +449,7 @@ impl Script {
         let commands: Vec<ScriptLineFile> = self.commands.iter().cloned().map(ScriptLineFile::from).collect();
         let until = self.until.map(VirtualTime::nanos);
         let inputs = (&self.student, until, self.after, commands);
-        Fingerprint::of_text(&to_ron(&script_ron_options(), &inputs))
+        Fingerprint::from_text(&to_ron(&script_ron_options(), &inputs))
     }
 }
 
@@ -458,7 +463,7 @@ pub fn check_student(name: &str) -> Result<(), FormatError> {
     if !(1..=SCRIPT_STUDENT_MAX).contains(&length) {
         return Err(FormatError::Student(length));
     }
-    if name.contains(is_unsafe) {
+    if name.contains(is_unsafe_to_print) {
         return Err(FormatError::Control("the student's name"));
     }
     Ok(())
@@ -485,8 +490,8 @@ impl<C: From<Command>> From<TimedCommand> for ScriptLineFile<C> {
 }
 
 /// Formats a command as an indented line of a list, e.g. `(at: 1.5, after: 1, do: Crash(3)),`.
-pub(super) fn line_of(line: &ScriptLineFile<impl Serialize>, options: &Options) -> String {
-    let time = seconds::text(line.at);
+pub(super) fn format_timed_command(line: &ScriptLineFile<impl Serialize>, options: &Options) -> String {
+    let time = seconds::format_seconds(line.at);
     let after_field = if line.after == 0 {
         String::new()
     } else {

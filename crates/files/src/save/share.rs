@@ -16,7 +16,7 @@ use raft_simulator::playground::NODES_MAX;
 
 pub use super::past::Begun;
 use super::script::{FormatError, SCRIPT_BYTES_MAX, Script};
-use super::{SCENES, SaveError, SavedRun, bare_text, parse, revision, shipped_text};
+use super::{SCENES, SaveError, SavedRun, parse, render_without_comments, revision, shipped_text};
 
 /// Beginning of every code. It contains the version of the format.
 pub const SHARE_PREFIX: &str = "rp1.";
@@ -93,12 +93,12 @@ impl SavedRun {
         let text = self.render_shortest_text(SHARE_TEXT_MAX as u64)?;
 
         // Older builds understand this header too, so they can report the unsupported save version.
-        pack_as(SHARE_PREFIX, &format!("save {}\n{text}", text.len()))
+        encode_share_code(SHARE_PREFIX, &format!("save {}\n{text}", text.len()))
     }
 }
 
 /// Compresses `text`, and returns `prefix` followed by the result in URL-safe Base64.
-pub(crate) fn pack_as(prefix: &str, text: &str) -> Result<String, ShareError> {
+pub(crate) fn encode_share_code(prefix: &str, text: &str) -> Result<String, ShareError> {
     let compressed = compress_to_vec_zlib(text.as_bytes(), COMPRESSION_LEVEL);
     let code = format!("{prefix}{}", URL_SAFE_NO_PAD.encode(compressed));
     if code.len() > SHARE_CODE_MAX || text.len() > SHARE_TEXT_MAX {
@@ -116,14 +116,14 @@ impl Shared {
     pub fn code(&self) -> Result<String, ShareError> {
         let start_text = match &self.begun {
             Begun::Fresh { nodes, seed } => format!("fresh {nodes} {seed}\n"),
-            Begun::Shipped(name) => format!("scene {}\n", SCENES.pinned(name)),
+            Begun::Shipped(name) => format!("scene {}\n", SCENES.name_with_revision(name)),
             Begun::Save(save) => {
-                let text = bare_text(save, SHARE_TEXT_MAX as u64, MachineVtable::key_value())?;
+                let text = render_without_comments(save, SHARE_TEXT_MAX as u64, MachineVtable::key_value())?;
                 format!("save {}\n{text}", text.len())
             }
         };
         let script_text = self.script.text_up_to("", SCRIPT_BYTES_MAX)?;
-        pack_as(SHARE_PREFIX, &format!("{start_text}{script_text}"))
+        encode_share_code(SHARE_PREFIX, &format!("{start_text}{script_text}"))
     }
 
     /// Decodes a share code into its starting point and the commands up to the shared moment.
@@ -161,7 +161,7 @@ impl Code {
     ///
     /// If the text is not a code, or describes an impossible run.
     pub fn parse(code: &str) -> Result<Self, ShareError> {
-        let text = unpack(SHARE_PREFIX, code)?;
+        let text = decode_share_code(SHARE_PREFIX, code)?;
         let (header, body) = text.split_once('\n').ok_or(ShareError::Damaged)?;
 
         // A save that fills the whole body is a complete run.
@@ -199,8 +199,8 @@ fn resolve_scene_revision(name: &str, script: &Script) -> String {
     SCENES.name_of(base_name, revision)
 }
 
-/// Decodes and decompresses the Base64 that follows `prefix` in `code`. Reverses [`pack_as`].
-pub(crate) fn unpack(prefix: &str, code: &str) -> Result<String, ShareError> {
+/// Decodes and decompresses the Base64 that follows `prefix` in `code`. Reverses [`encode_share_code`].
+pub(crate) fn decode_share_code(prefix: &str, code: &str) -> Result<String, ShareError> {
     // A pasted code may contain white space, so the exact limit applies only after removing that.
     if code.len() > 2 * SHARE_CODE_MAX {
         return Err(ShareError::TooLarge);

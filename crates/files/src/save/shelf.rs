@@ -15,10 +15,11 @@ use unicode_normalization::char::is_combining_mark;
 use super::migration::last_task;
 use super::place::{RealFolder, put};
 use super::revision::{Included, earlier};
-use super::run::{parse_run, with_machine};
+use super::run::{parse_run, run_with_machine};
 use super::text::{STDIN, TextError, read_text};
 use super::{
-    BYTES_MAX, Save, SaveError, SavedRun, head_of, neutralised, parse, render_for_machine, scenes, text_of,
+    BYTES_MAX, Save, SaveError, SavedRun, neutralised, parse, parse_save_header, render_for_machine, scenes,
+    text_of,
 };
 
 /// The built-in scenes, with their earlier revisions.
@@ -212,11 +213,12 @@ impl Shelf {
     /// Returns the user's file that [`load`](Self::load) reads for this name. Returns `None` for
     /// automatic saves, built-in scenes and unknown names.
     pub fn file_of(&self, name: &str) -> Option<PathBuf> {
-        self.nearby_file(name).or_else(|| self.distant_file(name))
+        self.find_local_file(name)
+            .or_else(|| self.find_remembered_file(name))
     }
 
     /// Resolves a name or a path to a file, without using the list of recent files.
-    pub(crate) fn nearby_file(&self, name: &str) -> Option<PathBuf> {
+    pub(crate) fn find_local_file(&self, name: &str) -> Option<PathBuf> {
         if is_automatic(name) || self.find_history_file(name).is_some() {
             return None;
         }
@@ -226,7 +228,7 @@ impl Shelf {
         }
 
         // A file with exactly this name has priority over a built-in scene.
-        if let Some(path) = self.files_named(name).next() {
+        if let Some(path) = self.find_files_with_name(name).next() {
             return Some(path);
         }
         if shipped_text(name).is_some() {
@@ -246,7 +248,7 @@ impl Shelf {
 
     /// Looks `name` up in the list of recent files. Returns `None` if the name already means
     /// something else: an automatic save, a built-in scene or a local file.
-    pub(crate) fn distant_file(&self, name: &str) -> Option<PathBuf> {
+    pub(crate) fn find_remembered_file(&self, name: &str) -> Option<PathBuf> {
         if is_automatic(name) || self.find_history_file(name).is_some() {
             return None;
         }
@@ -255,7 +257,7 @@ impl Shelf {
         let is_taken = if is_full_name {
             self.folder.join(name).exists()
         } else {
-            shipped_text(name).is_some() || self.nearby_file(name).is_some()
+            shipped_text(name).is_some() || self.find_local_file(name).is_some()
         };
         if is_taken {
             return None;
@@ -522,7 +524,7 @@ impl Shelf {
 
     /// Converts a save to a run of this shelf's state machine.
     fn run_from_save(&self, save: &Save) -> SavedRun {
-        with_machine(SavedRun::from(save.clone()), self.machine_vtable)
+        run_with_machine(SavedRun::from(save.clone()), self.machine_vtable)
     }
 
     /// Serializes a run. Fails if this shelf could not load it again, because it is too large or
@@ -541,7 +543,7 @@ impl Shelf {
 
         // An earlier release stored the solution of a task in a separate file next to `last`.
         let is_last_save = self.last_save_path().as_deref() == Some(path);
-        if is_last_save && let Some(solution) = last_task::solution_beside(path, &text)? {
+        if is_last_save && let Some(solution) = last_task::read_version_1_solution(path, &text)? {
             let solution = Some(Box::new(solution));
             return Ok(self.run_from_save(&Save { solution, ..run.save }));
         }
@@ -550,7 +552,7 @@ impl Shelf {
 
     /// Returns the existing files that a plain name can mean, in the order of their priority:
     /// `saves/NAME.ron`, `NAME.ron` and `NAME`.
-    pub(crate) fn files_named(&self, name: &str) -> impl Iterator<Item = PathBuf> {
+    pub(crate) fn find_files_with_name(&self, name: &str) -> impl Iterator<Item = PathBuf> {
         let file_name = format!("{name}.{EXTENSION}");
         let candidates = [
             self.folder.join(SAVES_FOLDER).join(&file_name),
@@ -632,7 +634,7 @@ pub fn shipped(name: &str) -> Option<Result<Save, SaveError>> {
 /// Returns the text of the built-in scene with this name.
 #[doc(hidden)]
 pub fn shipped_text(name: &str) -> Option<&'static str> {
-    SCENES.text(name)
+    SCENES.find_text(name)
 }
 
 /// Returns the names of the built-in scenes.
@@ -766,7 +768,7 @@ impl SaveListBuilder {
     fn add_scene(&mut self, name: &str, text: &str) {
         self.entries.push(Listed {
             name: name.to_owned(),
-            title: head_of(text, name).map(|header| header.title),
+            title: parse_save_header(text, name).map(|header| header.title),
             origin: Origin::Shipped,
         });
     }
@@ -780,8 +782,8 @@ impl SaveListBuilder {
             Ok(None)
         } else {
             self.title_budget -= file_size;
-            let header =
-                read_save_text(path, BYTES_MAX).and_then(|text| head_of(&text, &path.display().to_string()));
+            let header = read_save_text(path, BYTES_MAX)
+                .and_then(|text| parse_save_header(&text, &path.display().to_string()));
             match header {
                 // Only saves have `nodes`.
                 Ok(header) if header.nodes.is_none() => return,

@@ -2,7 +2,7 @@
 
 use ron::value::RawValue;
 
-use super::migration::value::{split, without_comments};
+use super::migration::value::{split_name_and_elements, strip_ron_comments};
 use super::{SaveError, Template, place_of, shipped_text, typed};
 
 /// Like [`Template::parse_start`], but `start` inherits each setting that it lacks from the last of
@@ -41,14 +41,14 @@ pub fn start_after(
     };
 
     // Parse the start twice: as it is written, and with the inherited settings.
-    let start_text = without_comments(&expand_to_save_text(start).unwrap_or_default());
+    let start_text = strip_ron_comments(&expand_to_save_text(start).unwrap_or_default());
     let standalone = Template::parse_start(start, text, name);
     let merged = match Template::parse(&merge_ron_structs(&earlier_settings, &start_text), name) {
         Ok(merged) => merged,
         Err(error) => {
             // Positions in the merged text mean nothing to the user, so prefer the other error.
             standalone?;
-            return Err(typed::at_start(error, place_of(text, "start")));
+            return Err(typed::relocate_error(error, place_of(text, "start")));
         }
     };
 
@@ -81,7 +81,7 @@ fn would_discard_servers(earlier_starts: &[&RawValue], start: &RawValue) -> bool
 
 /// Returns a RON struct with only the `settings` field of `start`, or `None` if it has none.
 fn extract_settings(start: &RawValue) -> Option<String> {
-    let start_text = without_comments(start.get_ron());
+    let start_text = strip_ron_comments(start.get_ron());
     let fields = parse_struct_fields(&start_text)?;
     let (_, settings) = fields.into_iter().find(|(name, _)| *name == "settings")?;
     Some(format!("(settings: {settings})"))
@@ -95,7 +95,7 @@ fn expand_to_save_text(start: &RawValue) -> Option<String> {
     };
     match shipped_text(&shorthand) {
         Some(scene_text) => Some(scene_text.to_owned()),
-        None => typed::start_of(&shorthand),
+        None => typed::shorthand_to_save_text(&shorthand),
     }
 }
 
@@ -126,7 +126,7 @@ fn list_inherited_fields(defaults: &str, overrides: &str) -> Vec<String> {
 /// Returns a string that is equal for starts that differ only in their settings, comments, white
 /// space, or the order of their top-level fields.
 fn comparison_key_without_settings(start: &RawValue) -> String {
-    let text = without_comments(start.get_ron()).replace(char::is_whitespace, "");
+    let text = strip_ron_comments(start.get_ron()).replace(char::is_whitespace, "");
     let Some(mut fields) = parse_struct_fields(&text) else {
         return text;
     };
@@ -176,7 +176,7 @@ fn parse_struct_fields(ron: &str) -> Option<Vec<(&str, &str)>> {
         return None;
     }
 
-    let (_, parts) = split(ron);
+    let (_, parts) = split_name_and_elements(ron);
     let mut fields = Vec::new();
     for part in parts {
         let (name, value) = part.split_once(':')?;

@@ -24,7 +24,7 @@ impl StartStateLabels {
     /// In released tasks and experiments, `S1` and `1` always mean the first server. So the
     /// author's names are ignored if any of them looks like a default name.
     pub fn names(&self) -> &ServerNames {
-        if self.0.hide_usual_names() {
+        if self.0.shadows_usual_names() {
             ServerNames::usual()
         } else {
             &self.0.names
@@ -33,11 +33,11 @@ impl StartStateLabels {
 
     /// Returns the server names to display to the user.
     pub fn shown_names(&self) -> ServerNames {
-        ServerNameResolver::in_file(self.names()).shown()
+        ServerNameResolver::for_file(self.names()).display_names()
     }
 
     /// Returns the labels to store with a run, or `None` if they are the defaults.
-    pub fn for_run(&self) -> Option<LogTableLabels> {
+    pub fn to_run_labels(&self) -> Option<LogTableLabels> {
         let labels = LogTableLabels {
             names: self.names().clone(),
             unwritten: self.0.unwritten,
@@ -48,8 +48,8 @@ impl StartStateLabels {
     /// Returns a warning for the author if the server names in the start are ignored.
     pub fn remark(&self) -> Option<&'static str> {
         // Rows called `1`, `2` and `3` are shown with their usual names anyway.
-        let has_custom_names = self.0.shown_names().custom_names().next().is_some();
-        let are_names_ignored = has_custom_names && self.0.hide_usual_names();
+        let has_custom_names = self.0.display_names().custom_names().next().is_some();
+        let are_names_ignored = has_custom_names && self.0.shadows_usual_names();
         are_names_ignored.then_some(
             "The names in `start` are not used, because `S1` and `1` mean its first server here. Use names \
              such as Ann and Bob",
@@ -64,12 +64,13 @@ pub struct ConditionWithServerNames(WrittenCondition);
 
 impl ConditionWithServerNames {
     /// Resolves the server names in the condition, using the labels of a start.
-    pub fn for_start(&self, labels: &StartStateLabels) -> Result<Condition, ConditionError> {
-        self.0.named(ServerNameResolver::in_file(labels.names()))
+    pub fn resolve_server_names(&self, labels: &StartStateLabels) -> Result<Condition, ConditionError> {
+        self.0
+            .resolve_with_names(ServerNameResolver::for_file(labels.names()))
     }
 
     /// True if the condition can't be resolved with the default server names alone.
-    pub(crate) fn needs_names(&self) -> bool {
-        self.0.usual().is_none()
+    pub(crate) fn needs_custom_names(&self) -> bool {
+        self.0.resolve_with_usual_names().is_none()
     }
 }

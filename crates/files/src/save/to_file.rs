@@ -25,7 +25,7 @@ use super::script::ScriptLineFile;
 use crate::lesson;
 
 /// Converts a save to its serializable form. The caller adds the past and the labels, if any.
-pub(super) fn file_of(save: &Save, vtable: &MachineVtable) -> SaveFile {
+pub(super) fn to_save_file(save: &Save, vtable: &MachineVtable) -> SaveFile {
     let image = &save.image;
     let counters = WorldCountersFile {
         records: image.next_ordinal,
@@ -50,7 +50,7 @@ pub(super) fn file_of(save: &Save, vtable: &MachineVtable) -> SaveFile {
         notes: save.notes.iter().cloned().map(Into::into).collect(),
         labels: None,
         seed: image.seed,
-        now: Seconds::at(image.now),
+        now: Seconds::from_time(image.now),
         settings: SettingsFile::from(&image.settings),
         partition,
         counters,
@@ -73,7 +73,7 @@ pub(super) fn file_of(save: &Save, vtable: &MachineVtable) -> SaveFile {
         then: save.then.iter().cloned().map(ScriptLineFile::from).collect(),
         solution: save.solution.clone(),
         past: None,
-        nodes: NodesFile::Each(image.nodes.iter().map(|node| to_node_file(node, image)).collect()),
+        nodes: NodesFile::Listed(image.nodes.iter().map(|node| to_node_file(node, image)).collect()),
     }
 }
 
@@ -171,10 +171,10 @@ fn to_message_file(message: &MessageImage) -> MessageFile {
         from: envelope.from,
         to: envelope.to,
         term: Some(envelope.term),
-        sent: Some(Seconds::at(message.sent)),
-        due: Some(Seconds::at(message.due)),
+        sent: Some(Seconds::from_time(message.sent)),
+        due: Some(Seconds::from_time(message.due)),
         order: message.order,
-        held: message.held.map(Seconds::at),
+        held: message.held.map(Seconds::from_time),
         cluster: is_from_other_cluster.then_some(message.cluster),
         says: (&envelope.message).into(),
     }
@@ -313,8 +313,8 @@ fn fill_process_fields(file: &mut NodeFile, process: &ProcessImage) {
     fill_raft_state_fields(file, &memory.state);
 
     if let Some(timer) = timer {
-        file.timer = Some(Seconds::at(timer.deadline));
-        file.timer_set_for = Some(Seconds::of(timer.duration));
+        file.timer = Some(Seconds::from_time(timer.deadline));
+        file.timer_set_for = Some(Seconds::from_duration(timer.duration));
         file.timer_order = Some(timer.order);
     }
     if let Some(backlog) = frozen {
@@ -463,7 +463,7 @@ fn to_replication_state_file(state: &ReplicationState) -> ReplicationStateFile {
 pub(super) fn required_save_version(save: &Save, vtable: &MachineVtable) -> u64 {
     // Only the latest version lets a note wait for a condition such as `logs match`.
     let mut conditions = save.notes.iter().flat_map(lesson::Step::conditions);
-    let has_extended_condition = conditions.any(lesson::Condition::has_signs);
+    let has_extended_condition = conditions.any(lesson::Condition::has_predicates);
 
     if has_extended_condition {
         super::SAVE_VERSION

@@ -12,14 +12,15 @@ use super::format::SaveFile;
 use super::scalar::neutralised;
 use super::{Save, SaveError, from_ron};
 use crate::language::{
-    ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand, command_in, locate_orders,
+    ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand, locate_and_check_commands,
+    split_command_and_arguments,
 };
 use crate::lesson::{ConditionError, Step, StepFile};
 use crate::rehearsal::Rehearsal;
 
 impl Rehearsal {
     /// Starts a rehearsal from a save's cluster, with the save's scheduled commands.
-    pub fn of(save: &Save) -> Result<Self, ImageError> {
+    pub fn from_save(save: &Save) -> Result<Self, ImageError> {
         let world = World::restore(save.image.clone(), HostKind::Inline, None)?;
         Ok(Self::new(world, &save.then))
     }
@@ -27,12 +28,12 @@ impl Rehearsal {
 
 /// Deserializes a save, e.g. `(nodes: 5)`. Also checks the syntax of its commands, and records
 /// their line numbers for error messages.
-pub(super) fn read(text: &str) -> Result<SaveFile, SpannedError> {
+pub(super) fn deserialize_save_file(text: &str) -> Result<SaveFile, SpannedError> {
     let mut file: SaveFile = from_ron(text)?;
 
     let note_commands = file.notes.iter_mut().flat_map(|note| &mut note.orders);
     let scheduled_commands = file.then.iter_mut().map(|line| &mut line.command);
-    locate_orders(note_commands.chain(scheduled_commands), text)?;
+    locate_and_check_commands(note_commands.chain(scheduled_commands), text)?;
     Ok(file)
 }
 
@@ -46,7 +47,7 @@ pub(super) struct UnresolvedSaveParts {
 
 impl UnresolvedSaveParts {
     /// Copies the notes, the scheduled commands and the server names out of a parsed save.
-    pub(super) fn of(file: &SaveFile) -> Self {
+    pub(super) fn from_save_file(file: &SaveFile) -> Self {
         let mut scheduled_commands: Vec<TimedStoredCommand> =
             file.then.iter().cloned().map(TimedStoredCommand::from).collect();
         // The sort is stable, so commands of the same moment keep their order.
@@ -61,28 +62,29 @@ impl UnresolvedSaveParts {
     }
 
     /// Resolves custom server names in the notes' conditions. An error includes its note's index.
-    pub(super) fn name_servers(&mut self) -> Result<(), (usize, ConditionError)> {
-        let resolver = ServerNameResolver::in_file(&self.server_names);
+    pub(super) fn resolve_server_names(&mut self) -> Result<(), (usize, ConditionError)> {
+        let resolver = ServerNameResolver::for_file(&self.server_names);
         for (index, note) in self.notes.iter_mut().enumerate() {
-            note.name_servers(resolver).map_err(|error| (index, error))?;
+            note.resolve_server_names(resolver)
+                .map_err(|error| (index, error))?;
         }
         Ok(())
     }
 
     /// Returns true if a note or the schedule has a typed command, such as `"isolate leader"`.
-    pub(super) fn is_typed(&self) -> bool {
+    pub(super) fn has_typed_commands(&self) -> bool {
         // `released` returns `None` for a command whose meaning depends on the cluster.
-        self.notes.iter().any(StepFile::is_typed)
+        self.notes.iter().any(StepFile::has_typed_commands)
             || self
                 .scheduled_commands
                 .iter()
-                .any(|command| command.released().is_none())
+                .any(|command| command.to_timed_command().is_none())
     }
 
     /// Returns the notes and the scheduled commands, with all typed commands resolved.
     ///
     /// The caller must have checked that a world can be restored from `image`.
-    pub(super) fn resolve(
+    pub(super) fn resolve_typed_commands(
         self,
         image: &WorldImage,
     ) -> Result<(Vec<Step>, Vec<TimedCommand>), StoredCommandError> {
@@ -96,11 +98,13 @@ impl UnresolvedSaveParts {
         let concrete_commands: Option<Vec<TimedCommand>> = self
             .scheduled_commands
             .iter()
-            .map(TimedStoredCommand::released)
+            .map(TimedStoredCommand::to_timed_command)
             .collect();
         match concrete_commands {
             Some(commands) => Ok(commands),
-            None => self.start_rehearsal(image, &[]).resolve(&self.scheduled_commands),
+            None => self
+                .start_rehearsal(image, &[])
+                .resolve_script_lines(&self.scheduled_commands),
         }
     }
 
@@ -116,7 +120,7 @@ impl UnresolvedSaveParts {
             .iter()
             .map(|note| note.step.reworded(neutralised))
             .collect();
-        let Some(last_typed_index) = self.notes.iter().rposition(StepFile::is_typed) else {
+        let Some(last_typed_index) = self.notes.iter().rposition(StepFile::has_typed_commands) else {
             return Ok(steps);
         };
 
@@ -125,14 +129,16 @@ impl UnresolvedSaveParts {
             let Some(note) = &mut step.lecture else { continue };
             if note.again {
                 // The scene restarts, but the event budget carries over.
-                let remaining_budget = rehearsal.budget();
-                rehearsal = self.start_rehearsal(image, schedule).up_to(remaining_budget);
+                let remaining_budget = rehearsal.remaining_event_budget();
+                rehearsal = self
+                    .start_rehearsal(image, schedule)
+                    .with_event_budget(remaining_budget);
             }
 
             // A lecture continues if a note's goal is not met, so the outcome is ignored here.
             // `raft-play check` reports it.
             let mut commands = Vec::new();
-            let outcome = rehearsal.play_note(note, |rehearsal| {
+            let outcome = rehearsal.play_lecture_note(note, |rehearsal| {
                 commands = resolve_and_execute(rehearsal, &step_file.orders)?;
                 Ok(())
             })?;
@@ -146,7 +152,7 @@ impl UnresolvedSaveParts {
     fn start_rehearsal(&self, image: &WorldImage, schedule: &[TimedCommand]) -> Rehearsal {
         let world = World::<KeyValue>::restore(image.clone(), HostKind::Inline, None)
             .expect("the image was restored before");
-        Rehearsal::new(world, schedule).named(self.server_names.clone())
+        Rehearsal::new(world, schedule).with_server_names(self.server_names.clone())
     }
 }
 
@@ -158,9 +164,9 @@ fn resolve_and_execute(
 ) -> Result<Vec<Command>, StoredCommandError> {
     let mut commands = Vec::new();
     for stored_command in stored_commands {
-        for command in rehearsal.meaning(stored_command)? {
+        for command in rehearsal.resolve_stored_command(stored_command)? {
             // A lecture continues after a refused command, and `raft-play check` reports it.
-            drop(rehearsal.give(command.clone()));
+            drop(rehearsal.resume_and_execute(command.clone()));
             commands.push(command);
         }
     }
@@ -169,9 +175,9 @@ fn resolve_and_execute(
 
 /// Expands a shorthand for a starting state, such as `1 1 2 / 1`, `logs 1 1 2 / 1` or `nodes 5`, to
 /// the text of a save, e.g. `(nodes: 5)`. Returns `None` if the text may be the name of a scene.
-pub(super) fn start_of(shorthand: &str) -> Option<String> {
+pub(super) fn shorthand_to_save_text(shorthand: &str) -> Option<String> {
     let shorthand = shorthand.trim().trim_start_matches(':');
-    match command_in(shorthand) {
+    match split_command_and_arguments(shorthand) {
         ("nodes", argument) => {
             let count: u64 = argument.trim().parse().ok()?;
             Some(format!("(nodes: {count})"))
@@ -193,7 +199,7 @@ fn looks_like_typed_logs(text: &str) -> bool {
 ///
 /// Used for errors in a save text that was generated from a `start` field, because positions in
 /// that text mean nothing to the user.
-pub(super) fn at_start(error: SaveError, place: String) -> SaveError {
+pub(super) fn relocate_error(error: SaveError, place: String) -> SaveError {
     match error {
         SaveError::Syntax(super::SyntaxError { name, problem, .. })
         | SaveError::Scene { name, problem, .. } => SaveError::Scene { name, place, problem },

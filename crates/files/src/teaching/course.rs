@@ -221,7 +221,7 @@ impl Course {
 
         Self {
             chapters,
-            words: glossary(),
+            words: parse_glossary(),
             quiz: None,
             lessons,
         }
@@ -242,7 +242,7 @@ impl Course {
         // Levels can be played in any order, so only lessons count among the earlier chapters.
         let earlier_lesson_steps = self.chapters[..chapter_index]
             .iter()
-            .filter(|chapter| CourseLevel::of(chapter).is_none())
+            .filter(|chapter| CourseLevel::from_chapter(chapter).is_none())
             .flat_map(|chapter| &chapter.steps);
         let steps = &self.chapters[chapter_index].steps;
         let played_count = if is_played { step_index + 1 } else { step_index };
@@ -286,7 +286,7 @@ fn always_true_condition() -> Condition {
 }
 
 /// Parses the built-in glossary: all words that the course explains.
-pub(crate) fn glossary() -> Vec<Word> {
+pub(crate) fn parse_glossary() -> Vec<Word> {
     let words = save::ron_options().from_str(included!("assets/course/words.ron"));
     words.expect("a test reads the glossary")
 }

@@ -28,7 +28,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 pub use self::numbers::note_position;
 use crate::included;
-use crate::lesson::{LectureNote, Step, text_or_fields};
+use crate::lesson::{LectureNote, Step, deserialize_text_or_fields};
 use crate::save::document::{DocumentKind, path_named};
 use crate::save::scalar::{List, neutralised};
 use crate::save::text::read_text;
@@ -109,7 +109,7 @@ struct SceneFields {
 
 impl<'de> Deserialize<'de> for LectureScene {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        text_or_fields(
+        deserialize_text_or_fields(
             deserializer,
             "the name of a scene, or (scene: \"…\", minutes: 10)",
             |name| Ok(Self::from_name(name)),
@@ -183,7 +183,7 @@ impl Lecture {
     #[doc(hidden)]
     pub fn source_of(&self, scene: &LectureScene) -> String {
         if self.is_built_in() {
-            save::SCENES.pinned(&scene.name)
+            save::SCENES.name_with_revision(&scene.name)
         } else {
             scene.name.clone()
         }

@@ -10,8 +10,8 @@ use super::homework::TaskText;
 use super::lecture::Lecture;
 use super::slides::{AuthorFinding, LESSON_BYTES_MAX, SlideContentProblem, lecture_names};
 use crate::save::document::path_named;
-use crate::save::locate::{SaveProblemLocation, locate};
-use crate::save::run::played_by;
+use crate::save::locate::{SaveProblemLocation, find_line_and_column};
+use crate::save::run::machine_of_shelf;
 use crate::save::scalar::neutralised;
 use crate::save::shelf::is_path;
 use crate::save::text::read_text;
@@ -26,7 +26,7 @@ pub fn find_included_task(name: &str) -> Option<TaskText> {
 /// Returns `"task"` or `"lecture"` if a built-in task or lecture has this name.
 fn find_included_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
     // An application with a custom state machine can't open either kind.
-    if played_by(shelf).is_custom_machine() {
+    if machine_of_shelf(shelf).is_custom_machine() {
         return None;
     }
 
@@ -40,29 +40,29 @@ fn find_included_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
 }
 
 /// True if a name opens a built-in lecture or task, even if a save in another folder has that name.
-pub fn means_included(shelf: &Shelf, name: &str) -> bool {
-    find_included_kind(shelf, name).is_some() && shelf.nearby_file(name).is_none()
+pub fn is_included_lecture_or_task(shelf: &Shelf, name: &str) -> bool {
+    find_included_kind(shelf, name).is_some() && shelf.find_local_file(name).is_none()
 }
 
 /// Returns a warning if the name of a save, scene, lecture or task may not open what the user
 /// expects, e.g.
 /// `` `grow` is the included task. For your save with that name, open /old/grow.ron ``.
-pub fn warning_about_name(shelf: &Shelf, name: &str) -> Option<String> {
+pub fn find_ambiguous_name_warning(shelf: &Shelf, name: &str) -> Option<String> {
     if let Some(kind) = find_included_kind(shelf, name)
-        && let Some(save_path) = shelf.distant_file(name)
+        && let Some(save_path) = shelf.find_remembered_file(name)
     {
         return Some(neutralised(&format!(
             "`{name}` is the included {kind}. For your save with that name, open {}",
             save_path.display()
         )));
     }
-    warning_about_save(shelf, name)
+    find_ambiguous_save_warning(shelf, name)
 }
 
 /// Returns a warning if the save that `name` loads is in another folder, or hides something else
 /// with that name, e.g. `` `mine` is not in this folder. Using /old/mine.ron ``.
-pub fn warning_about_save(shelf: &Shelf, name: &str) -> Option<String> {
-    if let Some(path) = shelf.distant_file(name) {
+pub fn find_ambiguous_save_warning(shelf: &Shelf, name: &str) -> Option<String> {
+    if let Some(path) = shelf.find_remembered_file(name) {
         let warning = format!("`{name}` is not in this folder. Using {}", path.display());
         return Some(neutralised(&warning));
     }
@@ -73,9 +73,9 @@ pub fn warning_about_save(shelf: &Shelf, name: &str) -> Option<String> {
     }
 
     // If a file has this name but the shelf doesn't choose it, an automatic save hides the file.
-    let mut files = shelf.files_named(name);
+    let mut files = shelf.find_files_with_name(name);
     let path = files.next()?;
-    if shelf.nearby_file(name).is_none() {
+    if shelf.find_local_file(name).is_none() {
         let warning = format!(
             "`{name}` is an automatic save. For your file, open {}",
             path.display()
@@ -96,7 +96,7 @@ pub fn warning_about_save(shelf: &Shelf, name: &str) -> Option<String> {
 /// called `name`. Returns e.g. `` the included scene `figure-8` ``.
 fn describe_hidden_included(shelf: &Shelf, name: &str, path: &Path) -> Option<String> {
     let kind = match shipped_text(name) {
-        Some(_) if played_by(shelf).is_custom_machine() => return None,
+        Some(_) if machine_of_shelf(shelf).is_custom_machine() => return None,
         // An exact copy hides nothing. The program's source tree has a copy of each scene.
         Some(scene_text) if has_file_content(path, scene_text) => return None,
         Some(_) => "scene",
@@ -113,8 +113,8 @@ fn has_file_content(path: &Path, expected_text: &str) -> bool {
 
 /// Returns a warning if a save that a lecture or a script needs is only found in the list of recent
 /// files. Other computers don't have that list.
-pub fn warning_about_distant_save(shelf: &Shelf, name: &str) -> Option<String> {
-    let path = shelf.distant_file(name)?;
+pub fn find_distant_save_warning(shelf: &Shelf, name: &str) -> Option<String> {
+    let path = shelf.find_remembered_file(name)?;
     Some(format_missing_save_warning(name, &path))
 }
 
@@ -148,15 +148,15 @@ pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<AuthorFinding>
             (Some(file), Some(original_scene)) => {
                 check_scene_file(shelf, file, &original_scene.name, &source)
             }
-            _ => warning_about_save(shelf, &source),
+            _ => find_ambiguous_save_warning(shelf, &source),
         };
         let Some(warning) = warning else {
             continue;
         };
 
-        let location = locate(&text, SaveProblemLocation::Element("scenes", index));
+        let location = find_line_and_column(&text, SaveProblemLocation::Element("scenes", index));
         let line = location.map_or(1, |(line, _column)| line);
-        findings.push(AuthorFinding::of_loss(
+        findings.push(AuthorFinding::from_content_problem(
             SlideContentProblem::OtherFile,
             line,
             warning,
@@ -170,11 +170,11 @@ pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<AuthorFinding>
 ///
 /// `name` is what the lecture file calls the scene, and `source` is what the shelf loads for it.
 fn check_scene_file(shelf: &Shelf, lecture_file: &Path, name: &str, source: &str) -> Option<String> {
-    if shelf.distant_file(source).is_some() {
-        return warning_about_distant_save(shelf, source);
+    if shelf.find_remembered_file(source).is_some() {
+        return find_distant_save_warning(shelf, source);
     }
 
-    let path = shelf.nearby_file(source)?;
+    let path = shelf.find_local_file(source)?;
     if let Some(hidden) = describe_hidden_included(shelf, name, &path) {
         return Some(format!(
             "{} hides {hidden}. To show that, rename the file",

@@ -40,14 +40,14 @@ use serde::Serialize;
 
 use self::happens::QueriedClusterMoment;
 pub use self::log::{Entry, Log};
-pub(crate) use self::obstacle::malformed;
+pub(crate) use self::obstacle::find_malformed_log;
 pub use self::obstacle::wrong_alone;
 pub use self::play::Run;
 use self::present::SearchStartState;
 pub use self::question::{Outlook, Question};
 use self::repair::StateSyntax;
 use self::state::TermTransition;
-pub(crate) use self::state::supporters;
+pub(crate) use self::state::find_supporters;
 pub use self::state::{Server, State, TITLE};
 pub(crate) use self::survey::EntryCommitFate;
 use self::survey::LogOutcomeReport;
@@ -241,7 +241,7 @@ impl<'a> SearchBudget<'a> {
 /// This is cheap, because it does not search.
 pub fn obstacle(cluster: &ClusterView) -> Option<String> {
     let state = plain_state(cluster).ok()?;
-    obstacle::obstacle(&state).or_else(|| present::find_log_contradiction(cluster))
+    obstacle::find_obstacle(&state).or_else(|| present::find_log_contradiction(cluster))
 }
 
 /// Returns `Raft can't reach this state.`, followed by the [`objection`], or `None` if there is no
@@ -273,7 +273,7 @@ pub fn plain_state(cluster: &ClusterView) -> Result<State, String> {
 /// Returns why Raft can't reach `state`, or `None` if no reason is known. If a small change makes
 /// the state reachable, the text ends with it, e.g. ``Set `t3` for S1.``
 fn describe_obstacle_and_repair(state: &State, syntax: StateSyntax) -> Option<String> {
-    let reason = obstacle::obstacle(state)?;
+    let reason = obstacle::find_obstacle(state)?;
     match repair::suggest_repair(state, syntax) {
         Some(repair) => Some(format!("{reason} {repair}")),
         None => Some(reason),
@@ -290,7 +290,7 @@ pub fn ask_of_logs(
     question: Question,
     should_continue: &mut dyn FnMut() -> bool,
 ) -> Result<Answer, String> {
-    let malformation = obstacle::malformed(state);
+    let malformation = obstacle::find_malformed_log(state);
     if malformation.is_none() && state.has_unknown_log() {
         return unknown::answer_with_guessed_logs(state, question, should_continue);
     }
@@ -303,7 +303,7 @@ pub fn ask_of_logs(
     } else {
         ask_about_future_of_logs(state, question, should_continue)?
     };
-    Ok(typed::with_names(answer, state))
+    Ok(typed::apply_custom_names(answer, state))
 }
 
 /// Says who would vote for each server that `question` asks about, with a space before each
@@ -315,11 +315,11 @@ fn describe_votes_by_last_entry(state: &State, question: Question) -> String {
         return String::new();
     }
 
-    let question = question.plain();
+    let question = question.without_assumption();
     let mut sentences = Vec::new();
     for server in &state.servers {
         if question == Question::All || question == Question::LeadsNext(server.id) {
-            let voters = state.format_names(supporters(&server.log, &state.logs()));
+            let voters = state.format_names(find_supporters(&server.log, &state.logs()));
             sentences.push(format!(
                 " By the last entries alone, {voters} would vote for {} (§5.4.1).",
                 server.id
@@ -388,7 +388,7 @@ pub fn ask(
         cluster: &cluster,
         start: &start,
     };
-    let answer = match question.resolve_entry_term(&start.state)?.plain() {
+    let answer = match question.resolve_entry_term(&start.state)?.without_assumption() {
         Question::All => survey::answer_all_questions(&moment, budget),
         question => moment.answer_question(question, budget)?,
     };
@@ -410,7 +410,7 @@ pub fn ask(
 fn find_corruption(save: &Save, cluster: &ClusterView, state: &State) -> Option<String> {
     // With a snapshot, the logs in `state` have placeholder terms, which can't be compared.
     let has_snapshot = present::last_compacted_entry(cluster).index > 0;
-    if !has_snapshot && let Some(reason) = obstacle::malformed(state) {
+    if !has_snapshot && let Some(reason) = obstacle::find_malformed_log(state) {
         return Some(reason);
     }
     if let Some(reason) = present::find_log_contradiction(cluster) {

@@ -16,7 +16,7 @@ pub use self::item::Item;
 pub use self::plan::Plan;
 use crate::teaching::course::Course;
 use crate::teaching::possible;
-use crate::teaching::possible::{Answer, Log, Question, State, Verdict, supporters};
+use crate::teaching::possible::{Answer, Log, Question, State, Verdict, find_supporters};
 
 /// Default number of exercises.
 pub const EXERCISES: usize = 10;
@@ -171,10 +171,10 @@ fn generate_state_and_question(
         // Replacing the log from that entry on makes many states impossible.
         let replaces_suffix = random.one_in(2);
         if replaces_suffix {
-            let prefix = logs[server_index].up_to(entry.index - 1);
+            let prefix = logs[server_index].prefix_up_to(entry.index - 1);
             let suffix_term = random.between((prefix.last().term.max(1), size.terms));
             let suffix_length = random.between((1, 2));
-            logs[server_index] = prefix.with(suffix_term, suffix_length);
+            logs[server_index] = prefix.with_entries(suffix_term, suffix_length);
         }
     }
 
@@ -210,13 +210,13 @@ fn generate_logs(random: &mut Random, size: QuizClusterSize, leaders_need_votes:
     let mut logs = vec![Log::default(); size.servers];
     for term in 1..=size.terms {
         // Elect a leader, which appends one or two entries.
-        let has_majority = |server: usize| 2 * supporters(&logs[server], &logs).len() > size.servers;
+        let has_majority = |server: usize| 2 * find_supporters(&logs[server], &logs).len() > size.servers;
         let eligible_servers: Vec<usize> = (0..size.servers)
             .filter(|&server| !leaders_need_votes || has_majority(server))
             .collect();
         let leader = random.one_of(&eligible_servers);
         let new_entry_count = random.between((1, 2));
-        let leader_log = logs[leader].clone().with(term, new_entry_count);
+        let leader_log = logs[leader].clone().with_entries(term, new_entry_count);
 
         // Replicate a random prefix of its log: to all followers in term 1, later to one in three.
         for (server, log) in logs.iter_mut().enumerate() {
@@ -227,7 +227,7 @@ fn generate_logs(random: &mut Random, size: QuizClusterSize, leaders_need_votes:
                 continue;
             }
 
-            let prefix = leader_log.up_to(prefix_length);
+            let prefix = leader_log.prefix_up_to(prefix_length);
             let is_delivered = term == 1 || random.one_in(3);
             if is_delivered && !log.begins_with(&prefix) {
                 *log = prefix;
@@ -254,7 +254,7 @@ pub fn rule_of_thumb(state: &State, question: Question) -> bool {
         Question::Lost(entry) => state.copies(entry) < state.majority(),
         Question::Committed(entry) | Question::IsCommitted(entry) => state.copies(entry) >= state.majority(),
         // "Crashed servers make no difference."
-        Question::WhileDown(_) => rule_of_thumb(state, question.plain()),
+        Question::WhileDown(_) => rule_of_thumb(state, question.without_assumption()),
         // "A state is possible if a majority of the logs agree with the longest one."
         Question::Occurs | Question::All => {
             let agreeing_logs =

@@ -19,9 +19,9 @@ mod spelling;
 mod terms;
 
 pub use self::glossary::{GlossaryEntry, glossary};
-pub use self::material::{SearchTarget, material};
-pub use self::ranking::{SearchHit, best};
-pub use self::spelling::spelling_notice;
+pub use self::material::{SearchTarget, teaching_articles};
+pub use self::ranking::{SearchHit, search_articles};
+pub use self::spelling::format_spelling_notice;
 use self::terms::{SearchTermCounts, to_search_term};
 
 /// The passages about one subject. A search returns at most one hit per article.
@@ -81,7 +81,7 @@ pub struct ArticlePassage {
 
 impl SearchArticle {
     /// Creates the article for a key or a command, with `effect` as its only passage.
-    pub fn control(name: &str, effect: &str) -> Self {
+    pub fn for_key_or_command(name: &str, effect: &str) -> Self {
         Self::with_single_passage(ArticleKind::Control, name, effect, None)
     }
 
@@ -121,7 +121,7 @@ impl SearchArticle {
     }
 
     /// Adds a text that helps to find the article, but is never shown.
-    pub fn mention(&mut self, text: &str) {
+    pub fn add_hidden_text(&mut self, text: &str) {
         self.hidden_terms.add_text(text);
     }
 

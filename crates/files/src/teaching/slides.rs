@@ -34,24 +34,28 @@ use std::path::Path;
 use raft_play_syntax::skip_blank;
 use raft_simulator::playground::ClusterView;
 
-pub use self::check::{check_scene, check_script, line_of_note};
+pub use self::check::{check_scene, check_script, find_scene_note_line};
 pub use self::compile::{
     ClusterSetup, ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat,
 };
 pub use self::content::{
     CHOICE_GAP, ChoiceVerdict, ColumnAlignment, ListItem, QuestionChoice, RichText, TextBlock, TextSpan,
-    TextStyle, blocks_of_note,
+    TextStyle, parse_scene_note,
 };
 pub use self::finding::{AuthorFinding, SlideContentProblem};
 pub use self::link::{SlideAddress, pack_lesson, unpack_lesson};
-pub use self::markdown::command_of;
-pub use self::picture::{PICTURE_BYTES_MAX, PictureData, PictureError, SlidePicture, data_in, within_folder};
-pub use self::recipe::{ClusterOrigin, RunRecipe, reseeded};
+pub use self::markdown::extract_command;
+pub use self::picture::{
+    PICTURE_BYTES_MAX, PictureData, PictureError, SlidePicture, data_in, parse_path_within_folder,
+};
+pub use self::recipe::{ClusterOrigin, RunRecipe, reseed_initial_cluster};
 pub use self::slide::{
     ClusterVisibility, InitialClusterState, LecturePart, LectureSlide, PartHeading, SlideClusterSetup,
 };
-pub(crate) use self::transcript::transcript;
-pub use self::write::{ExportedLecture, FirstSlideMoment, LectureExportError, has_marks, write_lesson};
+pub(crate) use self::transcript::extract_slide_transcripts;
+pub use self::write::{
+    ExportedLecture, FirstSlideMoment, LectureExportError, has_exportable_bookmarks, write_lesson,
+};
 use crate::save::SavedRun;
 use crate::teaching::lecture;
 use crate::teaching::lecture::Lecture;
@@ -68,7 +72,7 @@ const LINES_MAX: usize = 10_000;
 const REPORTED_MISTAKES_LIMIT: usize = 20;
 
 /// The lessons that are part of the program: the name and the text of each.
-pub const INCLUDED: [(&str, &str); 3] = [
+pub const INCLUDED_LESSONS: [(&str, &str); 3] = [
     ("raft-basics", crate::included!("assets/lectures/raft-basics.md")),
     (
         "raft-in-practice",
@@ -90,35 +94,35 @@ pub struct CompiledLecture {
     /// Mistakes and remarks, in the order of their lines.
     pub findings: Vec<AuthorFinding>,
     /// The number of the first line that opens one of the author's files.
-    pub opens_file: Option<usize>,
+    pub first_file_opening_line: Option<usize>,
 }
 
 /// The services that the compiler needs from the screen: command names, view commands and files.
 pub trait LectureCompileHost {
     /// Resolves an alias or an abbreviation in a typed line to the command's main name.
-    fn line_of(&self, typed: &str) -> Result<crate::language::CanonicalLine, String>;
+    fn canonicalize_line(&self, typed: &str) -> Result<crate::language::CanonicalLine, String>;
 
     /// Validates a command that is neither about the cluster nor about time, such as `speed 2`.
     /// It must change only the view.
-    fn check_view(&self, line: &str, cluster: &ClusterView) -> Result<(), String>;
+    fn validate_view_command(&self, line: &str, cluster: &ClusterView) -> Result<(), String>;
 
     /// Loads a save from the lesson's folder.
-    fn load(&self, name: &str) -> Result<SavedRun, String>;
+    fn load_save(&self, name: &str) -> Result<SavedRun, String>;
 
     /// Returns a warning if this save is loaded from another folder than the lesson's.
-    fn warning_about_save(&self, _name: &str) -> Option<String> {
+    fn check_save_location(&self, _name: &str) -> Option<String> {
         None
     }
 
     /// Reads a picture by its path within the lesson's folder.
-    fn picture(&self, _path: &Path) -> Result<Vec<u8>, PictureError> {
+    fn read_picture(&self, _path: &Path) -> Result<Vec<u8>, PictureError> {
         Err(PictureError::Missing)
     }
 }
 
 impl CompiledLecture {
     /// Parses and rehearses the Markdown of a lesson. `default_title` is used if it has no title.
-    pub fn read(text: &str, default_title: &str, host: &dyn LectureCompileHost) -> Self {
+    pub fn compile(text: &str, default_title: &str, host: &dyn LectureCompileHost) -> Self {
         compile::compile_lecture(text, default_title, host)
     }
 
@@ -129,8 +133,8 @@ impl CompiledLecture {
 }
 
 /// Returns the Markdown of the included lesson with this name.
-pub fn included_text(name: &str) -> Option<&'static str> {
-    INCLUDED
+pub fn find_included_lesson_text(name: &str) -> Option<&'static str> {
+    INCLUDED_LESSONS
         .iter()
         .find(|(lesson_name, _)| *lesson_name == name)
         .map(|(_, text)| *text)
@@ -138,13 +142,13 @@ pub fn included_text(name: &str) -> Option<&'static str> {
 
 /// Returns the names of all included lectures. Those in Markdown come first.
 pub fn lecture_names() -> impl Iterator<Item = &'static str> {
-    let markdown_names = INCLUDED.iter().map(|(name, _)| *name);
+    let markdown_names = INCLUDED_LESSONS.iter().map(|(name, _)| *name);
     markdown_names.chain(lecture::shipped_names())
 }
 
 /// Returns the title of an included lecture, without rehearsing it.
-pub fn lecture_title(name: &str) -> Option<String> {
-    let Some(markdown) = included_text(name) else {
+pub fn find_included_lecture_title(name: &str) -> Option<String> {
+    let Some(markdown) = find_included_lesson_text(name) else {
         let scene_lecture = Lecture::listed(name).ok()?;
         return Some(scene_lecture.title);
     };
@@ -154,7 +158,7 @@ pub fn lecture_title(name: &str) -> Option<String> {
 }
 
 /// True if a file name ends in `.md` or `.markdown`, in any case.
-pub fn is_lesson_name(file_name: &str) -> bool {
+pub fn has_markdown_extension(file_name: &str) -> bool {
     let extension = Path::new(file_name).extension().unwrap_or_default();
     extension.eq_ignore_ascii_case("md") || extension.eq_ignore_ascii_case("markdown")
 }
@@ -165,10 +169,10 @@ pub fn is_lesson_name(file_name: &str) -> bool {
 /// add `.txt`.
 pub fn is_lesson(file_name: &str, text: &str) -> bool {
     let is_save = skip_blank(text).starts_with('(') && text.trim_end().ends_with(')');
-    !is_save && (is_lesson_name(file_name) || has_block(text))
+    !is_save && (has_markdown_extension(file_name) || has_raft_code_block(text))
 }
 
 /// True if a line of `text` opens a `raft` code block. A mention in a script's comment doesn't count.
-pub fn has_block(text: &str) -> bool {
+pub fn has_raft_code_block(text: &str) -> bool {
     text.lines().any(|line| line.trim_start().starts_with("```raft"))
 }

@@ -17,10 +17,10 @@ use raft_consensus::types::{NodeId, VirtualTime};
 use raft_simulator::playground::{Command, MessageId, Moment, TimedCommand};
 use serde::{Deserialize, Serialize};
 
-use self::any::rule_of;
+use self::any::rule_broken_by;
 use crate::included;
 use crate::language::WaitCommand;
-pub use crate::language::rule_named;
+pub use crate::language::parse_whole_rule;
 use crate::lesson::{Condition, Step};
 use crate::player::PlayableCluster as _;
 use crate::rehearsal::Rehearsal;
@@ -165,7 +165,7 @@ impl Story {
     }
 
     /// Returns all stories in the order of their file. Printed quizzes depend on that order.
-    pub(crate) fn for_quiz() -> &'static [Self] {
+    pub(crate) fn all_in_file_order() -> &'static [Self] {
         // The stories are cached, because the palette needs them on every keystroke.
         static STORIES: LazyLock<Vec<Story>> = LazyLock::new(|| {
             let stories = save::ron_options().from_str(included!("assets/without.ron"));
@@ -206,14 +206,14 @@ impl Story {
     pub fn notes(&self) -> Vec<String> {
         let start = self.start.as_deref().unwrap_or("S1 leads, and x is 1.");
         let mut notes = vec![
-            format!("Not kept: {}.", rule_of(self).sentence()),
+            format!("Not kept: {}.", rule_broken_by(self).sentence()),
             start.to_owned(),
         ];
 
         for (action, number) in self.actions.iter().zip(1..) {
             // Before the last action, the reader is asked to predict the outcome.
             let prompt = if number == self.actions.len() {
-                format!(" Predict: {}", self.harm.question())
+                format!(" Predict: {}", self.harm.prediction_question())
             } else {
                 String::new()
             };
@@ -233,10 +233,10 @@ impl Story {
     ///
     /// If the simulator does not do what the story says. A test plays all stories.
     pub fn scene(&self) -> Result<SavedRun, String> {
-        let mut start = self.prepared()?;
+        let mut start = self.prepare_start()?;
         let recording = self.record_actions(&start)?;
 
-        start.title = Some(format!("Without {}", rule_of(self)));
+        start.title = Some(format!("Without {}", rule_broken_by(self)));
         start.notes = self.timed_notes(&recording.note_ends);
         start.then = recording.commands;
 
@@ -299,7 +299,7 @@ impl Story {
         note_ends.push(recorder.advance_time(NOTE_GAP)?);
 
         Ok(StoryRecording {
-            commands: recorder.rehearsal.run_after(0).commands,
+            commands: recorder.rehearsal.run_segment_after(0).commands,
             note_ends,
             fork_time,
             end_time,
@@ -325,14 +325,14 @@ impl Story {
 
     /// Returns the cluster before the first action: the setup is done, and the rule is switched
     /// off.
-    pub(crate) fn prepared(&self) -> Result<Save, String> {
+    pub(crate) fn prepare_start(&self) -> Result<Save, String> {
         let mut start = self.build_initial_cluster()?;
 
         // A command can only switch off a whole rule, so a part is removed from the settings.
         let mut setup = self.setup.clone();
         if self.part.is_some() {
             let rules = &mut start.image.settings.rules;
-            *rules = rule_of(self).removed_from(*rules);
+            *rules = rule_broken_by(self).removed_from(*rules);
         } else {
             setup.push(Command::Break(self.rule));
         }
@@ -374,7 +374,7 @@ impl Story {
 
 impl CounterexampleRecorder {
     fn new(start: &Save) -> Result<Self, String> {
-        let mut rehearsal = Rehearsal::of(start).map_err(|error| error.to_string())?;
+        let mut rehearsal = Rehearsal::from_save(start).map_err(|error| error.to_string())?;
         rehearsal.world_mut().keep_no_records();
         Ok(Self {
             rehearsal,
@@ -390,12 +390,14 @@ impl CounterexampleRecorder {
 
     fn execute_wait(&mut self, wait: &WaitCommand) -> Result<(), String> {
         self.rehearsal
-            .wait(wait)
+            .play_wait_command(wait)
             .map_err(|error| format!("`{wait}`: {error}"))
     }
 
     fn execute(&mut self, command: Command) -> Result<(), String> {
-        self.rehearsal.give(command).map_err(|error| error.to_string())
+        self.rehearsal
+            .resume_and_execute(command)
+            .map_err(|error| error.to_string())
     }
 
     /// Executes an action's commands, delays or delivers a message, and runs until the action ends.
@@ -442,9 +444,9 @@ impl CounterexampleRecorder {
     /// Runs until `condition` holds, and then on to the next whole millisecond, because that is the
     /// unit in which a note names its end. Does nothing if the condition already holds.
     fn run_until(&mut self, condition: Condition) -> Result<(), String> {
-        let moment_before = self.rehearsal.moment();
+        let moment_before = self.rehearsal.current_moment();
         self.execute_wait(&WaitCommand::Until(condition))?;
-        if self.rehearsal.moment() == moment_before {
+        if self.rehearsal.current_moment() == moment_before {
             return Ok(());
         }
 

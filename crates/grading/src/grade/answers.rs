@@ -7,17 +7,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::{PointScore, PointScoreParseError, is_exact};
+use raft_play_files::__private::{PointScore, PointScoreParseError, is_unambiguous_answer};
 use raft_play_files::digest::digest;
 use raft_play_files::homework::plain_name;
 use raft_play_files::save;
 use raft_play_files::save::Overwrite;
 
 use super::graded::{GradedSolution, SubmissionGradeRow, TeacherMark};
-use super::line_of;
 use super::spreadsheet::{Spreadsheet, SpreadsheetError};
+use super::to_safe_line;
 use crate::grade::GradeError;
-use crate::grade::marks::cell;
+use crate::grade::marks::escape_spreadsheet_cell;
 
 const COLUMNS: [&str; 6] = ["question", "answer", "out_of", "points", "comment", "key"];
 /// Length of a key: `k` and 16 hex digits. The letter stops spreadsheets from reading it as a
@@ -30,17 +30,17 @@ pub enum MarkingTableError {
     #[error(transparent)]
     File(#[from] SpreadsheetError),
     #[error("the column `{0}` is missing. Restore it, or name a new file for a new table")]
-    Column(&'static str),
+    MissingColumn(&'static str),
     #[error("row {0} has the points `{1}`, but {2}")]
-    Points(usize, String, PointScoreParseError),
+    InvalidPoints(usize, String, PointScoreParseError),
     #[error("row {0} has {1} points, but its question has only {2}")]
-    TooMany(usize, PointScore, PointScore),
+    TooManyPoints(usize, PointScore, PointScore),
     #[error("the key of row {0} is damaged. Restore it, or delete the row to have it written again")]
-    Key(usize),
+    DamagedKey(usize),
     #[error("rows {0} and {1} mark the same answer differently. Delete one of them")]
-    Twice(usize, usize),
+    ConflictingMarks(usize, usize),
     #[error("row {0} has the key of another answer. Undo your sorting, and sort with all columns")]
-    Mixed(usize),
+    KeyOfOtherAnswer(usize),
 }
 
 /// The file of `--answers`, with one row for each distinct answer.
@@ -86,7 +86,11 @@ impl MarkingTable {
         } else {
             Spreadsheet::new(&COLUMNS)
         };
-        let require_column = |name| sheet.column(name).ok_or(MarkingTableError::Column(name));
+        let require_column = |name| {
+            sheet
+                .find_column(name)
+                .ok_or(MarkingTableError::MissingColumn(name))
+        };
         let key_column = require_column("key")?;
         let points_column = require_column("points")?;
         let comment_column = require_column("comment")?;
@@ -103,18 +107,21 @@ impl MarkingTable {
                 continue;
             }
             if key.len() != KEY_LENGTH {
-                return Err(MarkingTableError::Key(row_number));
+                return Err(MarkingTableError::DamagedKey(row_number));
             }
-            let points = points_text
-                .parse()
-                .map_err(|error| MarkingTableError::Points(row_number, line_of(points_text), error))?;
+            let points = points_text.parse().map_err(|error| {
+                MarkingTableError::InvalidPoints(row_number, to_safe_line(points_text), error)
+            })?;
             let comment = cell_text(comment_column).to_owned();
             let mark = TeacherMark { points, comment };
 
             // A key may occur in several rows, as long as they agree.
             if let Some(earlier_row) = marked_rows.get(&key) {
                 if earlier_row.mark != mark {
-                    return Err(MarkingTableError::Twice(earlier_row.row_number, row_number));
+                    return Err(MarkingTableError::ConflictingMarks(
+                        earlier_row.row_number,
+                        row_number,
+                    ));
                 }
             } else {
                 marked_rows.insert(key, MarkedRow { row_number, mark });
@@ -134,7 +141,10 @@ impl MarkingTable {
 
     /// Copies the teacher's marks into the solutions, and appends the answers that the file does
     /// not have yet.
-    pub fn exchange(&mut self, rows: &mut [SubmissionGradeRow]) -> Result<(), GradeError> {
+    pub fn apply_marks_and_save_new_answers(
+        &mut self,
+        rows: &mut [SubmissionGradeRow],
+    ) -> Result<(), GradeError> {
         for row in rows {
             let Ok(graded) = &mut row.result else {
                 continue;
@@ -151,7 +161,7 @@ impl MarkingTable {
         if let Some(row_number) = self.find_row_with_wrong_key() {
             return Err(add_path_to_error(
                 &self.path,
-                MarkingTableError::Mixed(row_number),
+                MarkingTableError::KeyOfOtherAnswer(row_number),
             ));
         }
 
@@ -170,7 +180,7 @@ impl MarkingTable {
         for cells in self.new_rows.values() {
             let mut row = vec![String::new(); column_count];
             for (column_name, text) in COLUMNS.iter().zip(cells) {
-                if let Some(column) = self.sheet.column(column_name) {
+                if let Some(column) = self.sheet.find_column(column_name) {
                     row[column].clone_from(text);
                 }
             }
@@ -181,7 +191,7 @@ impl MarkingTable {
     fn save_to_file(&mut self) -> Result<(), GradeError> {
         let mut bytes = Vec::new();
         self.sheet.has_byte_order_mark = true;
-        self.sheet.write(&mut bytes)?;
+        self.sheet.write_csv(&mut bytes)?;
         save::write_text(&self.path, &String::from_utf8_lossy(&bytes), Overwrite::Replace)?;
         Ok(())
     }
@@ -189,7 +199,7 @@ impl MarkingTable {
     /// Returns the number of the first marked row that shows one answer, but has the key of
     /// another. This happens if the teacher sorts only some of the columns.
     fn find_row_with_wrong_key(&self) -> Option<usize> {
-        let answer_column = self.sheet.column("answer")?;
+        let answer_column = self.sheet.find_column("answer")?;
         let all_fingerprints: BTreeSet<&String> = self.answer_fingerprints.values().collect();
 
         let mut wrong_rows = Vec::new();
@@ -218,13 +228,13 @@ impl MarkingTable {
         question_index: usize,
     ) -> Result<(), MarkingTableError> {
         let response = &graded.grade.questions[question_index];
-        let is_judged_reliably =
-            response.is_right.is_some() && is_exact(&graded.task.questions[question_index], &response.answer);
+        let is_judged_reliably = response.is_right.is_some()
+            && is_unambiguous_answer(&graded.task.questions[question_index], &response.answer);
         if is_judged_reliably || !response.is_answered() {
             return Ok(());
         }
 
-        let max_points = graded.scale.questions[question_index];
+        let max_points = graded.point_allocation.questions[question_index];
         let normalized_answer = plain_name(&response.answer).trim_end_matches('.').to_owned();
         let question = match &response.expected {
             Some(right_answer) => format!("{} (expected: {right_answer})", response.question),
@@ -237,7 +247,11 @@ impl MarkingTable {
         // Use the teacher's mark, if there is one.
         if let Some(MarkedRow { row_number, mark }) = self.marked_rows.get(&key) {
             if mark.points > max_points {
-                return Err(MarkingTableError::TooMany(*row_number, mark.points, max_points));
+                return Err(MarkingTableError::TooManyPoints(
+                    *row_number,
+                    mark.points,
+                    max_points,
+                ));
             }
             graded.teacher_marks.insert(question_index, mark.clone());
             return Ok(());
@@ -259,8 +273,8 @@ impl MarkingTable {
         };
         let is_for_excel = true;
         let cells = [
-            line_of(&format!("{}. {question}", question_index + 1)),
-            cell(line_of(response.answer.trim()), is_for_excel),
+            to_safe_line(&format!("{}. {question}", question_index + 1)),
+            escape_spreadsheet_cell(to_safe_line(response.answer.trim()), is_for_excel),
             max_points.to_string(),
             proposed_points,
             String::new(),

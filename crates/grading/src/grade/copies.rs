@@ -11,11 +11,13 @@ use super::roster::Roster;
 const LISTED_COPIES: usize = 3;
 
 /// Adds a warning to each solution that could be a copy. The warnings never change a grade.
-pub fn note(rows: &mut [SubmissionGradeRow], roster: &Roster) {
+pub fn flag_possible_copies(rows: &mut [SubmissionGradeRow], roster: &Roster) {
     flag_rows_with_equal_key(rows, roster, "is of the same student", |graded| {
         graded.task.variant.student.as_deref().map(plain_name)
     });
-    flag_rows_with_equal_key(rows, roster, "has the same commands", |graded| graded.commands);
+    flag_rows_with_equal_key(rows, roster, "has the same commands", |graded| {
+        graded.commands_hash
+    });
     flag_solutions_without_name(rows);
 }
 
@@ -31,7 +33,7 @@ fn flag_solutions_without_name(rows: &mut [SubmissionGradeRow]) {
             && !has_name(graded)
         {
             graded
-                .alike
+                .warnings
                 .push("it names no student, but other solutions do".to_owned());
         }
     }
@@ -58,7 +60,7 @@ fn flag_rows_with_equal_key<K: Ord>(
         for &index in &similar_rows {
             let warnings = describe_similar_rows(rows, index, &similar_rows, similarity);
             if let Ok(graded) = &mut rows[index].result {
-                graded.alike.extend(warnings);
+                graded.warnings.extend(warnings);
             }
         }
     }

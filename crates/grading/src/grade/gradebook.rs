@@ -6,10 +6,10 @@ mod fill;
 use std::path::Path;
 
 use super::GradeError;
-use super::line_of;
 use super::roster::{NormalizedName, Roster, RosterPerson};
 use super::spreadsheet::{Spreadsheet, SpreadsheetError, is_blank_row};
 use super::students::LearningPlatform;
+use super::to_safe_line;
 
 /// The header of the group column in the supported languages. In other languages, group submissions
 /// get no grade.
@@ -35,7 +35,7 @@ pub enum GradebookError {
         expected: usize,
     },
     #[error("name the column for the points with --column. There are: {}", .0.join(", "))]
-    Column(Vec<String>),
+    UnclearGradeColumn(Vec<String>),
     #[error("the column with the maximum grade is missing. Use the file as it was exported")]
     NoMaximumColumn,
     #[error("the row `Points Possible` is missing. Export the gradebook again")]
@@ -44,7 +44,7 @@ pub enum GradebookError {
         "this is neither a grading worksheet of Moodle nor a gradebook of Canvas. For Moodle in another \
          language, name the column for the points with --column"
     )]
-    Unknown,
+    UnknownFormat,
 }
 
 /// A gradebook that was exported from Moodle or Canvas, and the students in it.
@@ -96,16 +96,16 @@ impl Gradebook {
             });
         }
 
-        if let Some(id_column) = sheet.column("ID")
-            && let Some(section_column) = sheet.column("Section")
+        if let Some(id_column) = sheet.find_column("ID")
+            && let Some(section_column) = sheet.find_column("Section")
         {
             return Self::from_canvas_sheet(sheet, id_column, section_column, grade_column_name);
         }
         // Moodle translates its headers. In other languages, the teacher must name the column.
-        if sheet.column("Identifier").is_some() || grade_column_name.is_some() {
+        if sheet.find_column("Identifier").is_some() || grade_column_name.is_some() {
             return Self::from_moodle_sheet(sheet, grade_column_name);
         }
-        Err(GradebookError::Unknown)
+        Err(GradebookError::UnknownFormat)
     }
 
     fn from_moodle_sheet(
@@ -115,7 +115,7 @@ impl Gradebook {
         let headers = &sheet.rows[0];
         let all_columns: Vec<usize> = (0..headers.len()).collect();
         let grade_column = find_grade_column(headers, &all_columns, grade_column_name.unwrap_or("Grade"))?;
-        let maximum_column = sheet.column("Maximum grade").unwrap_or(grade_column + 1);
+        let maximum_column = sheet.find_column("Maximum grade").unwrap_or(grade_column + 1);
         if maximum_column == headers.len() {
             return Err(GradebookError::NoMaximumColumn);
         }
@@ -123,8 +123,8 @@ impl Gradebook {
             .iter()
             .rposition(|header| header.to_lowercase().contains("feedback"));
 
-        let people = match sheet.column("Identifier") {
-            Some(id_column) => parse_people(&sheet, id_column, sheet.column("Full name").as_slice()),
+        let people = match sheet.find_column("Identifier") {
+            Some(id_column) => parse_people(&sheet, id_column, sheet.find_column("Full name").as_slice()),
             // In every language, the first column is the ID, and the second is the name.
             None => parse_people(&sheet, 0, &[1]),
         };
@@ -132,7 +132,7 @@ impl Gradebook {
         let columns = GradebookColumns {
             grade: grade_column,
             feedback: feedback_column,
-            can_be_changed: sheet.column("Grade can be changed"),
+            can_be_changed: sheet.find_column("Grade can be changed"),
             maximum: MaxGradeSource::InColumn(maximum_column),
         };
         Ok(Self {
@@ -192,10 +192,10 @@ impl Gradebook {
 
 /// Returns a person for each row whose ID cell ends with a number, e.g. `Participant 17` or `17`.
 fn parse_people(sheet: &Spreadsheet, id_column: usize, name_columns: &[usize]) -> Vec<RosterPerson> {
-    let group_column = GROUP_HEADERS.iter().find_map(|header| sheet.column(header));
+    let group_column = GROUP_HEADERS.iter().find_map(|header| sheet.find_column(header));
     let alias_columns: Vec<usize> = ALIAS_HEADERS
         .iter()
-        .filter_map(|header| sheet.column(header))
+        .filter_map(|header| sheet.find_column(header))
         .collect();
 
     let mut people = Vec::new();
@@ -221,9 +221,9 @@ fn parse_people(sheet: &Spreadsheet, id_column: usize, name_columns: &[usize]) -
         people.push(RosterPerson {
             row,
             id,
-            title: NormalizedName::of(id_prefix),
+            id_prefix: NormalizedName::new(id_prefix),
             name: name_parts.join(" "),
-            aliases: aliases.map(NormalizedName::of).collect(),
+            aliases: aliases.map(NormalizedName::new).collect(),
             group: group.to_owned(),
         });
     }
@@ -252,8 +252,8 @@ fn find_grade_column(headers: &[String], candidates: &[usize], name: &str) -> Re
         }
     }
 
-    let choices = candidates.iter().map(|&column| line_of(&headers[column]));
-    Err(GradebookError::Column(choices.collect()))
+    let choices = candidates.iter().map(|&column| to_safe_line(&headers[column]));
+    Err(GradebookError::UnclearGradeColumn(choices.collect()))
 }
 
 /// True if `header` contains `part`, and the match neither starts nor ends inside a number. For

@@ -9,9 +9,9 @@ use raft_play_files::homework;
 use raft_play_files::homework::{Grade, Solution, Task, TaskText, plain_name};
 use raft_play_files::save::script::Script;
 
-use super::line_of;
 use super::roster::AuthorNameMatch;
 use super::students::SubmissionOwner;
+use super::to_safe_line;
 use crate::grade::GradeError;
 use crate::grade::marks::{ItemMark, MarkOutcome, MarkSheet, PointTotals};
 
@@ -30,9 +30,9 @@ pub struct SubmissionGradeRow {
 impl SubmissionGradeRow {
     /// Returns the marks of this submission. An unreadable file gets a single mark that is worth
     /// all points in `allocation`.
-    pub fn sheet(&self, allocation: &TaskPointAllocation) -> MarkSheet {
+    pub fn to_mark_sheet(&self, allocation: &TaskPointAllocation) -> MarkSheet {
         let marks = match &self.result {
-            Ok(graded) => graded.marks(),
+            Ok(graded) => graded.build_marks(),
             Err(error) => vec![ItemMark {
                 name: "The file is a solution".to_owned(),
                 points: sum_possible_points(allocation),
@@ -47,7 +47,7 @@ impl SubmissionGradeRow {
     }
 
     /// In anonymous marking, removes the name that the student has typed.
-    pub fn hide_name(&mut self) {
+    pub fn hide_name_if_anonymous(&mut self) {
         let is_anonymous = self.owner.as_ref().is_some_and(|owner| owner.is_anonymous);
         if is_anonymous && let Ok(graded) = &mut self.result {
             graded.task.variant.student = None;
@@ -74,15 +74,15 @@ pub(crate) struct TeacherMark {
 #[derive(Clone)]
 pub struct GradedSolution {
     pub task: Task,
-    pub scale: TaskPointAllocation,
+    pub point_allocation: TaskPointAllocation,
     /// The automatic grade, without the teacher's marks.
     pub grade: Grade,
     /// The teacher's marks, by question index.
     pub(crate) teacher_marks: BTreeMap<usize, TeacherMark>,
     /// Hash of the commands, if there are any.
-    pub commands: Option<u128>,
+    pub commands_hash: Option<u128>,
     /// Warnings for the teacher, e.g. about files that could be copies. One sentence each.
-    pub alike: Vec<String>,
+    pub warnings: Vec<String>,
     /// Remarks for the teacher about the version of the task or the program.
     pub remarks: Vec<String>,
     /// True if it meets only goals that waiting meets too. These earn no points by themselves.
@@ -103,10 +103,11 @@ impl GradedSolution {
 
     /// Returns the grade with the teacher's marks applied. A marked answer counts as right if it
     /// got any points, or if its question is worth none.
-    pub fn decided(&self) -> Grade {
+    pub fn grade_with_teacher_marks(&self) -> Grade {
         let mut grade = self.grade.clone();
         for (&index, mark) in &self.teacher_marks {
-            let is_right = mark.points > PointScore::default() || mark.points == self.scale.questions[index];
+            let is_right =
+                mark.points > PointScore::default() || mark.points == self.point_allocation.questions[index];
             grade.questions[index].is_right = Some(is_right);
         }
         grade
@@ -114,17 +115,17 @@ impl GradedSolution {
 
     /// Returns whether the solution passes, or `None` if the teacher must still decide.
     pub fn verdict(&self) -> Option<bool> {
-        self.decided().verdict()
+        self.grade_with_teacher_marks().verdict()
     }
 
     /// Returns the earned, open and possible points.
-    pub fn points(&self) -> PointTotals {
-        PointTotals::of(&self.marks())
+    pub fn point_totals(&self) -> PointTotals {
+        PointTotals::from_marks(&self.build_marks())
     }
 
     /// Returns a mark for each goal, followed by a mark for each question.
-    pub fn marks(&self) -> Vec<ItemMark> {
-        let grade = self.decided();
+    pub fn build_marks(&self) -> Vec<ItemMark> {
+        let grade = self.grade_with_teacher_marks();
         let mut marks = self.build_goal_marks(&grade);
         marks.extend(self.build_question_marks(&grade));
         marks
@@ -136,7 +137,7 @@ impl GradedSolution {
         let problems = [&grade.faults[..], &self.remarks].concat().join("; ");
 
         let mut marks = Vec::new();
-        for (goal, &points) in grade.goals.iter().zip(&self.scale.goals) {
+        for (goal, &points) in grade.goals.iter().zip(&self.point_allocation.goals) {
             let outcome = if goal.is_met && can_earn_points {
                 MarkOutcome::Passed
             } else if grade.unrepeatable.is_some() {
@@ -159,7 +160,7 @@ impl GradedSolution {
     fn build_question_marks(&self, grade: &Grade) -> Vec<ItemMark> {
         let mut marks = Vec::new();
         for (index, question) in grade.questions.iter().enumerate() {
-            let points = self.scale.questions[index];
+            let points = self.point_allocation.questions[index];
             let teacher_mark = self.teacher_marks.get(&index);
             let outcome = match (question.is_right, teacher_mark) {
                 (Some(true), Some(mark)) if mark.points < points => MarkOutcome::Partly(mark.points),
@@ -190,7 +191,7 @@ impl GradedSolution {
 ///
 /// If `expected_student` is given, a solution with another name gets a fault. `time_limit` is the
 /// wall-clock limit for each replay.
-pub fn grade_one(
+pub fn grade_solution(
     task_text: &TaskText,
     solution: &Solution,
     expected_student: Option<&str>,
@@ -236,7 +237,7 @@ pub fn grade_one(
     let is_repeatable = grade.unrepeatable.is_none();
     let has_certain_faults = is_repeatable && !grade.faults.is_empty();
     let is_built_in_task = task.revision.is_some();
-    let meets_only_free_goals = is_built_in_task && is_repeatable && is_idle(&task, &grade);
+    let meets_only_free_goals = is_built_in_task && is_repeatable && is_no_better_than_waiting(&task, &grade);
     let has_other_start = task.is_start_of(script) == Some(false) && has_certain_faults;
     let names_other_task = script.task.as_ref().is_some_and(|name| *name != task.name);
 
@@ -255,12 +256,12 @@ pub fn grade_one(
     Ok(GradedSolution {
         remarks,
         is_for_other_task: names_other_task && has_certain_faults,
-        scale: TaskPointAllocation::of(&task, task_text),
+        point_allocation: TaskPointAllocation::from_task(&task, task_text),
         teacher_marks: BTreeMap::new(),
         task,
         grade,
-        commands: hash_commands(script),
-        alike: Vec::new(),
+        commands_hash: hash_commands(script),
+        warnings: Vec::new(),
         meets_only_free_goals,
         has_other_start,
     })
@@ -289,7 +290,10 @@ fn describe_variant_change(
     if students_task.variant.key != current_task.variant.key
         && let Some(title) = &students_task.variant.key
     {
-        return Some(format!("the variant is that for the title `{}`", line_of(title)));
+        return Some(format!(
+            "the variant is that for the title `{}`",
+            to_safe_line(title)
+        ));
     }
     if !has_other_start && students_task.variant != current_task.variant {
         return Some("graded with the values that the student had. The task now gives others".to_owned());
@@ -307,7 +311,7 @@ fn hash_commands(script: &Script) -> Option<u128> {
 
 /// True if a solution meets some goals but not all, and waiting for the same time without any
 /// command meets those goals too.
-pub fn is_idle(task: &Task, grade: &Grade) -> bool {
+pub fn is_no_better_than_waiting(task: &Task, grade: &Grade) -> bool {
     let met_count = grade.goals.iter().filter(|goal| goal.is_met).count();
     if met_count == 0 || met_count == grade.goals.len() {
         return false;

@@ -47,7 +47,7 @@ impl ItemMark {
     }
 
     /// Returns the earned points as text, or an empty string if they are not known.
-    pub fn cell(&self) -> String {
+    pub fn format_earned_points(&self) -> String {
         match self.earned_points() {
             Some(points) => points.to_string(),
             None => String::new(),
@@ -77,7 +77,7 @@ impl PointTotals {
     pub const COLUMNS: [&str; 3] = ["points", "points_open", "points_possible"];
 
     /// Adds up the points of `marks`.
-    pub fn of<'a>(marks: impl IntoIterator<Item = &'a ItemMark>) -> Self {
+    pub fn from_marks<'a>(marks: impl IntoIterator<Item = &'a ItemMark>) -> Self {
         let mut totals = Self::default();
         for mark in marks {
             totals.possible += mark.points;
@@ -91,7 +91,7 @@ impl PointTotals {
 
     /// Returns the earned points divided by the possible points, or 0 if none are possible.
     pub(crate) fn earned_fraction(self) -> f64 {
-        self.earned.number() / self.possible.number().max(f64::EPSILON)
+        self.earned.to_f64() / self.possible.to_f64().max(f64::EPSILON)
     }
 
     pub(crate) fn has_open_points(self) -> bool {
@@ -114,7 +114,7 @@ impl PointTotals {
     }
 
     /// Returns the table cells for [`Self::COLUMNS`].
-    pub fn cells(self) -> [String; 3] {
+    pub fn to_table_cells(self) -> [String; 3] {
         [self.earned, self.open, self.possible].map(|points| points.to_string())
     }
 }
@@ -131,7 +131,7 @@ impl fmt::Display for PointTotals {
 }
 
 /// Writes rows as CSV. Excel needs a byte order mark to recognise UTF-8.
-pub fn write_table(rows: Vec<Vec<String>>, is_for_excel: bool, out: &mut impl Write) -> io::Result<()> {
+pub fn write_csv(rows: Vec<Vec<String>>, is_for_excel: bool, out: &mut impl Write) -> io::Result<()> {
     let mut builder = csv::WriterBuilder::new();
     if is_for_excel {
         out.write_all("\u{feff}".as_bytes())?;
@@ -142,7 +142,7 @@ pub fn write_table(rows: Vec<Vec<String>>, is_for_excel: bool, out: &mut impl Wr
     for row in rows {
         let cells = row.into_iter().map(|text| {
             let printable_text = neutralised(&text.replace('\t', " "));
-            cell(printable_text, is_for_excel)
+            escape_spreadsheet_cell(printable_text, is_for_excel)
         });
         writer.write_record(cells)?;
     }
@@ -151,7 +151,7 @@ pub fn write_table(rows: Vec<Vec<String>>, is_for_excel: bool, out: &mut impl Wr
 
 /// Prefixes an apostrophe to a text that a spreadsheet would run as a formula, or that Excel would
 /// convert. For Excel, also truncates the text to `CELL_MAX`.
-pub fn cell(mut text: String, is_for_excel: bool) -> String {
+pub fn escape_spreadsheet_cell(mut text: String, is_for_excel: bool) -> String {
     let is_number = text.parse::<f64>().is_ok();
     let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && !is_number;
     let needs_apostrophe = is_formula || (is_for_excel && is_converted_by_excel(&text));
@@ -191,7 +191,7 @@ pub fn write_gradescope(
     }
 
     let results = json!({
-        "score": PointTotals::of(marks.iter().copied()).earned,
+        "score": PointTotals::from_marks(marks.iter().copied()).earned,
         "output": format_gradescope_summary(&marks, visible_count),
         "output_format": "text",
         "test_name_format": "text",
@@ -241,7 +241,7 @@ fn format_gradescope_summary(marks: &[&ItemMark], visible_count: usize) -> Strin
     }
 
     let visible_marks = marks.iter().copied().take(visible_count);
-    let mut summary = PointTotals::of(visible_marks).format_for_student();
+    let mut summary = PointTotals::from_marks(visible_marks).format_for_student();
     if marks.len() > visible_count {
         summary.push_str(" The points for your answers come later.");
     }
@@ -273,7 +273,7 @@ fn write_junit_suite(sheet: &MarkSheet, out: &mut impl Write) -> io::Result<()> 
         let name = escape_xml(&mark.name);
         let points = format!(
             r#"<properties><property name="points" value="{}"/></properties>"#,
-            mark.cell()
+            mark.format_earned_points()
         );
         let outcome = format_junit_outcome(mark);
         writeln!(

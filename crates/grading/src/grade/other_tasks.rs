@@ -10,7 +10,7 @@ use super::submissions::Submission;
 
 /// True if the file is a solution that may belong to this task.
 pub(super) fn may_fit_task(file: &Submission) -> bool {
-    file.script.is_ok() && file.fit != Some(SolutionTaskFit::Other)
+    file.solution.is_ok() && file.fit != Some(SolutionTaskFit::Other)
 }
 
 /// Returns the positions of the solutions that fit the task worse than another file of the same student.
@@ -93,7 +93,7 @@ fn group_by_student(submissions: &[Submission]) -> BTreeMap<StudentKey, Vec<usiz
         }
 
         // Some tasks ask for no name. Such solutions belong to the only name in the student's folder.
-        let name_at = |position: &usize| submissions[*position].student().map(plain_name);
+        let name_at = |position: &usize| submissions[*position].student_name().map(plain_name);
         let names: BTreeSet<String> = positions.iter().filter_map(name_at).collect();
         let is_personal_folder =
             has_folder_per_student && names.len() <= 1 && has_one_best_fit(submissions, positions);
@@ -139,7 +139,7 @@ fn group_by_top_folder(submissions: &[Submission]) -> BTreeMap<Option<PathBuf>, 
     let parents: Vec<(usize, &Path)> = submissions
         .iter()
         .enumerate()
-        .filter(|(_, file)| file.owner.is_none() && file.script.is_ok())
+        .filter(|(_, file)| file.owner.is_none() && file.solution.is_ok())
         .filter_map(|(position, file)| Some((position, Path::new(&file.file).parent()?)))
         .collect();
 

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft_play_files::homework::plain_name;
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::line_of;
 use super::students::{LearningPlatform, SubmissionOwner};
+use super::to_safe_line;
 
 /// The words of a name, without case, accents and punctuation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -17,7 +17,7 @@ pub struct NormalizedName(Vec<String>);
 
 impl NormalizedName {
     /// Normalizes a name, e.g. `Zoë O'Neil-Łuk` to the words `zoe`, `oneil` and `luk`.
-    pub fn of(text: &str) -> Self {
+    pub fn new(text: &str) -> Self {
         // NFD splits an accented letter into its base letter and a combining mark.
         let is_accent_or_apostrophe =
             |character: char| matches!(character, '\u{300}'..='\u{36f}' | '\'' | '’');
@@ -66,7 +66,7 @@ pub struct RosterPerson {
     pub row: usize,
     pub id: u64,
     /// The word before the ID, e.g. `Participant`. It replaces the name in anonymous marking.
-    pub title: NormalizedName,
+    pub id_prefix: NormalizedName,
     /// Empty in anonymous marking.
     pub name: String,
     /// Logins, addresses and numbers that a student may type in place of the name.
@@ -80,7 +80,7 @@ impl RosterPerson {
     fn has_name_in_usual_order(&self, name: &NormalizedName) -> bool {
         // Canvas writes `Meier, Anna`.
         let (family_name, given_name) = self.name.split_once(',').unwrap_or(("", &self.name));
-        NormalizedName::of(&format!("{given_name} {family_name}")) == *name
+        NormalizedName::new(&format!("{given_name} {family_name}")) == *name
     }
 
     /// True if `name` is this person's full name, group or alias, with the words in any rotation.
@@ -89,7 +89,8 @@ impl RosterPerson {
             .replace('ä', "ae")
             .replace('ö', "oe")
             .replace('ü', "ue");
-        let names = [&self.name, &with_umlauts_spelled_out, &self.group].map(|text| NormalizedName::of(text));
+        let names =
+            [&self.name, &with_umlauts_spelled_out, &self.group].map(|text| NormalizedName::new(text));
 
         let mut candidates = names.iter().chain(&self.aliases);
         candidates.any(|candidate| candidate.is_same_name(name))
@@ -97,7 +98,7 @@ impl RosterPerson {
 
     /// True if `name` is a part of this person's name, or the other way round.
     fn has_overlapping_name(&self, name: &NormalizedName) -> bool {
-        let full_name = NormalizedName::of(&self.name);
+        let full_name = NormalizedName::new(&self.name);
         name.is_part_of(&full_name) || full_name.is_part_of(name)
     }
 
@@ -116,7 +117,7 @@ impl RosterPerson {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AuthorNameMatch {
     /// The name is theirs, or there is no name.
-    Own,
+    Submitter,
     /// The name says nothing about them or their classmates, e.g. a nickname.
     Unknown,
     /// The name has several words, and matches nobody in the gradebook.
@@ -129,17 +130,17 @@ pub enum AuthorNameMatch {
 #[derive(Debug, thiserror::Error)]
 pub enum RosterMismatch {
     #[error("its name is not that of a file in a download for this gradebook")]
-    Form,
+    UnrecognizedPath,
     #[error("the gradebook has no student with the number in this name")]
-    Number,
+    UnknownId,
     #[error("the gradebook has no group with this name")]
-    Group,
+    UnknownGroup,
     #[error("all students who are in no group, or in several, share this folder")]
-    NoGroup,
+    DefaultGroup,
     #[error("the number in this name is that of `{0}` in the gradebook, so it may be a group's file")]
-    Name(String),
+    IdOfOtherStudent(String),
     #[error("several students or groups in the gradebook fit this name")]
-    Several,
+    Ambiguous,
 }
 
 /// The students of a gradebook, with indexes for looking them up. Empty without a gradebook.
@@ -183,7 +184,7 @@ impl Roster {
                 roster.by_group.entry(group).or_default().push(index);
             }
 
-            let name = NormalizedName::of(&person.name);
+            let name = NormalizedName::new(&person.name);
             let aliases = person.aliases.iter().map(NormalizedName::join_words);
             let name_words = name.0.clone();
             for word in aliases.chain(name.joined_rotations()).chain(name_words) {
@@ -194,7 +195,7 @@ impl Roster {
     }
 
     /// True if the gradebook is from `platform`, and has a student with this ID.
-    pub fn has(&self, platform: LearningPlatform, id: u64) -> bool {
+    pub fn has_student(&self, platform: LearningPlatform, id: u64) -> bool {
         self.platform == Some(platform) && self.by_id.contains_key(&id)
     }
 
@@ -208,7 +209,7 @@ impl Roster {
         let people = self.look_up_people(&self.by_id, &id);
         people
             .iter()
-            .any(|person| person.title.is_same_name(&NormalizedName::of(name)))
+            .any(|person| person.id_prefix.is_same_name(&NormalizedName::new(name)))
     }
 
     /// Returns the people under `key` in `by_id`, `by_group` or `by_word`.
@@ -221,39 +222,42 @@ impl Roster {
 
     /// Returns the people who get the grade of a submission: one student, or all members of a
     /// group. The list is never empty.
-    pub fn find(&self, owner: Option<&SubmissionOwner>) -> Result<Vec<&RosterPerson>, RosterMismatch> {
+    pub fn find_grade_recipients(
+        &self,
+        owner: Option<&SubmissionOwner>,
+    ) -> Result<Vec<&RosterPerson>, RosterMismatch> {
         let Some(owner) = owner.filter(|owner| Some(owner.platform) == self.platform) else {
-            return Err(RosterMismatch::Form);
+            return Err(RosterMismatch::UnrecognizedPath);
         };
         // Moodle's default group has no ID. Its members need not have worked together.
         if owner.id == 0 {
-            return Err(RosterMismatch::NoGroup);
+            return Err(RosterMismatch::DefaultGroup);
         }
 
         // Try the name as that of a group. Different groups can have the same folder name.
         let members = self.look_up_people(&self.by_group, &to_moodle_folder_name(&owner.name));
         if let Some(first_member) = members.first() {
             if members.iter().any(|member| member.group != first_member.group) {
-                return Err(RosterMismatch::Several);
+                return Err(RosterMismatch::Ambiguous);
             }
             return Ok(members);
         }
 
         // Otherwise, the ID and the name must both match one student.
-        let owner_name = NormalizedName::of(&owner.name);
+        let owner_name = NormalizedName::new(&owner.name);
         let has_groups = !self.by_group.is_empty();
         match self.look_up_people(&self.by_id, &owner.id)[..] {
             [person] if self.matches_name_in_path(person, &owner_name) => Ok(vec![person]),
-            [_, _, ..] => Err(RosterMismatch::Several),
-            _ if has_groups => Err(RosterMismatch::Group),
-            [person] => Err(RosterMismatch::Name(line_of(&person.name))),
-            [] => Err(RosterMismatch::Number),
+            [_, _, ..] => Err(RosterMismatch::Ambiguous),
+            _ if has_groups => Err(RosterMismatch::UnknownGroup),
+            [person] => Err(RosterMismatch::IdOfOtherStudent(to_safe_line(&person.name))),
+            [] => Err(RosterMismatch::UnknownId),
         }
     }
 
     /// Returns the owner's group, if the download has a copy of the file for each of its members.
     pub(crate) fn find_group_sharing_file(&self, owner: &SubmissionOwner) -> Option<String> {
-        let recipients = self.find(Some(owner)).ok()?;
+        let recipients = self.find_grade_recipients(Some(owner)).ok()?;
         recipients.first()?.find_submitting_group(owner)
     }
 
@@ -267,13 +271,13 @@ impl Roster {
         // Some versions of Canvas leave out letters with accents.
         let ascii_name: String = person.name.chars().filter(char::is_ascii).collect();
         let possible_names = [
-            NormalizedName::of(&person.name),
-            NormalizedName::of(&ascii_name),
-            person.title.clone(),
+            NormalizedName::new(&person.name),
+            NormalizedName::new(&ascii_name),
+            person.id_prefix.clone(),
         ];
 
         // Moodle 3 puts the group before the name.
-        let group = NormalizedName::of(&to_moodle_folder_name(&person.group));
+        let group = NormalizedName::new(&to_moodle_folder_name(&person.group));
         let prefix_with_group = |name: &NormalizedName| NormalizedName([&group.0[..], &name.0[..]].concat());
 
         possible_names
@@ -282,12 +286,12 @@ impl Roster {
     }
 
     /// Rates how well `author`, the name typed into a solution, matches the people who handed it in.
-    pub fn signature(&self, owner: &SubmissionOwner, author: &str) -> AuthorNameMatch {
+    pub fn match_author_name(&self, owner: &SubmissionOwner, author: &str) -> AuthorNameMatch {
         // Of an email address, only the part before the `@` counts.
         let author = author.split_once('@').map_or(author, |(login, _)| login);
-        let author = NormalizedName::of(author);
+        let author = NormalizedName::new(author);
 
-        let mut submitters = match self.find(Some(owner)) {
+        let mut submitters = match self.find_grade_recipients(Some(owner)) {
             Ok(people) if !owner.is_anonymous => people,
             Ok(_) | Err(_) => return compare_author_with_path(&author, owner),
         };
@@ -299,11 +303,11 @@ impl Roster {
         let is_exact_match = |person: &&RosterPerson| person.has_name_in_usual_order(&author);
         let is_loose_match = |person: &&RosterPerson| person.has_name_or_alias(&author);
         if submitters.iter().any(is_exact_match) {
-            return AuthorNameMatch::Own;
+            return AuthorNameMatch::Submitter;
         }
         let namesakes = self.find_people_sharing_word(&author);
         if submitters.iter().any(is_loose_match) && !namesakes.iter().any(is_exact_match) {
-            return AuthorNameMatch::Own;
+            return AuthorNameMatch::Submitter;
         }
         if namesakes.iter().any(is_loose_match) {
             return AuthorNameMatch::Classmate;
@@ -313,7 +317,7 @@ impl Roster {
         let is_partial_match = |person: &&RosterPerson| person.has_overlapping_name(&author);
         let has_several_words = author.0.len() > 1;
         if submitters.iter().any(is_partial_match) {
-            AuthorNameMatch::Own
+            AuthorNameMatch::Submitter
         } else if namesakes.iter().any(is_partial_match) {
             AuthorNameMatch::Classmate
         } else if has_several_words {
@@ -337,9 +341,9 @@ impl Roster {
 /// Compares the name in a solution with the name in its path, for use without a gradebook entry.
 fn compare_author_with_path(author: &NormalizedName, owner: &SubmissionOwner) -> AuthorNameMatch {
     // Canvas joins the words of a name, so search for substrings.
-    let name_in_path = NormalizedName::of(&owner.name).join_words();
+    let name_in_path = NormalizedName::new(&owner.name).join_words();
     if author.0.iter().all(|word| name_in_path.contains(word)) {
-        AuthorNameMatch::Own
+        AuthorNameMatch::Submitter
     } else {
         AuthorNameMatch::Unknown
     }

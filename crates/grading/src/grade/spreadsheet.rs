@@ -10,7 +10,7 @@ use encoding_rs::Encoding;
 use raft_play_files::save::TextError;
 use raft_play_files::save::text::{read_bytes, text_of};
 
-use super::line_of;
+use super::to_safe_line;
 
 /// Maximum size of a file, in bytes.
 const BYTES_MAX: u64 = 16 << 20;
@@ -38,7 +38,7 @@ pub struct Spreadsheet {
     delimiter: u8,
     /// Excel recognises UTF-8 only by a byte order mark.
     pub(crate) has_byte_order_mark: bool,
-    pub guess: Option<EncodingGuess>,
+    pub encoding_guess: Option<EncodingGuess>,
 }
 
 /// The guessed encoding of a file that is not Unicode. Excel saves in the legacy encoding of the
@@ -57,7 +57,7 @@ impl Spreadsheet {
             rows: vec![header_row],
             delimiter: b',',
             has_byte_order_mark: true,
-            guess: None,
+            encoding_guess: None,
         }
     }
 
@@ -80,19 +80,19 @@ impl Spreadsheet {
             rows: parse_rows(&text, delimiter)?,
             delimiter,
             has_byte_order_mark,
-            guess,
+            encoding_guess: guess,
         })
     }
 
     /// Returns the index of the first column with this header, ignoring ASCII case.
-    pub fn column(&self, name: &str) -> Option<usize> {
+    pub fn find_column(&self, name: &str) -> Option<usize> {
         self.rows[0]
             .iter()
             .position(|header| header.trim().eq_ignore_ascii_case(name))
     }
 
     /// Writes the sheet as CSV in UTF-8.
-    pub fn write(&self, out: &mut impl Write) -> io::Result<()> {
+    pub fn write_csv(&self, out: &mut impl Write) -> io::Result<()> {
         if self.has_byte_order_mark {
             out.write_all(BYTE_ORDER_MARK.as_bytes())?;
         }
@@ -160,7 +160,7 @@ fn decode_text(bytes: Vec<u8>) -> Result<(String, Option<EncodingGuess>), TextEr
     let sample = words.find(|word| !word.is_ascii()).unwrap_or_default();
     let guess = EncodingGuess {
         encoding: encoding.name(),
-        sample: line_of(sample).chars().take(SAMPLE_MAX).collect(),
+        sample: to_safe_line(sample).chars().take(SAMPLE_MAX).collect(),
     };
     Ok((text_of(text.into_owned().into_bytes())?, Some(guess)))
 }

@@ -48,7 +48,7 @@ pub struct SubmissionOwner {
 impl SubmissionOwner {
     /// Returns the owner that the first matching component of `path` names. Students only control
     /// the later components, so they can't change the result.
-    pub fn of(path: &Path, roster: &Roster) -> Option<Self> {
+    pub fn from_path(path: &Path, roster: &Roster) -> Option<Self> {
         path.iter()
             .find_map(|component| Self::parse_path_component(&component.to_string_lossy(), roster))
     }
@@ -68,7 +68,7 @@ impl SubmissionOwner {
         // `hw1_2026_03_anna.ron` matches the Canvas pattern too. Only the gradebook can tell.
         let looks_like_name = !name.is_empty()
             && !name.contains(|character: char| character == '_' || character.is_ascii_digit());
-        if platform == LearningPlatform::Canvas && !looks_like_name && !roster.has(platform, id) {
+        if platform == LearningPlatform::Canvas && !looks_like_name && !roster.has_student(platform, id) {
             return None;
         }
 
@@ -120,7 +120,7 @@ pub(crate) fn keep_one_per_owner(submissions: Vec<Submission>, skipped: &mut Vec
 
     file_groups
         .into_iter()
-        .filter_map(|files| choose(files, skipped))
+        .filter_map(|files| choose_best_submission(files, skipped))
         .collect()
 }
 
@@ -134,7 +134,7 @@ struct RankedFile {
 /// Picks the file to grade among the files of one student, and lists the others in `skipped`.
 ///
 /// The result holds an error if no file is readable, or if several solutions fit equally well.
-pub fn choose(files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submission> {
+pub fn choose_best_submission(files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submission> {
     let mut ranked_files = rank_files(files).into_iter();
     let mut chosen = ranked_files.next()?.submission;
     if chosen.names_other_student() {
@@ -148,7 +148,7 @@ pub fn choose(files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submi
         is_worse_fit,
     } in ranked_files
     {
-        match (&chosen.script, &other.script) {
+        match (&chosen.solution, &other.solution) {
             (_, Ok(_)) if other.names_other_student() && !chosen.names_other_student() => {
                 chosen.doubts.push(describe_named_student(&other));
             }
@@ -179,7 +179,7 @@ pub fn choose(files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submi
         } else {
             "all readable solutions of this student are for other tasks. Ask for the right file".to_owned()
         };
-        chosen.script = Err(format!("{}: {problem}", chosen.file));
+        chosen.solution = Err(format!("{}: {problem}", chosen.file));
     }
     Some(chosen)
 }
@@ -203,7 +203,7 @@ fn rank_files(files: Vec<Submission>) -> Vec<RankedFile> {
              is_worse_fit,
          }| {
             (
-                submission.script.is_err(),
+                submission.solution.is_err(),
                 *is_worse_fit,
                 submission.names_other_student(),
                 !submission.is_meant_as_solution(),
@@ -215,6 +215,6 @@ fn rank_files(files: Vec<Submission>) -> Vec<RankedFile> {
 
 /// Returns e.g. ``hw.ron names the student `Ben` ``.
 fn describe_named_student(submission: &Submission) -> String {
-    let student = submission.student().unwrap_or_default();
+    let student = submission.student_name().unwrap_or_default();
     format!("{} names the student `{student}`", submission.file)
 }

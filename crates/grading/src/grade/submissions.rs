@@ -39,7 +39,7 @@ const SYSTEM_FILE_NAMES: [&str; 6] = [
 pub struct Submission {
     pub file: String,
     /// The solution, or an error message that names the file.
-    pub script: Result<Solution, String>,
+    pub solution: Result<Solution, String>,
     /// The student, if the file comes from Moodle or Canvas.
     pub owner: Option<SubmissionOwner>,
     pub name_match: AuthorNameMatch,
@@ -55,22 +55,22 @@ pub struct Submission {
 
 impl Submission {
     /// Returns the name in the solution.
-    pub fn student(&self) -> Option<&str> {
-        self.script.as_ref().ok()?.script.student.as_deref()
+    pub fn student_name(&self) -> Option<&str> {
+        self.solution.as_ref().ok()?.script.student.as_deref()
     }
 
     /// True if the name in the solution is not that of the student who handed it in.
     /// Always false in anonymous marking.
     pub(crate) fn names_other_student(&self) -> bool {
         let is_anonymous = self.owner.as_ref().is_some_and(|owner| owner.is_anonymous);
-        self.name_match != AuthorNameMatch::Own && !is_anonymous
+        self.name_match != AuthorNameMatch::Submitter && !is_anonymous
     }
 
     /// In anonymous marking, removes the file name from the path and from the error message.
     fn anonymize_file_name(&mut self) {
         let Some(owner) = &self.owner else { return };
         let anonymous_path = owner.anonymize_path(&self.file);
-        if let Err(error) = &mut self.script {
+        if let Err(error) = &mut self.solution {
             *error = error.replace(&self.file, &anonymous_path);
         }
         self.file = anonymous_path;
@@ -104,7 +104,11 @@ struct UnpackedTotals {
 
 /// Finds the submissions under `paths`, and keeps one for each student. They are in the order of
 /// `paths`, and then sorted by file name.
-pub fn find<'a>(paths: &[PathBuf], task: &TaskText, roster: &'a Roster) -> SubmissionCollector<'a> {
+pub fn collect_submissions<'a>(
+    paths: &[PathBuf],
+    task: &TaskText,
+    roster: &'a Roster,
+) -> SubmissionCollector<'a> {
     let mut collector = SubmissionCollector {
         roster,
         submissions: Vec::new(),
@@ -141,7 +145,7 @@ fn find_prefix_above_owner(path: &Path, roster: &Roster) -> PathBuf {
     let parent = path.parent();
     let is_in_student_folder = parent
         .and_then(Path::file_name)
-        .is_some_and(|folder_name| SubmissionOwner::of(folder_name.as_ref(), roster).is_some());
+        .is_some_and(|folder_name| SubmissionOwner::from_path(folder_name.as_ref(), roster).is_some());
 
     let prefix = if is_in_student_folder {
         parent.and_then(Path::parent)
@@ -195,7 +199,7 @@ impl SubmissionCollector<'_> {
         for submission in new_submissions {
             submission.anonymize_file_name();
             submission.argument_index = argument_index;
-            if let Ok(solution) = &submission.script {
+            if let Ok(solution) = &submission.solution {
                 submission.fit = compare_with_task(solution, task);
             }
         }
@@ -208,7 +212,7 @@ impl SubmissionCollector<'_> {
 
     fn find_owner(&self, path: &Path) -> Option<SubmissionOwner> {
         let relative_path = path.strip_prefix(&self.ignored_prefix).unwrap_or(path);
-        SubmissionOwner::of(relative_path, self.roster)
+        SubmissionOwner::from_path(relative_path, self.roster)
     }
 
     /// Adds a submission, with its owner and with how well the name in it matches that owner.
@@ -218,14 +222,14 @@ impl SubmissionCollector<'_> {
             && let Ok(solution) = &script
             && let Some(author) = &solution.script.student
         {
-            self.roster.signature(owner, author)
+            self.roster.match_author_name(owner, author)
         } else {
-            AuthorNameMatch::Own
+            AuthorNameMatch::Submitter
         };
 
         self.submissions.push(Submission {
             file: path.display().to_string(),
-            script,
+            solution: script,
             owner,
             name_match,
             doubts: Vec::new(),
@@ -438,7 +442,10 @@ impl SubmissionCollector<'_> {
 
         // Count the readable solutions in each folder.
         let mut solution_counts = BTreeMap::new();
-        for solution in submissions.iter().filter(|submission| submission.script.is_ok()) {
+        for solution in submissions
+            .iter()
+            .filter(|submission| submission.solution.is_ok())
+        {
             *solution_counts.entry(folder_of(solution)).or_insert(0) += 1;
         }
 
@@ -458,7 +465,7 @@ impl SubmissionCollector<'_> {
             let is_in_student_folder = !is_in_root && (has_folder_per_student || has_owner_folder);
 
             let folder_has_one_solution = solution_counts.get(&folder) == Some(&1);
-            let is_extra_file = submission.script.is_err() && !submission.is_meant_as_solution();
+            let is_extra_file = submission.solution.is_err() && !submission.is_meant_as_solution();
             if is_extra_file && is_in_student_folder && folder_has_one_solution {
                 self.skipped
                     .push(format!("{}: its folder has a solution", submission.file));

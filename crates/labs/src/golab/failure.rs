@@ -19,11 +19,16 @@ const GO_LIBRARY_FOLDERS: [&str; 5] = ["runtime/", "internal/", "sync/", "reflec
 const SENTENCE_MAX: usize = 300;
 
 /// Describes how a run ended, e.g. `passed` or `config.go:7: no leader`.
-pub fn sentence(run: &TestRun) -> String {
-    match run.end {
+pub fn describe_outcome(run: &TestRun) -> String {
+    match run.outcome {
         GoTestOutcome::Passed => "passed".to_owned(),
         GoTestOutcome::Failed => {
-            let lines: Vec<String> = run.output.lines().into_iter().map(|line| line.text).collect();
+            let lines: Vec<String> = run
+                .output
+                .collect_printed_lines()
+                .into_iter()
+                .map(|line| line.text)
+                .collect();
             find_failure_cause(&lines)
                 .chars()
                 .filter(|c| !c.is_control())
@@ -117,7 +122,7 @@ fn describe_panic(lines: &[String]) -> Option<String> {
 
 /// Returns a key that is equal for similar failures: the location, and the message without its
 /// numbers. For example, `a.go:7: one(31) failed` becomes `a.go:7: one(N) failed`.
-pub fn kind(sentence: &str) -> String {
+pub fn to_grouping_key(sentence: &str) -> String {
     let location_length = FATALF_PREFIX.find(sentence).map_or(0, |prefix| prefix.end());
     let (location, message) = sentence.split_at(location_length);
 
@@ -158,7 +163,13 @@ mod tests {
             let lines: Vec<String> = printed.split('|').map(str::to_owned).collect();
             assert_eq!(find_failure_cause(&lines), expected);
         }
-        assert_eq!(kind("a.go:7: one(31) failed"), kind("a.go:7: one(-4) failed"));
-        assert_ne!(kind("a.go:7: one(31) failed"), kind("a.go:8: one(31) failed"));
+        assert_eq!(
+            to_grouping_key("a.go:7: one(31) failed"),
+            to_grouping_key("a.go:7: one(-4) failed")
+        );
+        assert_ne!(
+            to_grouping_key("a.go:7: one(31) failed"),
+            to_grouping_key("a.go:8: one(31) failed")
+        );
     }
 }

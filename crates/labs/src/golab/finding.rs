@@ -58,7 +58,7 @@ impl FailureExplanation {
 
     /// Returns `Hang` or the rule of the first wrong step, so that failures can be grouped by their
     /// root cause. Returns an empty string if the cause is unknown.
-    pub fn root(&self) -> &str {
+    pub fn root_cause_name(&self) -> &str {
         if self.has_hang {
             return "Hang";
         }
@@ -70,7 +70,7 @@ impl FailureExplanation {
 
 impl GoLabViolation {
     /// Returns the virtual time at which the violation occurred.
-    pub fn at(&self) -> VirtualTime {
+    pub fn time(&self) -> VirtualTime {
         VirtualTime::from_nanos(self.nanos)
     }
 
@@ -84,7 +84,7 @@ impl GoLabViolation {
 
     /// Returns the guarantee that a harm on `applyCh` violates, or `None` for any other violation.
     /// The log of a run does not show these harms.
-    pub fn on_channel(&self) -> Option<Property> {
+    pub fn apply_channel_property(&self) -> Option<Property> {
         match self.rule.as_str() {
             APPLY_IN_ORDER_RULE => Some(Property::IndexOrder),
             SAME_COMMANDS_RULE => Some(Property::StateMachineSafety),
@@ -93,7 +93,7 @@ impl GoLabViolation {
     }
 
     /// Returns the name of the broken rule, followed by the rule names of the first causes.
-    pub fn rules(&self) -> impl Iterator<Item = String> {
+    pub fn rule_names_with_causes(&self) -> impl Iterator<Item = String> {
         let causes = self.causes.iter().take(CAUSES_MAX);
         std::iter::once(self)
             .chain(causes)
@@ -102,8 +102,8 @@ impl GoLabViolation {
 
     /// Describes what happened, what caused it, and what the paper requires. The lines have the
     /// form `At 1.500 s, ….` and `The cause, at 1.200 s: ….`
-    pub fn lines(&self) -> Vec<String> {
-        let mut lines = vec![format!("At {} s, {}.", self.at(), self.sentence)];
+    pub fn format_explanation(&self) -> Vec<String> {
+        let mut lines = vec![format!("At {} s, {}.", self.time(), self.sentence)];
 
         // Only the earliest mistake is followed by the rule that it breaks.
         let Some(first_cause) = self.causes.first() else {
@@ -125,7 +125,7 @@ impl GoLabViolation {
 
     /// Returns a line of the form `And then, at 1.200 s: ….`, if `lead_in` is `And then`.
     fn format_as_cause(&self, lead_in: &str) -> String {
-        format!("{lead_in}, at {} s: {}.", self.at(), self.sentence)
+        format!("{lead_in}, at {} s: {}.", self.time(), self.sentence)
     }
 
     /// Returns an indented line that states the broken rule, e.g. `Entries and snapshots must
@@ -142,20 +142,20 @@ impl GoLabViolation {
             .iter()
             .copied()
             .find(|property| property.name() == self.rule);
-        let property = named_property.or(self.on_channel())?;
+        let property = named_property.or(self.apply_channel_property())?;
         Some(format!("  {} ({}).", property.sentence(), property.section()))
     }
 }
 
 /// Explains why a run failed. Leaves out broken rules that may be unrelated to the failure.
-pub fn explain(run: &TestRun) -> FailureExplanation {
+pub fn explain_failure(run: &TestRun) -> FailureExplanation {
     let output = &run.output;
-    if run.end == GoTestOutcome::Passed {
+    if run.outcome == GoTestOutcome::Passed {
         return FailureExplanation::default();
     }
 
     let loop_locations = output.busy_loop_locations();
-    if run.end.is_stopped() && !loop_locations.is_empty() {
+    if run.outcome.is_stopped() && !loop_locations.is_empty() {
         let line = format!(
             "A goroutine runs a loop at {}, and never waits.",
             loop_locations.join(" and at ")
@@ -163,12 +163,12 @@ pub fn explain(run: &TestRun) -> FailureExplanation {
         return FailureExplanation::from_hang(vec![line]);
     }
 
-    let mut harms = output.broken();
+    let mut harms = output.collect_violations();
     harms.retain(|violation| violation.step_rule().is_none());
-    let is_recent = |harm: &GoLabViolation| output.now.since(harm.at()) <= HARM_NOTICE_TIME;
+    let is_recent = |harm: &GoLabViolation| output.now.since(harm.time()) <= HARM_NOTICE_TIME;
     let channel_harm = harms
         .iter()
-        .find(|harm| harm.on_channel().is_some() && !harm.is_doubtful);
+        .find(|harm| harm.apply_channel_property().is_some() && !harm.is_doubtful);
 
     // A server that hangs fails any test. Only a recent harm on `applyCh` is a better explanation.
     let hang_lines = output.last_hang_report();
@@ -186,7 +186,9 @@ pub fn explain(run: &TestRun) -> FailureExplanation {
         harm = find_recent_commit_without_majority(output);
     }
 
-    let lines = harm.as_ref().map_or(stall_lines, GoLabViolation::lines);
+    let lines = harm
+        .as_ref()
+        .map_or(stall_lines, GoLabViolation::format_explanation);
     FailureExplanation {
         harm,
         lines,
@@ -196,8 +198,8 @@ pub fn explain(run: &TestRun) -> FailureExplanation {
 
 /// Testers notice this wrong step directly, before it has done any harm.
 fn find_recent_commit_without_majority(output: &TestOutput) -> Option<GoLabViolation> {
-    output.broken().into_iter().find(|violation| {
+    output.collect_violations().into_iter().find(|violation| {
         violation.step_rule() == Some(StepRule::CommitMajority)
-            && output.now.since(violation.at()) <= COMMIT_NOTICE_TIME
+            && output.now.since(violation.time()) <= COMMIT_NOTICE_TIME
     })
 }

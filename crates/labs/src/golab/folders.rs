@@ -115,7 +115,7 @@ impl TestRunFolders {
 
     /// Returns the files that the run has created or changed, each as a pair of the relative path
     /// to show to the student and the full path.
-    pub fn written(&self) -> Vec<(PathBuf, PathBuf)> {
+    pub fn list_written_files(&self) -> Vec<(PathBuf, PathBuf)> {
         let mut written_files = Vec::new();
         for (path, stamp) in list_files_recursively(self.root.path()) {
             let is_file = stamp.is_some();
@@ -136,8 +136,8 @@ impl TestRunFolders {
 
     /// Copies the written files to a folder that outlives this process, and returns its path.
     /// Returns `None` if the run has written no file.
-    pub fn keep(&self) -> io::Result<Option<PathBuf>> {
-        let files = self.written();
+    pub fn save_written_files(&self) -> io::Result<Option<PathBuf>> {
+        let files = self.list_written_files();
         if files.is_empty() {
             return Ok(None);
         }

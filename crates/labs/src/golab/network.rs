@@ -10,7 +10,7 @@ const DELAY_MAX: Duration = Duration::from_millis(27);
 /// Returns a remark for the student if the course's tests could cause all faults of a failed run.
 ///
 /// A run with other faults gets no remark, because the mistake may not depend on those faults.
-pub fn remark(commands: &[TimedCommand]) -> Option<&'static str> {
+pub fn remark_if_possible_in_labrpc(commands: &[TimedCommand]) -> Option<&'static str> {
     if commands.iter().all(|timed| is_possible_in_labrpc(&timed.command)) {
         Some("The course's network can cause this.")
     } else {
@@ -46,7 +46,7 @@ mod tests {
     fn only_faults_that_labrpc_has_get_the_remark() {
         let remark_for = |command: &str| {
             let script = Script::parse(&format!("(commands: [(at: 0, do: {command})])")).unwrap();
-            remark(&script.commands)
+            remark_if_possible_in_labrpc(&script.commands)
         };
         for command in [
             "Crash(1)",

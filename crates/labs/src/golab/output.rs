@@ -142,7 +142,7 @@ impl TestOutput {
     }
 
     /// Returns the text of all JSON frames, one per line.
-    pub fn json(&self) -> String {
+    pub fn collect_json_lines(&self) -> String {
         self.frames
             .iter()
             .filter(|frame| frame.source == JSON_SOURCE)
@@ -151,7 +151,7 @@ impl TestOutput {
     }
 
     /// Returns each observation with its time and the number of JSON lines (steps) before it.
-    pub fn go_hook_observations(&self) -> Vec<(VirtualTime, usize, GoHookObservation)> {
+    pub fn parse_hook_observations(&self) -> Vec<(VirtualTime, usize, GoHookObservation)> {
         let mut steps_before = 0;
         let mut observations = Vec::new();
         for frame in &self.frames {
@@ -168,9 +168,9 @@ impl TestOutput {
     }
 
     /// Returns the first violation of each rule, in the order in which they occurred.
-    pub fn broken(&self) -> Vec<GoLabViolation> {
+    pub fn collect_violations(&self) -> Vec<GoLabViolation> {
         let mut violations = Vec::new();
-        for (_, _, observation) in self.go_hook_observations() {
+        for (_, _, observation) in self.parse_hook_observations() {
             if let GoHookObservation::Broken(violation) = observation {
                 violations.push(violation);
             }
@@ -180,7 +180,7 @@ impl TestOutput {
 
     /// Returns lines that describe the goroutines that had been blocked for a long time at the end.
     pub(crate) fn last_hang_report(&self) -> Vec<String> {
-        for (_, _, observation) in self.go_hook_observations().into_iter().rev() {
+        for (_, _, observation) in self.parse_hook_observations().into_iter().rev() {
             if let GoHookObservation::Hang(lines) = observation {
                 return lines;
             }
@@ -190,7 +190,7 @@ impl TestOutput {
 
     /// Returns lines that describe what had made no progress at the end.
     pub(crate) fn last_stall_report(&self) -> Vec<String> {
-        for (_, _, observation) in self.go_hook_observations().into_iter().rev() {
+        for (_, _, observation) in self.parse_hook_observations().into_iter().rev() {
             if let GoHookObservation::Stall(lines) = observation {
                 return lines;
             }
@@ -200,7 +200,7 @@ impl TestOutput {
 
     /// Returns the source locations of the loops that have run since the clock last advanced.
     pub(crate) fn busy_loop_locations(&self) -> Vec<String> {
-        for (time, _, observation) in self.go_hook_observations().into_iter().rev() {
+        for (time, _, observation) in self.parse_hook_observations().into_iter().rev() {
             if time == self.now
                 && let GoHookObservation::Loops(locations) = observation
             {
@@ -211,9 +211,9 @@ impl TestOutput {
     }
 
     /// Returns the checks that were disabled in this run, each with the reason.
-    pub fn unchecked(&self) -> Vec<String> {
+    pub fn collect_disabled_checks(&self) -> Vec<String> {
         let mut disabled_checks = Vec::new();
-        for (_, _, observation) in self.go_hook_observations() {
+        for (_, _, observation) in self.parse_hook_observations() {
             if let GoHookObservation::Unchecked(check) = observation {
                 disabled_checks.push(check);
             }
@@ -224,13 +224,13 @@ impl TestOutput {
     /// True if the hooks ended the run at a snapshot that they don't understand.
     pub(super) fn has_unknown_snapshot(&self) -> bool {
         matches!(
-            self.go_hook_observations().last(),
+            self.parse_hook_observations().last(),
             Some((.., GoHookObservation::UnknownSnapshot))
         )
     }
 
     /// Returns the non-empty lines that the servers and the tester have printed.
-    pub fn lines(&self) -> Vec<RecordedPrint> {
+    pub fn collect_printed_lines(&self) -> Vec<RecordedPrint> {
         let mut prints = Vec::new();
         let mut add_print = |time, steps_before, source: u8, raw_line: &[u8]| {
             let text = clean_printed_line(raw_line);

@@ -55,10 +55,10 @@ impl GoTestOutcome {
 
 /// The result of one execution of the test binary.
 pub struct TestRun {
-    pub end: GoTestOutcome,
+    pub outcome: GoTestOutcome,
     pub output: TestOutput,
     /// The run's folders, if the run has changed them.
-    pub changed: Option<TestRunFolders>,
+    pub changed_folders: Option<TestRunFolders>,
 }
 
 impl CompiledGoLab<'_> {
@@ -89,9 +89,9 @@ impl CompiledGoLab<'_> {
 
         let (outcome, output) = self.collect_output(&mut child).map_err(GoLabError::Run)?;
         Ok(TestRun {
-            end: outcome,
+            outcome,
             output,
-            changed: self.folder_pool.release_if_unchanged(folders),
+            changed_folders: self.folder_pool.release_if_unchanged(folders),
         })
     }
 

@@ -15,10 +15,10 @@ use raft_simulator::playground::WrongStep;
 
 use super::situation::{FailedRun, describe_property_rule};
 use crate::programs::Programs;
-use crate::programs::open_files::clusters_at_once;
+use crate::programs::open_files::max_parallel_clusters;
 
 /// The rule to show for a failure that violates no guarantee, such as a lack of progress.
-pub const RULE: &str = "§5.2, §5.3: while a majority of the servers is up and connected, they elect a \
+pub const LIVENESS_RULE: &str = "§5.2, §5.3: while a majority of the servers is up and connected, they elect a \
     leader, commit commands, and get the same log.";
 
 /// Numbers of servers to test with. Some mistakes show only with three, and others only with five.
@@ -31,7 +31,7 @@ const SHRINK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Tests the programs in `run_count` runs with random faults, split evenly among the cluster sizes.
 /// Returns the first failed run, shrunk as far as possible.
-pub fn mistake(
+pub fn find_failed_run(
     programs: &Programs,
     first_seed: u64,
     run_count: u64,
@@ -45,7 +45,7 @@ pub fn mistake(
 }
 
 /// Returns the fuzzer's options for a cluster of `nodes` servers that run the programs.
-pub fn options(programs: &Programs, nodes: u64) -> Options {
+pub fn build_fuzz_options(programs: &Programs, nodes: u64) -> Options {
     Options {
         nodes: Some(nodes),
         length: RUN_LENGTH,
@@ -65,8 +65,8 @@ fn find_and_shrink_failed_run(
     let campaign = Campaign {
         first: seeds.start,
         end: Some(seeds.end),
-        options: options(programs, nodes),
-        threads: clusters_at_once(cpu_count, nodes),
+        options: build_fuzz_options(programs, nodes),
+        threads: max_parallel_clusters(cpu_count, nodes),
         // No determinism check: it continues runs from saves, and a save can't contain programs.
         watch_every: 0,
     };
@@ -127,8 +127,8 @@ fn build_failed_run(plan: Plan, end: Moment, failure: &Failure, wrong_steps: Vec
         _ => None,
     };
     FailedRun {
-        is_protocol: failure.broken == Broken::Property(Property::ProgramAnswers),
-        sentence: format!("{} (at {} s, seed {})", failure.detail, failure.at, plan.seed),
+        is_protocol_error: failure.broken == Broken::Property(Property::ProgramAnswers),
+        description: format!("{} (at {} s, seed {})", failure.detail, failure.at, plan.seed),
         wrong_steps,
         rule,
         nodes: plan.nodes,

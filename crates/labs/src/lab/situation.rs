@@ -10,7 +10,7 @@ use raft_simulator::playground::{
     Command, HostKind, ProgramSource, Settings, TimedCommand, World, WorldError, WorldOptions, WrongStep,
 };
 
-use super::stages::{LabTestSituation, stage_of};
+use super::stages::{LabTestSituation, first_stage_enforcing};
 use crate::programs::Programs;
 use crate::programs::observed::has_clock;
 
@@ -28,13 +28,13 @@ pub enum LabStartError {
 /// A run in which the program made a mistake.
 pub struct FailedRun {
     /// Description of the mistake. It ends with the time and seed, e.g. `(at 0.100 s, seed 1)`.
-    pub sentence: String,
+    pub description: String,
     /// The steps that broke a rule of Figure 2. They led to the mistake.
     pub wrong_steps: Vec<WrongStep>,
     /// The rule that the program broke, if a check found the mistake.
     pub rule: Option<String>,
     /// True if the program crashed, hung, or gave an answer that violates the protocol.
-    pub is_protocol: bool,
+    pub is_protocol_error: bool,
     pub nodes: u64,
     pub seed: u64,
     /// The commands that reproduce the run, up to the mistake.
@@ -46,7 +46,7 @@ impl LabTestSituation {
     ///
     /// Appends all steps that break a rule of Figure 2 to `wrong_steps`. If the program passes,
     /// these steps only break rules of later stages.
-    pub fn mistake(
+    pub fn find_mistake(
         &self,
         programs: &Programs,
         (stage, seed): (usize, u64),
@@ -116,8 +116,8 @@ impl LabTestSituation {
         };
 
         Some(FailedRun {
-            is_protocol: is_protocol_error,
-            sentence: format!("{description} (at {time} s, seed {seed})"),
+            is_protocol_error,
+            description: format!("{description} (at {time} s, seed {seed})"),
             wrong_steps: world.wrong_steps().to_vec(),
             rule,
             nodes: self.nodes,
@@ -150,7 +150,7 @@ impl LabTestSituation {
     ///
     /// They can't if the situation configures timers and a program has its own clock, because such
     /// a program does not use the simulator's timers.
-    pub fn is_staged(&self, programs: &Programs) -> bool {
+    pub fn can_check_facts(&self, programs: &Programs) -> bool {
         if !has_clock(programs) {
             return true;
         }
@@ -187,7 +187,7 @@ impl LabTestSituation {
         let running_programs = programs.start(self.nodes).map_err(LabStartError::Programs)?;
         let mut world = World::with_programs(options, running_programs)?;
 
-        let can_check_facts = self.is_staged(programs);
+        let can_check_facts = self.can_check_facts(programs);
         let mut executed_count = 0;
         let failure = self.play_until_failure(&mut world, &commands, &mut executed_count, can_check_facts);
         commands.truncate(executed_count);
@@ -216,21 +216,21 @@ impl LabTestSituation {
             let due_commands = commands[*executed_count..]
                 .iter()
                 .take_while(|command| command.at < fact_time);
-            let mut player = CommandPlayer::through(fact_time)
-                .after(due_commands.cloned())
+            let mut player = CommandPlayer::through_time(fact_time)
+                .with_commands(due_commands.cloned())
                 .stopping_at_violations(true);
 
             // Run up to the time of the fact. The cluster can refuse a command, e.g. a proposal
             // while there is no leader.
-            let planned_count = *executed_count + player.commands_left();
+            let planned_count = *executed_count + player.pending_command_count();
             while let PlayerStopReason::Refused(_, error) = player.play(world) {
                 if can_check_facts {
                     // The refused command does not count as executed.
-                    *executed_count = planned_count - player.commands_left() - 1;
+                    *executed_count = planned_count - player.pending_command_count() - 1;
                     return Some(format!("A step of this test is impossible: {error}"));
                 }
             }
-            *executed_count = planned_count - player.commands_left();
+            *executed_count = planned_count - player.pending_command_count();
 
             if let Some(violation) = world.violation() {
                 return Some(violation.detail.clone());
@@ -251,7 +251,7 @@ fn find_wrong_step(world: &World<KeyValue>, stage: usize) -> Option<&WrongStep> 
     world
         .wrong_steps()
         .iter()
-        .find(|step| stage_of(step.rule) <= stage)
+        .find(|step| first_stage_enforcing(step.rule) <= stage)
 }
 
 /// The result of running the commands of a situation.

@@ -8,7 +8,7 @@ use raft_simulator::playground::StepRule;
 
 /// The latest revision of the lab. Adding a situation requires a new revision, so that a course can
 /// keep its scoring fixed.
-pub const REVISION: u8 = 4;
+pub const LATEST_REVISION: u8 = 4;
 
 /// A part of Raft that can be tested before the later parts are implemented.
 pub struct LabStage {
@@ -25,7 +25,7 @@ pub struct LabTestSituation {
     /// Behaviour of a correct program.
     pub expected: &'static str,
     /// The first revision of the lab that has this situation.
-    pub since: u8,
+    pub since_revision: u8,
     /// The rule of the paper that this situation tests.
     pub rule: &'static str,
     /// Number of servers.
@@ -57,7 +57,7 @@ pub const STAGES: &[LabStage] = &[
 ];
 
 /// Returns the number of the first stage that a program fails if it breaks `rule`.
-pub fn stage_of(rule: StepRule) -> usize {
+pub fn first_stage_enforcing(rule: StepRule) -> usize {
     use StepRule as Rule;
     match rule {
         Rule::TermIncreases | Rule::VoteOnce | Rule::RecordVote | Rule::ResetVote | Rule::GrantVote => 1,

@@ -10,7 +10,7 @@ use raft_consensus::types::NodeId;
 
 use self::wrong_programs::{MISTAKES, changed};
 use super::stages::STAGES;
-use super::{SEEDS, random};
+use super::{SEEDS_PER_SITUATION, random};
 use crate::programs::{NamedProgram, Programs, TimeTravel};
 use crate::tools::{lacks_python, python};
 
@@ -77,7 +77,7 @@ fn find_mistake(source_code: &str, stage: usize, (test, seed): (usize, u64)) -> 
     }
 
     let cluster_size = random::CLUSTER_SIZES[test - situations.len()];
-    let options = random::options(&programs, cluster_size);
+    let options = random::build_fuzz_options(&programs, cluster_size);
     let failure = raft_simulator::fuzz::run::<raft_server::machine::KeyValue>(seed, &options).failure;
     failure.map(|failure| failure.detail)
 }
@@ -92,7 +92,7 @@ fn list_runs_of_stage(stage: usize) -> impl Iterator<Item = (usize, u64)> {
     let pair_with_seeds = |tests: std::ops::Range<usize>, seed_count| {
         (1..=seed_count).flat_map(move |seed| tests.clone().map(move |test| (test, seed)))
     };
-    let situation_runs = pair_with_seeds(0..situation_count, SEEDS);
+    let situation_runs = pair_with_seeds(0..situation_count, SEEDS_PER_SITUATION);
     let random_runs = pair_with_seeds(situation_count..situation_count + size_count, seeds_per_size);
     situation_runs.chain(random_runs)
 }
@@ -214,10 +214,12 @@ fn each_revision_keeps_its_number_of_situations() {
     let situations = || STAGES.iter().flat_map(|stage| stage.situations);
     let count_in_revision = |revision| {
         situations()
-            .filter(|situation| situation.since <= revision)
+            .filter(|situation| situation.since_revision <= revision)
             .count()
     };
-    let counts: Vec<_> = (1..=super::stages::REVISION).map(count_in_revision).collect();
+    let counts: Vec<_> = (1..=super::stages::LATEST_REVISION)
+        .map(count_in_revision)
+        .collect();
     assert_eq!(counts, [25, 43, 54, 55]);
     assert_eq!(counts.last(), Some(&situations().count()));
 }

@@ -30,7 +30,7 @@ struct UnknownFields {
 
 impl<T> TypoCheckedObject<T> {
     /// Returns the names of the fields that the struct does not have.
-    pub(crate) fn unknown(&self) -> &[String] {
+    pub(crate) fn unknown_field_names(&self) -> &[String] {
         match &self.unknown_fields {
             Some(unknown_fields) => &unknown_fields.names,
             None => &[],

@@ -416,7 +416,10 @@ fn parse_accepted_position(text: &str) -> Result<LogPosition, JsonLineError> {
 /// Returns the value of `object`, or an error if it has an unknown field. Such a field would
 /// silently have no effect.
 fn reject_unknown_fields<T>(object: TypoCheckedObject<T>) -> Result<T, JsonLineError> {
-    let quoted_field_name = object.unknown().first().map(|name| format!("\"{name}\""));
+    let quoted_field_name = object
+        .unknown_field_names()
+        .first()
+        .map(|name| format!("\"{name}\""));
     object
         .into_strict_value()
         .map_err(|description| JsonLineError::InvalidContent {

@@ -95,7 +95,7 @@ fn format_entries(entries: &[Entry]) -> String {
 /// # Errors
 ///
 /// Returns a description of what is wrong with the message.
-pub(crate) fn read_message(text: &str) -> Result<Rpc, String> {
+pub(crate) fn parse_message_json(text: &str) -> Result<Rpc, String> {
     deserialize_rpc(text).map_err(JsonLineError::into_description)
 }
 
@@ -104,7 +104,7 @@ pub(crate) fn read_message(text: &str) -> Result<Rpc, String> {
 /// # Errors
 ///
 /// Returns a description of what is wrong with the entries.
-pub(crate) fn read_log(text: &str) -> Result<Vec<Entry>, String> {
+pub(crate) fn parse_log_json(text: &str) -> Result<Vec<Entry>, String> {
     let entries: Vec<TypoCheckedObject<LogEntry>> =
         parse_json(text, " in `log`").map_err(JsonLineError::into_description)?;
     Ok(entries.into_iter().map(Entry::from).collect())

@@ -11,7 +11,7 @@ pub struct ProgramSpawnError(String);
 
 /// Returns the lines that the first program to fail had printed to standard error, e.g. a
 /// traceback. The result is empty if no program has failed.
-pub fn last_words(programs: &Programs) -> &[String] {
+pub fn stderr_of_first_failure(programs: &Programs) -> &[String] {
     programs.failure_stderr.get().map_or(&[], Vec::as_slice)
 }
 
@@ -29,7 +29,7 @@ pub fn is_for_labrpc(programs: &Programs) -> bool {
 ///
 /// The simulator reports that as a failed server, although it says nothing about the program's
 /// correctness. So callers must check this before they give a verdict.
-pub fn check_starts(programs: &Programs) -> Result<(), ProgramSpawnError> {
+pub fn check_no_spawn_error(programs: &Programs) -> Result<(), ProgramSpawnError> {
     match programs.spawn_error.get() {
         Some(reason) => Err(ProgramSpawnError(reason.clone())),
         None => Ok(()),

@@ -185,13 +185,13 @@ pub(super) fn build_run(
 
     Ok(LoggedRun {
         title: None,
-        is_text: is_library_log,
+        is_library_log,
         dispute: None,
         undisputed_steps: steps.len(),
         provenances,
         prints,
-        goes_on: false,
-        is_compared: false,
+        continues_after_violation: false,
+        is_checked_against_figure_2: false,
         fails_at: None,
         recording: builder.into_recording(run_name, steps, has_one_clock),
         names: display_names,

@@ -23,7 +23,7 @@ pub struct ParsedLogs {
     /// At least one run.
     pub runs: Vec<LoggedRun>,
     /// The name of each file, and the numbers of its lines without an event.
-    pub skipped: Vec<(String, Vec<usize>)>,
+    pub skipped_lines_by_file: Vec<(String, Vec<usize>)>,
     /// Names of fields that were ignored.
     pub unknown_fields: BTreeSet<String>,
     /// The seed of the test that wrote the log, or 0.
@@ -39,7 +39,7 @@ pub struct LoggedRun {
     /// The names of S1, S2 and so on in the log. Empty if they are 1, 2 and so on.
     pub names: Vec<String>,
     /// True if some line is from the text log of a library.
-    pub is_text: bool,
+    pub is_library_log: bool,
     /// Set if it is uncertain which events belong to this run.
     pub dispute: Option<RunBoundaryAmbiguity>,
     /// Number of steps at the beginning that certainly belong to one run.
@@ -49,20 +49,20 @@ pub struct LoggedRun {
     /// Lines for the Story.
     pub prints: Vec<RecordedPrint>,
     /// True if the text continues after a violation, because the prints say how the run ended.
-    pub goes_on: bool,
+    pub continues_after_violation: bool,
     /// True if the log's producer has already checked the steps against Figure 2. The wrong steps
     /// are among the prints.
-    pub is_compared: bool,
+    pub is_checked_against_figure_2: bool,
     /// For a failed test: the time of the violation that explains the failure, or else the end.
     pub fails_at: Option<raft_consensus::types::VirtualTime>,
 }
 
 /// Reads the logs of one cluster, and orders their events by time.
-pub fn read_all(paths: &[PathBuf], mapping: Option<&Mapping>) -> Result<ParsedLogs, ReplayError> {
+pub fn read_log_files(paths: &[PathBuf], mapping: Option<&Mapping>) -> Result<ParsedLogs, ReplayError> {
     let mut files = Vec::new();
     for path in paths {
         let name = path.display().to_string();
-        let text = output::read(path, BYTES_MAX).map_err(|error| ReplayError::File {
+        let text = output::read_clean_text(path, BYTES_MAX).map_err(|error| ReplayError::File {
             path: name.clone(),
             problem: error.to_string(),
         })?;
@@ -73,11 +73,14 @@ pub fn read_all(paths: &[PathBuf], mapping: Option<&Mapping>) -> Result<ParsedLo
         .iter()
         .map(|(name, text)| (name.as_str(), text.as_str()))
         .collect();
-    parse_all(&named_texts, mapping)
+    parse_log_texts(&named_texts, mapping)
 }
 
-/// Like [`read_all`], but takes the name and the text of each log.
-pub fn parse_all(named_texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<ParsedLogs, ReplayError> {
+/// Like [`read_log_files`], but takes the name and the text of each log.
+pub fn parse_log_texts(
+    named_texts: &[(&str, &str)],
+    mapping: Option<&Mapping>,
+) -> Result<ParsedLogs, ReplayError> {
     let mut names = LoggedServerNames::default();
     let mut unknown_fields = BTreeSet::new();
     let mut files = Vec::new();
@@ -115,7 +118,7 @@ pub fn parse_all(named_texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Res
         .collect();
     Ok(ParsedLogs {
         runs,
-        skipped,
+        skipped_lines_by_file: skipped,
         unknown_fields,
         seed: 0,
     })
@@ -153,7 +156,7 @@ fn build_runs(
             run.undisputed_steps = undisputed_steps;
 
             // The run of a library's text log already has a provenance for each step.
-            if !run.is_text {
+            if !run.is_library_log {
                 run.provenances = quoted_lines;
             }
             runs.push(run);

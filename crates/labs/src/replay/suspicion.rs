@@ -107,7 +107,7 @@ impl LoggedRun {
         let first_disputed_step = steps.get(self.undisputed_steps);
         if first_disputed_step.is_some_and(|step| step.at <= time) {
             Some(evidence.build_mixed_runs_suspicion(violation, time))
-        } else if self.is_text {
+        } else if self.is_library_log {
             evidence.find_text_log_suspicion(violation, time)
         } else {
             None

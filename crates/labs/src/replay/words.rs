@@ -13,7 +13,7 @@ use serde_json::value::RawValue;
 use super::builder::{LoggedEntrySuffix, LoggedEvent, LoggedEventKind, LoggedMessage, PartialServerState};
 use super::names::LoggedServerNames;
 use super::time;
-use crate::programs::{TypoCheckedObject, read_log, read_message};
+use crate::programs::{TypoCheckedObject, parse_log_json, parse_message_json};
 
 /// A finite JSON number, or a string that contains one, e.g. `3` or `"3"`.
 #[derive(Clone, Copy, Debug)]
@@ -228,10 +228,10 @@ fn parse_normalized_event(
         serde_json::from_str(text).map_err(|error| describe_json_error(&error))?;
 
     // A log can have more fields than the protocol.
-    unknown_fields.extend(checked_line.unknown().iter().cloned());
+    unknown_fields.extend(checked_line.unknown_field_names().iter().cloned());
     let line = checked_line.value;
     if let Some(state) = &line.state {
-        unknown_fields.extend(state.unknown().iter().cloned());
+        unknown_fields.extend(state.unknown_field_names().iter().cloned());
     }
 
     let server = match line.server.or(line.id) {
@@ -328,7 +328,7 @@ fn parse_logged_message(from: u64, to: u64, json: &RawValue) -> Result<LoggedMes
         from,
         to,
         content_hash: digest(&value.to_string()),
-        rpc: read_message(json.get())?,
+        rpc: parse_message_json(json.get())?,
     })
 }
 
@@ -391,7 +391,7 @@ fn parse_log_suffix(
 
     Ok(LoggedEntrySuffix {
         first_index,
-        entries: read_log(entries.get())?,
+        entries: parse_log_json(entries.get())?,
     })
 }
 

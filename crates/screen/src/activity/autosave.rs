@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use raft_play_files::__private::{joined_in, with_joined};
+use raft_play_files::__private::{joined_commands_of_pose, with_joined_commands};
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::{Past, SavedRun};
 use raft_simulator::playground::ClusterView;
@@ -21,10 +21,10 @@ pub(crate) struct AutosaveState {
     pub(crate) saver: Autosaver,
     /// An action that was refused because the work can't be saved. If the user repeats it, the work
     /// is dropped.
-    pub(crate) asked: Option<LeaveReason>,
+    pub(crate) refused_leave: Option<LeaveReason>,
     /// The index of the note to save, and whether it is answered. Only set while the screen shows
     /// the notes of another run.
-    pub(crate) own_note: Option<(usize, bool)>,
+    pub(crate) note_to_save: Option<(usize, bool)>,
     /// The save that the user has last written or opened for the current cluster.
     pub(crate) user_named_save: Option<UserNamedSave>,
 }
@@ -39,17 +39,17 @@ pub(crate) enum LeaveReason {
 impl<W: Playable> ActivityContext<'_, W> {
     /// True if the user has changed the run, in this session or in the save that it continues.
     pub(crate) fn has_work(&self) -> bool {
-        self.session.work_done() > 0 || self.autosave.saver.continues.is_some()
+        self.session.user_action_count() > 0 || self.autosave.saver.continued_version.is_some()
     }
 
     /// Returns the state that decides whether another save is needed.
     fn current_fingerprint(&self) -> AutosaveFingerprint {
         let note_on_screen = (self.view.notes.current, self.view.notes.is_answered);
-        let (note, is_answered) = self.autosave.own_note.unwrap_or(note_on_screen);
+        let (note, is_answered) = self.autosave.note_to_save.unwrap_or(note_on_screen);
 
         AutosaveFingerprint {
-            work_done: self.session.work_done(),
-            extent: self.session.extent(),
+            work_done: self.session.user_action_count(),
+            extent: self.session.position_and_branch_end(),
             note,
             is_answered,
             is_running: self.view.pace == Pace::Running,
@@ -57,9 +57,9 @@ impl<W: Playable> ActivityContext<'_, W> {
     }
 
     /// Treats the current state as saved, so that only later changes trigger an automatic save.
-    pub(crate) fn begin_keeping(&mut self, continued_version: Option<SaveHash>) {
-        self.autosave.asked = None;
-        self.autosave.own_note = None;
+    pub(crate) fn reset_autosave(&mut self, continued_version: Option<SaveHash>) {
+        self.autosave.refused_leave = None;
+        self.autosave.note_to_save = None;
 
         let fingerprint = self.current_fingerprint();
         self.autosave.saver.reset(continued_version, fingerprint);
@@ -77,10 +77,10 @@ impl<W: Playable> ActivityContext<'_, W> {
 
         // While a saved past is still being recovered, the session does not have that past yet.
         let (past, mut pose) = if let Some(recovery) = &self.recovery {
-            (recovery.past().clone(), recovery.pose())
+            (recovery.past().clone(), recovery.saved_undo_state())
         } else {
             self.files.update_progress(self.session.whole_run(), note);
-            (self.session.past(), self.session.pose())
+            (self.session.to_saved_past(), self.session.to_saved_undo_state())
         };
 
         self.session.world_mut().replace_past(Some(Past {
@@ -97,21 +97,21 @@ impl<W: Playable> ActivityContext<'_, W> {
         let full_pose = self.prepare_save();
 
         // Keep only the record of which commands belong to the same typed line.
-        let joined_commands = joined_in(&full_pose).clone();
-        with_joined(Pose::default(), joined_commands)
+        let joined_commands = joined_commands_of_pose(&full_pose).clone();
+        with_joined_commands(Pose::default(), joined_commands)
     }
 
     /// Returns the run with its past and the state of the screen, or `None` if it can't be saved.
-    pub(crate) fn current_run(&mut self) -> Option<SavedRun> {
+    pub(crate) fn capture_run_for_save(&mut self) -> Option<SavedRun> {
         let pose = self.prepare_save();
-        let mut run = self.files.current_run(self.session.world_mut())?;
+        let mut run = self.files.capture_run(self.session.world_mut())?;
         run.pose = pose;
         Some(run)
     }
 
     /// Starts an automatic save if one is due, and schedules the next one. `wall_time` is the time
     /// since the last call.
-    pub(crate) fn keep(&mut self, wall_time: Duration) {
+    pub(crate) fn autosave_if_due(&mut self, wall_time: Duration) {
         let had_failed = self.autosave.saver.failure.is_some();
 
         let is_save_due = self.autosave.saver.advance_countdown(wall_time);
@@ -119,7 +119,7 @@ impl<W: Playable> ActivityContext<'_, W> {
             self.start_autosave();
         }
 
-        if self.has_work() && self.recovery.is_none() && self.files.saves_last() {
+        if self.has_work() && self.recovery.is_none() && self.files.can_save_last() {
             let fingerprint = self.current_fingerprint();
             self.autosave.saver.schedule_if_changed(fingerprint);
         }
@@ -127,7 +127,7 @@ impl<W: Playable> ActivityContext<'_, W> {
         // Report only the first of several failures in a row.
         if !had_failed && let Some(reason) = &self.autosave.saver.failure {
             let error = format!("Your work is not saved automatically: {reason}");
-            self.complain(error);
+            self.show_error(error);
         }
     }
 
@@ -135,7 +135,7 @@ impl<W: Playable> ActivityContext<'_, W> {
     fn start_autosave(&mut self) {
         let started_at = self.autosave.saver.now();
         let is_work = self.has_work();
-        self.autosave.saver.saved = Some(self.current_fingerprint());
+        self.autosave.saver.saved_fingerprint = Some(self.current_fingerprint());
         self.session.sync_files();
 
         // If the host has no history of saves, the files write `last` directly.
@@ -147,7 +147,7 @@ impl<W: Playable> ActivityContext<'_, W> {
             return;
         };
 
-        let Some(run) = self.current_run() else {
+        let Some(run) = self.capture_run_for_save() else {
             let failure = "a server's disk has just failed".to_owned();
             self.autosave.saver.record_direct_save(Some(failure), started_at);
             return;
@@ -158,7 +158,7 @@ impl<W: Playable> ActivityContext<'_, W> {
             summary: summarize_run(&run, self.session.snapshot()),
             run,
             is_work,
-            continued_version: self.autosave.saver.continues,
+            continued_version: self.autosave.saver.continued_version,
         };
         self.autosave
             .saver
@@ -175,15 +175,15 @@ impl<W: Playable> ActivityContext<'_, W> {
     }
 
     /// Saves the run as `last` and waits for the result, unless an up-to-date save exists.
-    pub(crate) fn flush(&mut self) -> Result<(), String> {
-        self.autosave.saver.wait();
-        let is_unchanged = self.autosave.saver.saved == Some(self.current_fingerprint());
+    pub(crate) fn flush_autosave(&mut self) -> Result<(), String> {
+        self.autosave.saver.wait_for_pending_save();
+        let is_unchanged = self.autosave.saver.saved_fingerprint == Some(self.current_fingerprint());
         if is_unchanged && !self.is_autosave_missing() {
             return Ok(());
         }
 
         self.start_autosave();
-        self.autosave.saver.wait();
+        self.autosave.saver.wait_for_pending_save();
         match &self.autosave.saver.failure {
             Some(reason) => Err(reason.clone()),
             None => Ok(()),
@@ -193,8 +193,8 @@ impl<W: Playable> ActivityContext<'_, W> {
     /// True if the file with the work was deleted or replaced since it was written.
     fn is_autosave_missing(&self) -> bool {
         let saver = &self.autosave.saver;
-        match (&saver.slots, saver.continues) {
-            (Some(slots), Some(version)) => !slots.has(version),
+        match (&saver.slots, saver.continued_version) {
+            (Some(slots), Some(version)) => !slots.has_version(version),
             _ => false,
         }
     }
@@ -202,12 +202,12 @@ impl<W: Playable> ActivityContext<'_, W> {
     /// True if the run has work that is in no save, and that automatic saving can't store.
     pub(crate) fn has_unsaved_work(&self) -> bool {
         let saver = &self.autosave.saver;
-        let work_done = self.session.work_done();
-        if work_done == 0 || saver.settled == Some(work_done) {
+        let work_done = self.session.user_action_count();
+        if work_done == 0 || saver.settled_work == Some(work_done) {
             return false;
         }
 
-        saver.failure.is_some() || !self.files.saves_last()
+        saver.failure.is_some() || !self.files.can_save_last()
     }
 
     /// Saves the work before its cluster is closed.
@@ -216,17 +216,17 @@ impl<W: Playable> ActivityContext<'_, W> {
     ///
     /// Returns a warning for the user if the work can't be saved. If the user then repeats the
     /// action, this function succeeds, and the work is dropped.
-    pub(crate) fn keep_before(&mut self, leave_reason: LeaveReason) -> Result<(), String> {
+    pub(crate) fn save_before_closing(&mut self, leave_reason: LeaveReason) -> Result<(), String> {
         if self.autosave.saver.slots.is_none() || !self.has_work() {
             return Ok(());
         }
-        let can_save = self.files.saves_last();
+        let can_save = self.files.can_save_last();
         if !can_save && leave_reason == LeaveReason::Quitting {
             return Ok(());
         }
 
         let save_result = if can_save {
-            self.flush()
+            self.flush_autosave()
         } else {
             Err("a save can't contain your programs".to_owned())
         };
@@ -238,10 +238,10 @@ impl<W: Playable> ActivityContext<'_, W> {
         }
 
         // Refuse only once. By repeating the action, the user agrees to drop the work.
-        if self.autosave.asked == Some(leave_reason) {
+        if self.autosave.refused_leave == Some(leave_reason) {
             return Ok(());
         }
-        self.autosave.asked = Some(leave_reason);
+        self.autosave.refused_leave = Some(leave_reason);
         Err(format_unsaved_work_warning(
             &cause,
             leave_reason,
@@ -250,16 +250,16 @@ impl<W: Playable> ActivityContext<'_, W> {
         ))
     }
 
-    pub(crate) fn keep_before_opening(&mut self) -> Result<(), String> {
-        self.keep_before(LeaveReason::Opening)
+    pub(crate) fn save_before_opening(&mut self) -> Result<(), String> {
+        self.save_before_closing(LeaveReason::Opening)
     }
 
     /// Returns the work that must become the save `previous`, if there is any. Must be called before
     /// the files open another cluster.
-    pub(crate) fn work_to_leave(&mut self) -> Option<WorkBeingClosed> {
+    pub(crate) fn capture_work_being_closed(&mut self) -> Option<WorkBeingClosed> {
         // With a history of saves, the work is on disk already, and its version identifies it.
         if self.autosave.saver.slots.is_some() {
-            let version = self.autosave.saver.continues?;
+            let version = self.autosave.saver.continued_version?;
             if self.has_unsaved_work() {
                 return None;
             }
@@ -269,17 +269,19 @@ impl<W: Playable> ActivityContext<'_, W> {
         if !self.has_work() {
             return None;
         }
-        let run = self.current_run()?;
+        let run = self.capture_run_for_save()?;
         Some(WorkBeingClosed::Run(Box::new(run)))
     }
 
     /// Stores `work` as the save `previous`. Must be called after the next cluster is open, because
     /// the user may be opening `previous` itself.
-    pub(crate) fn leave_work(&mut self, work: &WorkBeingClosed) -> Result<(), String> {
+    pub(crate) fn save_as_previous(&mut self, work: &WorkBeingClosed) -> Result<(), String> {
         match (work, &self.autosave.saver.slots) {
-            (WorkBeingClosed::Saved(version), Some(slots)) => slots.promote(*version).map_err(|reason| {
-                format!("Your cluster is saved as `last`, but not as `previous`: {reason}")
-            }),
+            (WorkBeingClosed::Saved(version), Some(slots)) => {
+                slots.promote_to_previous(*version).map_err(|reason| {
+                    format!("Your cluster is saved as `last`, but not as `previous`: {reason}")
+                })
+            }
             (WorkBeingClosed::Saved(_), None) => Ok(()),
             (WorkBeingClosed::Run(run), _) => self
                 .files
@@ -351,5 +353,5 @@ fn count_user_actions(run: &SavedRun) -> usize {
     };
 
     let command_count: usize = past.branches.iter().map(|branch| branch.commands.len()).sum();
-    command_count.saturating_sub(joined_in(&run.pose).len())
+    command_count.saturating_sub(joined_commands_of_pose(&run.pose).len())
 }

@@ -6,7 +6,7 @@ use raft_consensus::types::LogIndex;
 use raft_simulator::playground::{ClusterView, Command, NodeView};
 
 use super::autosave::AutosaveState;
-use super::notes::with_steps;
+use super::notes::notes_from_steps;
 use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
 use crate::input::keymap::key_for;
 use crate::state::view::{Pace, Selection, Toast, View};
@@ -14,7 +14,7 @@ use crate::store::files::{OpenedCluster, ScreenFiles};
 use crate::store::history::SaveHash;
 
 /// How long a toast is visible.
-pub(crate) const TOAST: Duration = Duration::from_secs(4);
+pub(crate) const TOAST_DURATION: Duration = Duration::from_secs(4);
 /// How long a warning or an answer stays, unless the user acts.
 const LONG_TOAST_DURATION: Duration = Duration::from_secs(60);
 
@@ -27,7 +27,7 @@ pub(crate) struct ActivityContext<'a, W: Playable> {
     pub(crate) autosave: &'a mut AutosaveState,
     pub(crate) recovery: &'a mut Option<Box<SessionHistoryRecovery<W>>>,
     /// The number in the user's last proposal of `x`.
-    pub(crate) proposed: &'a mut u64,
+    pub(crate) last_proposed_value: &'a mut u64,
 }
 
 /// The state of the toast, besides its text.
@@ -39,20 +39,20 @@ pub(crate) struct ToastState {
     /// The toast in structured form, if it answers "Can this happen?".
     pub(crate) verdict: Option<CanThisHappenVerdict>,
     /// True if the toast says that there is no leader. It must not outlast an election.
-    pub(crate) misses_leader: bool,
+    pub(crate) reports_missing_leader: bool,
     /// True if the user can only type lines, and has no keys.
     pub(crate) is_at_prompt: bool,
     /// Warnings about the files that were opened last. The prompt prints them, but they don't make
     /// the typed command fail.
     pub(crate) file_warnings: Vec<String>,
     /// The number of clusters that have replaced the first one.
-    pub(crate) openings: u64,
+    pub(crate) opening_count: u64,
 }
 
 impl ToastState {
     /// Returns the name of the key for `command`. If it has no key, or the user is at the prompt,
     /// returns the command to type, e.g. `:undo`.
-    pub(crate) fn way_to(&self, command: &str) -> String {
+    pub(crate) fn key_or_command_for(&self, command: &str) -> String {
         match key_for(command) {
             Some(key) if !self.is_at_prompt => key,
             Some(_) | None => format!(":{command}"),
@@ -70,42 +70,46 @@ pub(crate) struct CanThisHappenVerdict {
 }
 
 impl<W: Playable> ActivityContext<'_, W> {
-    pub(crate) fn tell(&mut self, text: impl Into<String>) {
+    pub(crate) fn show_notice(&mut self, text: impl Into<String>) {
         self.show_toast(text.into(), false);
     }
 
     /// Shows a notice that names keys. Hosts with buttons show `text_for_buttons` instead.
-    pub(crate) fn tell_keys(&mut self, text: impl Into<String>, text_for_buttons: impl Into<String>) {
-        self.tell(text);
-        self.reword_for_buttons(text_for_buttons.into());
+    pub(crate) fn show_notice_with_keys(
+        &mut self,
+        text: impl Into<String>,
+        text_for_buttons: impl Into<String>,
+    ) {
+        self.show_notice(text);
+        self.set_toast_text_for_buttons(text_for_buttons.into());
     }
 
     /// Sets the wording of the current toast for hosts that have buttons instead of keys.
-    pub(crate) fn reword_for_buttons(&mut self, text: String) {
+    pub(crate) fn set_toast_text_for_buttons(&mut self, text: String) {
         if let Some(toast) = &mut self.view.toast {
             toast.for_buttons = Some(text);
         }
     }
 
-    pub(crate) fn complain(&mut self, text: impl Into<String>) {
+    pub(crate) fn show_error(&mut self, text: impl Into<String>) {
         self.show_toast(text.into(), true);
     }
 
     /// Shows an error for a minute, or until the user acts.
-    pub(crate) fn doubt(&mut self, text: String) {
-        self.complain(text);
-        self.prolong();
+    pub(crate) fn show_lasting_error(&mut self, text: String) {
+        self.show_error(text);
+        self.prolong_toast();
     }
 
     /// Keeps the current toast visible for a minute, or until the user acts.
-    pub(crate) fn prolong(&mut self) {
+    pub(crate) fn prolong_toast(&mut self) {
         self.toast_state.time_left = LONG_TOAST_DURATION;
     }
 
     /// Replaces the current toast, and logs the text in the journal.
     fn show_toast(&mut self, text: String, is_error: bool) {
         // Log the pending story lines first, so that the journal stays in order.
-        self.note_story();
+        self.flush_story_to_journal();
         if let Some(journal) = &mut self.toast_state.journal {
             let now = self.session.snapshot().now;
             let marker = if is_error { '!' } else { '-' };
@@ -117,13 +121,13 @@ impl<W: Playable> ActivityContext<'_, W> {
             for_buttons: None,
             is_error,
         });
-        self.toast_state.time_left = TOAST;
+        self.toast_state.time_left = TOAST_DURATION;
         self.toast_state.verdict = None;
-        self.toast_state.misses_leader = false;
+        self.toast_state.reports_missing_leader = false;
     }
 
     /// Moves the new lines of the story to the journal.
-    pub(crate) fn note_story(&mut self) {
+    pub(crate) fn flush_story_to_journal(&mut self) {
         let lines = self.session.drain_journal();
         if let Some(journal) = &mut self.toast_state.journal {
             journal.extend(lines.iter().map(|line| format!("{:>9}  {}", line.at, line.long)));
@@ -139,12 +143,15 @@ impl<W: Playable> ActivityContext<'_, W> {
     }
 
     /// Returns the number for the next proposal `x=…`. It is higher than all earlier ones.
-    pub(crate) fn next_value(&self) -> u64 {
+    pub(crate) fn next_proposal_value(&self) -> u64 {
         // The logs are not enough: a lost write is in no log. The counter of proposals is not enough
         // either, because it is not saved. But a save has the commands.
         let highest_in_commands = self.highest_value_in_commands();
-        let highest_in_logs = highest_proposed(self.session.snapshot());
-        highest_in_commands.max(*self.proposed).max(highest_in_logs) + 1
+        let highest_in_logs = highest_x_value_in_logs(self.session.snapshot());
+        highest_in_commands
+            .max(*self.last_proposed_value)
+            .max(highest_in_logs)
+            + 1
     }
 
     /// Returns the highest number that the run's commands have proposed, or 0.
@@ -168,29 +175,29 @@ impl<W: Playable> ActivityContext<'_, W> {
 
     /// Replaces the current cluster with `opened`, and pauses. The caller must have saved the user's
     /// work. `continued_version` is the automatic save that the new cluster was opened from.
-    pub(crate) fn show(&mut self, opened: OpenedCluster<W>, continued_version: Option<SaveHash>) {
+    pub(crate) fn replace_cluster(&mut self, opened: OpenedCluster<W>, continued_version: Option<SaveHash>) {
         let OpenedCluster {
             world, title, notes, ..
         } = opened;
         self.replace_session(world);
 
-        *self.proposed = 0;
+        *self.last_proposed_value = 0;
         *self.recovery = None;
         self.autosave.user_named_save = None;
-        self.toast_state.openings += 1;
+        self.toast_state.opening_count += 1;
 
         self.view.title = title;
-        self.view.notes = with_steps(notes);
-        self.view.permitted = self.files.permitted();
+        self.view.notes = notes_from_steps(notes);
+        self.view.permitted = self.files.permitted_command_kinds();
         self.reset_view();
 
-        self.begin_keeping(continued_version);
+        self.reset_autosave(continued_version);
     }
 
     /// Starts a session for `world`. It inherits the settings and the files of the current session.
     fn replace_session(&mut self, world: W) {
         // The last story lines of the old session would be lost otherwise.
-        self.note_story();
+        self.flush_story_to_journal();
 
         let mut session = Session::new(world);
         if self.toast_state.journal.is_some() {
@@ -200,7 +207,7 @@ impl<W: Playable> ActivityContext<'_, W> {
         let previous_session = std::mem::replace(self.session, session);
         self.session.take_over(previous_session);
         self.session.sync_files();
-        self.session.end_at(self.files.ends_at());
+        self.session.end_at(self.files.task_end_time());
     }
 
     /// Clears the parts of the view that refer to the previous cluster, and pauses.
@@ -225,7 +232,7 @@ impl<W: Playable> ActivityContext<'_, W> {
 }
 
 /// Returns the highest number in a proposal `x=…` of any log. New proposals continue from there.
-pub(super) fn highest_proposed(cluster: &ClusterView) -> u64 {
+pub(super) fn highest_x_value_in_logs(cluster: &ClusterView) -> u64 {
     let mut highest = 0;
     for node in &cluster.nodes {
         for index in node.log.first_index().number()..=node.log.last_index().number() {

@@ -31,7 +31,7 @@ use raft_play_files::quiz::Plan;
 use self::attack::{AttemptState, LevelAttempt};
 use self::game::LevelMove;
 use self::lists::CourseListKind;
-pub(crate) use self::tools::make_ordinary;
+pub(crate) use self::tools::restore_default_rules_and_timers;
 use super::context::ActivityContext;
 use super::lecture::LectureActivity;
 use super::playback::{ScenePlayback, SlidePosition};
@@ -51,7 +51,7 @@ pub(crate) struct CourseActivity {
     pub(crate) lecture: Option<Box<LectureActivity>>,
     /// Index of the chapter that a search has opened. The learner's stored position does not change
     /// until they go beyond that chapter, or use the map.
-    pub(crate) looked_up: Option<usize>,
+    pub(crate) searched_chapter: Option<usize>,
     /// Indices of the chapter and the step that the following fields belong to.
     tracked_step: Option<(usize, usize)>,
     /// Index of the choice that the learner has predicted.
@@ -79,7 +79,7 @@ pub(crate) struct CourseActivity {
 
 /// A learner's request that the application must handle.
 pub(crate) enum CourseAppRequest {
-    Pick(NodeId),
+    SelectServer(NodeId),
     Open(Opening),
     /// Show the main screen, with the current cluster.
     Leave,
@@ -118,13 +118,13 @@ fn required_tool(step: &CourseStep) -> Option<(Tool, Option<NodeId>)> {
     if step.task.is_none() || step.switches {
         return None;
     }
-    Tool::of(step.commands.first()?)
+    Tool::from_command(step.commands.first()?)
 }
 
 impl CourseActivity {
     /// Starts the activity at `start`, the indices of a chapter and a step. The screen must already
     /// show the initial cluster of that chapter.
-    pub(crate) fn begin<W: Playable>(
+    pub(crate) fn start_at<W: Playable>(
         cx: &mut ActivityContext<'_, W>,
         kind: CourseActivityKind,
         course: Course,
@@ -132,12 +132,12 @@ impl CourseActivity {
         progress: Result<Progress, String>,
     ) -> Self {
         let to_lecture_part = |chapter: &Chapter| {
-            LecturePart::of(chapter.title.clone(), chapter.steps.iter().map(CourseStep::note))
+            LecturePart::from_notes(chapter.title.clone(), chapter.steps.iter().map(CourseStep::note))
         };
         let parts = course.chapters.iter().map(to_lecture_part).collect();
 
         if let Err(reason) = &progress {
-            cx.complain(format!(
+            cx.show_error(format!(
                 "Your progress can't be read: {reason}. None is stored until you upgrade, or delete course.ron"
             ));
         }
@@ -148,7 +148,7 @@ impl CourseActivity {
             playback: ScenePlayback::begin(cx, course, parts, start),
             kind,
             lecture: None,
-            looked_up: None,
+            searched_chapter: None,
             hinted_win: None,
             is_solution_shown: false,
             tracked_step: None,
@@ -168,15 +168,15 @@ impl CourseActivity {
     }
 
     fn current_chapter(&self) -> &Chapter {
-        &self.course().chapters[self.playback.at.scene]
+        &self.course().chapters[self.playback.position.scene]
     }
 
     fn current_step(&self) -> &CourseStep {
-        &self.current_chapter().steps[self.playback.at.note]
+        &self.current_chapter().steps[self.playback.position.note]
     }
 
     /// Returns the [`Opening`] that reopens this story or quiz, or the course at the current step.
-    pub(super) fn position(&self) -> Opening {
+    pub(super) fn opening_to_resume(&self) -> Opening {
         match self.kind {
             CourseActivityKind::Story(rule) => Opening::Story(rule.to_string()),
             CourseActivityKind::Quiz(plan) => Opening::Quiz(Some(plan), self.course().chapters.len()),
@@ -188,16 +188,16 @@ impl CourseActivity {
     }
 
     /// True if a search has opened this chapter, and the learner has made no move in it.
-    pub(crate) fn only_looks(&self) -> bool {
+    pub(crate) fn is_unchanged_search_result(&self) -> bool {
         let has_moves = |attempt: &LevelAttempt| !attempt.played_moves().is_empty();
-        self.looked_up.is_some() && !self.attempt.as_ref().is_some_and(has_moves)
+        self.searched_chapter.is_some() && !self.attempt.as_ref().is_some_and(has_moves)
     }
 
     /// Skips to the end of the step that is playing. Playback could not resume in the middle of a
     /// step after another cluster was shown.
-    pub(crate) fn finish_step<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    pub(crate) fn skip_to_step_end<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         if self.playback.is_playing() {
-            self.playback.skip_to_end(cx);
+            self.playback.skip_to_end_of_note(cx);
         }
     }
 
@@ -212,7 +212,7 @@ impl CourseActivity {
 
     /// True while the course waits for its very first command. Its cluster runs meanwhile.
     fn is_awaiting_first_command(&self) -> bool {
-        let position = self.playback.at;
+        let position = self.playback.position;
         let steps = &self.current_chapter().steps;
         let first_step_with_commands = steps.iter().position(|step| !step.commands.is_empty());
         let is_at_that_step = position.scene == 0 && first_step_with_commands == Some(position.note);
@@ -229,7 +229,7 @@ impl CourseActivity {
 
     /// True if the next chapter follows the current step.
     fn is_final_step(&self) -> bool {
-        if self.playback.at.note + 1 == self.current_chapter().steps.len() {
+        if self.playback.position.note + 1 == self.current_chapter().steps.len() {
             return true;
         }
 
@@ -242,7 +242,7 @@ impl CourseActivity {
         let step = self.current_step();
         if self.playback.is_playing() {
             CourseStepPhase::Playing
-        } else if self.playback.at.is_played {
+        } else if self.playback.position.is_played {
             CourseStepPhase::Done
         } else if !step.choices.is_empty() && self.prediction.is_none() {
             CourseStepPhase::Predicting
@@ -256,27 +256,27 @@ impl CourseActivity {
     }
 
     /// Moves the playback one position forward or back.
-    pub(super) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, direction: Step) {
-        let was_at_unplayed_step = self.playback.is_to_play();
-        self.playback.turn(cx, direction);
+    pub(super) fn step_playback<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, direction: Step) {
+        let was_at_unplayed_step = self.playback.has_unplayed_note();
+        self.playback.turn_note(cx, direction);
         if direction == Step::Back || !self.is_story() {
             return;
         }
 
         // A story's text narrates what happens, so its step plays as soon as the text appears.
-        let has_reached_unplayed_step = !was_at_unplayed_step && self.playback.is_to_play();
+        let has_reached_unplayed_step = !was_at_unplayed_step && self.playback.has_unplayed_note();
         if has_reached_unplayed_step && self.current_step().choices.is_empty() {
-            self.playback.turn(cx, direction);
+            self.playback.turn_note(cx, direction);
         }
 
         // Skip actions that the learner has already watched.
-        if self.playback.is_playing() && self.playback.note().again {
-            self.playback.skip_to_end(cx);
+        if self.playback.is_playing() && self.playback.current_note().again {
+            self.playback.skip_to_end_of_note(cx);
         }
     }
 
     /// Handles an action of the learner. An open list gets the action before the step does.
-    pub(crate) fn act<W: Playable>(
+    pub(crate) fn handle_action<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         action: Learn,
@@ -297,7 +297,7 @@ impl CourseActivity {
                 self.open_list = Some((list_kind, row));
             }
             (Learn::Next, CourseListKind::Map) => {
-                self.looked_up = None;
+                self.searched_chapter = None;
                 self.go_to_chapter(cx, self.chapter_for_map_row(row))?;
             }
             (Learn::Reset, CourseListKind::Map) => self.open_list = Some((CourseListKind::ConfirmReset, row)),
@@ -326,7 +326,7 @@ impl CourseActivity {
             scene: chapter_index,
             ..SlidePosition::default()
         };
-        self.playback.restore(cx, chapter_start)
+        self.playback.restore_position(cx, chapter_start)
     }
 
     /// Dispatches an action that no open list has consumed.
@@ -356,10 +356,12 @@ impl CourseActivity {
             Learn::Number(number) if self.step_phase() == CourseStepPhase::Predicting => {
                 self.choose_prediction(cx, number, panel);
             }
-            Learn::Number(number) => return Ok(Some(CourseAppRequest::Pick(NodeId::new(number as u64)))),
+            Learn::Number(number) => {
+                return Ok(Some(CourseAppRequest::SelectServer(NodeId::new(number as u64))));
+            }
             Learn::Use(tool) => self.use_tool_in_step(cx, tool, panel)?,
 
-            Learn::Pause | Learn::Step if !self.is_playing() => cx.tell("Nothing is being played."),
+            Learn::Pause | Learn::Step if !self.is_playing() => cx.show_notice("Nothing is being played."),
             Learn::Pause if cx.view.pace == Pace::Paused => cx.view.pace = Pace::Running,
             Learn::Pause => cx.pause(),
             Learn::Step => cx.view.pace = Pace::ToNextLine,
@@ -392,18 +394,18 @@ impl CourseActivity {
     /// another action first.
     fn handle_next<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, panel: &Panel) -> CourseResult {
         if self.has_deviated_from_step(cx) {
-            self.playback.restore(cx, self.playback.at)?;
+            self.playback.restore_position(cx, self.playback.position)?;
             return Ok(None);
         }
 
         match self.step_phase() {
             // A lecturer's clicker has no digit keys for choosing a prediction.
-            CourseStepPhase::Predicting if self.lecture.is_some() => self.turn(cx, Step::Forward),
+            CourseStepPhase::Predicting if self.lecture.is_some() => self.step_playback(cx, Step::Forward),
             _ if panel.next.is_none() => self.shows_hint = true,
             CourseStepPhase::Done | CourseStepPhase::Reading if self.is_at_chapter_end() => {
                 return self.finish_chapter(cx);
             }
-            _ => self.turn(cx, Step::Forward),
+            _ => self.step_playback(cx, Step::Forward),
         }
         Ok(None)
     }
@@ -419,7 +421,8 @@ impl CourseActivity {
             return self.go_to_chapter(cx, 0);
         }
 
-        let is_at_start = self.playback.at == SlidePosition::default() && phase != CourseStepPhase::Playing;
+        let is_at_start =
+            self.playback.position == SlidePosition::default() && phase != CourseStepPhase::Playing;
         if is_at_start && !has_deviated {
             return Ok(());
         }
@@ -428,7 +431,7 @@ impl CourseActivity {
         let only_withdraws_prediction = self.prediction.is_some() && is_task_pending && !has_deviated;
         self.prediction = None;
         if !only_withdraws_prediction {
-            self.turn(cx, Step::Back);
+            self.step_playback(cx, Step::Back);
         }
         Ok(())
     }
@@ -451,12 +454,12 @@ impl CourseActivity {
         if phase == CourseStepPhase::Done && !has_next_quiz_step {
             let step_start = SlidePosition {
                 is_played: false,
-                ..self.playback.at
+                ..self.playback.position
             };
-            self.playback.restore(cx, step_start)?;
+            self.playback.restore_position(cx, step_start)?;
         }
 
-        self.turn(cx, Step::Forward);
+        self.step_playback(cx, Step::Forward);
         Ok(())
     }
 
@@ -474,12 +477,12 @@ impl CourseActivity {
 
         self.prediction = Some(number - 1);
         let is_right = self.is_prediction_right();
-        let chapter_index = self.playback.at.scene;
+        let chapter_index = self.playback.position.scene;
         self.first_answer_results.entry(chapter_index).or_insert(is_right);
 
         // A step with a task waits for the learner to do it.
         if self.current_step().task.is_none() {
-            self.turn(cx, Step::Forward);
+            self.step_playback(cx, Step::Forward);
         }
     }
 
@@ -502,11 +505,11 @@ impl CourseActivity {
             CourseStepPhase::Acting(task_tool, task_server)
                 if tool == task_tool && (task_server.is_none() || task_server == selected) =>
             {
-                self.turn(cx, Step::Forward);
+                self.step_playback(cx, Step::Forward);
             }
-            CourseStepPhase::Predicting => cx.tell("Choose your prediction first."),
+            CourseStepPhase::Predicting => cx.show_notice("Choose your prediction first."),
             _ => {
-                self.finish_step(cx);
+                self.skip_to_step_end(cx);
                 if let Some(server) = selected {
                     tools::experiment_with_tool(cx, tool, server)?;
                 }
@@ -517,13 +520,13 @@ impl CourseActivity {
 
     /// True if nothing of the chapter is left to play.
     fn is_at_chapter_end(&self) -> bool {
-        self.is_final_step() && !self.playback.is_to_play()
+        self.is_final_step() && !self.playback.has_unplayed_note()
     }
 
     /// Continues with what follows the chapter: the next chapter, the map, a new quiz, the
     /// playground or the lecture.
     fn finish_chapter<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> CourseResult {
-        let next_chapter = self.playback.at.scene + 1;
+        let next_chapter = self.playback.position.scene + 1;
         let chapter_count = self.course().chapters.len();
 
         match self.kind {
@@ -550,9 +553,13 @@ impl CourseActivity {
 
     /// Handles a tick that has reached its goal or found a violation. Returns false if the screen
     /// must handle the tick instead.
-    pub(super) fn handles<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) -> bool {
+    pub(super) fn handle_tick_outcome<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        ticked: Ticked,
+    ) -> bool {
         if self.playback.is_playing() {
-            return self.playback.handles(cx, ticked);
+            return self.playback.handle_violation_during_note(cx, ticked);
         }
 
         match (ticked, &mut self.attempt) {
@@ -573,8 +580,8 @@ impl CourseActivity {
     }
 
     /// Rebuilds the panel. Stores the progress if the learner has reached another step.
-    pub(super) fn follow<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
-        let current_step = Some((self.playback.at.scene, self.playback.at.note));
+    pub(super) fn refresh_step_and_panel<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+        let current_step = Some((self.playback.position.scene, self.playback.position.note));
         if self.tracked_step != current_step {
             self.tracked_step = current_step;
             self.enter_step(cx);
@@ -598,26 +605,29 @@ impl CourseActivity {
     /// Clears the state of the previous step, starts the level if there is one, and stores the
     /// learner's new position.
     fn enter_step<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
-        let chapter_index = self.playback.at.scene;
-        let step_number = self.playback.at.note + 1;
+        let chapter_index = self.playback.position.scene;
+        let step_number = self.playback.position.note + 1;
 
         self.prediction = None;
         self.shows_hint = false;
         self.hinted_win = None;
         self.attempt = None;
 
-        if CourseLevel::of(self.current_chapter()).is_some() {
+        if CourseLevel::from_chapter(self.current_chapter()).is_some() {
             let result = self.start_level(cx);
             if let Err(error) = result {
-                cx.complain(error);
+                cx.show_error(error);
             }
         }
 
         // A search result counts as progress only once the learner has gone beyond its chapter.
-        if self.looked_up.is_some_and(|searched| searched < chapter_index) {
-            self.looked_up = None;
+        if self
+            .searched_chapter
+            .is_some_and(|searched| searched < chapter_index)
+        {
+            self.searched_chapter = None;
         }
-        if self.looked_up.is_none() {
+        if self.searched_chapter.is_none() {
             let chapter = &self.playback.source.chapters[chapter_index];
             self.progress.reach(chapter, step_number);
             self.store_progress(cx);
@@ -631,8 +641,8 @@ impl CourseActivity {
             return;
         };
 
-        let is_new_position = self.auto_selected_at != Some(self.playback.at);
-        self.auto_selected_at = Some(self.playback.at);
+        let is_new_position = self.auto_selected_at != Some(self.playback.position);
+        self.auto_selected_at = Some(self.playback.position);
         if is_new_position || cx.view.selection == Selection::Leader {
             cx.view.selection = Selection::Node(server);
         }
@@ -648,19 +658,19 @@ impl CourseActivity {
     fn has_deviated_from_step<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
         // The cluster runs by itself here, so only the learner's commands count.
         if self.is_awaiting_first_command() {
-            return cx.session.work_done() > 0;
+            return cx.session.user_action_count() > 0;
         }
-        self.attempt.is_none() && !self.playback.is_playing() && self.playback.is_disturbed(cx)
+        self.attempt.is_none() && !self.playback.is_playing() && self.playback.needs_cluster_restore(cx)
     }
 
     /// Forgets what the learner has finished, and restarts the course.
     fn reset_progress<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
         self.progress = Progress::default();
-        self.looked_up = None;
+        self.searched_chapter = None;
 
         if self.should_store_progress {
             cx.files
-                .keep_course_progress(&self.progress.text())
+                .save_course_progress(&self.progress.text())
                 .map_err(|reason| format!("Your stored progress is not reset: {reason}"))?;
         }
         self.go_to_chapter(cx, 0)
@@ -672,17 +682,17 @@ impl CourseActivity {
         }
 
         // Another window may have finished other chapters, so merge with the stored progress.
-        if let Some(Ok(stored_text)) = cx.files.course_progress()
+        if let Some(Ok(stored_text)) = cx.files.load_course_progress()
             && let Ok(stored) = Progress::parse(&stored_text)
         {
             self.progress.finished.extend(stored.finished);
             self.progress.solved.extend(stored.solved);
         }
 
-        let result = cx.files.keep_course_progress(&self.progress.text());
+        let result = cx.files.save_course_progress(&self.progress.text());
         if let Err(reason) = result {
             self.should_store_progress = false;
-            cx.complain(format!("Your progress is not stored: {reason}"));
+            cx.show_error(format!("Your progress is not stored: {reason}"));
         }
     }
 }

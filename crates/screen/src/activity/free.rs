@@ -63,7 +63,11 @@ impl FreePlay {
     }
 
     /// Marks the current branch as an answer to "Can this happen?", and shows `steps` as its notes.
-    pub(crate) fn explain_branch<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, steps: Vec<Note>) {
+    pub(crate) fn attach_answer_notes_to_branch<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        steps: Vec<Note>,
+    ) {
         if self.first_steps.is_some() {
             self.first_steps = None;
             cx.view.notes = Notes::default();
@@ -71,7 +75,7 @@ impl FreePlay {
 
         self.answers.push(AnswerBranch {
             branch: cx.session.journey().branch,
-            notes: notes::with_steps(steps),
+            notes: notes::notes_from_steps(steps),
         });
         self.show_notes_of_current_branch(cx);
     }
@@ -79,7 +83,7 @@ impl FreePlay {
     /// Swaps the notes on the screen if the user has entered or left the branch of an answer.
     fn show_notes_of_current_branch<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         // A branch inherits the notes of its nearest ancestor that is an answer.
-        let lineage = cx.session.lineage(cx.session.journey().branch);
+        let lineage = cx.session.branch_lineage(cx.session.journey().branch);
         let answer_index = lineage.iter().find_map(|branch| self.find_answer(*branch));
         let shown_index = self.shown_answer.as_ref().map(|answer| answer.index);
         if answer_index == shown_index {
@@ -97,11 +101,11 @@ impl FreePlay {
         }
 
         // A save has only one list of notes. It gets an answer's notes only if the cluster has none.
-        cx.autosave.own_note = None;
+        cx.autosave.note_to_save = None;
         if cluster_notes.steps.is_empty() {
             cx.files.replace_notes(&cx.view.notes.steps);
         } else if answer_index.is_some() {
-            cx.autosave.own_note = Some((cluster_notes.current, cluster_notes.is_answered));
+            cx.autosave.note_to_save = Some((cluster_notes.current, cluster_notes.is_answered));
         }
 
         self.shown_answer = answer_index.map(|index| ShownAnswer { index, cluster_notes });
@@ -145,11 +149,11 @@ impl FreePlay {
         };
         if cx.view.mode() == Mode::Why {
             // The next hint waits until the user has closed the explanation.
-            first_steps.note_explanation();
+            first_steps.record_explanation_opened();
             return;
         }
 
-        if first_steps.is_over(cx.session.snapshot(), cx.view.last_leader, cx.session.commands()) {
+        if first_steps.detect_end_of_tour(cx.session.snapshot(), cx.view.last_leader, cx.session.commands()) {
             self.first_steps = None;
             cx.view.notes = Notes::default();
         } else {

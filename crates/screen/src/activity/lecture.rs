@@ -11,7 +11,7 @@ use raft_play_files::lecture::{Lecture, SpeakerNotes};
 
 use self::editing::WatchedLessonFile;
 use self::pace::SlidePace;
-pub(crate) use self::showing::each_slide;
+pub(crate) use self::showing::for_each_slide;
 use super::context::ActivityContext;
 use super::playback::ScenePlayback;
 use crate::cluster::session::{Playable, Ticked};
@@ -77,7 +77,7 @@ impl LectureActivity {
     fn collect_file_warnings(&self) -> Vec<String> {
         self.warnings
             .iter()
-            .filter(|warning| warning.loss == Some(SlideContentProblem::OtherFile))
+            .filter(|warning| warning.content_problem == Some(SlideContentProblem::OtherFile))
             .map(|warning| warning.text.clone())
             .collect()
     }
@@ -93,21 +93,21 @@ impl LectureActivity {
             .warnings
             .iter()
             .filter(|warning| applies_to_host(warning, host));
-        let Some(summary) = SlideContentProblem::summary(&warnings) else {
+        let Some(summary) = SlideContentProblem::summarize_findings(&warnings) else {
             return;
         };
 
         // The web page has no `check` command, so its notice quotes the first problem instead.
-        let first_problem = match warnings.find(|warning| warning.loss.is_some()) {
+        let first_problem = match warnings.find(|warning| warning.content_problem.is_some()) {
             Some(warning) => format!("Line {}: {}.", warning.line, warning.text),
             None => String::new(),
         };
         let lecture_name = &self.playback.source.name;
-        cx.tell_keys(
+        cx.show_notice_with_keys(
             format!("{summary} raft-play check {lecture_name} lists them"),
             format!("{summary} {first_problem}"),
         );
-        cx.prolong();
+        cx.prolong_toast();
     }
 
     /// Returns the current position in the form that links use.
@@ -116,27 +116,27 @@ impl LectureActivity {
     }
 
     /// Jumps to the slide that a link names, and restores its cluster.
-    pub(crate) fn go_to<W: Playable>(
+    pub(crate) fn go_to_slide<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         address: SlideAddress,
     ) -> Result<(), FileError> {
         let playback = &mut self.playback;
         let (scene, note) = find_slide_indices(&playback.source, &playback.scenes, address.numbers)?;
-        playback.at = SlidePosition {
+        playback.position = SlidePosition {
             scene,
             note,
             is_played: false,
         };
-        let target = if address.is_played && playback.is_to_play() {
+        let target = if address.is_played && playback.has_unplayed_note() {
             playback.position_after_playing()
         } else {
-            playback.at
+            playback.position
         };
 
         // Restoring the cluster would clear the toast.
         let toast = cx.view.toast.take();
-        playback.restore(cx, target).map_err(FileError::Replay)?;
+        playback.restore_position(cx, target).map_err(FileError::Replay)?;
         cx.view.toast = toast;
 
         self.chosen_answer = None;
@@ -147,8 +147,8 @@ impl LectureActivity {
 
     /// Returns the shell command that continues at the current slide, as lecturer or as student, e.g.
     /// `raft-play --lecture talk.md --from 3.2`.
-    pub(crate) fn command_line(&self) -> String {
-        let from = SlideAddress::before(self.slide_address().numbers);
+    pub(crate) fn format_resume_command(&self) -> String {
+        let from = SlideAddress::unplayed(self.slide_address().numbers);
         let name = &self.playback.source.name;
 
         match self.lesson_origin() {
@@ -159,8 +159,8 @@ impl LectureActivity {
     }
 
     /// Returns the URL parameters of a link to the current position.
-    pub(crate) fn address(&self) -> UrlFragmentParams {
-        let mut params = self.position().address();
+    pub(crate) fn url_fragment_params(&self) -> UrlFragmentParams {
+        let mut params = self.opening_at_current_slide().to_url_params();
 
         // Replace `from` with the slide address, which also says whether the slide was played.
         params.retain(|(name, _)| *name != "from");
@@ -174,8 +174,8 @@ impl LectureActivity {
     /// Shows the current slide again, after something else was on the screen.
     pub(crate) fn resume<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         cx.view.presents = !self.is_self_study();
-        if let Err(error) = self.playback.restore(cx, self.playback.at) {
-            cx.complain(error);
+        if let Err(error) = self.playback.restore_position(cx, self.playback.position) {
+            cx.show_error(error);
         }
     }
 
@@ -189,7 +189,7 @@ impl LectureActivity {
 
     /// True if a student works through the lesson, without presenter mode and speaker notes.
     fn is_self_study(&self) -> bool {
-        self.lesson.as_ref().is_some_and(|lesson| lesson.is_alone)
+        self.lesson.as_ref().is_some_and(|lesson| lesson.is_self_study)
     }
 
     /// Returns the time until the lesson file must be read again, or `None` if no file is watched.
@@ -198,7 +198,7 @@ impl LectureActivity {
     }
 
     /// Returns a copy of the lecture that can continue after the user has looked at another cluster.
-    pub(crate) fn set_aside(&self) -> Box<Self> {
+    pub(crate) fn clone_for_resuming(&self) -> Box<Self> {
         let mut copy = Box::new(self.clone());
         copy.playback.forget_cluster();
         copy
@@ -206,7 +206,7 @@ impl LectureActivity {
 
     /// Returns the request that reopens the lecture at the current slide. For a share code, it opens
     /// the first slide.
-    pub(crate) fn position(&self) -> Opening {
+    pub(crate) fn opening_at_current_slide(&self) -> Opening {
         if let Some(LessonOrigin::Code(code)) = self.lesson_origin() {
             return Opening::Code(code.clone());
         }
@@ -220,16 +220,17 @@ impl LectureActivity {
         let run_end = self.playback.current_slide().run.as_ref().map(|run| run.until);
         self.pace = SlidePace::new(run_end);
 
-        let previous_position = self.playback.at;
-        self.playback.turn(cx, step);
+        let previous_position = self.playback.position;
+        self.playback.turn_note(cx, step);
 
         if step == Step::Back {
             // Going back to a question lets the student answer it again.
-            self.chosen_answer.take_if(|answer| answer.at == self.playback.at);
+            self.chosen_answer
+                .take_if(|answer| answer.question_position == self.playback.position);
             self.rebuild_shown_slide();
 
             // Going back to a long slide shows its end.
-            if !is_same_slide(previous_position, self.shown_slide.at) {
+            if !is_same_slide(previous_position, self.shown_slide.position) {
                 self.shown_slide.screenful = usize::MAX;
             }
         }
@@ -270,7 +271,7 @@ impl LectureActivity {
         self.sync_slide_with_playback(cx);
 
         // A question hides the commits of the planned state. A lecturer who improvises needs them.
-        let is_improvising = !self.playback.is_playing() && self.playback.is_disturbed(cx);
+        let is_improvising = !self.playback.is_playing() && self.playback.needs_cluster_restore(cx);
         let notes = &mut cx.view.notes;
         if is_improvising && let Some(note) = notes.steps.get_mut(notes.current) {
             note.shows_commits = true;
@@ -291,21 +292,21 @@ impl LectureActivity {
         }
 
         let speaker_notes = self.playback.build_speaker_notes(self.elapsed);
-        let result = cx.files.inform_speaker(&speaker_notes);
+        let result = cx.files.send_speaker_notes(&speaker_notes);
 
         // Show a failure only once, because the audience sees it.
         if let Err(error) = result
             && !self.has_reported_speaker_error
         {
             self.has_reported_speaker_error = true;
-            cx.complain(error);
+            cx.show_error(error);
         }
     }
 }
 
 /// True if the problem in `warning` occurs on `host`.
 fn applies_to_host(warning: &AuthorFinding, host: Host) -> bool {
-    match warning.loss {
+    match warning.content_problem {
         // The web page shows pictures, and makes long texts fit.
         Some(SlideContentProblem::Picture | SlideContentProblem::TooLong) => host == Host::Terminal,
         _ => true,
@@ -321,15 +322,15 @@ impl ScenePlayback<Lecture> {
     /// Returns the scene number and the note number by which links name a slide. They can differ
     /// from its actual position, `part` and `slide`. All count from 1.
     fn link_numbers(&self, part: usize, slide: usize) -> (usize, usize) {
-        let part_number = self.scenes[part - 1].number_at(part);
+        let part_number = self.scenes[part - 1].number_in_links(part);
         self.source.numbers_of((part_number, slide))
     }
 
     /// Returns the current position in the form that links use.
     fn slide_address(&self) -> SlideAddress {
         SlideAddress {
-            numbers: self.link_numbers(self.at.scene + 1, self.at.note + 1),
-            is_played: self.at.is_played,
+            numbers: self.link_numbers(self.position.scene + 1, self.position.note + 1),
+            is_played: self.position.is_played,
         }
     }
 
@@ -339,14 +340,14 @@ impl ScenePlayback<Lecture> {
         if self.is_playing() {
             return "skip to the end of this note".to_owned();
         }
-        if !self.at.is_played
-            && let Some(answer) = &self.note().then
+        if !self.position.is_played
+            && let Some(answer) = &self.current_note().then
         {
             return answer.clone();
         }
 
         match self.next_position() {
-            Some(next) if next.scene != self.at.scene => {
+            Some(next) if next.scene != self.position.scene => {
                 let scene = &self.scenes[next.scene];
                 format!("next scene, {}: {}", scene.title, scene.slides[0].note.show)
             }
@@ -370,9 +371,9 @@ impl ScenePlayback<Lecture> {
 
     /// Builds the content of the speaker's window. `elapsed` is the time since the lecture started.
     fn build_speaker_notes(&self, elapsed: Option<Duration>) -> SpeakerNotes {
-        let note = self.note();
+        let note = self.current_note();
         let audience_text = match &note.then {
-            Some(answer) if self.at.is_played => answer,
+            Some(answer) if self.position.is_played => answer,
             Some(_) | None => &note.show,
         };
         let next = match self.next_slide_cue() {
@@ -384,13 +385,13 @@ impl ScenePlayback<Lecture> {
         SpeakerNotes {
             lecture: self.source.title.clone(),
             scene: self.current_scene().title.clone(),
-            place: (self.at.scene + 1, self.scenes.len()),
-            note: (self.at.note + 1, self.current_scene().slides.len()),
+            place: (self.position.scene + 1, self.scenes.len()),
+            note: (self.position.note + 1, self.current_scene().slides.len()),
             shown: audience_text.clone(),
             say: note.say.clone(),
             next,
             is_playing: self.is_playing(),
-            scene_ends: self.source.minutes_of(self.at.scene + 1),
+            scene_ends: self.source.minutes_of(self.position.scene + 1),
             lecture_ends: self.source.minutes_of(self.scenes.len()),
             elapsed_ms,
         }

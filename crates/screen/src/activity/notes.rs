@@ -1,8 +1,8 @@
 //! The notes of a scene or a task: which one is shown, and when the next one appears.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::time_of;
-use raft_play_files::__private::player::watches;
+use raft_play_files::__private::language::awaited_clock_time;
+use raft_play_files::__private::player::awaited_condition;
 use raft_play_files::lesson::{Guide, Step as Note};
 
 use super::context::ActivityContext;
@@ -19,7 +19,9 @@ pub(super) fn advance_if_condition_met<W: Playable>(
 ) {
     // While time runs, the guide is checked after each event. Another check between two events would
     // make a duration depend on the frame rate. Only a fixed time can be reached without an event.
-    if has_time_passed && watches(guide).is_some_and(|condition| time_of(condition).is_none()) {
+    if has_time_passed
+        && awaited_condition(guide).is_some_and(|condition| awaited_clock_time(condition).is_none())
+    {
         return;
     }
 
@@ -38,8 +40,8 @@ pub(super) fn advance_if_condition_met<W: Playable>(
     // Pause, because the next note may ask the user to predict what happens next.
     if cx.view.pace != Pace::Paused || has_time_passed {
         cx.pause();
-        let run_key = cx.toast_state.way_to("run");
-        cx.tell_keys(
+        let run_key = cx.toast_state.key_or_command_for("run");
+        cx.show_notice_with_keys(
             format!("Next note. {run_key} continues"),
             "Read the next note. ▶ continues.",
         );
@@ -56,7 +58,7 @@ fn find_awaited_time<W: Playable>(cx: &ActivityContext<'_, W>) -> Option<Virtual
     }
 
     let condition = note.until.as_ref()?;
-    time_of(condition).filter(|time| *time > cx.session.snapshot().now)
+    awaited_clock_time(condition).filter(|time| *time > cx.session.snapshot().now)
 }
 
 /// Lets time run towards `until`, as a slide does. If time is already running, skips to `until`.
@@ -89,7 +91,7 @@ pub(super) fn turn_note<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext
 
     let notes = &mut cx.view.notes;
     if notes.steps.is_empty() {
-        cx.tell("There are no notes");
+        cx.show_notice("There are no notes");
         return;
     }
     if notes.hidden {
@@ -104,8 +106,8 @@ pub(super) fn turn_note<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext
     if !has_turned {
         show_end_of_notes_notice(cx, step);
     } else if step == Step::Forward && guide.is_waiting() {
-        let back_key = cx.toast_state.way_to("notes back");
-        cx.tell_keys(
+        let back_key = cx.toast_state.key_or_command_for("notes back");
+        cx.show_notice_with_keys(
             format!("Skipped. What the next note describes may not have happened. {back_key} returns"),
             "Skipped. What the next note describes may not have happened. ‹ returns",
         );
@@ -115,10 +117,10 @@ pub(super) fn turn_note<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext
 /// Tells the user that there is no further note in the direction of `step`.
 fn show_end_of_notes_notice<W: Playable>(cx: &mut ActivityContext<'_, W>, step: Step) {
     match step {
-        Step::Back => cx.tell("This is the first note."),
+        Step::Back => cx.show_notice("This is the first note."),
         Step::Forward => {
-            let open_key = cx.toast_state.way_to("open");
-            cx.tell_keys(
+            let open_key = cx.toast_state.key_or_command_for("open");
+            cx.show_notice_with_keys(
                 format!("This is the last note. {open_key} opens another scene."),
                 "This is the last note.",
             );
@@ -127,7 +129,7 @@ fn show_end_of_notes_notice<W: Playable>(cx: &mut ActivityContext<'_, W>, step: 
 }
 
 /// Creates notes that show the step at which they were saved, or the first one.
-pub(crate) fn with_steps(steps: Vec<Note>) -> Notes {
+pub(crate) fn notes_from_steps(steps: Vec<Note>) -> Notes {
     let saved_index = steps.iter().position(|step| step.is_current);
     Notes {
         current: saved_index.unwrap_or(0),

@@ -18,7 +18,7 @@ use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
 pub(super) use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace, View};
-use crate::store::lesson::change_view;
+use crate::store::lesson::apply_view_command;
 use crate::store::open::LectureClusterOpener;
 use crate::store::open::lecture::open_part;
 
@@ -28,7 +28,7 @@ pub(crate) struct ScenePlayback<S> {
     /// Opens the scenes.
     pub(super) source: S,
     pub(super) scenes: Vec<LecturePart>,
-    pub(super) at: SlidePosition,
+    pub(super) position: SlidePosition,
     /// Where the playback has left the cluster. `None` if the cluster is not the planned one, e.g.
     /// because another one was opened.
     planned_point: Option<RunPoint>,
@@ -83,7 +83,7 @@ fn execute_slide<W: Playable>(cx: &mut ActivityContext<'_, W>, slide: &LectureSl
 
     // A rehearsed run contains its commands and its goal.
     if let Some(run) = &slide.run {
-        cx.session.aim_along(run);
+        cx.session.set_goal_from_run_segment(run);
         return Ok(());
     }
 
@@ -93,7 +93,7 @@ fn execute_slide<W: Playable>(cx: &mut ActivityContext<'_, W>, slide: &LectureSl
 
     for command in &note.commands {
         cx.session
-            .scripted_command(command.clone())
+            .execute_scripted_command(command.clone())
             .map_err(|error| format!("This note of the lecture can't be played: {error}"))?;
     }
 
@@ -118,7 +118,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         let mut playback = Self {
             source,
             scenes,
-            at: start,
+            position: start,
             planned_point: None,
             goal_deadline: None,
         };
@@ -133,7 +133,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Stops playing the current note, without moving to its end.
-    pub(super) fn stop(&mut self) {
+    pub(super) fn stop_playing(&mut self) {
         self.goal_deadline = None;
     }
 
@@ -145,46 +145,46 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     pub(super) fn current_scene(&self) -> &LecturePart {
-        &self.scenes[self.at.scene]
+        &self.scenes[self.position.scene]
     }
 
-    pub(super) fn note(&self) -> &LectureNote {
+    pub(super) fn current_note(&self) -> &LectureNote {
         &self.current_slide().note
     }
 
     pub(super) fn current_slide(&self) -> &LectureSlide {
-        &self.current_scene().slides[self.at.note]
+        &self.current_scene().slides[self.position.note]
     }
 
     /// True if the current note still has something to play, or an answer to show.
-    pub(super) fn is_to_play(&self) -> bool {
-        !self.at.is_played && (self.current_slide().plays() || self.note().has_end())
+    pub(super) fn has_unplayed_note(&self) -> bool {
+        !self.position.is_played && (self.current_slide().changes_cluster() || self.current_note().has_end())
     }
 
     /// Returns the position after the current note has been played. If the note has no text for
     /// afterwards, that is the next note of the scene.
     pub(super) fn position_after_playing(&self) -> SlidePosition {
-        let is_last_note = self.at.note + 1 == self.current_scene().slides.len();
-        if is_last_note || self.note().then.is_some() {
+        let is_last_note = self.position.note + 1 == self.current_scene().slides.len();
+        if is_last_note || self.current_note().then.is_some() {
             SlidePosition {
                 is_played: true,
-                ..self.at
+                ..self.position
             }
         } else {
             SlidePosition {
-                note: self.at.note + 1,
-                ..self.at
+                note: self.position.note + 1,
+                ..self.position
             }
         }
     }
 
     /// Returns the position after the current one, or `None` at the end of the lecture.
     pub(super) fn next_position(&self) -> Option<SlidePosition> {
-        if self.is_to_play() {
+        if self.has_unplayed_note() {
             return Some(self.position_after_playing());
         }
 
-        let SlidePosition { scene, note, .. } = self.at;
+        let SlidePosition { scene, note, .. } = self.position;
         if note + 1 < self.current_scene().slides.len() {
             Some(SlidePosition {
                 scene,
@@ -204,17 +204,17 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Returns the position before the current one, or `None` at the start of the lecture.
     fn previous_position(&self) -> Option<SlidePosition> {
-        if self.at.is_played {
+        if self.position.is_played {
             return Some(SlidePosition {
                 is_played: false,
-                ..self.at
+                ..self.position
             });
         }
 
         // Go back one note. From the first note, go to the last note of the previous scene.
         let SlidePosition {
             mut scene, mut note, ..
-        } = self.at;
+        } = self.position;
         if note > 0 {
             note -= 1;
         } else {
@@ -226,7 +226,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         let slides = &self.scenes[scene].slides;
         let slide = &slides[note];
         let is_last_note = note + 1 == slides.len();
-        let is_played = slide.note.then.is_some() || (is_last_note && slide.plays());
+        let is_played = slide.note.then.is_some() || (is_last_note && slide.changes_cluster());
         Some(SlidePosition {
             scene,
             note,
@@ -242,16 +242,16 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
         match self.next_position() {
             None => NextTurn::End,
-            Some(next) if next.scene != self.at.scene => NextTurn::Scene,
-            Some(next) if next.is_played && self.note().then.is_some() => NextTurn::Answer,
+            Some(next) if next.scene != self.position.scene => NextTurn::Scene,
+            Some(next) if next.is_played && self.current_note().then.is_some() => NextTurn::Answer,
             Some(_) => NextTurn::Note,
         }
     }
 
     /// Goes to the next or the previous position. A failure is shown to the user.
-    pub(super) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
+    pub(super) fn turn_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
         if step == Step::Forward && self.is_playing() {
-            self.skip_to_end(cx);
+            self.skip_to_end_of_note(cx);
             return;
         }
 
@@ -260,29 +260,31 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
             Step::Back => self.go_back(cx),
         };
         if let Err(error) = result {
-            cx.complain(error);
+            cx.show_error(error);
         }
     }
 
     /// Plays the current note, or else shows the next one. If the user has changed the cluster, the
     /// planned state is restored.
     fn go_forward<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
-        let is_disturbed = self.is_disturbed(cx);
-        if self.is_to_play() {
+        let is_disturbed = self.needs_cluster_restore(cx);
+        if self.has_unplayed_note() {
             if is_disturbed {
-                self.restore(cx, self.at)?;
+                self.restore_position(cx, self.position)?;
             }
             return self.play_current_note(cx);
         }
 
         match self.next_position() {
-            Some(next) if next.scene != self.at.scene || is_disturbed => self.restore(cx, next)?,
+            Some(next) if next.scene != self.position.scene || is_disturbed => {
+                self.restore_position(cx, next)?
+            }
             Some(next) => self.show_position(cx, next),
             // There is no next slide, but the last one is not on the screen.
-            None if self.planned_point.is_none() => self.restore(cx, self.at)?,
+            None if self.planned_point.is_none() => self.restore_position(cx, self.position)?,
             None => {
-                let back_key = cx.toast_state.way_to("notes back");
-                cx.tell_keys(
+                let back_key = cx.toast_state.key_or_command_for("notes back");
+                cx.show_notice_with_keys(
                     format!("The lecture ends here. {back_key} goes back"),
                     "The lecture ends here. ‹ goes back",
                 );
@@ -293,41 +295,41 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Restores the current position if the cluster has changed. Otherwise goes to the previous one.
     fn go_back<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
-        if self.is_disturbed(cx) || self.is_playing() {
-            return self.restore(cx, self.at);
+        if self.needs_cluster_restore(cx) || self.is_playing() {
+            return self.restore_position(cx, self.position);
         }
         if let Some(previous) = self.previous_position() {
-            return self.restore(cx, previous);
+            return self.restore_position(cx, previous);
         }
 
-        cx.tell("This is the beginning of the lecture");
+        cx.show_notice("This is the beginning of the lecture");
         Ok(())
     }
 
     /// True if the cluster must be restored before the playback can continue.
-    pub(super) fn is_disturbed<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
+    pub(super) fn needs_cluster_restore<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
         if self.planned_point.is_none() {
             return true;
         }
 
         // In a scene without a script, the user is meant to change the cluster.
         let scene = self.current_scene();
-        let is_scripted = scene.setup.is_some() || scene.slides.iter().any(LectureSlide::plays);
-        is_scripted && self.has_moved(cx)
+        let is_scripted = scene.setup.is_some() || scene.slides.iter().any(LectureSlide::changes_cluster);
+        is_scripted && self.has_cluster_changed(cx)
     }
 
     /// True if the cluster is not where the playback has left it, with or without a script.
-    pub(super) fn has_moved<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
+    pub(super) fn has_cluster_changed<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
         self.planned_point != Some(current_run_point(cx))
     }
 
     /// Executes the commands of the current note, and lets time run towards its goal. A note whose
     /// goal is met immediately also ends immediately.
     fn play_current_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
-        let restarts_scene = self.note().again;
+        let restarts_scene = self.current_note().again;
         if restarts_scene {
-            self.open_scene(cx, self.at.scene, self.at.note + 1)?;
-            self.play_setup_run(cx, self.at.scene, self.at.note + 1);
+            self.open_scene(cx, self.position.scene, self.position.note + 1)?;
+            self.play_setup_run(cx, self.position.scene, self.position.note + 1);
         }
         self.apply_view_settings(cx, self.position_after_playing());
 
@@ -342,13 +344,13 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         self.show_violation(cx, self.position_after_playing());
         cx.session.go_on();
 
-        self.goal_deadline = Some(cx.session.goal_limit());
+        self.goal_deadline = Some(cx.session.goal_deadline());
         cx.view.pace = Pace::Running;
         Ok(())
     }
 
     /// Runs to the end of the current note without animation.
-    pub(super) fn skip_to_end<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    pub(super) fn skip_to_end_of_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         let is_goal_met = cx.session.finish_goal(self.goal_deadline.unwrap_or_default());
         self.finish_note(cx, is_goal_met);
     }
@@ -372,7 +374,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// True if a later scene continues the cluster of `position`, and asks a question about it.
     fn has_question_in_later_scene(&self, position: SlidePosition) -> bool {
         let played_count = count_played_slides(position);
-        let Some(setup) = self.scenes[position.scene].beginning_after(played_count) else {
+        let Some(setup) = self.scenes[position.scene].find_latest_cluster_setup(played_count) else {
             return false;
         };
 
@@ -381,7 +383,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
             None => false,
         };
         let asks_about_cluster = |slide: &LectureSlide| {
-            slide.visibility != ClusterVisibility::Hidden && slide.step().is_question()
+            slide.visibility != ClusterVisibility::Hidden && slide.to_step().is_question()
         };
 
         let later_scenes = self.scenes[position.scene + 1..].iter();
@@ -395,7 +397,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         cx.view.violation = cx.session.violation();
 
         // The slides of a story describe the violation themselves.
-        let setup = self.scenes[position.scene].beginning_after(count_played_slides(position));
+        let setup = self.scenes[position.scene].find_latest_cluster_setup(count_played_slides(position));
         if setup.is_some_and(|setup| setup.is_story) {
             cx.view.violation = None;
         }
@@ -405,14 +407,14 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// of the lesson has any, the lecturer's settings stay.
     fn apply_view_settings<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
         let mut slides = self.scenes.iter().flat_map(|scene| &scene.slides);
-        if slides.all(|slide| slide.view.is_empty()) {
+        if slides.all(|slide| slide.view_commands.is_empty()) {
             return;
         }
 
         let mut slide_view = View::default();
-        for command in &self.scenes[position.scene].slides[position.note].view {
+        for command in &self.scenes[position.scene].slides[position.note].view_commands {
             // Ignore errors: the command may name a server of an earlier cluster.
-            let _ = change_view(&mut slide_view, command, cx.session.snapshot());
+            let _ = apply_view_command(&mut slide_view, command, cx.session.snapshot());
         }
 
         cx.view.shows_fields = slide_view.shows_fields;
@@ -429,15 +431,19 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         scene: usize,
         played_count: usize,
     ) {
-        if let Some(setup) = self.scenes[scene].beginning_after(played_count) {
-            cx.session.aim_along(&setup.run);
+        if let Some(setup) = self.scenes[scene].find_latest_cluster_setup(played_count) {
+            cx.session.set_goal_from_run_segment(&setup.run);
             cx.session.finish_goal(setup.run.until);
         }
     }
 
     /// If a violation has stopped the note that is playing, shows the violation and resumes time.
     /// Returns false in all other cases.
-    pub(super) fn handles<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) -> bool {
+    pub(super) fn handle_violation_during_note<W: Playable>(
+        &self,
+        cx: &mut ActivityContext<'_, W>,
+        ticked: Ticked,
+    ) -> bool {
         if ticked != Ticked::Violation || !self.is_playing() {
             return false;
         }
@@ -468,7 +474,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// Ends the current note, and shows an error if its goal was not met.
     fn finish_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, is_goal_met: bool) {
         // Read the goal first, because ending the note can move on to the next one.
-        let goal = match &self.note().until {
+        let goal = match &self.current_note().until {
             Some(condition) => condition.to_string(),
             None => String::new(),
         };
@@ -476,9 +482,9 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
         if !is_goal_met {
             let error = format!("Did not happen within {} s: {goal}.", WAIT_MAX.as_secs());
-            let next_key = cx.toast_state.way_to("notes on");
-            cx.complain(format!("{error} {next_key} goes on"));
-            cx.reword_for_buttons(format!("{error} “Next” goes on"));
+            let next_key = cx.toast_state.key_or_command_for("notes on");
+            cx.show_error(format!("{error} {next_key} goes on"));
+            cx.set_toast_text_for_buttons(format!("{error} “Next” goes on"));
         }
     }
 
@@ -490,26 +496,26 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         scene: usize,
         played_count: usize,
     ) -> Result<(), String> {
-        cx.keep_before_opening()?;
-        let closed_work = cx.work_to_leave();
+        cx.save_before_opening()?;
+        let closed_work = cx.capture_work_being_closed();
         let opened = open_part(&self.source, cx.files, &self.scenes, (scene, played_count))?;
 
         // The audience keeps seeing the same note.
         let notes = std::mem::take(&mut cx.view.notes);
-        cx.show(opened, None);
+        cx.replace_cluster(opened, None);
         cx.view.notes = notes;
 
         if let Some(work) = closed_work {
-            let result = cx.leave_work(&work);
+            let result = cx.save_as_previous(&work);
             if let Err(error) = result {
-                cx.complain(error);
+                cx.show_error(error);
             }
         }
         Ok(())
     }
 
     /// Reopens the scene of `position`, and replays it up to that position.
-    pub(super) fn restore<W: Playable>(
+    pub(super) fn restore_position<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         position: SlidePosition,
@@ -531,7 +537,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
             // If a slide can't be played, the user has already seen the error.
             let result = execute_slide(cx, slide);
             if result.is_ok() {
-                cx.session.finish_goal(cx.session.goal_limit());
+                cx.session.finish_goal(cx.session.goal_deadline());
             }
         }
 
@@ -544,7 +550,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// Makes `position` the current one and shows its note. Doesn't run the cluster: its current state
     /// becomes the planned one.
     fn show_position<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
-        self.at = position;
+        self.position = position;
         self.planned_point = Some(current_run_point(cx));
         self.show_violation(cx, position);
         self.apply_view_settings(cx, position);
@@ -552,18 +558,19 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         // Highlight the server's decision that the last played slide was about.
         let played_slides = &self.current_scene().slides[..count_played_slides(position)];
         let last_run = played_slides.last().and_then(|slide| slide.run.as_ref());
-        cx.session.point_at_answer(last_run.and_then(|run| run.decider));
+        cx.session
+            .move_cursor_to_decision_of(last_run.and_then(|run| run.decider));
 
         // The screen must not give away the answer to a later question.
         cx.session
-            .expect_question(self.has_question_in_later_scene(position));
+            .set_asked_in_later_part(self.has_question_in_later_scene(position));
 
         cx.view.notes = Notes {
             steps: self
                 .current_scene()
                 .slides
                 .iter()
-                .map(LectureSlide::step)
+                .map(LectureSlide::to_step)
                 .collect(),
             current: position.note,
             is_answered: position.is_played,

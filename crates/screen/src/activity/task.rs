@@ -46,7 +46,7 @@ impl TaskActivity {
         let state = GradedState {
             trace_hash: cluster.trace_hash,
             now: cluster.now,
-            work_done: cx.session.work_done(),
+            work_done: cx.session.user_action_count(),
         };
         let is_running = wall_time.is_some() && cx.view.pace != Pace::Paused;
         let is_throttled = is_running && self.time_since_grading < GRADING_INTERVAL;
@@ -56,13 +56,16 @@ impl TaskActivity {
 
         self.last_graded = Some(state);
         self.time_since_grading = Duration::ZERO;
-        cx.view.assignment = cx.files.assignment(cx.session.run_so_far()).map(Box::new);
+        cx.view.assignment = cx
+            .files
+            .grade_for_task_panel(cx.session.run_so_far())
+            .map(Box::new);
 
         // If the task's dialog is open, it shows the new grade, too.
         if let Some(Overlay::Task(progress)) = &mut cx.view.overlay
             && let Some(assignment) = &cx.view.assignment
         {
-            **progress = assignment.progress();
+            **progress = assignment.to_task_progress();
         }
     }
 }

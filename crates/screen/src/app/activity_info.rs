@@ -38,30 +38,30 @@ impl<W: Playable> App<W> {
         };
 
         ActivityInfo {
-            activity: self.activity.kind(),
+            activity: self.activity.kind_name(),
             has_typed_logs: self.has_typed_logs(),
-            may_ask: self.activity.check_may_ask(&self.view).is_ok(),
+            may_ask: self.activity.check_may_ask_possibility(&self.view).is_ok(),
             verdict,
-            shows_keys: self.mode() == Mode::Help && self.search().is_none(),
+            shows_keys: self.mode() == Mode::Help && self.active_search().is_none(),
             offers_name: self.windows.save_dialog.offers_name(self.view.overlay.as_ref()),
         }
     }
 
     /// True if the user has given a command or an answer.
-    pub(crate) fn may_undo(&self) -> bool {
-        !self.session.commands().is_empty() || !self.openings.replaced_answers.is_empty()
+    pub(crate) fn has_undoable_action(&self) -> bool {
+        !self.session.commands().is_empty() || !self.navigation_history.replaced_answers.is_empty()
     }
 
     /// Returns the URL parameters that change without a [`Navigation`](super::Navigation): the
     /// position in a lecture or the course, the seed of a quiz, and edited logs.
     pub fn position(&self) -> Vec<(&'static str, String)> {
-        if let Some(lecture) = self.activity.lecture() {
-            return lecture.address();
+        if let Some(lecture) = self.activity.ongoing_lecture() {
+            return lecture.url_fragment_params();
         }
 
-        match self.activity.position() {
-            Some(position) => Opening::address(&position),
-            None if self.is_editing_logs() => self.openings.address.clone(),
+        match self.activity.opening_at_current_position() {
+            Some(position) => Opening::to_url_params(&position),
+            None if self.is_editing_logs() => self.navigation_history.address.clone(),
             None => Vec::new(),
         }
     }

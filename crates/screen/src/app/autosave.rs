@@ -26,25 +26,25 @@ impl<W: Playable> App<W> {
     /// Actions before this call count as the host's, not the user's.
     pub fn save_automatically(&mut self, clock: Clock) {
         self.autosave.saver.clock = Some(clock);
-        self.openings.actions = 0;
+        self.navigation_history.action_count = 0;
     }
 
     /// Saves the cluster as `last` and returns the path of the save.
     pub fn save_last(&mut self) -> Result<PathBuf, String> {
-        self.autosave.saver.wait();
+        self.autosave.saver.wait_for_pending_save();
         self.session.sync_files();
 
-        let pose = self.cx().prepare_plain_save();
+        let pose = self.activity_context().prepare_plain_save();
         Ok(self.files.get_mut().save_last(self.session.world_mut(), pose)?)
     }
 
     /// Asks the host to exit, unless the user must first be warned that work would be lost.
-    pub(super) fn quit(&mut self, exit: Exit) {
+    pub(super) fn quit_if_work_is_saved(&mut self, exit: Exit) {
         let save_outcome = self.wait_for_background_save(Duration::MAX);
 
         let is_requested_by_user = matches!(exit, Exit::Quit | Exit::Interrupt);
         if !is_requested_by_user {
-            return self.end(exit);
+            return self.request_exit(exit);
         }
 
         // Stay open, because the screen shows the save's error or asks whether to overwrite a file.
@@ -52,18 +52,18 @@ impl<W: Playable> App<W> {
             return;
         }
 
-        match self.cx().keep_before(LeaveReason::Quitting) {
-            Ok(()) => self.end(exit),
-            Err(warning) => self.cx().doubt(warning),
+        match self.activity_context().save_before_closing(LeaveReason::Quitting) {
+            Ok(()) => self.request_exit(exit),
+            Err(warning) => self.activity_context().show_lasting_error(warning),
         }
     }
 
     /// Asks the host to suspend the program. It may never resume, so the work is saved first.
-    pub(super) fn suspend(&mut self) {
-        if self.has_autosave_history() && self.cx().has_work() {
-            let save_result = self.cx().flush();
+    pub(super) fn save_and_suspend(&mut self) {
+        if self.has_autosave_history() && self.activity_context().has_work() {
+            let save_result = self.activity_context().flush_autosave();
             if let Err(reason) = save_result {
-                self.complain(format!("Your work is not saved automatically: {reason}"));
+                self.show_error(format!("Your work is not saved automatically: {reason}"));
             }
         }
 
@@ -72,11 +72,11 @@ impl<W: Playable> App<W> {
 
     /// True if the host keeps a history of automatic saves, and this cluster can be saved in it.
     fn has_autosave_history(&self) -> bool {
-        self.autosave.saver.slots.is_some() && self.files.get().saves_last()
+        self.autosave.saver.slots.is_some() && self.files.get().can_save_last()
     }
 
     /// Asks the host to exit, without checking for unsaved work.
-    pub(crate) fn end(&mut self, exit: Exit) {
+    pub(crate) fn request_exit(&mut self, exit: Exit) {
         self.host_output.request = Some(AppRequest::Leave(exit));
     }
 
@@ -98,7 +98,7 @@ impl<W: Playable> App<W> {
 
     /// Saves the cluster if it is worth saving. Returns the message that says how to continue.
     fn save_before_exit(&mut self) -> Result<String, String> {
-        let has_work = self.cx().has_work();
+        let has_work = self.activity_context().has_work();
 
         // The cluster of a lecture or the course is not the user's until the user changes it.
         if self.activity.is_scripted() && !has_work {
@@ -106,16 +106,16 @@ impl<W: Playable> App<W> {
         }
 
         if self.has_autosave_history() {
-            self.autosave.saver.wait();
+            self.autosave.saver.wait_for_pending_save();
             // Forget the last saved state, so that the run is written even if it has not changed.
-            self.autosave.saver.saved = None;
-            self.cx().flush()?;
+            self.autosave.saver.saved_fingerprint = None;
+            self.activity_context().flush_autosave()?;
             return Ok(self.format_farewell_after_autosave(has_work));
         }
 
         // Without a history, an untouched cluster must not overwrite the earlier work in `last`.
-        let is_untouched = !has_work && self.openings.actions == 0;
-        if is_untouched && self.files.get().saves_last() && self.files.get().has_last() {
+        let is_untouched = !has_work && self.navigation_history.action_count == 0;
+        if is_untouched && self.files.get().can_save_last() && self.files.get().has_last_save() {
             return Ok(self.format_unchanged_farewell());
         }
 
@@ -129,7 +129,7 @@ impl<W: Playable> App<W> {
         let resume_hint = self.format_resume_hint();
 
         // There is no name if the run was not worth saving.
-        let Some(save_name) = self.autosave.saver.name else {
+        let Some(save_name) = self.autosave.saver.last_save_name else {
             return resume_hint.unwrap_or_else(|| self.format_unchanged_farewell());
         };
         let program = self.machine_vtable().program;
@@ -138,7 +138,7 @@ impl<W: Playable> App<W> {
         match resume_hint {
             Some(hint) if has_work => format!("Your own actions: {load_command}\n{hint}"),
             Some(hint) => hint,
-            None if matches!(self.activity, UserActivity::Task(_)) => self.files.get().farewell(),
+            None if matches!(self.activity, UserActivity::Task(_)) => self.files.get().farewell_message(),
             None if save_name == SPARE => {
                 format!("`{LAST}` can't be read, and stays as it is. To continue: {load_command}")
             }
@@ -155,23 +155,23 @@ impl<W: Playable> App<W> {
     /// Returns the message to print after the program exits, e.g. `To continue: raft-play learn`.
     pub fn farewell(&self) -> String {
         self.format_resume_hint()
-            .unwrap_or_else(|| self.files.get().farewell())
+            .unwrap_or_else(|| self.files.get().farewell_message())
     }
 
     /// Says how to resume the lecture, the course or the quiz, e.g. `To continue: raft-play learn`.
     ///
     /// Returns `None` for other activities, and for a lecture that is still at its first slide.
     fn format_resume_hint(&self) -> Option<String> {
-        if let Some(lecture) = self.activity.lecture() {
+        if let Some(lecture) = self.activity.ongoing_lecture() {
             let is_at_first_slide = lecture.slide_address().numbers == (1, 1);
             if is_at_first_slide {
                 return None;
             }
-            return Some(format!("To continue: {}", lecture.command_line()));
+            return Some(format!("To continue: {}", lecture.format_resume_command()));
         }
 
-        let position = self.activity.position()?;
-        let command_line = position.command_line()?;
+        let position = self.activity.opening_at_current_position()?;
+        let command_line = position.command_line_to_resume()?;
         let goal = if matches!(position, Opening::Quiz(..)) {
             "repeat this quiz"
         } else {
@@ -183,10 +183,10 @@ impl<W: Playable> App<W> {
     /// Returns why the automatic save has failed, or `None` if no work is at risk.
     pub fn unsaved(&self) -> Option<&str> {
         let saver = &self.autosave.saver;
-        let work_done = self.session.work_done();
+        let work_done = self.session.user_action_count();
 
         // Work is settled if the user has saved it by hand, or has agreed to drop it.
-        let is_settled = saver.settled == Some(work_done);
+        let is_settled = saver.settled_work == Some(work_done);
         if work_done == 0 || is_settled {
             return None;
         }
@@ -195,25 +195,26 @@ impl<W: Playable> App<W> {
 
     /// Returns the current run, or `None` if opening the current address would reproduce it.
     pub fn changed_run(&mut self) -> Option<SavedRun> {
-        let is_described_by_address = self.activity.position().is_some() || self.is_editing_logs();
-        let is_changed = self.openings.actions > 0 || self.cx().has_work();
+        let is_described_by_address =
+            self.activity.opening_at_current_position().is_some() || self.is_editing_logs();
+        let is_changed = self.navigation_history.action_count > 0 || self.activity_context().has_work();
         if is_described_by_address || !is_changed {
             return None;
         }
-        self.cx().current_run()
+        self.activity_context().capture_run_for_save()
     }
 
     /// Takes what the user has opened since the last call. Always `None` outside a web page.
     pub fn take_navigation(&mut self) -> Option<Navigation> {
-        self.openings.navigation.take()
+        self.navigation_history.pending_navigation.take()
     }
 
     /// Lists the saves in display order: the user's named saves, recent automatic saves, the
     /// included scenes, and older automatic saves.
     pub(super) fn list_saves(&self) -> Vec<OpenRow> {
-        let mut file_rows = self.files.get().list();
+        let mut file_rows = self.files.get().list_saves();
         let mut autosaves = match &self.autosave.saver.slots {
-            Some(slots) => slots.rows(),
+            Some(slots) => slots.list_open_rows(),
             None => Vec::new(),
         };
 
@@ -231,7 +232,7 @@ impl<W: Playable> App<W> {
         }
 
         let older_autosaves = autosaves.split_off(autosaves.len().min(RECENT_AUTOSAVE_COUNT));
-        let (named_saves, included_scenes) = file_rows.into_iter().partition(OpenRow::is_own);
+        let (named_saves, included_scenes) = file_rows.into_iter().partition(OpenRow::is_user_save);
         [named_saves, autosaves, included_scenes, older_autosaves].concat()
     }
 }

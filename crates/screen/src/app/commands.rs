@@ -4,7 +4,7 @@ use std::slice;
 
 use raft_consensus::types::NodeId;
 use raft_play_files::__private::AttemptedCommands;
-use raft_play_files::__private::language::verb_of;
+use raft_play_files::__private::language::find_verb_for_command;
 use raft_simulator::__private::error_with_names;
 use raft_simulator::playground::{Command, CommandError, Condition, Load, NodeView};
 
@@ -32,14 +32,14 @@ impl<W: Playable> App<W> {
         let result = self.session.command(command);
         let is_accepted = result.is_ok();
         match result {
-            Ok(()) => self.tell_of_branch(),
+            Ok(()) => self.announce_new_branch(),
             // The error's advice to name a server would mislead after `:remove 3`.
             Err(CommandError::NoLeader) => {
                 self.show_no_leader_error(
                     "There is no leader now. Let time run until one is elected".to_owned(),
                 );
             }
-            Err(error) => self.complain(error_with_names(&error, self.names())),
+            Err(error) => self.show_error(error_with_names(&error, self.server_names())),
         }
 
         self.session.resume_after_secondary_violation();
@@ -50,18 +50,18 @@ impl<W: Playable> App<W> {
     /// Shows that there is no leader. If no server can win an election, waiting won't help, so the
     /// error gives that reason instead of `advice_to_wait`.
     pub(super) fn show_no_leader_error(&mut self, advice_to_wait: String) {
-        match self.scene().why_no_winner() {
-            Some(reason) => self.complain(format!("There is no leader. {reason}")),
-            None => self.complain(advice_to_wait),
+        match self.scene().explain_why_no_leader() {
+            Some(reason) => self.show_error(format!("There is no leader. {reason}")),
+            None => self.show_error(advice_to_wait),
         }
-        self.toast_state.misses_leader = true;
+        self.toast_state.reports_missing_leader = true;
     }
 
     /// Removes a "There is no leader" toast once a leader has been elected.
     pub(super) fn drop_outdated_toast(&mut self) {
-        if self.toast_state.misses_leader && !self.session.snapshot().leaders().is_empty() {
+        if self.toast_state.reports_missing_leader && !self.session.snapshot().leaders().is_empty() {
             self.view.toast = None;
-            self.toast_state.misses_leader = false;
+            self.toast_state.reports_missing_leader = false;
         }
     }
 
@@ -69,7 +69,7 @@ impl<W: Playable> App<W> {
     /// Executes none if the task refuses any, and stops at the first that the cluster refuses.
     pub(super) fn give_commands(&mut self, commands: Vec<Command>) {
         // Commands in the past of an opened save count towards the task's limit.
-        let is_past_recovered = self.recover_past();
+        let is_past_recovered = self.try_finish_recovery();
         if !is_past_recovered {
             return;
         }
@@ -88,7 +88,7 @@ impl<W: Playable> App<W> {
                 break;
             }
             if index > 0 {
-                self.session.join_last_command();
+                self.session.join_last_command_for_undo();
             }
         }
     }
@@ -96,7 +96,7 @@ impl<W: Playable> App<W> {
     /// Calls `execute` with `typed_verb` set to the verb of `line`, e.g. `crash` for `crash 2`.
     /// If the task refuses a command meanwhile, its error names the verb that the user typed.
     pub(super) fn with_typed_verb(&mut self, line: &str, execute: impl FnOnce(&mut Self)) {
-        let canonical_line = palette::line_in(line, "").ok();
+        let canonical_line = palette::canonicalize_line_without_scope(line, "").ok();
         self.typed_verb = canonical_line.map(|line| line.name);
         execute(self);
         self.typed_verb = None;
@@ -109,15 +109,19 @@ impl<W: Playable> App<W> {
         };
         let verb = self
             .typed_verb
-            .unwrap_or_else(|| verb_of(first_command, self.session.snapshot()));
+            .unwrap_or_else(|| find_verb_for_command(first_command, self.session.snapshot()));
         let attempt = AttemptedCommands {
             verb: Some(verb),
             commands,
         };
 
         let earlier_command_count = self.session.commands().len();
-        if let Err(refusal) = self.files.get().permits(attempt, earlier_command_count) {
-            self.complain(refusal);
+        if let Err(refusal) = self
+            .files
+            .get()
+            .check_commands_permitted(attempt, earlier_command_count)
+        {
+            self.show_error(refusal);
             return false;
         }
         true
@@ -136,7 +140,7 @@ impl<W: Playable> App<W> {
             Verb::Crash | Verb::CutPower | Verb::Freeze | Verb::FireTimer => selected,
         };
         let Some(node) = target else {
-            return self.complain("There is no server.");
+            return self.show_error("There is no server.");
         };
 
         self.give_command(verb.command(node));
@@ -168,12 +172,12 @@ impl<W: Playable> App<W> {
 
     /// Proposes the state machine's next example command: `x=1`, then `x=2`, and so on.
     pub(super) fn propose_next_value(&mut self) {
-        let value = self.cx().next_value();
+        let value = self.activity_context().next_proposal_value();
         let command = (self.machine_vtable().example)(value);
 
         let is_accepted = self.propose(None, &command);
         if is_accepted {
-            self.proposed = value;
+            self.last_proposed_number = value;
         }
     }
 
@@ -191,17 +195,17 @@ impl<W: Playable> App<W> {
         let command = command.trim();
         if command.is_empty() {
             let example = (self.machine_vtable().example)(7);
-            self.complain(format!("Type a value to propose, for example {example}"));
+            self.show_error(format!("Type a value to propose, for example {example}"));
             return false;
         }
         if let Err(error) = self.machine_vtable().check_command(command) {
-            self.complain(error.to_string());
+            self.show_error(error.to_string());
             return false;
         }
 
         let receiver = to
             .or(self.view.proposal_goal(self.session.snapshot()))
-            .or_else(|| self.scene().receiver_without_leader());
+            .or_else(|| self.scene().write_target_without_leader());
         let is_default_receiver = to.is_none();
         let notice = receiver.and_then(|id| self.format_proposal_notice(command, id, is_default_receiver));
 
@@ -220,12 +224,12 @@ impl<W: Playable> App<W> {
         }
 
         if let Some(notice) = notice {
-            self.tell(notice.text);
+            self.show_notice(notice.text);
             if let Some(text) = notice.for_buttons {
-                self.cx().reword_for_buttons(text);
+                self.activity_context().set_toast_text_for_buttons(text);
             }
         }
-        self.tell_of_branch();
+        self.announce_new_branch();
         true
     }
 
@@ -238,7 +242,7 @@ impl<W: Playable> App<W> {
         is_default_receiver: bool,
     ) -> Option<ProposalNotice> {
         let cluster = self.session.snapshot();
-        let receiver_name = self.names().of(receiver);
+        let receiver_name = self.server_names().of(receiver);
 
         // The user may not know that there is another leader by now.
         if is_default_receiver
@@ -246,7 +250,7 @@ impl<W: Playable> App<W> {
             && let Some(newest_leader) = cluster.leaders().first()
             && newest_leader.id != receiver
         {
-            let leader_name = self.names().of(newest_leader.id);
+            let leader_name = self.server_names().of(newest_leader.id);
             let leader_key = newest_leader.id.number();
             let warning = format!("{receiver_name} gets {command}, but {leader_name} leads now.");
             return Some(ProposalNotice {
@@ -267,17 +271,17 @@ impl<W: Playable> App<W> {
 
     fn show_proposal_error(&mut self, error: &CommandError) {
         if !matches!(error, CommandError::NoLeader) {
-            return self.complain(error_with_names(error, self.names()));
+            return self.show_error(error_with_names(error, self.server_names()));
         }
 
         // The error advises to name a server, so add an example of that.
         let example = (self.machine_vtable().example)(1);
         self.show_no_leader_error(format!("{error}: :propose 3 {example}"));
 
-        let can_elect_leader = self.scene().why_no_winner().is_none();
+        let can_elect_leader = self.scene().explain_why_no_leader().is_none();
         if can_elect_leader {
-            self.cx()
-                .reword_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
+            self.activity_context()
+                .set_toast_text_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
         }
     }
 }

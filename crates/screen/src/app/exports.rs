@@ -36,14 +36,17 @@ pub fn take_export<W: Playable>(app: &mut App<W>) -> Option<String> {
 
 impl<W: Playable> App<W> {
     /// Writes the user's commands up to the shown moment to a script file.
-    pub(super) fn script(&mut self, file: &str) {
+    pub(super) fn export_script(&mut self, file: &str) {
         let final_state = Fingerprint::of(self.session.snapshot());
         let recording = self.session.run_so_far();
-        let write_result = self.files.get_mut().script(file, recording, Some(final_state));
+        let write_result = self
+            .files
+            .get_mut()
+            .write_script(file, recording, Some(final_state));
 
         // If the cluster can't be saved automatically, the script counts as the save of the work.
-        if write_result.is_ok() && !self.files.get().saves_last() {
-            self.autosave.saver.settled = Some(self.session.work_done());
+        if write_result.is_ok() && !self.files.get().can_save_last() {
+            self.autosave.saver.settled_work = Some(self.session.user_action_count());
         }
 
         // Warn a user who is viewing the past, who could otherwise hand in half of a solution.
@@ -60,10 +63,10 @@ impl<W: Playable> App<W> {
     }
 
     /// Creates a share code, and writes it to `file`, or else to the clipboard or the prompt.
-    pub(super) fn share(&mut self, file: Option<&str>) {
+    pub(super) fn export_share_code(&mut self, file: Option<&str>) {
         let code = match self.create_share_code() {
             Ok(code) => code,
-            Err(message) => return self.complain(message),
+            Err(message) => return self.show_error(message),
         };
 
         match file {
@@ -75,7 +78,7 @@ impl<W: Playable> App<W> {
 
     /// Encodes the open lesson, or else the run. If the run is too long, encodes only its state.
     fn create_share_code(&mut self) -> Result<ShareCode, String> {
-        let pose = self.cx().prepare_plain_save();
+        let pose = self.activity_context().prepare_plain_save();
         if let Some(lesson_code) = self.encode_lesson_for_sharing() {
             return Ok(ShareCode {
                 text: lesson_code?,
@@ -112,14 +115,14 @@ impl<W: Playable> App<W> {
         if !self.session.is_repeatable() {
             return Err(format!(
                 "This run is too long for a share code. Save it with {}, and share the file",
-                self.toast_state.way_to("save")
+                self.toast_state.key_or_command_for("save")
             ));
         }
         Ok(self.files.get_mut().share_commands(self.session.run_so_far())?)
     }
 
     fn write_share_code(&mut self, code: &ShareCode, file: &str) {
-        let write_result = self.files.get_mut().text(file, &format!("{}\n", code.text));
+        let write_result = self.files.get_mut().write_text(file, &format!("{}\n", code.text));
 
         let message_prefix = if code.is_state_only {
             "The run is too long. A share code that begins at this moment is in"
@@ -132,12 +135,12 @@ impl<W: Playable> App<W> {
     /// Asks the web page to copy a link with the code, and says what the link leaves out.
     fn share_code_on_page(&mut self, code: ShareCode) {
         if code.is_state_only {
-            self.tell("The run is too long for a link, so the link begins at this moment.");
+            self.show_notice("The run is too long for a link, so the link begins at this moment.");
         } else if self
             .unchanged_lesson()
             .is_some_and(|lesson| lesson.reads_pictures)
         {
-            self.tell("A link can't contain the files of pictures, so it shows their descriptions.");
+            self.show_notice("A link can't contain the files of pictures, so it shows their descriptions.");
         }
 
         // The web page itself tells the user whether the browser has copied the link.
@@ -157,11 +160,11 @@ impl<W: Playable> App<W> {
         };
 
         if self.toast_state.is_at_prompt {
-            return self.tell(format!("raft-play --share {}{from_flag}\n{caveat}", code.text));
+            return self.show_notice(format!("raft-play --share {}{from_flag}\n{caveat}", code.text));
         }
 
         let separator = if code.is_state_only { " " } else { "" };
-        self.tell(format!(
+        self.show_notice(format!(
             "Copied {} letters. raft-play --share CODE{from_flag} opens them.{separator}{caveat} \
              Not in your clipboard? :share FILE saves the code",
             code.text.len()
@@ -171,15 +174,19 @@ impl<W: Playable> App<W> {
     }
 
     /// Writes a space-time diagram. Without a time range, it covers the latest part of the run.
-    pub(super) fn lamport(&mut self, file: &str, time_range: Option<(VirtualTime, VirtualTime)>) {
+    pub(super) fn export_lamport_diagram(
+        &mut self,
+        file: &str,
+        time_range: Option<(VirtualTime, VirtualTime)>,
+    ) {
         let now = self.session.snapshot().now;
         let default_from = VirtualTime::from_nanos(now.nanos().saturating_sub(DEFAULT_DIAGRAM_NANOS));
         let (from, to) = time_range.unwrap_or((default_from, now));
         if from == now {
-            return self.complain(format!("Nothing happened between {from} s and now"));
+            return self.show_error(format!("Nothing happened between {from} s and now"));
         }
         if from > now {
-            return self.complain(format!("{from} s is in the future. It is {now} s now"));
+            return self.show_error(format!("{from} s is in the future. It is {now} s now"));
         }
         let to = to.min(now);
 
@@ -188,17 +195,22 @@ impl<W: Playable> App<W> {
             labels: self.session.story().labels(),
             slide: None,
         };
-        let write_result = self.files.get_mut().diagram(file, run, (from, to));
+        let write_result = self.files.get_mut().write_diagram(file, run, (from, to));
 
         let message_prefix = format!("The diagram of {from} to {to} is in");
         self.report_export(write_result, ExportKind::Picture, &message_prefix);
     }
 
     /// Writes an animation of a time range of the run, with the current size and display settings.
-    pub(super) fn record(&mut self, file: &str, (from, to): (VirtualTime, VirtualTime), steps: bool) {
+    pub(super) fn export_animation(
+        &mut self,
+        file: &str,
+        (from, to): (VirtualTime, VirtualTime),
+        steps: bool,
+    ) {
         let now = self.session.snapshot().now;
         if to > now {
-            return self.complain(format!("{to} s is in the future. It is {now} s now"));
+            return self.show_error(format!("{to} s is in the future. It is {now} s now"));
         }
 
         let view = View {
@@ -219,17 +231,17 @@ impl<W: Playable> App<W> {
             labels: self.session.story().labels(),
             slide: slide.as_ref(),
         };
-        let write_result = self.files.get_mut().animation(file, run, shot);
+        let write_result = self.files.get_mut().write_animation(file, run, shot);
 
         let message_prefix = format!("The recording of {from} to {to} is in");
         self.report_export(write_result, ExportKind::Picture, &message_prefix);
     }
 
     /// Writes a picture of the current screen to a file.
-    pub(super) fn export(&mut self, file: &str) {
+    pub(super) fn export_screenshot(&mut self, file: &str) {
         // The header of presenter mode would show the Enter key that confirmed this command.
         self.view.last_key = None;
-        let svg = screenshot::svg(self.size, self.view.theme, |canvas| {
+        let svg = screenshot::render_to_svg(self.size, self.view.theme, |canvas| {
             self.draw(&self.keys(), canvas);
         });
 
@@ -239,10 +251,10 @@ impl<W: Playable> App<W> {
         let screenshot = Screenshot {
             svg: &svg,
             becomes_png: is_png && self.view.host == Host::Page,
-            pane_input: FrameInput::of(&self.session, &self.view).pane_input,
+            pane_input: FrameInput::from_session(&self.session, &self.view).pane_input,
             size: self.size,
         };
-        let write_result = self.files.get_mut().screenshot(file, &screenshot);
+        let write_result = self.files.get_mut().write_screenshot(file, &screenshot);
 
         self.host_output.exported_file = match &write_result {
             Ok(path) => path.file_name().map(|name| name.to_string_lossy().into_owned()),
@@ -260,13 +272,13 @@ impl<W: Playable> App<W> {
     ) {
         let path = match write_result {
             Ok(path) => path,
-            Err(error) => return self.complain(error),
+            Err(error) => return self.show_error(error),
         };
 
         let warning_suffix = match kind.warning(&path) {
             Some(warning) => format!(", but {warning}"),
             None => String::new(),
         };
-        self.tell(format!("{message_prefix} {}{warning_suffix}", path.display()));
+        self.show_notice(format!("{message_prefix} {}{warning_suffix}", path.display()));
     }
 }

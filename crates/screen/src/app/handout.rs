@@ -1,13 +1,13 @@
 //! Exports a lecture or a lesson as a printable page, and as pictures for a teacher's slides.
 
-use raft_play_files::__private::slides::{included_text, pack_lesson};
+use raft_play_files::__private::slides::{find_included_lesson_text, pack_lesson};
 use raft_play_files::lecture::Lecture;
 use raft_play_files::save::shipped_text;
 use raft_server::machine::KeyValue;
 
 use super::start::showing;
 use super::{App, Start};
-use crate::activity::lecture::each_slide;
+use crate::activity::lecture::for_each_slide;
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::describe::request;
@@ -39,16 +39,16 @@ pub fn handout<S: Store + 'static>(
     };
     let mut app: App<NarratedWorld<KeyValue>> = showing(placeholder, desk, None, None, start)?;
 
-    let mut cx = app.cx();
+    let mut cx = app.activity_context();
     let ResolvedOpenRequest {
         opened,
-        purpose: ActivityAfterOpen::Lecture(prepared),
+        activity: ActivityAfterOpen::Lecture(prepared),
         ..
-    } = cx.files.find(opening)?
+    } = cx.files.open_request(opening)?
     else {
         return Err("Only a lecture has slides".to_owned().into());
     };
-    cx.show(opened, None);
+    cx.replace_cluster(opened, None);
     cx.view.presents = true;
 
     let link_base = choose_slide_link_base(&prepared, page_url);
@@ -56,7 +56,7 @@ pub fn handout<S: Store + 'static>(
     if let Some(lesson) = &prepared.lesson {
         handout.describes_pictures = lesson.reads_pictures;
 
-        let is_self_contained = lesson.opens_file.is_none() && !lesson.reads_pictures;
+        let is_self_contained = lesson.first_line_opening_file.is_none() && !lesson.reads_pictures;
         handout.source = if is_self_contained {
             Some(lesson.text.clone())
         } else {
@@ -64,11 +64,11 @@ pub fn handout<S: Store + 'static>(
         };
     }
 
-    each_slide(&mut cx, *prepared, |cx, slide, position| {
+    for_each_slide(&mut cx, *prepared, |cx, slide, position| {
         cx.view.last_leader = cx.view.followed_leader(cx.session.snapshot());
-        cx.view.requests = cx.session.requests(request::SHOWN);
+        cx.view.requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
         cx.view.toast = None;
-        handout.add(&FrameInput::of(cx.session, cx.view), slide, position);
+        handout.add_slide(&FrameInput::from_session(cx.session, cx.view), slide, position);
     });
     Ok(handout)
 }
@@ -76,8 +76,8 @@ pub fn handout<S: Store + 'static>(
 /// Returns the [`Opening`] that opens the current lecture at its first slide, or `None` if no
 /// lecture is open.
 pub fn lecture_on<W: Playable>(app: &App<W>) -> Option<Opening> {
-    let lecture = app.activity.lecture()?;
-    match lecture.position() {
+    let lecture = app.activity.ongoing_lecture()?;
+    match lecture.opening_at_current_slide() {
         Opening::Lecture(name, _) => Some(Opening::Lecture(name, (1, 1))),
         opening => Some(opening),
     }
@@ -100,10 +100,10 @@ fn format_url_fragment(prepared: &PreparedLecture) -> Option<String> {
     let name = &lecture.name;
 
     if let Some(lesson) = &prepared.lesson {
-        if lesson.opens_file.is_some() {
+        if lesson.first_line_opening_file.is_some() {
             return None;
         }
-        if included_text(name) == Some(&lesson.text) {
+        if find_included_lesson_text(name) == Some(&lesson.text) {
             return Some(format!("lecture={name}"));
         }
         let code = pack_lesson(&lesson.text).ok()?;

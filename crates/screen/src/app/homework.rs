@@ -19,42 +19,42 @@ pub(super) struct ReplacedAnswer {
 
 impl<W: Playable> App<W> {
     /// Grades the run so far, and shows the result in the task panel.
-    pub(super) fn grade(&mut self) {
-        match self.files.get_mut().grade(self.session.run_so_far()) {
+    pub(super) fn grade_task(&mut self) {
+        match self.files.get_mut().grade_run(self.session.run_so_far()) {
             Ok(progress) => {
-                self.tell(progress.summary.clone());
+                self.show_notice(progress.summary.clone());
                 self.view.overlay = Some(Overlay::Task(Box::new(progress)));
             }
-            Err(message) => self.complain(message),
+            Err(message) => self.show_error(message),
         }
     }
 
     /// Stores the user's answer to a question, and remembers the previous answer for undo.
-    pub(super) fn answer(&mut self, question_number: usize, answer: &str) {
+    pub(super) fn answer_question(&mut self, question_number: usize, answer: &str) {
         // Reopen the task panel. Without it, the letters of the next answer would run as keys.
-        let is_from_panel = std::mem::take(&mut self.openings.is_answering_from_panel);
+        let is_from_panel = std::mem::take(&mut self.navigation_history.is_answering_from_panel);
         if is_from_panel && let Some(assignment) = &self.view.assignment {
-            self.view.overlay = Some(Overlay::Task(Box::new(assignment.progress())));
+            self.view.overlay = Some(Overlay::Task(Box::new(assignment.to_task_progress())));
         }
 
         let previous_answer = self.current_answer(question_number);
-        match self.files.get_mut().answer(question_number, answer) {
+        match self.files.get_mut().store_answer(question_number, answer) {
             Ok(confirmation) => {
-                self.openings.replaced_answers.push(ReplacedAnswer {
+                self.navigation_history.replaced_answers.push(ReplacedAnswer {
                     question_number,
                     answer: previous_answer,
                     command_count: self.session.commands().len(),
                 });
-                self.session.note_work();
-                self.tell(confirmation);
+                self.session.count_user_action();
+                self.show_notice(confirmation);
             }
-            Err(message) => self.complain(message),
+            Err(message) => self.show_error(message),
         }
     }
 
     /// True if the user has answered a question after the last command.
     pub(super) fn can_undo_answer(&self) -> bool {
-        let Some(replaced) = self.openings.replaced_answers.last() else {
+        let Some(replaced) = self.navigation_history.replaced_answers.last() else {
             return false;
         };
         replaced.command_count == self.session.commands().len()
@@ -62,18 +62,22 @@ impl<W: Playable> App<W> {
 
     /// Restores the answer that the user has replaced most recently.
     pub(super) fn undo_answer(&mut self) {
-        let Some(replaced) = self.openings.replaced_answers.pop() else {
+        let Some(replaced) = self.navigation_history.replaced_answers.pop() else {
             return;
         };
         let question_number = replaced.question_number;
 
         let undone_answer = self.current_answer(question_number);
-        match self.files.get_mut().answer(question_number, &replaced.answer) {
+        match self
+            .files
+            .get_mut()
+            .store_answer(question_number, &replaced.answer)
+        {
             Ok(_) => {
-                self.session.note_work();
-                self.tell(format!("Took back: answer {question_number} {undone_answer}"));
+                self.session.count_user_action();
+                self.show_notice(format!("Took back: answer {question_number} {undone_answer}"));
             }
-            Err(message) => self.complain(message),
+            Err(message) => self.show_error(message),
         }
     }
 
@@ -96,12 +100,12 @@ impl<W: Playable> App<W> {
     ///
     /// It never reveals whether the answer is correct.
     pub fn remark_on(&self, question_number: usize, answer: &str) -> Option<String> {
-        self.find_question(question_number)?.remark(answer)
+        self.find_question(question_number)?.find_format_error(answer)
     }
 
     /// Helps with an `answer` command in the palette. For `answer 2`, lists the possible answers.
     /// For `answer 2 xyz`, shows what is wrong with the format of `xyz`, if anything.
-    pub(super) fn remark_in(&self, palette: &mut Palette) {
+    pub(super) fn add_answer_hints(&self, palette: &mut Palette) {
         let line = palette.input.value();
 
         // Until the answer has its first character, the line does not parse as a command.
@@ -113,7 +117,8 @@ impl<W: Playable> App<W> {
             return;
         }
 
-        if let Ok(Action::Answer(question_number, answer)) = palette::action_in(line, &self.scope())
+        if let Ok(Action::Answer(question_number, answer)) =
+            palette::parse_action(line, &self.command_scope())
             && let Some(format_problem) = self.remark_on(question_number, &answer)
             && let Some(first_row) = palette.candidates.first_mut()
         {
@@ -124,24 +129,24 @@ impl<W: Playable> App<W> {
     /// Opens the palette with the current answer to a question.
     pub(super) fn edit_answer(&mut self, question_number: usize) {
         let Some(question) = self.find_question(question_number) else {
-            return self.complain(format!("There is no question {question_number}"));
+            return self.show_error(format!("There is no question {question_number}"));
         };
         let question_text = question.text.clone();
 
         let line = format!("answer {question_number} {}", question.answer);
-        let mut palette = palette::begun_with(&line, &self.scope());
-        self.remark_in(&mut palette);
+        let mut palette = palette::open_with_text(&line, &self.command_scope());
+        self.add_answer_hints(&mut palette);
 
         self.windows.behind_palette = self.view.overlay.replace(Overlay::Palette(palette));
-        self.openings.is_answering_from_panel = true;
-        self.tell(question_text);
+        self.navigation_history.is_answering_from_panel = true;
+        self.show_notice(question_text);
     }
 
     /// Restarts the task in the variant that belongs to this student. Answers are kept.
-    pub(super) fn name_student(&mut self, student_name: String) {
+    pub(super) fn restart_task_for_student(&mut self, student_name: String) {
         let open_result = self.open(Opening::Student(student_name));
         if let Err(message) = open_result {
-            return self.complain(message);
+            return self.show_error(message);
         }
 
         let Some(assignment) = &self.view.assignment else {
@@ -152,20 +157,20 @@ impl<W: Playable> App<W> {
             .iter()
             .any(|question| !question.answer.is_empty());
         if has_answers {
-            self.session.note_work();
-            self.tell("The cluster has begun again, in your variant. Your answers are kept: check that they still fit");
+            self.session.count_user_action();
+            self.show_notice("The cluster has begun again, in your variant. Your answers are kept: check that they still fit");
         }
     }
 
     /// Writes the solution to the file that the task names, and says what it still lacks.
-    pub(super) fn hand_in(&mut self) {
+    pub(super) fn export_solution(&mut self) {
         let Some(assignment) = &self.view.assignment else {
-            return self.complain("This is not a task. :open lists the tasks.");
+            return self.show_error("This is not a task. :open lists the tasks.");
         };
         let file = assignment.file.clone();
         let advice = format_hand_in_advice(assignment);
 
-        self.script(&file);
+        self.export_script(&file);
 
         // If the file was written, the toast has its path.
         if let Some(toast) = &mut self.view.toast

@@ -2,23 +2,23 @@
 
 use super::App;
 use crate::cluster::session::Playable;
-use crate::draw::slide::letters_of;
+use crate::draw::slide::format_answer_keys;
 use crate::input::key::KeyCode;
 use crate::input::keymap::{self, KeyGroup, KeyHint};
 use crate::state::slide::ShownSlide;
 
 impl<W: Playable> App<W> {
     /// Returns the hints for a key bar of this width.
-    pub(super) fn bar(&self, width: u16) -> Vec<KeyHint> {
+    pub(super) fn key_bar_hints(&self, width: u16) -> Vec<KeyHint> {
         // The search window lists its keys itself.
-        if self.search().is_some() {
+        if self.active_search().is_some() {
             return Vec::new();
         }
 
         let mut hints = keymap::bar(&self.scene(), width);
 
         // In a lecture, `F5` is the start button of a presentation clicker.
-        if self.activity.lecture().is_some() {
+        if self.activity.ongoing_lecture().is_some() {
             let start_key = KeyCode::F(5).to_string();
             hints.retain(|hint| hint.keys != start_key);
         }
@@ -43,11 +43,14 @@ fn prepend_slide_hints(hints: &mut Vec<KeyHint>, slide: &ShownSlide) {
     };
 
     // The letters of the answers lose their usual meaning.
-    let answer_keys: Vec<String> = ('a'..='z').take(slide.choices).map(String::from).collect();
+    let answer_keys: Vec<String> = ('a'..='z')
+        .take(slide.open_choice_count)
+        .map(String::from)
+        .collect();
     hints.retain(|hint| !answer_keys.contains(&hint.keys));
 
     hints.insert(0, new_hint(KeyCode::PageDown.to_string(), "next"));
-    if slide.choices > 0 {
-        hints.insert(0, new_hint(letters_of(slide), "answer"));
+    if slide.open_choice_count > 0 {
+        hints.insert(0, new_hint(format_answer_keys(slide), "answer"));
     }
 }

@@ -73,7 +73,7 @@ fn key_to_digit(key: KeyPress) -> Option<u64> {
 
 /// Maps a letter of the Russian layout to the same physical key on a US keyboard, e.g. `й` to `q`.
 /// Returns `None` for any other key.
-pub(super) fn on_latin_layout(key: KeyPress) -> Option<KeyPress> {
+pub(super) fn russian_key_to_latin(key: KeyPress) -> Option<KeyPress> {
     const RUSSIAN: &str = "йцукенгшщзхъфывапролджэячсмитьбюЙЦУКЕНГШЩЗХЪФЫВАПРОЛДЖЭЯЧСМИТЬБЮ";
     const LATIN: &str = "qwertyuiop[]asdfghjkl;'zxcvbnm,.QWERTYUIOP{}ASDFGHJKL:\"ZXCVBNM<>";
 
@@ -95,7 +95,7 @@ impl<W: Playable> App<W> {
         Self::handle_clicker_key,
         Self::handle_link_digit_key,
         Self::handle_answer_key,
-        Self::handle_return_key,
+        Self::handle_undo_key_in_search_result,
     ];
 
     /// Executes the action of a key, or tells the user that the key has no function.
@@ -128,7 +128,7 @@ impl<W: Playable> App<W> {
     /// Returns the action that the key table has for a key in the current mode.
     fn look_up_key(&mut self, key: KeyPress) -> Action {
         let action = keymap::action(self.mode(), key)
-            .or_else(|| keymap::action(self.mode(), on_latin_layout(key)?))
+            .or_else(|| keymap::action(self.mode(), russian_key_to_latin(key)?))
             .unwrap_or_else(|| Action::Unbound(key.to_string()));
 
         // `1` selects S1 at once, but a second digit can still turn that into S12.
@@ -169,7 +169,7 @@ impl<W: Playable> App<W> {
             return KeyOutcome::Ignored;
         };
 
-        let has_selected_rule = palette::ask_for_harm(palette);
+        let has_selected_rule = palette::type_story_command_for_selected_rule(palette);
         if !has_selected_rule {
             return KeyOutcome::Ignored;
         }
@@ -179,7 +179,7 @@ impl<W: Playable> App<W> {
 
     /// Handles the buttons of a clicker in a presented lecture.
     fn handle_clicker_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let is_presenting_lecture = self.activity.lecture().is_some() && self.view.presents;
+        let is_presenting_lecture = self.activity.ongoing_lecture().is_some() && self.view.presents;
         if !is_presenting_lecture || self.view.overlay.is_some() {
             return KeyOutcome::Ignored;
         }
@@ -189,7 +189,7 @@ impl<W: Playable> App<W> {
             KeyCode::Right | KeyCode::Down => self.update(Action::TurnNotes(Step::Forward)),
             KeyCode::Left | KeyCode::Up => self.update(Action::TurnNotes(Step::Back)),
             // The start button sends `F5` and `Esc` alternately.
-            KeyCode::F(5) => self.tell_keys(":presenter leaves presenter mode", ""),
+            KeyCode::F(5) => self.show_notice_with_keys(":presenter leaves presenter mode", ""),
             KeyCode::Esc if is_plain_view => {
                 let closed_toast = self.view.toast.take();
                 if closed_toast.is_none() {
@@ -215,7 +215,7 @@ impl<W: Playable> App<W> {
         match (first_digit, key_to_digit(key)) {
             (None, Some(digit)) if begins_longer_number(digit) => {
                 self.pending_keys.link_digit = Some(digit);
-                self.tell(format!("Press Enter for S{digit}, or a second digit"));
+                self.show_notice(format!("Press Enter for S{digit}, or a second digit"));
             }
             (Some(first), Some(second)) => self.update(Action::LinkTo(NodeId::new(10 * first + second))),
             (Some(first), None) if key.code == KeyCode::Enter => {

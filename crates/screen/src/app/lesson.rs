@@ -15,11 +15,11 @@ use crate::cluster::session::Playable;
 use crate::state::view::{Host, Notes};
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
 use crate::store::host::Overwrite;
-use crate::store::lesson::{OpenLessonFile, read_written};
+use crate::store::lesson::{OpenLessonFile, compile_exported_lesson};
 
 impl<W: Playable> App<W> {
     /// Adds a slide with this text at the shown moment. For `None`, deletes the latest slide.
-    pub(super) fn note(&mut self, text: Option<&str>) {
+    pub(super) fn add_or_delete_slide(&mut self, text: Option<&str>) {
         match text {
             Some(text) => self.add_slide(text),
             None => self.delete_latest_slide(),
@@ -27,16 +27,16 @@ impl<W: Playable> App<W> {
     }
 
     fn delete_latest_slide(&mut self) {
-        match self.session.delete_note() {
-            Some(text) => self.tell(format!("Deleted: {text}")),
-            None => self.complain("There is no slide up to this moment"),
+        match self.session.delete_latest_bookmark() {
+            Some(text) => self.show_notice(format!("Deleted: {text}")),
+            None => self.show_error("There is no slide up to this moment"),
         }
     }
 
     /// Pauses, and adds a slide with this text at the shown moment.
     fn add_slide(&mut self, text: &str) {
         self.pause();
-        self.session.note(text);
+        self.session.add_slide_bookmark(text);
 
         // Remove the hints for a first cluster, which could be mistaken for the slide.
         if let UserActivity::Free(free_play) = &mut self.activity
@@ -48,7 +48,7 @@ impl<W: Playable> App<W> {
 
         // A recorded lesson has only one part, so all its slides are numbered `1.N`.
         let number = self.session.journey().bookmarks.len();
-        self.tell(format!(
+        self.show_notice(format!(
             "Slide 1.{number}: {} · :save NAME.md writes the lecture",
             brief(text)
         ));
@@ -57,7 +57,7 @@ impl<W: Playable> App<W> {
     /// Returns the open lesson, or `None` if there is none or the user has changed its cluster.
     pub(super) fn unchanged_lesson(&self) -> Option<&OpenLessonFile> {
         match &self.activity {
-            UserActivity::Lecture(lecture) if self.session.work_done() == 0 => lecture.lesson(),
+            UserActivity::Lecture(lecture) if self.session.user_action_count() == 0 => lecture.lesson(),
             _ => None,
         }
     }
@@ -65,7 +65,10 @@ impl<W: Playable> App<W> {
     /// Returns the slide at which a shared lesson should open, or `None` if no lesson is shared.
     pub(super) fn slide_to_share(&self) -> Option<SlideAddress> {
         match self.unchanged_lesson() {
-            Some(_) => self.activity.lecture().map(LectureActivity::slide_address),
+            Some(_) => self
+                .activity
+                .ongoing_lecture()
+                .map(LectureActivity::slide_address),
             None => None,
         }
     }
@@ -73,17 +76,17 @@ impl<W: Playable> App<W> {
     /// Writes the open lesson to a file. If there is none, converts the current branch to a lesson.
     pub(super) fn save_lesson(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
         if self.machine_vtable().is_custom_machine() {
-            return Err(UnsupportedError::OwnMachine.into());
+            return Err(UnsupportedError::CustomMachine.into());
         }
 
         let exported = match self.unchanged_lesson() {
             Some(lesson) => ExportedLecture {
                 text: lesson.text.clone(),
-                start: None,
+                start_save: None,
             },
             None => self.convert_run_to_lesson(name)?,
         };
-        self.files.get_mut().lesson(name, &exported, overwrite)
+        self.files.get_mut().write_lesson(name, &exported, overwrite)
     }
 
     /// Converts the current branch and its slides to a lesson, and checks that it can be read back.
@@ -92,7 +95,10 @@ impl<W: Playable> App<W> {
             return Err(TaskActionError::NoLesson.into());
         }
 
-        let past = self.cx().current_run().and_then(|run| run.past);
+        let past = self
+            .activity_context()
+            .capture_run_for_save()
+            .and_then(|run| run.past);
         let past = past.ok_or(UnsupportedError::LessonOfPrograms)?;
         let exported = write_lesson(
             &past,
@@ -102,7 +108,7 @@ impl<W: Playable> App<W> {
         )?;
 
         // A run that exceeds the limits of a lesson must fail here, and not in front of the class.
-        read_written(&exported, name).map_err(FileError::Invalid)?;
+        compile_exported_lesson(&exported, name).map_err(FileError::Invalid)?;
         Ok(exported)
     }
 
@@ -111,7 +117,7 @@ impl<W: Playable> App<W> {
     /// Returns `None` if no unchanged lesson is open.
     pub(super) fn encode_lesson_for_sharing(&self) -> Option<Result<String, String>> {
         let lesson = self.unchanged_lesson()?;
-        if let Some(line_number) = lesson.opens_file {
+        if let Some(line_number) = lesson.first_line_opening_file {
             return Some(Err(format!(
                 "Line {line_number} opens a file of yours, which a link can't contain. Share the files instead"
             )));

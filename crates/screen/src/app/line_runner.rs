@@ -5,15 +5,19 @@
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::__private::language::{CanonicalLine, WaitCommand, time_of, verb_called};
-use raft_play_files::__private::player::{CommandPrerequisite, awaits_elections, comes_first, misses_leader};
-use raft_play_files::__private::slides::command_of;
+use raft_play_files::__private::language::{
+    CanonicalLine, WaitCommand, awaited_clock_time, find_verb_by_name,
+};
+use raft_play_files::__private::player::{
+    CommandPrerequisite, effect_includes_elections, must_finish_before_next, refers_to_missing_leader,
+};
+use raft_play_files::__private::slides::extract_command;
 use raft_play_files::save::scalar::{brief, neutralised};
 use raft_simulator::playground::{BranchId, Command, Moment};
 
 use super::App;
 use crate::cluster::session::{Playable, Session, WaitOutcome};
-use crate::input::keymap::command_for;
+use crate::input::keymap::find_command_for_key;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
 use crate::state::intent::PaletteIntent;
@@ -46,7 +50,7 @@ pub(super) struct ParsedLine {
     /// The typed text, without its comment.
     pub(super) text: String,
     /// The line with synonyms replaced by the command's canonical name.
-    pub(super) line: CanonicalLine,
+    pub(super) canonical_line: CanonicalLine,
     pub(super) intent: PaletteIntent,
 }
 
@@ -54,7 +58,7 @@ pub(super) struct ParsedLine {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RunPosition {
     /// Identifies the cluster: the number of clusters that were shown before it.
-    pub(super) opening: u64,
+    pub(super) cluster_number: u64,
     branch: BranchId,
     moment: Moment,
 }
@@ -83,7 +87,7 @@ struct SettlingPeriod {
 pub(super) struct LineRunner<'a, W: Playable> {
     pub(super) app: &'a mut App<W>,
     /// The messages for the user. Errors among them are only warnings, and fail no line.
-    pub(super) said: Vec<Toast>,
+    pub(super) toasts: Vec<Toast>,
     pending: Option<PendingCommands>,
     /// The latest leader before a command.
     last_leader: Option<NodeId>,
@@ -91,20 +95,20 @@ pub(super) struct LineRunner<'a, W: Playable> {
 }
 
 /// Executes the lines of `--do` before a screen opens.
-pub fn give_first<W: Playable>(app: &mut App<W>, lines: &[String]) -> Result<(), LineError> {
+pub fn run_startup_lines<W: Playable>(app: &mut App<W>, lines: &[String]) -> Result<(), LineError> {
     if lines.is_empty() {
         return Ok(());
     }
 
     let mut runner = LineRunner::new(app);
     for line in lines {
-        if let Some(parsed) = runner.read(line)? {
-            runner.execute(&parsed)?;
+        if let Some(parsed) = runner.parse_line(line)? {
+            runner.execute_line(&parsed)?;
         }
     }
 
     // A screen has room for one message: the last error, or else the last notice.
-    let toast = runner.said.into_iter().max_by_key(|toast| toast.is_error);
+    let toast = runner.toasts.into_iter().max_by_key(|toast| toast.is_error);
     app.view.toast = toast;
     app.refresh_disk_records();
     Ok(())
@@ -114,7 +118,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     pub(super) fn new(app: &'a mut App<W>) -> Self {
         let mut runner = Self {
             app,
-            said: Vec::new(),
+            toasts: Vec::new(),
             pending: None,
             last_leader: None,
             last_settling: None,
@@ -123,19 +127,19 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         runner
     }
 
-    pub(super) fn position(&self) -> RunPosition {
-        let (branch, moment, _) = self.app.session.extent();
+    pub(super) fn run_position(&self) -> RunPosition {
+        let (branch, moment, _) = self.app.session.position_and_branch_end();
         RunPosition {
-            opening: self.app.toast_state.openings,
+            cluster_number: self.app.toast_state.opening_count,
             branch,
             moment,
         }
     }
 
     /// Takes the application's file warnings and its toast, before the next toast replaces it.
-    pub(super) fn collect(&mut self) {
+    pub(super) fn collect_toasts(&mut self) {
         for text in self.app.toast_state.file_warnings.drain(..) {
-            self.said.push(Toast {
+            self.toasts.push(Toast {
                 text,
                 for_buttons: None,
                 is_error: true,
@@ -153,49 +157,50 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         if is_verdict_at_prompt && self.app.is_editing_logs() {
             toast.text = toast.for_buttons.take().unwrap_or(toast.text);
         }
-        if is_verdict_at_prompt && self.app.can_return() {
+        if is_verdict_at_prompt && self.app.should_undo_return_to_previous_screen() {
             toast
                 .text
                 .push_str("\nThis is another cluster. `undo` returns to yours");
         }
-        self.said.push(toast);
+        self.toasts.push(toast);
     }
 
     /// Recovers the whole past of a save, which a screen does between its frames.
     fn finish_opening(&mut self) {
-        self.app.drop_progress();
-        self.collect();
+        self.app.clear_recovery_progress_toast();
+        self.collect_toasts();
         self.app.finish_recovery();
-        self.collect();
+        self.collect_toasts();
         self.app.catch_up();
         self.app.advance_activity(Some(Duration::ZERO));
-        self.collect();
+        self.collect_toasts();
     }
 
     /// Returns the commands that still await their effect, unless the run has moved since.
     fn pending_commands(&self) -> Option<PendingCommands> {
-        self.pending.filter(|pending| pending.position == self.position())
+        self.pending
+            .filter(|pending| pending.position == self.run_position())
     }
 
     /// Parses a line such as `crash leader # comment`. Returns `None` if it has no command.
     ///
     /// May let time run first, because the meaning of a line depends on the cluster: `crash leader`
     /// waits until there is a leader.
-    pub(super) fn read(&mut self, raw_line: &str) -> Result<Option<ParsedLine>, LineError> {
+    pub(super) fn parse_line(&mut self, raw_line: &str) -> Result<Option<ParsedLine>, LineError> {
         let to_line_error = |problem: String| LineError::new(raw_line.trim(), problem);
 
-        let mut text = extract_command(raw_line).map_err(to_line_error)?;
+        let mut text = validate_and_extract_command(raw_line).map_err(to_line_error)?;
         if text.is_empty() {
             return Ok(None);
         }
 
         let is_question = text.ends_with('?');
         let advice = "Try `help commands` or `help WORDS`";
-        let line = palette::our_line(&text, &self.scope(), advice)
+        let line = palette::canonicalize_line(&text, &self.command_scope(), advice)
             .map_err(|problem| to_line_error(explain_unknown_command(&text, problem)))?;
 
         // In free text, such as a note, `#` begins no comment.
-        if palette::has_prose(&line) {
+        if palette::has_free_text_argument(&line) {
             raw_line.trim().trim_start_matches(':').clone_into(&mut text);
         }
 
@@ -209,34 +214,42 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             Err(problem) => return Err(to_line_error(problem)),
         };
         let intent = self.apply_script_defaults(intent, &line).map_err(to_line_error)?;
-        Ok(Some(ParsedLine { text, line, intent }))
+        Ok(Some(ParsedLine {
+            text,
+            canonical_line: line,
+            intent,
+        }))
     }
 
     /// Returns the intent of a line. For a cluster command, first lets time run until the command
     /// can be given, as a script does.
     fn resolve_intent(&mut self, text: &str, line: &CanonicalLine) -> Result<PaletteIntent, String> {
-        let Some(verb) = verb_called(line.name) else {
-            return palette::intent(text, &self.scope());
+        let Some(verb) = find_verb_by_name(line.name) else {
+            return palette::parse_intent(text, &self.command_scope());
         };
 
         // `elect S1` must take effect before `write x=1`, for example.
         if self.pending_commands().is_some()
             && let Some(previous) = self.app.session.commands().last()
-            && comes_first(&previous.command, verb.kind)
+            && must_finish_before_next(&previous.command, verb.kind)
         {
             self.complete_previous_command();
         }
 
         // A command about a message, such as `drop`, needs that message in flight.
-        let prerequisite = CommandPrerequisite::message(verb, &line.arguments, &self.scope().context());
+        let prerequisite = CommandPrerequisite::for_message_in_flight(
+            verb,
+            &line.arguments,
+            &self.command_scope().to_parse_context(),
+        );
         if let Some(prerequisite) = prerequisite {
             self.wait_for_prerequisite(prerequisite);
         }
 
-        let intent = palette::intent(text, &self.scope());
-        if intent.is_err() && misses_leader(text, self.app.session.snapshot()) {
+        let intent = palette::parse_intent(text, &self.command_scope());
+        if intent.is_err() && refers_to_missing_leader(text, self.app.session.snapshot()) {
             self.wait_for_prerequisite(CommandPrerequisite::Leader);
-            return palette::intent(text, &self.scope());
+            return palette::parse_intent(text, &self.command_scope());
         }
         intent
     }
@@ -270,21 +283,22 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
     /// Returns everything that a line can refer to. As in a script, no server is selected, so a
     /// line that needs one falls back to the meaning of its key.
-    pub(super) fn scope(&self) -> CommandScope<'_> {
+    pub(super) fn command_scope(&self) -> CommandScope<'_> {
         CommandScope {
             selected: None,
-            ..self.app.scope()
+            ..self.app.command_scope()
         }
     }
 
     /// Executes a line. Returns an error if the application refuses it with an error toast.
-    pub(super) fn execute(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
-        let opening_before = self.position().opening;
+    pub(super) fn execute_line(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
+        let opening_before = self.run_position().cluster_number;
         self.dispatch_line(parsed);
 
         // If a command was refused for lack of a leader, wait for an election and retry once.
-        let is_cluster_command = verb_called(parsed.line.name).is_some();
-        let has_no_leader_error = self.app.view.toast.is_some() && self.app.toast_state.misses_leader;
+        let is_cluster_command = find_verb_by_name(parsed.canonical_line.name).is_some();
+        let has_no_leader_error =
+            self.app.view.toast.is_some() && self.app.toast_state.reports_missing_leader;
         if is_cluster_command && has_no_leader_error {
             let has_leader = self.wait_for_prerequisite(CommandPrerequisite::Leader);
             if has_leader {
@@ -295,14 +309,14 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
         // A warning about a newly opened cluster is no refusal, so collect it before the check
         // below.
-        let has_opened_cluster = self.position().opening != opening_before;
+        let has_opened_cluster = self.run_position().cluster_number != opening_before;
         if has_opened_cluster {
             self.last_leader = None;
             self.finish_opening();
         }
         let refusal = self.app.view.toast.take_if(|toast| toast.is_error);
 
-        self.follow();
+        self.refresh_and_collect_toasts();
         match refusal {
             Some(toast) => Err(LineError::new(&parsed.text, toast.text)),
             None => Ok(()),
@@ -311,10 +325,10 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
     /// Refreshes the application after an action. The refresh can replace the action's toast, so
     /// toasts are collected both before and after it.
-    pub(super) fn follow(&mut self) {
-        self.collect();
+    pub(super) fn refresh_and_collect_toasts(&mut self) {
+        self.collect_toasts();
         self.app.refresh_after_action();
-        self.collect();
+        self.collect_toasts();
     }
 
     /// Dispatches the intent of a line, and records an accepted cluster command as pending.
@@ -326,7 +340,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         // Remember the state before the command.
         let cluster = self.app.session.snapshot();
         let leader_before = cluster.leaders().first().map(|leader| leader.id);
-        let position_before = self.position();
+        let position_before = self.run_position();
         let pending = self.pending_commands().unwrap_or(PendingCommands {
             first_index: self.app.session.commands().len(),
             had_leader: leader_before.is_some(),
@@ -334,16 +348,16 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         });
 
         // A cluster command lets time continue after a violation.
-        let is_cluster_command = verb_called(parsed.line.name).is_some();
+        let is_cluster_command = find_verb_by_name(parsed.canonical_line.name).is_some();
         if is_cluster_command {
             self.app.session.go_on();
         }
         self.app
             .with_typed_verb(&parsed.text, |app| app.dispatch_intent(parsed.intent.clone()));
 
-        let position = self.position();
+        let position = self.run_position();
         let has_advanced_same_cluster =
-            position != position_before && position.opening == position_before.opening;
+            position != position_before && position.cluster_number == position_before.cluster_number;
         if is_cluster_command && has_advanced_same_cluster {
             self.pending = Some(PendingCommands { position, ..pending });
             self.last_leader = leader_before.or(self.last_leader);
@@ -355,7 +369,9 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         self.pending = None;
 
         match self.find_wait_end_during_settling(wait) {
-            Some(time) => self.app.tell(format!("This has happened already, at {time} s")),
+            Some(time) => self
+                .app
+                .show_notice(format!("This has happened already, at {time} s")),
             None => self.app.run_wait_command(wait, self.last_leader),
         }
     }
@@ -370,30 +386,32 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         };
         let settling = self.last_settling?;
 
-        let has_moved_since = settling.end != self.position();
-        let waits_for_clock_time = time_of(condition).is_some();
+        let has_moved_since = settling.end != self.run_position();
+        let waits_for_clock_time = awaited_clock_time(condition).is_some();
         if has_moved_since || waits_for_clock_time {
             return None;
         }
         self.app
             .session
-            .end_of_earlier_wait(settling.start_line_count, wait, self.last_leader)
+            .find_end_of_earlier_wait(settling.start_line_count, wait, self.last_leader)
     }
 
     /// Lets time run until a command is possible, and returns true if it then is. No time passes if
     /// the prerequisite is known to be out of reach.
     fn wait_for_prerequisite(&mut self, prerequisite: CommandPrerequisite) -> bool {
-        let wait = prerequisite.wait();
-        if self.app.session.is_hopeless(&wait) {
+        let wait = prerequisite.to_wait_command();
+        if self.app.session.would_wait_time_out(&wait) {
             return false;
         }
 
         let pending = self.pending_commands();
-        let outcome = self.app.let_time_run(|session| session.wait(&wait, None));
-        self.app.tell_of_branch();
+        let outcome = self
+            .app
+            .let_time_run(|session| session.run_wait_command(&wait, None));
+        self.app.announce_new_branch();
 
         // Pending commands stay pending at the new position.
-        let position = self.position();
+        let position = self.run_position();
         self.pending = pending.map(|pending| PendingCommands { position, ..pending });
         outcome == WaitOutcome::Met
     }
@@ -401,20 +419,20 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     /// Lets time run until the previous command has had its effect. At the prompt, tells the user
     /// why time has passed.
     fn complete_previous_command(&mut self) {
-        let position_before = self.position();
+        let position_before = self.run_position();
         let awaits_elections = false;
-        self.advance_cluster(|session| session.complete_commands(awaits_elections));
+        self.advance_cluster(|session| session.run_until_commands_take_effect(awaits_elections));
 
-        if self.position() != position_before && self.app.toast_state.is_at_prompt {
-            self.app.tell(
+        if self.run_position() != position_before && self.app.toast_state.is_at_prompt {
+            self.app.show_notice(
                 "As in a script, the earlier command was completed first. `wait 0ms` after it prevents that",
             );
-            self.collect();
+            self.collect_toasts();
         }
     }
 
     /// Lets time run until the pending commands have had their effect, as the end of a script does.
-    pub(super) fn end_script(&mut self) {
+    pub(super) fn complete_pending_commands(&mut self) {
         let Some(pending) = self.pending_commands() else {
             return;
         };
@@ -422,26 +440,26 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         // If the commands have removed a leader, the next election is part of their effect.
         let timed_commands = &self.app.session.commands()[pending.first_index..];
         let commands = timed_commands.iter().map(|timed| &timed.command);
-        let includes_election = pending.had_leader && awaits_elections(commands);
-        self.advance_cluster(|session| session.complete_commands(includes_election));
+        let includes_election = pending.had_leader && effect_includes_elections(commands);
+        self.advance_cluster(|session| session.run_until_commands_take_effect(includes_election));
     }
 
     /// True if commands have not had their effect yet, and no violation has stopped time.
-    pub(super) fn is_unsettled(&self) -> bool {
+    pub(super) fn has_unsettled_commands(&self) -> bool {
         self.pending_commands().is_some() && self.app.session.violation().is_none()
     }
 
     /// Lets time run until the cluster has settled.
-    pub(super) fn run(&mut self) {
+    pub(super) fn run_until_settled(&mut self) {
         let follows_command = self.pending_commands().is_some();
         let start_line_count = self.app.session.world_mut().told();
-        self.advance_cluster(|session| session.settle(follows_command));
+        self.advance_cluster(|session| session.run_until_settled(follows_command));
 
         // A later `until` line may wait for something that has happened in this period.
         self.last_settling = if follows_command {
             Some(SettlingPeriod {
                 start_line_count,
-                end: self.position(),
+                end: self.run_position(),
             })
         } else {
             None
@@ -457,28 +475,28 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             return;
         }
 
-        app.activity.interrupt();
+        app.activity.stop_playback();
         let outcome = app.let_time_run(run_session);
         app.view.violation = app.session.violation();
 
-        app.tell_of_branch();
+        app.announce_new_branch();
         if outcome == WaitOutcome::Stopped {
-            app.complain("Time has stopped before the cluster has settled. `run` goes on");
+            app.show_error("Time has stopped before the cluster has settled. `run` goes on");
         } else if app.session.is_over() {
             app.announce_end_of_task();
         }
-        self.follow();
+        self.refresh_and_collect_toasts();
     }
 }
 
 /// Returns `crash 2` for `:crash 2 # comment`, and an empty string for a line without a command.
-fn extract_command(raw_line: &str) -> Result<String, String> {
+fn validate_and_extract_command(raw_line: &str) -> Result<String, String> {
     // Lines that end with CR alone arrive as one line, so a comment would hide all later commands.
     if raw_line.trim().contains('\r') {
         return Err("These lines end with CR alone. Save them with LF or CRLF".to_owned());
     }
 
-    let command = command_of(raw_line);
+    let command = extract_command(raw_line);
     if neutralised(&command) != command {
         return Err("This line has an invisible or control character. Delete it".to_owned());
     }
@@ -488,8 +506,8 @@ fn extract_command(raw_line: &str) -> Result<String, String> {
 /// Returns the error for a line that names no command. If the line is the name of a key or a
 /// question, the error gives advice for that. Otherwise it is `parse_error`.
 fn explain_unknown_command(text: &str, parse_error: String) -> String {
-    if let Some(command) = command_for(text)
-        && !palette::needs_screen(command)
+    if let Some(command) = find_command_for_key(text)
+        && !palette::needs_full_screen(command)
     {
         return format!("That is a key of the full screen. Here, type `{command}`");
     }

@@ -75,7 +75,7 @@ impl<W: Playable> App<W> {
             return;
         };
         if from == to {
-            return self.complain(format!("{} has no link to itself", self.names().of(from)));
+            return self.show_error(format!("{} has no link to itself", self.server_names().of(from)));
         }
 
         let mut settings = self.session.snapshot().link(from, to);
@@ -102,11 +102,12 @@ impl<W: Playable> App<W> {
 
     /// Cuts a link, or restores it if it is cut. Shows an error if that is impossible.
     pub(super) fn toggle_link(&mut self, from: NodeId, to: NodeId, is_one_way: bool) {
-        match prompt::toggle_link(self.session.snapshot(), self.names(), from, to, is_one_way) {
+        match prompt::toggle_link_command(self.session.snapshot(), self.server_names(), from, to, is_one_way)
+        {
             Ok(command) => {
                 self.give_command(command);
             }
-            Err(error) => self.complain(error),
+            Err(error) => self.show_error(error),
         }
     }
 

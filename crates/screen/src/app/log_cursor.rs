@@ -20,7 +20,7 @@ impl<W: Playable> App<W> {
             return None;
         }
 
-        let layout = Layout::of_frame(self.area(), &self.frame());
+        let layout = Layout::from_frame(self.screen_area(), &self.frame_input());
         let are_logs_hidden = layout.is_some_and(|layout| layout.logs.is_none());
         if are_logs_hidden {
             self.view.zoom = Some(Pane::Logs);
@@ -89,7 +89,7 @@ impl<W: Playable> App<W> {
         };
 
         for _ in 0..MAX_ATTEMPTS {
-            let Some(visible) = draw::visible_indices(&self.frame(), self.area()) else {
+            let Some(visible) = draw::visible_log_indices(&self.frame_input(), self.screen_area()) else {
                 return;
             };
             if visible.contains(&index) {

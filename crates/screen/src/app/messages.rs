@@ -26,7 +26,7 @@ impl<W: Playable> App<W> {
         // The selection stays in its row, even if the command removes the selected event.
         list.settle(cluster);
         let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
-            return self.tell("There is nothing to select");
+            return self.show_notice("There is nothing to select");
         };
         if verb == MessageVerb::Deliver {
             list.let_go();
@@ -37,7 +37,7 @@ impl<W: Playable> App<W> {
         } else if verb == MessageVerb::Deliver {
             self.give_command(event.command());
         } else {
-            self.complain("This is not a message. g executes it now");
+            self.show_error("This is not a message. g executes it now");
         }
     }
 
@@ -54,7 +54,7 @@ impl<W: Playable> App<W> {
         let cluster = self.session.snapshot();
         list.settle(cluster);
         let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
-            return self.tell("There is nothing to select");
+            return self.show_notice("There is nothing to select");
         };
 
         let subject = explanation::thing_of(cluster, event);
@@ -100,17 +100,17 @@ impl<W: Playable> App<W> {
             return;
         }
 
-        let toggle_key = self.toast_state.way_to("manual");
+        let toggle_key = self.toast_state.key_or_command_for("manual");
         if was_manual {
             if matches!(self.view.overlay, Some(Overlay::Messages(_))) {
                 self.view.overlay = None;
             }
-            self.tell(format!(
+            self.show_notice(format!(
                 "Events happen by themselves again. {toggle_key} returns to manual mode"
             ));
         } else {
             self.view.overlay = Some(self.new_message_list());
-            self.tell(format!(
+            self.show_notice(format!(
                 "Manual mode: you choose the next event. {toggle_key} ends it"
             ));
         }

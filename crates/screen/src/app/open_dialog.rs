@@ -22,7 +22,7 @@ pub(super) struct OpenDialogState {
 impl OpenDialogState {
     /// Edits the filter of the dialog, and shows the rows that match it.
     fn edit_filter(&self, dialog: &mut OpenDialog, edit: LineEdit<'_>) {
-        edit.into_line(&mut dialog.filter);
+        edit.apply_to(&mut dialog.filter);
         prompt::filter(dialog, &self.all_rows);
     }
 
@@ -34,7 +34,9 @@ impl OpenDialogState {
             }
             Some(row) => {
                 let cache_entry = self.previews.entry(row.name.clone());
-                cache_entry.or_insert_with(|| files.preview(&row.name)).clone()
+                cache_entry
+                    .or_insert_with(|| files.preview_save(&row.name))
+                    .clone()
             }
             None => Vec::new(),
         };
@@ -47,17 +49,17 @@ impl<W: Playable> App<W> {
         // An automatic save renames the older ones, which must not happen while the user chooses.
         // So save first. A failure can be ignored here, because the header shows it.
         let is_autosave_on = self.autosave.saver.clock.is_some();
-        if is_autosave_on && self.cx().has_work() && self.files.get().saves_last() {
-            let _ = self.cx().flush();
+        if is_autosave_on && self.activity_context().has_work() && self.files.get().can_save_last() {
+            let _ = self.activity_context().flush_autosave();
         }
         let mut rows = self.list_saves();
 
         // Insert the lectures before the included scenes. A web page lists the lectures itself.
         if self.view.host == Host::Terminal
             && !self.machine_vtable().is_custom_machine()
-            && let Some(first_included) = rows.iter().position(|row| !row.is_own())
+            && let Some(first_included) = rows.iter().position(|row| !row.is_user_save())
         {
-            rows.splice(first_included..first_included, OpenRow::lectures());
+            rows.splice(first_included..first_included, OpenRow::included_lectures());
         }
 
         self.windows.search = None;
@@ -83,27 +85,27 @@ impl<W: Playable> App<W> {
         };
 
         match input {
-            OverlayInput::Choose(step) => {
+            OverlayInput::MoveSelection(step) => {
                 prompt::choose(&mut dialog.chosen, dialog.rows.len(), step);
                 self.refresh_preview();
             }
-            OverlayInput::Type(edit) => {
+            OverlayInput::EditLine(edit) => {
                 self.windows.open_dialog.edit_filter(dialog, edit);
                 let dialog = dialog.clone();
-                self.search_beyond(&dialog);
+                self.update_open_dialog_search(&dialog);
                 self.refresh_preview();
             }
-            OverlayInput::Row(row) if row < dialog.rows.len() => {
+            OverlayInput::ClickRow(row) if row < dialog.rows.len() => {
                 let was_selected = dialog.chosen == row;
                 dialog.chosen = row;
                 self.refresh_preview();
-                self.confirm_second(was_selected);
+                self.confirm_on_second_click(was_selected);
             }
             OverlayInput::Confirm => {
                 let dialog = dialog.clone();
                 self.open_selected_save(&dialog);
             }
-            OverlayInput::Row(_) | OverlayInput::Node(_) => {}
+            OverlayInput::ClickRow(_) | OverlayInput::ClickServer(_) => {}
         }
     }
 
@@ -118,11 +120,13 @@ impl<W: Playable> App<W> {
     fn open_selected_save(&mut self, dialog: &OpenDialog) {
         let filter_text = dialog.filter.value().trim();
         match dialog.rows.get(dialog.chosen) {
-            Some(row) if row.is_lecture() => self.try_open(Opening::Lecture(row.name.clone(), (1, 1))),
-            Some(row) => self.try_open(Opening::Name(row.name.clone())),
+            Some(row) if row.is_lecture() => {
+                self.open_or_show_error(Opening::Lecture(row.name.clone(), (1, 1)))
+            }
+            Some(row) => self.open_or_show_error(Opening::Name(row.name.clone())),
             // If no row matches, the typed text can be a path.
-            None if !filter_text.is_empty() => self.try_open(Opening::Name(filter_text.to_owned())),
-            None => self.complain("No saves found. Type the path of one."),
+            None if !filter_text.is_empty() => self.open_or_show_error(Opening::Name(filter_text.to_owned())),
+            None => self.show_error("No saves found. Type the path of one."),
         }
     }
 }

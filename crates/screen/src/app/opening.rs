@@ -7,7 +7,7 @@
 
 mod look_up;
 
-use raft_play_files::__private::latest_plan;
+use raft_play_files::__private::plan_with_latest_generator;
 use raft_play_files::quiz::Plan;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
@@ -17,7 +17,7 @@ use super::App;
 use super::homework::ReplacedAnswer;
 use super::replay::PendingRunReplay;
 use crate::activity::UserActivity;
-use crate::activity::course::{CourseActivity, CourseActivityKind, make_ordinary};
+use crate::activity::course::{CourseActivity, CourseActivityKind, restore_default_rules_and_timers};
 use crate::activity::free::FreePlay;
 use crate::activity::lecture::LectureActivity;
 use crate::cluster::session::{DataFolderSyncTarget, Playable};
@@ -62,13 +62,13 @@ pub(super) struct NavigationHistory {
     /// True while the first cluster, whose files are in the user's data folder, is on the screen.
     pub(super) is_in_data_folder: bool,
     /// The number of actions since the screen was opened, not counting typing and closing dialogs.
-    pub(super) actions: u64,
+    pub(super) action_count: u64,
     /// The answers that `u` restores, newest last.
     pub(super) replaced_answers: Vec<ReplacedAnswer>,
     /// True while the user types an answer after selecting its question in the task panel.
     pub(super) is_answering_from_panel: bool,
     /// The latest navigation, until the web page takes it.
-    pub(super) navigation: Option<Navigation>,
+    pub(super) pending_navigation: Option<Navigation>,
 }
 
 impl NavigationHistory {
@@ -113,11 +113,11 @@ pub(crate) enum NavigationKind {
 /// Returns the hash of the automatic save that `opening` refers to, if there is one.
 pub(super) fn find_saved_version(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<SaveHash> {
     match opening {
-        Opening::Name(name) => slots.version(name),
+        Opening::Name(name) => slots.read_work_version(name),
         Opening::Run(run) => {
             let save_text = run.text(BYTES_MAX).ok()?;
-            let version = SaveHash::of(&save_text);
-            slots.has(version).then_some(version)
+            let version = SaveHash::from_text(&save_text);
+            slots.has_version(version).then_some(version)
         }
         _ => None,
     }
@@ -133,9 +133,10 @@ impl<W: Playable> App<W> {
     pub fn open(&mut self, opening: Opening) -> Result<(), String> {
         // A quiz without a plan uses the seed of the current cluster.
         let opening = match opening {
-            Opening::Quiz(None, count) => {
-                Opening::Quiz(Some(latest_plan(self.session.snapshot().seed)), count)
-            }
+            Opening::Quiz(None, count) => Opening::Quiz(
+                Some(plan_with_latest_generator(self.session.snapshot().seed)),
+                count,
+            ),
             opening => opening,
         };
         let warning = match &opening {
@@ -143,7 +144,7 @@ impl<W: Playable> App<W> {
             _ => None,
         };
 
-        self.replace(|files| files.find(opening), None)?;
+        self.replace_cluster(|files| files.open_request(opening), None)?;
         if let Some(warning) = warning {
             self.show_file_warning(warning);
         }
@@ -159,16 +160,16 @@ impl<W: Playable> App<W> {
 
         match &mut self.view.toast {
             Some(toast) => toast.text = format!("{warning}. {}", toast.text),
-            None => self.tell(warning),
+            None => self.show_notice(warning),
         }
-        self.cx().prolong();
+        self.activity_context().prolong_toast();
     }
 
     /// Like [`open`](Self::open), but shows an error to the user instead of returning it.
-    pub(super) fn try_open(&mut self, opening: Opening) {
+    pub(super) fn open_or_show_error(&mut self, opening: Opening) {
         let open_result = self.open(opening);
         if let Err(message) = open_result {
-            self.complain(message);
+            self.show_error(message);
         }
     }
 
@@ -176,40 +177,43 @@ impl<W: Playable> App<W> {
     ///
     /// `kind` is `None` if the new cluster is unrelated to the current one. On an error, the screen
     /// is unchanged.
-    pub(crate) fn replace(
+    pub(crate) fn replace_cluster(
         &mut self,
         resolve: impl FnOnce(&mut dyn ScreenFiles<W>) -> Result<ResolvedOpenRequest<W>, FileError>,
         kind: Option<NavigationKind>,
     ) -> Result<(), String> {
         // Capture the current run first, because `resolve` switches the files to the new cluster.
         // An edit continues the same work, so it leaves no work behind.
-        let mut cx = self.cx();
+        let mut cx = self.activity_context();
         let old_work = if kind == Some(NavigationKind::NextEdit) {
-            cx.autosave.saver.wait();
+            cx.autosave.saver.wait_for_pending_save();
             None
         } else {
-            cx.keep_before_opening()?;
-            cx.work_to_leave()
+            cx.save_before_opening()?;
+            cx.capture_work_being_closed()
         };
-        let old_run = cx.current_run();
+        let old_run = cx.capture_run_for_save();
 
         let ResolvedOpenRequest {
             mut opened,
             opening,
-            purpose,
+            activity: purpose,
         } = resolve(cx.files)?;
         let pose = opened.pose.take();
         let saved_version = match (kind, &cx.autosave.saver.slots, &opening) {
-            (Some(NavigationKind::NextEdit), ..) => cx.autosave.saver.continues,
-            (None, Some(slots), Opening::Name(name)) => slots.version(name),
+            (Some(NavigationKind::NextEdit), ..) => cx.autosave.saver.continued_version,
+            (None, Some(slots), Opening::Name(name)) => slots.read_work_version(name),
             _ => None,
         };
 
         // Save the old work as `previous` last, because the user may be opening `previous` itself.
-        let previous_save_result = old_work.map(|work| cx.leave_work(&work));
+        let previous_save_result = old_work.map(|work| cx.save_as_previous(&work));
 
         // Read what is still needed from the old screen, and leave it.
-        let old_lecture = self.activity.lecture().map(LectureActivity::set_aside);
+        let old_lecture = self
+            .activity
+            .ongoing_lecture()
+            .map(LectureActivity::clone_for_resuming);
         let is_new_history_entry = kind.is_none()
             && !matches!(opening, Opening::Student(_))
             && !self.continues_course_or_quiz(&opening);
@@ -218,12 +222,12 @@ impl<W: Playable> App<W> {
         } else {
             old_run.clone()
         };
-        let loses_data_folder = kind.is_none() && self.openings.can_return_to_data_folder();
+        let loses_data_folder = kind.is_none() && self.navigation_history.can_return_to_data_folder();
         self.leave_screen(old_run, kind);
 
         // Show the new cluster, and begin its activity.
         opened.title = opened.title.or_else(|| default_title(&opening));
-        self.cx().show(opened, saved_version);
+        self.activity_context().replace_cluster(opened, saved_version);
         if pose.as_ref().is_some_and(|pose| pose.is_running) {
             self.view.pace = Pace::Running;
         }
@@ -234,11 +238,11 @@ impl<W: Playable> App<W> {
         self.catch_up();
         self.carry_over_lecture(old_lecture);
         self.report_closed_cluster(previous_save_result, loses_data_folder);
-        self.openings.is_in_data_folder = false;
+        self.navigation_history.is_in_data_folder = false;
 
         // The web page keeps the address of a lecture while the user looks at another cluster.
         let is_lecture_on_hold =
-            self.activity.lecture().is_some() && !matches!(self.activity, UserActivity::Lecture(_));
+            self.activity.ongoing_lecture().is_some() && !matches!(self.activity, UserActivity::Lecture(_));
         if is_new_history_entry && !is_lecture_on_hold {
             self.add_browser_history_entry(run_for_browser_history);
         }
@@ -254,13 +258,13 @@ impl<W: Playable> App<W> {
         previous_save_result: Option<Result<(), String>>,
         loses_data_folder: bool,
     ) {
-        if self.openings.is_in_data_folder {
-            self.tell(format!(
+        if self.navigation_history.is_in_data_folder {
+            self.show_notice(format!(
                 "This cluster runs without files, and your data folder stays as it is. {} returns to it",
                 self.format_return_keys()
             ));
         } else if loses_data_folder {
-            self.tell(
+            self.show_notice(
                 "This cluster runs without files. To go on in your data folder, start the program again",
             );
         } else if previous_save_result == Some(Ok(())) {
@@ -268,7 +272,7 @@ impl<W: Playable> App<W> {
         }
 
         if let Some(Err(message)) = previous_save_result {
-            self.complain(message);
+            self.show_error(message);
         }
     }
 
@@ -276,8 +280,8 @@ impl<W: Playable> App<W> {
     /// terminal.
     fn add_browser_history_entry(&mut self, previous_run: Option<SavedRun>) {
         if self.view.host == Host::Page {
-            self.openings.navigation = Some(Navigation {
-                address: self.openings.address.clone(),
+            self.navigation_history.pending_navigation = Some(Navigation {
+                address: self.navigation_history.address.clone(),
                 left: previous_run,
             });
         }
@@ -291,13 +295,13 @@ impl<W: Playable> App<W> {
         } else {
             ""
         };
-        format!("{prefix}{}", self.toast_state.way_to("undo"))
+        format!("{prefix}{}", self.toast_state.key_or_command_for("undo"))
     }
 
     /// True if `opening` only moves from the course or a quiz to another step or quiz. A search
     /// result never counts as such a move.
     fn continues_course_or_quiz(&self, opening: &Opening) -> bool {
-        if self.openings.search_visit == Some(SearchResultVisitStage::Opening) {
+        if self.navigation_history.search_visit == Some(SearchResultVisitStage::Opening) {
             return false;
         }
 
@@ -314,31 +318,31 @@ impl<W: Playable> App<W> {
     ///
     /// `run` is `None` if the cluster can't be saved. Undo can't return to it then.
     fn leave_screen(&mut self, run: Option<SavedRun>, kind: Option<NavigationKind>) {
-        self.activity.interrupt();
-        self.openings.redo_screens.clear();
-        self.openings.slide_command_count = 0;
-        if self.openings.search_visit == Some(SearchResultVisitStage::Shown) {
-            self.openings.search_visit = None;
+        self.activity.stop_playback();
+        self.navigation_history.redo_screens.clear();
+        self.navigation_history.slide_command_count = 0;
+        if self.navigation_history.search_visit == Some(SearchResultVisitStage::Shown) {
+            self.navigation_history.search_visit = None;
         }
 
         // An unrelated cluster starts a new undo stack, and an edit adds to the current one.
         let screen = run.map(|run| self.suspend_screen(run));
         let is_undoable = match kind {
             None => {
-                self.openings.undo_screens.clear();
+                self.navigation_history.undo_screens.clear();
                 true
             }
-            Some(NavigationKind::NextEdit) => self.openings.undo_screens.len() < MAX_UNDOABLE_EDITS,
+            Some(NavigationKind::NextEdit) => self.navigation_history.undo_screens.len() < MAX_UNDOABLE_EDITS,
             Some(NavigationKind::Return) => false,
         };
         if is_undoable && let Some(screen) = screen {
-            self.openings.undo_screens.push(screen);
+            self.navigation_history.undo_screens.push(screen);
         }
 
         self.activity = UserActivity::default();
         self.pending_run_replay = PendingRunReplay::default();
-        self.openings.actions = 0;
-        self.openings.replaced_answers.clear();
+        self.navigation_history.action_count = 0;
+        self.navigation_history.replaced_answers.clear();
 
         // A save that is still being written must not count as a save of the next cluster.
         if let Some(background_save) = &mut self.background_save {
@@ -350,18 +354,18 @@ impl<W: Playable> App<W> {
     fn suspend_screen(&mut self, run: SavedRun) -> SuspendedScreen {
         SuspendedScreen {
             run,
-            has_work: self.cx().has_work(),
+            has_work: self.activity_context().has_work(),
             activity: std::mem::take(&mut self.activity),
-            address: self.openings.address.clone(),
+            address: self.navigation_history.address.clone(),
             title: self.view.title.clone(),
             notes: self.view.notes.clone(),
-            note_to_save: self.autosave.own_note,
+            note_to_save: self.autosave.note_to_save,
             is_presenting: self.view.presents,
             selection: self.view.selection,
-            saved_version: self.autosave.saver.continues,
+            saved_version: self.autosave.saver.continued_version,
             user_named_save: self.autosave.user_named_save.clone(),
-            data_folder_sync_target: self.session.mirrored_again(),
-            is_in_data_folder: self.openings.is_in_data_folder,
+            data_folder_sync_target: self.session.sync_target_after_reopening(),
+            is_in_data_folder: self.navigation_history.is_in_data_folder,
             return_path: None,
         }
     }
@@ -375,7 +379,7 @@ impl<W: Playable> App<W> {
     ) {
         // A student's variant keeps the address of its task.
         if !matches!(opening, Opening::Student(_)) {
-            self.openings.address = opening.address();
+            self.navigation_history.address = opening.to_url_params();
         }
 
         // Offer to save under the same name only if the file has a past. A file without one can be
@@ -385,7 +389,7 @@ impl<W: Playable> App<W> {
             && matches!(purpose, ActivityAfterOpen::Play)
             && let Opening::Name(name) = &opening
         {
-            self.autosave.user_named_save = self.files.get().own_save(name);
+            self.autosave.user_named_save = self.files.get().find_user_save(name);
         }
 
         match purpose {
@@ -395,20 +399,20 @@ impl<W: Playable> App<W> {
                 self.repeat_script(*script);
             }
             ActivityAfterOpen::Lecture(prepared) => {
-                let lecture = LectureActivity::begin(&mut self.cx(), *prepared);
+                let lecture = LectureActivity::begin(&mut self.activity_context(), *prepared);
                 self.activity = UserActivity::Lecture(Box::new(lecture));
             }
             ActivityAfterOpen::Course(course, (chapter, step), progress) => {
                 let kind = choose_course_kind(&opening);
-                let mut course_activity = Box::new(CourseActivity::begin(
-                    &mut self.cx(),
+                let mut course_activity = Box::new(CourseActivity::start_at(
+                    &mut self.activity_context(),
                     kind,
                     *course,
                     (chapter, step),
                     progress,
                 ));
-                if self.openings.search_visit.is_some() {
-                    course_activity.looked_up = Some(chapter);
+                if self.navigation_history.search_visit.is_some() {
+                    course_activity.searched_chapter = Some(chapter);
                 }
                 self.activity = match kind {
                     CourseActivityKind::Course => UserActivity::Course(course_activity),
@@ -423,9 +427,9 @@ impl<W: Playable> App<W> {
             let mut free_play = Box::<FreePlay>::default();
             free_play.has_typed_logs = true;
             self.activity = UserActivity::Free(free_play);
-            self.judge(&state);
+            self.show_reachability_verdict(&state);
             if let Some(question) = question {
-                self.ask_possible(question);
+                self.answer_possibility_question(question);
             }
         }
 
@@ -436,13 +440,14 @@ impl<W: Playable> App<W> {
     /// Begins the homework task if the opened file has one, and free play otherwise.
     pub(super) fn begin_free_play_or_task(&mut self, pose: Option<Pose>) {
         let files = self.files.get_mut();
-        let is_task = files.ends_at().is_some() || files.assignment(self.session.run_so_far()).is_some();
+        let is_task = files.task_end_time().is_some()
+            || files.grade_for_task_panel(self.session.run_so_far()).is_some();
         if is_task {
             self.activity = UserActivity::Task(Box::default());
         }
 
-        self.pending_run_replay.run = files.take_run();
-        self.warn_of_start();
+        self.pending_run_replay.run = files.take_run_to_repeat();
+        self.warn_if_start_is_unreachable();
         self.begin_recovery(pose.unwrap_or_default());
         self.refresh_view();
     }
@@ -454,16 +459,16 @@ impl<W: Playable> App<W> {
             (UserActivity::Free(free_play), lecture) => free_play.lecture = lecture,
             (UserActivity::Story(story), lecture) => story.lecture = lecture,
             (UserActivity::Task(_), Some(lecture)) => {
-                let command = lecture.command_line();
+                let command = lecture.format_resume_command();
                 self.view.presents = false;
-                self.tell_keys(
+                self.show_notice_with_keys(
                     format!(
                         "The task ends the lecture. {} returns to it now. Later: {command}",
-                        self.toast_state.way_to("undo")
+                        self.toast_state.key_or_command_for("undo")
                     ),
                     "The task ends the lecture. Your browser's Back returns to it.",
                 );
-                self.cx().prolong();
+                self.activity_context().prolong_toast();
             }
             _ => {}
         }
@@ -478,7 +483,7 @@ impl<W: Playable> App<W> {
         } else {
             "Opened. Follow the notes"
         };
-        self.tell_keys(text, "");
+        self.show_notice_with_keys(text, "");
     }
 
     /// Adds to the toast that the replaced cluster is saved as `previous`.
@@ -487,7 +492,10 @@ impl<W: Playable> App<W> {
 
         // In the course, `u` undoes a move instead of returning.
         let undo_hint = if self.view.course.is_none() {
-            format!(", and {} returns to it", self.toast_state.way_to("undo"))
+            format!(
+                ", and {} returns to it",
+                self.toast_state.key_or_command_for("undo")
+            )
         } else {
             String::new()
         };
@@ -495,7 +503,7 @@ impl<W: Playable> App<W> {
 
         // Create an empty toast if there is none to append to.
         if self.view.toast.is_none() {
-            self.tell("");
+            self.show_notice("");
         }
         if let Some(toast) = &mut self.view.toast {
             let text_for_buttons = toast.for_buttons.as_ref().unwrap_or(&toast.text);
@@ -527,13 +535,13 @@ impl<W: Playable> App<W> {
             _ => false,
         };
         if !is_passive {
-            self.openings.actions += 1;
+            self.navigation_history.action_count += 1;
         }
 
         // Until the user changes the cluster of a lecture, all its commands are the lecture's.
-        if matches!(self.activity, UserActivity::Lecture(_)) && self.session.work_done() == 0 {
-            let (_, shown_moment, _) = self.session.extent();
-            self.openings.slide_command_count = shown_moment.commands;
+        if matches!(self.activity, UserActivity::Lecture(_)) && self.session.user_action_count() == 0 {
+            let (_, shown_moment, _) = self.session.position_and_branch_end();
+            self.navigation_history.slide_command_count = shown_moment.commands;
         }
 
         !is_passive
@@ -542,26 +550,26 @@ impl<W: Playable> App<W> {
     /// True if undo should return to the previous screen, instead of undoing a command on this one.
     ///
     /// It should if the user has just left a screen with work, or if there is nothing to undo here.
-    pub(super) fn can_return(&self) -> bool {
+    pub(super) fn should_undo_return_to_previous_screen(&self) -> bool {
         if self.is_unchanged_search_result() || self.has_undone_changes_to_search_result() {
             return true;
         }
-        let Some(previous_screen) = self.openings.undo_screens.last() else {
+        let Some(previous_screen) = self.navigation_history.undo_screens.last() else {
             return false;
         };
 
         // The undo itself has already been counted as an action.
-        let is_first_action = self.openings.actions <= 1;
+        let is_first_action = self.navigation_history.action_count <= 1;
         if self.has_commands_in_history() {
             is_first_action && previous_screen.has_work
         } else {
-            is_first_action || self.session.work_done() == 0 || self.is_editing_logs()
+            is_first_action || self.session.user_action_count() == 0 || self.is_editing_logs()
         }
     }
 
     /// True if the current branch, or a past that is still being recovered, has a command.
     fn has_commands_in_history(&self) -> bool {
-        let (_, _, branch_end) = self.session.extent();
+        let (_, _, branch_end) = self.session.position_and_branch_end();
         if branch_end.commands > 0 {
             return true;
         }
@@ -577,52 +585,52 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns to the screen that the user has left most recently, or undoes the latest log edit.
-    pub(super) fn return_to_left(&mut self) {
-        let Some(previous_screen) = self.openings.undo_screens.pop() else {
+    pub(super) fn return_to_previous_screen(&mut self) {
+        let Some(previous_screen) = self.navigation_history.undo_screens.pop() else {
             return;
         };
 
         // Only a series of edits leaves more than one screen on the stack.
-        let is_edit = !self.openings.undo_screens.is_empty();
+        let is_edit = !self.navigation_history.undo_screens.is_empty();
         match self.reopen_screen(previous_screen, is_edit) {
             Ok(replaced_screen) => {
                 if let Some(screen) = replaced_screen {
-                    self.openings.redo_screens.push(screen);
+                    self.navigation_history.redo_screens.push(screen);
                 }
-                self.tell(if is_edit {
+                self.show_notice(if is_edit {
                     "The edit is undone · U redoes it"
                 } else {
                     "Back at what you left"
                 });
             }
-            Err(unopened_screen) => self.openings.undo_screens.push(*unopened_screen),
+            Err(unopened_screen) => self.navigation_history.undo_screens.push(*unopened_screen),
         }
     }
 
     /// True if a log edit was undone, and the user has given no command since.
     pub(super) fn can_redo_edit(&self) -> bool {
-        if self.openings.redo_screens.is_empty() {
+        if self.navigation_history.redo_screens.is_empty() {
             return false;
         }
 
-        let (_, _, branch_end) = self.session.extent();
+        let (_, _, branch_end) = self.session.position_and_branch_end();
         branch_end.commands == 0
     }
 
     /// Redoes the log edit that was undone most recently.
     pub(super) fn redo_edit(&mut self) {
-        let Some(edited_screen) = self.openings.redo_screens.pop() else {
+        let Some(edited_screen) = self.navigation_history.redo_screens.pop() else {
             return;
         };
 
         match self.reopen_screen(edited_screen, true) {
             Ok(replaced_screen) => {
                 if let Some(screen) = replaced_screen {
-                    self.openings.undo_screens.push(screen);
+                    self.navigation_history.undo_screens.push(screen);
                 }
-                self.tell("The edit is redone");
+                self.show_notice("The edit is redone");
             }
-            Err(unopened_screen) => self.openings.redo_screens.push(*unopened_screen),
+            Err(unopened_screen) => self.navigation_history.redo_screens.push(*unopened_screen),
         }
     }
 
@@ -643,19 +651,19 @@ impl<W: Playable> App<W> {
         };
 
         // Opening clears the redo stack, and can push to the undo stack. So set both aside.
-        let undo_screens = std::mem::take(&mut self.openings.undo_screens);
-        let redo_screens = std::mem::take(&mut self.openings.redo_screens);
-        let open_result = self.replace(|files| files.find(opening), Some(kind));
-        let replaced_screen = self.openings.undo_screens.pop();
+        let undo_screens = std::mem::take(&mut self.navigation_history.undo_screens);
+        let redo_screens = std::mem::take(&mut self.navigation_history.redo_screens);
+        let open_result = self.replace_cluster(|files| files.open_request(opening), Some(kind));
+        let replaced_screen = self.navigation_history.undo_screens.pop();
 
         // Put the stacks back. The redo stack is dropped once the user has left the edited logs.
-        self.openings.undo_screens = undo_screens;
+        self.navigation_history.undo_screens = undo_screens;
         if is_edit || open_result.is_err() {
-            self.openings.redo_screens = redo_screens;
+            self.navigation_history.redo_screens = redo_screens;
         }
 
         if let Err(message) = open_result {
-            self.complain(message);
+            self.show_error(message);
             return Err(Box::new(screen));
         }
 
@@ -682,34 +690,35 @@ impl<W: Playable> App<W> {
         }
 
         // Reconnect the run to its data folder and its saves.
-        self.openings.is_in_data_folder = screen.is_in_data_folder;
-        self.session.mirror(screen.data_folder_sync_target);
+        self.navigation_history.is_in_data_folder = screen.is_in_data_folder;
+        self.session
+            .set_data_folder_sync_target(screen.data_folder_sync_target);
         let saved_version = if is_edit {
-            self.autosave.saver.continues
+            self.autosave.saver.continued_version
         } else {
             screen.saved_version
         };
-        self.cx().begin_keeping(saved_version);
-        self.autosave.own_note = screen.note_to_save;
+        self.activity_context().reset_autosave(saved_version);
+        self.autosave.note_to_save = screen.note_to_save;
         self.autosave.user_named_save = screen.user_named_save;
         if screen.has_work {
-            self.session.note_work();
+            self.session.count_user_action();
         }
 
-        self.openings.address = match self.activity.position() {
-            Some(position) => position.address(),
+        self.navigation_history.address = match self.activity.opening_at_current_position() {
+            Some(position) => position.to_url_params(),
             None => screen.address,
         };
 
         // Unless more edits remain to be undone, count the return as an action. A further `u` then
         // undoes a command of this run.
-        self.openings.actions = 0;
-        if self.openings.undo_screens.is_empty() {
-            self.openings.actions += 1;
+        self.navigation_history.action_count = 0;
+        if self.navigation_history.undo_screens.is_empty() {
+            self.navigation_history.action_count += 1;
         }
 
         if let Some(return_path) = screen.return_path {
-            self.openings.resume_search_visit(return_path);
+            self.navigation_history.resume_search_visit(return_path);
         }
     }
 
@@ -724,7 +733,7 @@ impl<W: Playable> App<W> {
             _ => None,
         };
         if let Some(mut lecture) = interrupted_lecture {
-            lecture.resume(&mut self.cx());
+            lecture.resume(&mut self.activity_context());
             self.activity = UserActivity::Lecture(lecture);
             return;
         }
@@ -734,28 +743,28 @@ impl<W: Playable> App<W> {
         let needs_new_cluster = self.shows_learners_as_followers();
 
         if matches!(self.activity, UserActivity::Course(_)) {
-            make_ordinary(&mut self.cx());
+            restore_default_rules_and_timers(&mut self.activity_context());
         }
-        self.cx().pause();
+        self.activity_context().pause();
         self.activity = UserActivity::default();
         self.view.course = None;
         self.view.notes = Notes::default();
         self.view.violation = self.session.violation();
 
         if self.is_unchanged_search_result() && self.view.host == Host::Terminal && !needs_new_cluster {
-            let undo_key = self.toast_state.way_to("undo");
-            return self.tell(format!(
+            let undo_key = self.toast_state.key_or_command_for("undo");
+            return self.show_notice(format!(
                 "This is the playground. {undo_key} returns to where you were"
             ));
         }
         if was_story {
-            return self.tell("This is the playground, with the cluster of the counterexample.");
+            return self.show_notice("This is the playground, with the cluster of the counterexample.");
         }
 
         if needs_new_cluster {
-            self.try_open(Opening::New(Some(SERVERS_AFTER_COURSE), None));
+            self.open_or_show_error(Opening::New(Some(SERVERS_AFTER_COURSE), None));
         }
-        self.tell_keys(
+        self.show_notice_with_keys(
             "The playground, with ordinary timers. ? lists its keys. H returns to the course",
             "This is the playground, with ordinary timers. “Learn” returns to the course.",
         );
@@ -771,7 +780,7 @@ impl<W: Playable> App<W> {
         has_learners
             && self
                 .view
-                .vocabulary()
+                .course_vocabulary()
                 .is_some_and(|vocabulary| !vocabulary.has("voter"))
     }
 }
@@ -782,7 +791,7 @@ fn choose_course_kind(opening: &Opening) -> CourseActivityKind {
         return CourseActivityKind::Quiz(plan.unwrap_or(Plan::new(0)));
     }
 
-    match opening.rule() {
+    match opening.disabled_rule() {
         Some(rule) => CourseActivityKind::Story(rule),
         None => CourseActivityKind::Course,
     }

@@ -20,13 +20,13 @@ use crate::state::view::{Overlay, Palette};
 /// Input for an overlay.
 pub(super) enum OverlayInput<'a> {
     /// Moves the selection.
-    Choose(Step),
+    MoveSelection(Step),
     /// Changes the typed line.
-    Type(LineEdit<'a>),
+    EditLine(LineEdit<'a>),
     /// A click on a server.
-    Node(NodeId),
+    ClickServer(NodeId),
     /// A click on a row.
-    Row(usize),
+    ClickRow(usize),
     /// Confirms the overlay.
     Confirm,
 }
@@ -36,17 +36,17 @@ pub(super) enum LineEdit<'a> {
     /// A key press.
     Key(InputRequest),
     /// Pasted text.
-    Text(&'a str),
+    Paste(&'a str),
 }
 
 impl LineEdit<'_> {
     /// Applies this edit to the typed line.
-    pub(super) fn into_line(self, line: &mut Input) {
+    pub(super) fn apply_to(self, line: &mut Input) {
         match self {
             Self::Key(request) => {
                 line.handle(request);
             }
-            Self::Text(text) => prompt::paste(line, text),
+            Self::Paste(text) => prompt::paste(line, text),
         }
     }
 }
@@ -65,8 +65,8 @@ fn find_paste_error(
         _ => overlay.input()?,
     };
 
-    if let OverlayInput::Type(LineEdit::Text(text)) = input
-        && !prompt::has_room(typed_line, text)
+    if let OverlayInput::EditLine(LineEdit::Paste(text)) = input
+        && !prompt::has_room_for_paste(typed_line, text)
     {
         return Some(format!(
             "Nothing is pasted, because a line has up to {} characters.",
@@ -78,8 +78,8 @@ fn find_paste_error(
     let has_search_results = search.is_some_and(|search| !search.results.is_empty());
     let allows_several_lines = matches!(overlay, Overlay::Palette(_)) || has_search_results;
     let is_confirm = matches!(input, OverlayInput::Confirm);
-    if is_confirm && !allows_several_lines && typed_line.value().contains(prompt::LINE_END) {
-        return Some(prompt::SEVERAL_LINES.to_owned());
+    if is_confirm && !allows_several_lines && typed_line.value().contains(prompt::LINE_BREAK_MARK) {
+        return Some(prompt::SEVERAL_LINES_ERROR.to_owned());
     }
     None
 }
@@ -112,12 +112,15 @@ impl<W: Playable> App<W> {
             Question::Partition | Question::Link { .. } | Question::Links
         );
         if needs_links && self.session.snapshot().nodes.len() < 2 {
-            return self.complain("There is only one server, so there is no link.");
+            return self.show_error("There is only one server, so there is no link.");
         }
 
         let selected = self.view.selected(self.session.snapshot());
         let overlay = match question {
-            Question::Palette(prefix) => Some(Overlay::Palette(palette::begun_with(prefix, &self.scope()))),
+            Question::Palette(prefix) => Some(Overlay::Palette(palette::open_with_text(
+                prefix,
+                &self.command_scope(),
+            ))),
             Question::Propose => Some(Overlay::Propose(Input::default())),
             Question::Filter => {
                 let text = self.session.story().filter().map_or("", Filter::text);
@@ -161,7 +164,7 @@ impl<W: Playable> App<W> {
         };
         let command = match prompt::partition(draft) {
             Ok(command) => command,
-            Err(error) => return self.complain(error),
+            Err(error) => return self.show_error(error),
         };
 
         let is_accepted = self.give_command(command);
@@ -173,15 +176,15 @@ impl<W: Playable> App<W> {
     /// Handles input for the open overlay. Overlays ignore input that they don't need.
     pub(super) fn handle_overlay_input(&mut self, input: OverlayInput<'_>) {
         match (self.mode(), &input) {
-            (Mode::Why, OverlayInput::Choose(step)) => return self.explain_adjacent_step(*step),
+            (Mode::Why, OverlayInput::MoveSelection(step)) => return self.explain_adjacent_step(*step),
             (Mode::Why, OverlayInput::Confirm) => return self.go_to_explained_step(),
             _ => {}
         }
 
         if let Some(overlay) = &self.view.overlay
-            && let Some(error) = find_paste_error(overlay, self.search(), &input)
+            && let Some(error) = find_paste_error(overlay, self.active_search(), &input)
         {
-            return self.complain(error);
+            return self.show_error(error);
         }
 
         // A search sees the input before the window that shows it.
@@ -201,28 +204,30 @@ impl<W: Playable> App<W> {
         };
 
         match (&input, overlay.input()) {
-            (OverlayInput::Type(_), _) => history.restart(),
+            (OverlayInput::EditLine(_), _) => history.restart(),
             (OverlayInput::Confirm, Some(typed_line)) => history.remember(typed_line.value()),
             _ => {}
         }
 
         match (overlay, input) {
-            (Overlay::Help(page), OverlayInput::Choose(step)) => prompt::choose(page, help_page_count, step),
+            (Overlay::Help(page), OverlayInput::MoveSelection(step)) => {
+                prompt::choose(page, help_page_count, step)
+            }
 
-            (Overlay::Palette(palette), OverlayInput::Choose(step)) => {
+            (Overlay::Palette(palette), OverlayInput::MoveSelection(step)) => {
                 let is_within_list = step_through_palette(palette, history, step);
                 if !is_within_list {
-                    self.with_palette(palette::list_candidates);
+                    self.with_palette(palette::refresh_candidates);
                 }
             }
-            (Overlay::Palette(palette), OverlayInput::Type(edit)) => {
-                edit.into_line(&mut palette.input);
-                self.with_palette(palette::list_candidates);
+            (Overlay::Palette(palette), OverlayInput::EditLine(edit)) => {
+                edit.apply_to(&mut palette.input);
+                self.with_palette(palette::refresh_candidates);
             }
-            (Overlay::Palette(palette), OverlayInput::Row(row)) if row < palette.candidates.len() => {
+            (Overlay::Palette(palette), OverlayInput::ClickRow(row)) if row < palette.candidates.len() => {
                 let was_selected = palette.selected == Some(row);
                 palette.selected = Some(row);
-                self.confirm_second(was_selected);
+                self.confirm_on_second_click(was_selected);
             }
             (Overlay::Palette(_), OverlayInput::Confirm) => self.enter_palette(),
 
@@ -230,8 +235,11 @@ impl<W: Playable> App<W> {
 
             (Overlay::Save(_), input) => self.handle_save_dialog_input(input),
 
-            (Overlay::Propose(typed_line), OverlayInput::Type(edit)) => edit.into_line(typed_line),
-            (Overlay::Propose(typed_line) | Overlay::Filter(typed_line), OverlayInput::Choose(step)) => {
+            (Overlay::Propose(typed_line), OverlayInput::EditLine(edit)) => edit.apply_to(typed_line),
+            (
+                Overlay::Propose(typed_line) | Overlay::Filter(typed_line),
+                OverlayInput::MoveSelection(step),
+            ) => {
                 let has_recalled_line = history.walk(step, typed_line);
                 if has_recalled_line {
                     self.apply_typed_filter();
@@ -245,34 +253,36 @@ impl<W: Playable> App<W> {
                 }
             }
 
-            (Overlay::Filter(typed_line), OverlayInput::Type(edit)) => {
-                edit.into_line(typed_line);
+            (Overlay::Filter(typed_line), OverlayInput::EditLine(edit)) => {
+                edit.apply_to(typed_line);
                 self.apply_typed_filter();
             }
             (Overlay::Filter(_), OverlayInput::Confirm) => self.view.overlay = None,
 
             (Overlay::Partition(_), OverlayInput::Confirm) => self.confirm_partition(),
-            (Overlay::Partition(_), OverlayInput::Node(id)) => self.move_server_into_partition_group(id),
+            (Overlay::Partition(_), OverlayInput::ClickServer(id)) => {
+                self.move_server_into_partition_group(id)
+            }
 
-            (Overlay::Link { .. }, OverlayInput::Node(id)) => self.confirm_link_prompt(id),
+            (Overlay::Link { .. }, OverlayInput::ClickServer(id)) => self.confirm_link_prompt(id),
 
-            (Overlay::Messages(list), OverlayInput::Choose(step)) => list.step(cluster, step),
-            (Overlay::Messages(_), OverlayInput::Node(id)) => self.toggle_message_server_filter(id),
-            (Overlay::Messages(_), OverlayInput::Row(row)) => self.handle_message_click(row),
+            (Overlay::Messages(list), OverlayInput::MoveSelection(step)) => list.step(cluster, step),
+            (Overlay::Messages(_), OverlayInput::ClickServer(id)) => self.toggle_message_server_filter(id),
+            (Overlay::Messages(_), OverlayInput::ClickRow(row)) => self.handle_message_click(row),
 
-            (Overlay::Sliders(slider), OverlayInput::Choose(step)) => {
+            (Overlay::Sliders(slider), OverlayInput::MoveSelection(step)) => {
                 *slider = slider.neighbour(step);
             }
 
-            (Overlay::Compare(_), OverlayInput::Choose(step)) => self.step_comparison(step),
+            (Overlay::Compare(_), OverlayInput::MoveSelection(step)) => self.step_comparison(step),
             (Overlay::Compare(_), OverlayInput::Confirm) => self.switch_to_compared_branch(),
 
             (
                 _,
-                OverlayInput::Choose(_)
-                | OverlayInput::Type(_)
-                | OverlayInput::Node(_)
-                | OverlayInput::Row(_)
+                OverlayInput::MoveSelection(_)
+                | OverlayInput::EditLine(_)
+                | OverlayInput::ClickServer(_)
+                | OverlayInput::ClickRow(_)
                 | OverlayInput::Confirm,
             ) => {}
         }
@@ -287,7 +297,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Confirms the overlay if the clicked row was selected already.
-    pub(super) fn confirm_second(&mut self, was_selected: bool) {
+    pub(super) fn confirm_on_second_click(&mut self, was_selected: bool) {
         if was_selected {
             self.handle_overlay_input(OverlayInput::Confirm);
         }
@@ -295,7 +305,7 @@ impl<W: Playable> App<W> {
 
     /// Completes the line in the palette with the highlighted candidate.
     pub(super) fn complete_palette_line(&mut self) {
-        self.with_palette(palette::fill_in);
+        self.with_palette(palette::complete_typed_line);
     }
 
     /// Calls `change` on the open palette, and returns its result. Returns `None` if no palette is
@@ -304,8 +314,8 @@ impl<W: Playable> App<W> {
         // Take the palette out of the view meanwhile, because the scope borrows all of `self`.
         match self.view.overlay.take() {
             Some(Overlay::Palette(mut palette)) => {
-                let result = change(&mut palette, &self.scope());
-                self.remark_in(&mut palette);
+                let result = change(&mut palette, &self.command_scope());
+                self.add_answer_hints(&mut palette);
                 self.view.overlay = Some(Overlay::Palette(palette));
                 Some(result)
             }
@@ -319,7 +329,7 @@ impl<W: Playable> App<W> {
     /// Handles `Enter` in the palette: parses its line, closes it, and dispatches the action. If
     /// the action is refused, the palette opens again.
     fn enter_palette(&mut self) {
-        let Some(Entered::Run(action)) = self.with_palette(palette::confirm) else {
+        let Some(Entered::Run(action)) = self.with_palette(palette::handle_enter) else {
             return;
         };
         let Some(Overlay::Palette(palette)) = self.view.overlay.take() else {
@@ -345,13 +355,13 @@ impl<W: Playable> App<W> {
         if palette.selected.is_some() {
             return CommandFeedback::default();
         }
-        let mut feedback = palette::answer_to(palette.input.value(), &self.scope());
+        let mut feedback = palette::prepare_command_feedback(palette.input.value(), &self.command_scope());
 
         // The advice after a refusal is to crash a server and restart it, which a task may forbid.
         let can_follow_advice =
             self.view.permits(CommandKind::Crash) && self.view.permits(CommandKind::Restart);
         if !can_follow_advice {
-            feedback.refused = None;
+            feedback.on_refusal = None;
         }
         feedback
     }
@@ -384,9 +394,9 @@ impl<W: Playable> App<W> {
     fn append_feedback_to_toast(&mut self, feedback: CommandFeedback) {
         let is_refused = self.view.toast.as_ref().is_some_and(|toast| toast.is_error);
         let sentence = if is_refused {
-            feedback.refused
+            feedback.on_refusal
         } else {
-            feedback.done
+            feedback.on_success
         };
         let Some(sentence) = sentence else {
             return;
@@ -398,7 +408,7 @@ impl<W: Playable> App<W> {
                 append_sentence(text, &sentence);
             }
         } else if self.view.overlay.is_none() {
-            self.tell(sentence);
+            self.show_notice(sentence);
         }
     }
 

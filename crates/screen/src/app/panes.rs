@@ -6,12 +6,12 @@ use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::Layout;
-use crate::state::prompt::missing_server;
+use crate::state::prompt::format_missing_server_error;
 use crate::state::view::{Pane, Selection, Tab};
 
 impl<W: Playable> App<W> {
     /// Selects a server, or shows an error if it doesn't exist.
-    pub(super) fn pick(&mut self, id: NodeId) {
+    pub(super) fn select_server(&mut self, id: NodeId) {
         if self.session.snapshot().node(id).is_some() {
             self.view.selection = Selection::Node(id);
         } else {
@@ -21,14 +21,14 @@ impl<W: Playable> App<W> {
 
     /// Shows e.g. `There is no S7. The servers are S1 to S5`.
     pub(super) fn show_missing_server_error(&mut self, id: NodeId) {
-        let error = missing_server(self.session.snapshot(), self.names(), id);
-        self.complain(error);
+        let error = format_missing_server_error(self.session.snapshot(), self.server_names(), id);
+        self.show_error(error);
     }
 
     /// Selects the previous or the next server in the order of the rows on the screen. Wraps around
     /// at both ends.
     pub(super) fn select_adjacent_server(&mut self, step: Step) {
-        let groups = self.scene().groups();
+        let groups = self.scene().partition_groups();
         let ids: Vec<NodeId> = groups.into_iter().flat_map(|group| group.servers).collect();
         let selected = self.view.selected(self.session.snapshot());
         let Some(index) = ids.iter().position(|id| Some(*id) == selected) else {
@@ -65,7 +65,7 @@ impl<W: Playable> App<W> {
 
     /// Handles `Esc`. Does the first of these that applies: closes the overlay, clears the story
     /// filter, ends the zoom, hides the notes, resets the selection, the tab and the scrolling.
-    pub(super) fn back(&mut self) {
+    pub(super) fn handle_escape(&mut self) {
         if self.view.overlay.is_some() {
             return self.close_overlay();
         }
@@ -115,15 +115,15 @@ impl<W: Playable> App<W> {
         }
 
         // A zoomed inspector needs no explicit selection.
-        if !self.has_inspector() {
+        if !self.is_inspector_visible() {
             self.view.selection = previous_selection;
             self.view.zoom = Some(Pane::Inspector);
         }
     }
 
     /// Returns true if the inspector is visible.
-    pub(super) fn has_inspector(&self) -> bool {
-        let layout = Layout::of_frame(self.area(), &self.frame());
+    pub(super) fn is_inspector_visible(&self) -> bool {
+        let layout = Layout::from_frame(self.screen_area(), &self.frame_input());
         layout.is_some_and(|layout| layout.inspector.is_some())
     }
 }

@@ -46,20 +46,20 @@ fn hit_to_explainable(hit: Hit) -> Option<Explainable> {
 impl<W: Playable> App<W> {
     /// True if the pointer is held down on something that can be dragged.
     pub fn is_dragging(&self) -> bool {
-        self.pressed.is_some()
+        self.drag_start.is_some()
     }
 
     /// Handles a press of the mouse button. The layers of the screen are tested from top to bottom.
-    pub(super) fn press(&mut self, place: Place) {
-        self.pressed = None;
+    pub(super) fn handle_mouse_press(&mut self, place: Place) {
+        self.drag_start = None;
         let position = Position::new(place.column, place.row);
 
         // While search results are shown, only they react to clicks.
-        if let Some(search) = self.search()
-            && !self.lists_commands()
+        if let Some(search) = self.active_search()
+            && !self.is_help_listing_commands()
         {
-            if let Some(row) = draw::search::result_at(search, self.area(), position) {
-                self.handle_overlay_input(OverlayInput::Row(row));
+            if let Some(row) = draw::search::result_at(search, self.screen_area(), position) {
+                self.handle_overlay_input(OverlayInput::ClickRow(row));
             }
             return;
         }
@@ -73,10 +73,10 @@ impl<W: Playable> App<W> {
         if let Some(action) = self.key_bar_action_at(position) {
             return self.dispatch_if_supported(action);
         }
-        if let Some(line) = draw::step_at(&self.frame(), self.area(), position) {
+        if let Some(line) = draw::cause_step_at(&self.frame_input(), self.screen_area(), position) {
             return self.explain_story_line(line);
         }
-        if let Some(row) = draw::row_at(&self.frame(), self.area(), position) {
+        if let Some(row) = draw::story_row_at(&self.frame_input(), self.screen_area(), position) {
             return self.explain_story_row(row);
         }
 
@@ -86,14 +86,14 @@ impl<W: Playable> App<W> {
                 self.handle_server_click(node, Explainable::Entry { node, index }, place);
             }
             Hit::Line(line) => self.explain_story_line(line),
-            Hit::Row(row) => self.handle_overlay_input(OverlayInput::Row(row)),
+            Hit::Row(row) => self.handle_overlay_input(OverlayInput::ClickRow(row)),
             Hit::Time(time) => {
-                self.pressed = Some(MousePressTarget::Time);
+                self.drag_start = Some(MousePressTarget::Time);
                 self.go_to_time(time);
             }
             Hit::Link(link) => self.handle_link_click(link),
             Hit::Slider(slider, value) => {
-                self.pressed = Some(MousePressTarget::Slider(slider));
+                self.drag_start = Some(MousePressTarget::Slider(slider));
                 self.handle_slider_click(slider, value);
             }
             Hit::Pane(_) | Hit::Nothing => {}
@@ -104,7 +104,7 @@ impl<W: Playable> App<W> {
     /// or the clicked entry of its log.
     fn handle_server_click(&mut self, id: NodeId, subject: Explainable, place: Place) {
         if self.view.course.is_some() {
-            return self.pick(id);
+            return self.select_server(id);
         }
 
         // A click closes the keyboard's cursor in the logs.
@@ -112,13 +112,13 @@ impl<W: Playable> App<W> {
             self.view.overlay = None;
         }
         if self.view.overlay.is_some() {
-            return self.handle_overlay_input(OverlayInput::Node(id));
+            return self.handle_overlay_input(OverlayInput::ClickServer(id));
         }
 
         // Only the release shows whether this is a second click or the start of a drag.
         let was_selected = self.view.selection == Selection::Node(id);
-        self.pick(id);
-        self.pressed = Some(MousePressTarget::Node {
+        self.select_server(id);
+        self.drag_start = Some(MousePressTarget::Node {
             id,
             press_place: place,
             subject_to_explain: was_selected.then_some(subject),
@@ -127,7 +127,7 @@ impl<W: Playable> App<W> {
 
     /// Moves a slider or moves through time, depending on where the drag began.
     pub(super) fn handle_mouse_drag(&mut self, place: Place) {
-        match self.pressed {
+        match self.drag_start {
             Some(MousePressTarget::Slider(pressed_slider)) => {
                 if let Hit::Slider(slider, value) = self.hit_test(place)
                     && slider == pressed_slider
@@ -136,7 +136,7 @@ impl<W: Playable> App<W> {
                 }
             }
             Some(MousePressTarget::Time) => {
-                let Some(layout) = Layout::of_frame(self.area(), &self.frame()) else {
+                let Some(layout) = Layout::from_frame(self.screen_area(), &self.frame_input()) else {
                     return;
                 };
 
@@ -152,12 +152,12 @@ impl<W: Playable> App<W> {
 
     /// Handles the release of the mouse button. A second click on a server or an entry explains it,
     /// and a drag to another server cuts or restores their link.
-    pub(super) fn release(&mut self, place: Place) {
+    pub(super) fn handle_mouse_release(&mut self, place: Place) {
         let Some(MousePressTarget::Node {
             id: from,
             press_place,
             subject_to_explain,
-        }) = self.pressed.take()
+        }) = self.drag_start.take()
         else {
             return;
         };
@@ -185,7 +185,7 @@ impl<W: Playable> App<W> {
     /// Moves the selection of the open overlay, or else scrolls the pane under the mouse.
     pub(super) fn handle_mouse_wheel(&mut self, place: Place, step: Step) {
         if self.view.overlay.is_some() {
-            return self.handle_overlay_input(OverlayInput::Choose(step));
+            return self.handle_overlay_input(OverlayInput::MoveSelection(step));
         }
 
         match self.hit_test(place) {
@@ -199,17 +199,18 @@ impl<W: Playable> App<W> {
     /// Scrolls the Story. `story_scroll` is the last visible line, or `None` to follow the newest.
     fn scroll_story(&mut self, step: Step) {
         const ROWS_PER_STEP: usize = 3;
-        let Some(visible_lines) = draw::visible_lines(&self.frame(), self.area()) else {
+        let Some(visible_lines) = draw::visible_story_lines(&self.frame_input(), self.screen_area()) else {
             return;
         };
         let story = self.session.story();
-        let last_visible_row = story.row_at(visible_lines.end - 1);
+        let last_visible_row = story.row_of_line(visible_lines.end - 1);
 
         match step {
             Step::Back => {
-                let is_at_top = story.row_at(visible_lines.start) == 0;
+                let is_at_top = story.row_of_line(visible_lines.start) == 0;
                 if !is_at_top {
-                    self.view.story_scroll = story.line_at(last_visible_row.saturating_sub(ROWS_PER_STEP));
+                    self.view.story_scroll =
+                        story.first_line_of_row(last_visible_row.saturating_sub(ROWS_PER_STEP));
                 }
             }
             Step::Forward => {
@@ -217,7 +218,7 @@ impl<W: Playable> App<W> {
                 // already.
                 let newest_row = story.row_count().saturating_sub(1);
                 self.view.story_scroll = (last_visible_row + ROWS_PER_STEP..newest_row)
-                    .filter_map(|row| story.line_at(row))
+                    .filter_map(|row| story.first_line_of_row(row))
                     .find(|line| *line >= visible_lines.end);
             }
         }
@@ -236,7 +237,9 @@ impl<W: Playable> App<W> {
     /// newest.
     fn scroll_disk(&mut self, step: Step) {
         const RECORDS_PER_STEP: u64 = 3;
-        let Some((first_visible, last_visible)) = draw::visible_writes(&self.frame(), self.area()) else {
+        let Some((first_visible, last_visible)) =
+            draw::visible_disk_records(&self.frame_input(), self.screen_area())
+        else {
             return;
         };
         let Some(records) = self.session.disk() else {
@@ -265,7 +268,7 @@ impl<W: Playable> App<W> {
     /// Scrolls the logs. `log_scroll` is the first visible index, or `None` to follow their end.
     fn scroll_logs(&mut self, step: Step) {
         const ENTRIES_PER_STEP: u64 = 3;
-        let Some(visible) = draw::visible_indices(&self.frame(), self.area()) else {
+        let Some(visible) = draw::visible_log_indices(&self.frame_input(), self.screen_area()) else {
             return;
         };
         let nodes = self.session.snapshot().nodes.iter();
@@ -283,8 +286,8 @@ impl<W: Playable> App<W> {
 
     /// Returns the action of the key bar's hint at this position.
     fn key_bar_action_at(&self, position: Position) -> Option<Action> {
-        let hints = self.bar(self.size.width);
-        let key_name = draw::key_in(&self.frame(), &hints, self.area(), position)?;
+        let hints = self.key_bar_hints(self.size.width);
+        let key_name = draw::find_clicked_key(&self.frame_input(), &hints, self.screen_area(), position)?;
 
         let key = keymap::parse_key(&key_name).ok()?;
         keymap::action(self.mode(), key.press()?)
@@ -292,6 +295,10 @@ impl<W: Playable> App<W> {
 
     /// Returns what is drawn at this cell of the screen.
     fn hit_test(&self, place: Place) -> Hit {
-        draw::hit_in(&self.frame(), self.area(), Position::new(place.column, place.row))
+        draw::hit_test_screen(
+            &self.frame_input(),
+            self.screen_area(),
+            Position::new(place.column, place.row),
+        )
     }
 }

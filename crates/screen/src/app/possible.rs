@@ -35,28 +35,28 @@ struct SearchOutcome {
 
 impl<W: Playable> App<W> {
     /// Shows a warning if Raft can't reach the state that was opened.
-    pub(super) fn warn_of_start(&mut self) {
+    pub(super) fn warn_if_start_is_unreachable(&mut self) {
         if !self.session.has_impossible_start() {
             return;
         }
 
         if let Some(reason) = possible::objection(self.session.snapshot()) {
-            self.show_unreachable_verdict(&self.names().replace_usual_names(&reason));
+            self.show_unreachable_verdict(&self.server_names().replace_usual_names(&reason));
         }
     }
 
     /// Opens a cluster with the logs that the user has typed.
     pub(super) fn open_typed_logs(&mut self, state: State) {
         match self.open(Opening::Logs(state, None)) {
-            Ok(()) => self.session.note_work(),
-            Err(error) => self.complain(error),
+            Ok(()) => self.session.count_user_action(),
+            Err(error) => self.show_error(error),
         }
     }
 
     /// True if the cluster is nothing but typed logs: it has no commands, branches or bookmarks.
     pub(super) fn is_editing_logs(&self) -> bool {
         let journey = self.session.journey();
-        let (_, _, end_of_branch) = self.session.extent();
+        let (_, _, end_of_branch) = self.session.position_and_branch_end();
         let is_untouched =
             end_of_branch.commands == 0 && journey.branches.is_empty() && journey.bookmarks.is_empty();
         is_untouched && self.has_typed_logs()
@@ -74,9 +74,9 @@ impl<W: Playable> App<W> {
     }
 
     /// Runs a short search, and tells the user whether Raft can reach the typed logs.
-    pub(super) fn judge(&mut self, state: &State) {
+    pub(super) fn show_reachability_verdict(&mut self, state: &State) {
         // The answer must use the names on the screen, which are not always the typed ones.
-        let unnamed_state = typed::without_names(state.clone());
+        let unnamed_state = typed::without_custom_names(state.clone());
         let mut may_search_longer = || false;
         let Ok(answer) = possible::ask_of_logs(&unnamed_state, Question::Occurs, &mut may_search_longer)
         else {
@@ -86,25 +86,25 @@ impl<W: Playable> App<W> {
         let remarks = self.format_state_remarks(state);
         match answer.answer {
             Verdict::Yes => {
-                self.tell_keys(
+                self.show_notice_with_keys(
                     format!("This state is possible.{remarks} :possible shows how, and e edits it"),
                     format!("This state is possible.{remarks}"),
                 );
                 self.store_verdict("This state is possible.", remarks.trim_start());
             }
-            Verdict::Never if typed::is_part_of_a_cluster(&unnamed_state) => {
+            Verdict::Never if typed::can_occur_in_larger_cluster(&unnamed_state) => {
                 const HEADLINE: &str = "These logs occur only in a larger cluster.";
                 let advice = format!("`/ ?` adds a server.{remarks}");
-                self.tell(format!("{HEADLINE} {advice}"));
+                self.show_notice(format!("{HEADLINE} {advice}"));
                 self.store_verdict(HEADLINE, &advice);
             }
             Verdict::Never => {
-                let reason = self.names().replace_usual_names(&answer.reason);
+                let reason = self.server_names().replace_usual_names(&answer.reason);
                 self.show_unreachable_verdict(&format!("{reason}{remarks}"));
             }
             _ => {
                 let text = "A short search found no run that leads to this state, and no reason against one";
-                self.tell(text);
+                self.show_notice(text);
                 self.store_verdict(text, "");
             }
         }
@@ -112,13 +112,13 @@ impl<W: Playable> App<W> {
 
     /// Returns the remarks on typed logs, each after a space, e.g. ` The key 1 picks S0.`
     fn format_state_remarks(&self, state: &State) -> String {
-        let mut remarks = typed::remarks_on(state);
-        if let Some(legend) = typed::screen_legend(state) {
+        let mut remarks = typed::list_parser_remarks(state);
+        if let Some(legend) = typed::describe_filled_logs(state) {
             remarks.push(legend);
         }
 
         // The keys count servers from 1, even if their names count from 0.
-        if let Some(first_name) = self.names().custom_name(NodeId::new(1))
+        if let Some(first_name) = self.server_names().custom_name(NodeId::new(1))
             && first_name.ends_with('0')
         {
             remarks.push(format!("The key 1 picks {first_name}."));
@@ -130,7 +130,8 @@ impl<W: Playable> App<W> {
     /// Shows an error that Raft can't reach the current state. It stays until the user acts.
     fn show_unreachable_verdict(&mut self, reason: &str) {
         const HEADLINE: &str = "Raft can't reach this state.";
-        self.cx().doubt(format!("{HEADLINE} {reason}"));
+        self.activity_context()
+            .show_lasting_error(format!("{HEADLINE} {reason}"));
         self.store_verdict(HEADLINE, reason);
     }
 
@@ -151,9 +152,9 @@ impl<W: Playable> App<W> {
         let selected = self.view.selected(self.session.snapshot());
         let new_cursor = match self.try_edit_logs(edit, selected, cursor) {
             Ok(new_cursor) => new_cursor,
-            Err(error) => return self.complain(error),
+            Err(error) => return self.show_error(error),
         };
-        self.session.note_work();
+        self.session.count_user_action();
 
         // The edit has opened a new cluster, which has reset the selection and closed the cursor.
         self.view.selection = selected.map_or(Selection::Leader, Selection::Node);
@@ -167,7 +168,7 @@ impl<W: Playable> App<W> {
         server_id: Option<NodeId>,
         cursor: Option<LogIndex>,
     ) -> Result<Option<LogIndex>, String> {
-        self.activity.check_may_ask(&self.view)?;
+        self.activity.check_may_ask_possibility(&self.view)?;
         let mut state = possible::plain_state(self.session.snapshot()).map_err(
             |_| "Only logs without snapshots, changes of the members and broken rules can be edited",
         )?;
@@ -198,7 +199,7 @@ impl<W: Playable> App<W> {
 
     /// Opens the cluster again with one server changed. `state` describes the result.
     fn reopen_with_edited_server(&mut self, server: &EditedServer, state: State) -> Result<(), String> {
-        let current_run = self.files.get_mut().current_run(self.session.world_mut());
+        let current_run = self.files.get_mut().capture_run(self.session.world_mut());
         let current_run = current_run.ok_or("The logs of your own programs can't be edited")?;
         let mut save =
             edited(&current_run.save, server, self.machine_vtable()).map_err(|error| error.to_string())?;
@@ -208,11 +209,11 @@ impl<W: Playable> App<W> {
         let navigation_kind = self.is_editing_logs().then_some(NavigationKind::NextEdit);
         let previous_notes = self.view.notes.clone();
         let has_labels = self.session.story().labels().is_some();
-        self.replace(
+        self.replace_cluster(
             |files| {
-                let labels = has_labels.then(|| typed::labels_of(&state));
-                let cluster = files.open(ClusterSource::state(save, labels))?;
-                Ok(ResolvedOpenRequest::plain(cluster, Opening::Logs(state, None)))
+                let labels = has_labels.then(|| typed::table_labels_of(&state));
+                let cluster = files.open_cluster(ClusterSource::from_state(save, labels))?;
+                Ok(ResolvedOpenRequest::for_play(cluster, Opening::Logs(state, None)))
             },
             navigation_kind,
         )?;
@@ -240,12 +241,13 @@ impl<W: Playable> App<W> {
         });
 
         match (outcome, entry) {
-            (Outcome::Leads, _) => self.ask_possible(Question::LeadsNext(node.id)),
-            (Outcome::Lost, Some(entry)) => self.ask_possible(Question::Lost(entry)),
-            (Outcome::Committed, Some(entry)) => self.ask_possible(Question::Committed(entry)),
+            (Outcome::Leads, _) => self.answer_possibility_question(Question::LeadsNext(node.id)),
+            (Outcome::Lost, Some(entry)) => self.answer_possibility_question(Question::Lost(entry)),
+            (Outcome::Committed, Some(entry)) => self.answer_possibility_question(Question::Committed(entry)),
             (Outcome::Lost | Outcome::Committed, None) => {
-                self.complain("Select an entry with ← and → first");
-                self.cx().reword_for_buttons("Click an entry first".to_owned());
+                self.show_error("Select an entry with ← and → first");
+                self.activity_context()
+                    .set_toast_text_for_buttons("Click an entry first".to_owned());
             }
         }
     }
@@ -254,14 +256,14 @@ impl<W: Playable> App<W> {
     /// names.
     pub(super) fn answer_typed_question(&mut self, text: &str) {
         let labelled_state = self.apply_current_labels(State::default());
-        match typed::asked_of(&labelled_state, text) {
-            Ok(parsed) => self.search_and_show_answer(parsed.question, parsed.remark()),
-            Err(error) => self.complain(error),
+        match typed::parse_question_about(&labelled_state, text) {
+            Ok(parsed) => self.search_and_show_answer(parsed.question, parsed.fallback_notice()),
+            Err(error) => self.show_error(error),
         }
     }
 
     /// Answers a "Can this happen?" question about the current cluster.
-    pub(super) fn ask_possible(&mut self, question: Question) {
+    pub(super) fn answer_possibility_question(&mut self, question: Question) {
         self.search_and_show_answer(question, None);
     }
 
@@ -269,7 +271,7 @@ impl<W: Playable> App<W> {
     /// question. If there is a `remark`, it is shown in place of the question.
     fn search_and_show_answer(&mut self, question: Question, remark: Option<&str>) {
         // Opening the run can replace the cluster, and its server names with it.
-        let names = self.names().clone();
+        let names = self.server_names().clone();
         let heading = match remark {
             Some(remark) => remark.to_owned(),
             None => names.replace_usual_names(&question.sentence()),
@@ -277,16 +279,16 @@ impl<W: Playable> App<W> {
 
         let SearchOutcome { answer, can_branch } = match self.search_for_answer(question) {
             Ok(outcome) => outcome,
-            Err(error) => return self.complain(error),
+            Err(error) => return self.show_error(error),
         };
         let result = self.open_answer_run(&answer, question, can_branch);
         if let Err(error) = result {
-            return self.complain(error);
+            return self.show_error(error);
         }
 
         // A survey has several lines, so a terminal shows it in a window.
         if answer.is_survey() && self.view.host == Host::Terminal {
-            self.windows.why.clear_arrival();
+            self.windows.why.clear_arrival_preview();
             self.view.overlay = Some(Overlay::Because(Box::new(Because {
                 thing: heading,
                 cause: Cause::Untold(names.replace_usual_names(&answer.sentence())),
@@ -302,14 +304,17 @@ impl<W: Playable> App<W> {
         let mut key_hint = String::new();
         let mut button_hint = "";
         if answer.run.is_some() {
-            key_hint = format!(" {} plays the run", self.toast_state.way_to("notes on"));
+            key_hint = format!(
+                " {} plays the run",
+                self.toast_state.key_or_command_for("notes on")
+            );
             button_hint = " ▶ plays the run.";
         }
 
         let answer_line = names.replace_usual_names(&answer.sentence()).replace('\n', " ");
         let text = format!("{heading} {answer_line}");
-        self.tell_keys(format!("{text}{key_hint}"), format!("{text}{button_hint}"));
-        self.cx().prolong();
+        self.show_notice_with_keys(format!("{text}{key_hint}"), format!("{text}{button_hint}"));
+        self.activity_context().prolong_toast();
 
         let (verdict, reason) = answer.headline();
         let headline = format!("{heading} {}", names.replace_usual_names(&verdict));
@@ -320,15 +325,15 @@ impl<W: Playable> App<W> {
     /// Searches until the question is answered, the user stops the search, or a web page runs out
     /// of time.
     fn search_for_answer(&mut self, question: Question) -> Result<SearchOutcome, String> {
-        self.activity.check_may_ask(&self.view)?;
-        let run = self.files.get_mut().current_run(self.session.world_mut());
+        self.activity.check_may_ask_possibility(&self.view)?;
+        let run = self.files.get_mut().capture_run(self.session.world_mut());
         let save = run.ok_or("This can't be asked about your own programs")?.save;
 
         let time_limit = match self.view.host {
-            Host::Page => Some(self.session.time_limit(PAGE_SEARCH_LIMIT)),
+            Host::Page => Some(self.session.start_wall_time_limit(PAGE_SEARCH_LIMIT)),
             Host::Terminal => None,
         };
-        let mut work = self.session.begin_work("searching");
+        let mut work = self.session.start_progress_tracker("searching");
         let mut may_continue = || {
             let is_still_wanted = work.goes_on(VirtualTime::default());
             is_still_wanted && time_limit.as_ref().is_none_or(|has_time_left| has_time_left())
@@ -348,7 +353,7 @@ impl<W: Playable> App<W> {
         question: Question,
         can_branch: bool,
     ) -> Result<(), String> {
-        let Some(save) = typed::scene_of(answer, question, self.session.story().names()) else {
+        let Some(save) = typed::answer_to_scene(answer, question, self.session.story().names()) else {
             return Ok(());
         };
 
@@ -358,8 +363,8 @@ impl<W: Playable> App<W> {
             if has_branched {
                 self.view.overlay = None;
                 self.view.pace = Pace::Paused;
-                if let (UserActivity::Free(free_play), mut cx) = self.parts() {
-                    free_play.explain_branch(&mut cx, save.notes);
+                if let (UserActivity::Free(free_play), mut cx) = self.activity_and_context() {
+                    free_play.attach_answer_notes_to_branch(&mut cx, save.notes);
                 }
                 return Ok(());
             }
@@ -376,11 +381,11 @@ impl<W: Playable> App<W> {
             free_play.is_answer = true;
         }
 
-        self.openings.address = question_opening
-            .map(|opening| opening.address())
+        self.navigation_history.address = question_opening
+            .map(|opening| opening.to_url_params())
             .unwrap_or_default();
-        if let Some(navigation) = &mut self.openings.navigation {
-            navigation.address.clone_from(&self.openings.address);
+        if let Some(navigation) = &mut self.navigation_history.pending_navigation {
+            navigation.address.clone_from(&self.navigation_history.address);
         }
         Ok(())
     }
@@ -389,7 +394,7 @@ impl<W: Playable> App<W> {
     fn set_lecture_aside(&mut self) {
         if let UserActivity::Lecture(lecture) = &self.activity {
             let mut free_play = Box::<FreePlay>::default();
-            free_play.lecture = Some(lecture.set_aside());
+            free_play.lecture = Some(lecture.clone_for_resuming());
             self.activity = UserActivity::Free(free_play);
         }
     }

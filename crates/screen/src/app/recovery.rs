@@ -33,7 +33,7 @@ impl<W: Playable> App<W> {
             self.view.notes.is_answered = past.is_answered;
         }
 
-        match self.files.get().begin_past(&past) {
+        match self.files.get().create_cluster_at_start_of_past(&past) {
             Ok(mut initial_world) => {
                 label(&mut initial_world, self.session.story().labels().cloned());
                 self.recovery = Some(Box::new(SessionHistoryRecovery::new(initial_world, past, pose)));
@@ -43,21 +43,21 @@ impl<W: Playable> App<W> {
     }
 
     /// Advances any running recovery for the time that is available between two frames.
-    pub(super) fn recover_for_a_frame(&mut self) {
+    pub(super) fn advance_recovery_for_frame(&mut self) {
         self.advance_recovery(TIME_LIMIT_PER_FRAME);
     }
 
     /// Blocks until the whole past is recovered. If the user cancels, continues without the past.
     pub(super) fn finish_recovery(&mut self) {
-        let mut work = self.session.begin_work("recovering the past");
+        let mut work = self.session.start_progress_tracker("recovering the past");
         while self.recovery.is_some() {
             let is_cancelled = !work.goes_on(VirtualTime::default());
             if is_cancelled {
                 return self.cancel_recovery();
             }
 
-            self.recover_for_a_frame();
-            self.drop_progress();
+            self.advance_recovery_for_frame();
+            self.clear_recovery_progress_toast();
         }
     }
 
@@ -68,7 +68,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Removes the toast with the progress of the recovery, as the next frame would.
-    pub(super) fn drop_progress(&mut self) {
+    pub(super) fn clear_recovery_progress_toast(&mut self) {
         // The progress toast is created with no time left.
         if self.toast_state.time_left.is_zero() {
             self.view.toast = None;
@@ -77,7 +77,7 @@ impl<W: Playable> App<W> {
 
     /// Waits briefly for the recovery if `action` needs the past. Returns true if the action can be
     /// executed now. `Esc` cancels the recovery instead.
-    pub(super) fn recover_before(&mut self, action: &Action) -> bool {
+    pub(super) fn wait_for_recovery_before_action(&mut self, action: &Action) -> bool {
         if self.recovery.is_none() {
             return true;
         }
@@ -94,19 +94,19 @@ impl<W: Playable> App<W> {
             | Action::Pick(_)
             | Action::NextTab => true,
             Action::TurnNotes(_) if !self.activity.is_scripted() => true,
-            Action::Undo if self.can_return() => true,
+            Action::Undo if self.should_undo_return_to_previous_screen() => true,
 
             Action::Back => {
                 self.cancel_recovery();
                 false
             }
-            _ => self.recover_past(),
+            _ => self.try_finish_recovery(),
         }
     }
 
     /// Advances any running recovery for as long as an action may wait. Returns true if no recovery
     /// is running afterwards.
-    pub(super) fn recover_past(&mut self) -> bool {
+    pub(super) fn try_finish_recovery(&mut self) -> bool {
         self.advance_recovery(TIME_LIMIT_PER_ACTION);
         self.recovery.is_none()
     }
@@ -117,13 +117,13 @@ impl<W: Playable> App<W> {
             return;
         };
 
-        let is_complete = match recovery.advance(self.session.time_limit(time_limit)) {
+        let is_complete = match recovery.continue_replay(self.session.start_wall_time_limit(time_limit)) {
             Ok(is_complete) => is_complete,
             Err(reason) => return self.end_recovery(Err(reason)),
         };
 
         if is_complete {
-            let recovery_result = recovery.finish(&mut self.session);
+            let recovery_result = recovery.replace_stored_session(&mut self.session);
             self.end_recovery(recovery_result);
         } else {
             self.show_recovery_progress(&recovery);
@@ -146,7 +146,7 @@ impl<W: Playable> App<W> {
     /// Adopts the recovered past. After a failure, pauses at the stored state and says why.
     fn end_recovery(&mut self, recovery_result: Result<Past, String>) {
         // Check for a task first, because a task is dropped together with its past.
-        let had_task = self.files.get().ends_at().is_some();
+        let had_task = self.files.get().task_end_time().is_some();
         let has_failed = recovery_result.is_err();
 
         self.files.get_mut().adopt_past(recovery_result.as_ref().ok());
@@ -155,8 +155,8 @@ impl<W: Playable> App<W> {
         }
 
         // Refresh everything that depends on the task or on the past.
-        self.view.permitted = self.files.get().permitted();
-        self.session.end_at(self.files.get().ends_at());
+        self.view.permitted = self.files.get().permitted_command_kinds();
+        self.session.end_at(self.files.get().task_end_time());
         self.view.violation = self.session.violation();
         self.refresh_view();
         if has_failed {
@@ -164,14 +164,14 @@ impl<W: Playable> App<W> {
         }
 
         // The recovery itself must not count as a change that needs an automatic save.
-        if self.session.work_done() == 0 {
-            let saved_version = self.autosave.saver.continues;
-            self.cx().begin_keeping(saved_version);
+        if self.session.user_action_count() == 0 {
+            let saved_version = self.autosave.saver.continued_version;
+            self.activity_context().reset_autosave(saved_version);
         }
 
         if let Err(reason) = recovery_result {
             let task_suffix = if had_task { " or task" } else { "" };
-            self.cx().doubt(format!(
+            self.activity_context().show_lasting_error(format!(
                 "This is the stored state without its past{task_suffix}, because {reason}"
             ));
         }
@@ -180,7 +180,7 @@ impl<W: Playable> App<W> {
     /// Turns a run whose past could not be recovered into free play that belongs to no save.
     fn detach_from_save_and_task(&mut self) {
         // The save still has the past that this run lacks, so the run must not replace the save.
-        self.autosave.saver.continues = None;
+        self.autosave.saver.continued_version = None;
         if let Some(named_save) = &mut self.autosave.user_named_save {
             named_save.stamp = None;
         }
@@ -214,12 +214,12 @@ impl<W: Playable> App<W> {
     pub(super) fn warn_if_replay_differs(&mut self, script: &Script) {
         match script.expected() {
             Some(expected_state) if expected_state != Fingerprint::of(self.session.snapshot()) => {
-                self.cx().doubt(
+                self.activity_context().show_lasting_error(
                     "This is not the recorded run: here its commands lead to another state".to_owned(),
                 );
             }
             None if script.is_of_other_simulator() => {
-                self.cx().doubt(
+                self.activity_context().show_lasting_error(
                     "Another version recorded these commands, so this run can differ from that one"
                         .to_owned(),
                 );

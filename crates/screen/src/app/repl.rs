@@ -8,7 +8,7 @@ mod topic;
 
 use std::time::Duration;
 
-use raft_play_files::__private::language::spell_request_at;
+use raft_play_files::__private::language::format_request_to_server;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::Command;
 
@@ -105,34 +105,34 @@ impl<'a, W: Playable> Repl<'a, W> {
 
     /// Postpones the next automatic save, because more lines probably follow at once. Otherwise, a
     /// long piped script would spend its time on saves.
-    pub(crate) fn expect_more_lines(&mut self) {
-        self.runner.app.autosave.saver.postpone();
+    pub(crate) fn postpone_autosave(&mut self) {
+        self.runner.app.autosave.saver.postpone_save();
     }
 
     /// Describes what a line would do, or returns `None` if that is obvious from the line itself.
-    pub(crate) fn preview(&self, line: &str) -> Option<String> {
-        palette::preview_surprise(line, &self.runner.app.scope())
+    pub(crate) fn preview_line(&self, line: &str) -> Option<String> {
+        palette::preview_surprising_line(line, &self.runner.app.command_scope())
     }
 
     /// Ends a piped script: lets its last command take effect, and returns the remaining output.
     pub fn end(&mut self) -> ReplReply {
-        self.runner.end_script();
+        self.runner.complete_pending_commands();
         self.finish_reply(Ok(()))
     }
 
     /// Advances the wall clock, so that automatic saves happen. Warnings come with the next reply.
     pub fn tick(&mut self, elapsed: Duration) {
         // Collect the toast before the tick, which could replace it, and any new one afterwards.
-        self.runner.collect();
+        self.runner.collect_toasts();
         self.runner.app.tick(elapsed);
-        self.runner.collect();
+        self.runner.collect_toasts();
     }
 
     /// Returns the completions of a partly typed line, e.g. `open last` for `open la`.
-    pub fn continuations(&self, partial_line: &str) -> Vec<String> {
+    pub fn complete_line(&self, partial_line: &str) -> Vec<String> {
         let app = &*self.runner.app;
         let Some((verb @ ("open" | "load"), name_prefix)) = partial_line.split_once(' ') else {
-            return palette::continuations(partial_line, &app.scope());
+            return palette::list_prompt_completions(partial_line, &app.command_scope());
         };
 
         let matching_saves = app
@@ -158,13 +158,13 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// Parses and executes a line, and adds its output to the reply.
     fn execute_line(&mut self, line: &str) -> Result<(), LineError> {
         let refused_save_name = self.refused_save_name.take();
-        let Some(parsed) = self.runner.read(line)? else {
+        let Some(parsed) = self.runner.parse_line(line)? else {
             return Ok(());
         };
 
         // Listing the contents of the state machines is slow, so skip it if the reply needs none.
         let omits_contents = !self.may_need_machine_contents(&parsed.intent);
-        self.runner.app.session.omit_contents(omits_contents);
+        self.runner.app.session.set_omits_machine_contents(omits_contents);
 
         // During `--do`, let the earlier lines take effect before the cluster is printed or saved.
         let reply_kind = ReplReplyKind::from_intent(&parsed.intent);
@@ -196,7 +196,10 @@ impl<'a, W: Playable> Repl<'a, W> {
                 ));
             }
             ReplReplyKind::Incomplete => {
-                let problem = palette::missing_argument(parsed.line.name, &self.runner.scope());
+                let problem = palette::format_missing_argument_error(
+                    parsed.canonical_line.name,
+                    &self.runner.command_scope(),
+                );
                 return Err(LineError::new(&parsed.text, problem));
             }
         }
@@ -216,30 +219,32 @@ impl<'a, W: Playable> Repl<'a, W> {
     }
 
     fn print_text(&mut self, text: &str) {
-        self.reply.printout.say(text);
+        self.reply.printout.push_text(text);
     }
 
     /// Executes a line that changes the run or a file, and prints its effects.
     fn execute_change(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
         // The closing remark describes the cluster as it is before the command.
-        let feedback = palette::answer_to(&parsed.text, &self.runner.scope());
-        let closing_remark = feedback.done.or_else(|| self.format_old_leader_hint(parsed));
-        let cluster_number_before = self.runner.position().opening;
+        let feedback = palette::prepare_command_feedback(&parsed.text, &self.runner.command_scope());
+        let closing_remark = feedback
+            .on_success
+            .or_else(|| self.format_old_leader_hint(parsed));
+        let cluster_number_before = self.runner.run_position().cluster_number;
         let command_count_before = self.runner.app.session.commands().len();
 
         self.runner
-            .execute(parsed)
+            .execute_line(parsed)
             .map_err(|error| self.suggest_running_server(parsed, error))?;
 
         // A note would play over many frames. Turning a second time skips to its end.
         let turns_notes = matches!(parsed.intent, PaletteIntent::Action(Action::TurnNotes(_)));
         if turns_notes && self.runner.app.view.pace == Pace::Running {
             self.runner.app.turn_notes(Step::Forward);
-            self.runner.follow();
+            self.runner.refresh_and_collect_toasts();
         }
         self.runner.app.view.pace = Pace::Paused;
 
-        let has_opened_cluster = self.runner.position().opening != cluster_number_before;
+        let has_opened_cluster = self.runner.run_position().cluster_number != cluster_number_before;
         if has_opened_cluster {
             self.print_updates();
         }
@@ -298,11 +303,12 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// A request that finds no leader ends a piped script. A request that names a server does not,
     /// because only that server refuses it.
     fn suggest_running_server(&self, parsed: &ParsedLine, error: LineError) -> LineError {
-        let scope = self.runner.scope();
-        if self.runner.app.toast_state.misses_leader
+        let scope = self.runner.command_scope();
+        if self.runner.app.toast_state.reports_missing_leader
             && let PaletteIntent::Action(Action::Do(request)) = &parsed.intent
             && let Some(server) = scope.cluster.nodes.iter().find(|node| node.is_up())
-            && let Some(suggested_line) = spell_request_at(request, server.id, &scope.context())
+            && let Some(suggested_line) =
+                format_request_to_server(request, server.id, &scope.to_parse_context())
         {
             let problem = error.problem.trim_end_matches('.');
             let server_name = scope.names.of(server.id);
@@ -324,11 +330,11 @@ impl<'a, W: Playable> Repl<'a, W> {
         };
 
         // The leaders are sorted newest first.
-        let scope = self.runner.scope();
+        let scope = self.runner.command_scope();
         let old_leader = scope.cluster.leaders().get(1)?.id;
         Some(format!(
             "That went to the newest leader. `write {} {command}` asks {}",
-            scope.context().argument(old_leader),
+            scope.to_parse_context().format_node_argument(old_leader),
             scope.names.of(old_leader)
         ))
     }
@@ -341,13 +347,13 @@ impl<'a, W: Playable> Repl<'a, W> {
         }
 
         let app = &*self.runner.app;
-        let (_, _, branch_end) = app.session.extent();
+        let (_, _, branch_end) = app.session.position_and_branch_end();
         let is_new_cluster =
             branch_end.at.nanos() == 0 && app.view.notes.steps.is_empty() && !app.scene().is_about_logs();
         let needs_first_election = has_opened_cluster && is_new_cluster;
 
-        if self.runner.is_unsettled() || needs_first_election {
-            self.runner.run();
+        if self.runner.has_unsettled_commands() || needs_first_election {
+            self.runner.run_until_settled();
         }
     }
 
@@ -363,7 +369,7 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         // The prompt has no frames, so the runner advances the time instead of the view.
         self.runner.app.view.pace = Pace::Paused;
-        self.runner.run();
+        self.runner.run_until_settled();
         self.print_current_situation();
     }
 
@@ -371,15 +377,15 @@ impl<'a, W: Playable> Repl<'a, W> {
     fn execute_time_travel(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
         self.print_updates();
         let story_line_before = self.runner.app.session.here();
-        let was_mirrored = self.runner.app.session.is_mirrored();
+        let was_mirrored = self.runner.app.session.is_mirrored_to_data_folder();
 
-        self.runner.execute(parsed)?;
+        self.runner.execute_line(parsed)?;
         self.finish_running_to_next_event();
 
         let app = &mut *self.runner.app;
-        let has_stopped_mirroring = was_mirrored && !app.session.is_mirrored();
-        if app.openings.is_in_data_folder && has_stopped_mirroring {
-            app.tell("Your data folder keeps the later state, until you give a command here");
+        let has_stopped_mirroring = was_mirrored && !app.session.is_mirrored_to_data_folder();
+        if app.navigation_history.is_in_data_folder && has_stopped_mirroring {
+            app.show_notice("Your data folder keeps the later state, until you give a command here");
         }
 
         // Don't print the rows of the Story that were jumped over.
@@ -395,7 +401,7 @@ impl<'a, W: Playable> Repl<'a, W> {
             && let Some(story_line) = self.runner.app.session.here()
             && Some(story_line) != story_line_before
         {
-            story::event(&input, story_line, &mut self.reply.printout);
+            story::print_event(&input, story_line, &mut self.reply.printout);
         } else {
             self.print_updates();
             self.print_current_situation();
@@ -407,15 +413,15 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// and pauses. Gives up if the search takes too long, or if the user cancels it.
     fn finish_running_to_next_event(&mut self) {
         let app = &mut *self.runner.app;
-        let mut has_time_left = app.session.patience();
+        let mut has_time_left = app.session.start_wait_timer();
         while app.view.pace == Pace::ToNextLine && has_time_left() {
             let tick_outcome = app.let_time_run(Session::finish_line);
-            app.after(tick_outcome);
-            app.tell_of_branch();
+            app.handle_tick_result(tick_outcome);
+            app.announce_new_branch();
         }
 
         app.view.pace = Pace::Paused;
-        self.runner.follow();
+        self.runner.refresh_and_collect_toasts();
     }
 
     /// Saves the cluster, and waits until the file is written.
@@ -430,7 +436,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         } else {
             Overwrite::No
         };
-        app.save(name, overwrite);
+        app.save_cluster_as(name, overwrite);
         app.wait_for_background_save(Duration::MAX);
 
         // The prompt can't show the dialog that asks whether to overwrite, so report an error.
@@ -439,13 +445,13 @@ impl<'a, W: Playable> Repl<'a, W> {
             && let Some(path) = dialog.overwrite
         {
             self.refused_save_name = Some(name.to_owned());
-            app.complain(format!(
+            app.show_error(format!(
                 "{path} exists. Choose another name, or delete it. At a terminal, you can repeat the line"
             ));
         }
 
         let error_toast = app.view.toast.take_if(|toast| toast.is_error);
-        self.runner.collect();
+        self.runner.collect_toasts();
         match error_toast {
             Some(toast) => Err(LineError::new(&parsed.text, toast.text)),
             None => Ok(()),
@@ -454,15 +460,15 @@ impl<'a, W: Playable> Repl<'a, W> {
 
     /// Executes a line that opens a pane or a window, and prints it.
     fn open_and_print_pane(&mut self, parsed: &ParsedLine, pane: &PrintedPane) -> Result<(), LineError> {
-        let position_before = self.runner.position();
+        let position_before = self.runner.run_position();
 
         // The JSON report has no pane on the full screen, so there is nothing to open.
         if *pane != PrintedPane::Json {
-            self.runner.execute(parsed)?;
+            self.runner.execute_line(parsed)?;
         }
 
         // The answer to `possible` begins a branch, whose first rows belong to its notes.
-        if self.runner.position() != position_before {
+        if self.runner.run_position() != position_before {
             self.printed.mark_story_as_printed(&self.runner.app.scene());
         }
 
@@ -476,25 +482,27 @@ impl<'a, W: Playable> Repl<'a, W> {
         let out = &mut self.reply.printout;
         match pane {
             PrintedPane::Json => {
-                let names = app.names().clone();
+                let names = app.server_names().clone();
                 let json = (self.format_json_report)(app.session.world_mut(), &names);
-                out.verbatim(json);
+                out.push_verbatim(json);
             }
             PrintedPane::Status => {
-                story::now(&app.scene(), out);
-                status::print(&app.frame(), out);
+                story::print_current_situation(&app.scene(), out);
+                status::print_cluster_status(&app.frame_input(), out);
             }
-            PrintedPane::Story => story::whole(&app.scene(), out),
-            PrintedPane::Tab(tab) => panes::tab(*tab, &app.frame(), out),
-            PrintedPane::Note if panes::note(&app.frame()).is_empty() => out.say("No note is shown"),
-            PrintedPane::Note => self.printed.print_note(&app.frame(), out),
+            PrintedPane::Story => story::print_whole_story(&app.scene(), out),
+            PrintedPane::Tab(tab) => panes::print_inspector_tab(*tab, &app.frame_input(), out),
+            PrintedPane::Note if panes::format_current_note(&app.frame_input()).is_empty() => {
+                out.push_text("No note is shown")
+            }
+            PrintedPane::Note => self.printed.print_note(&app.frame_input(), out),
             PrintedPane::Help(search) => {
-                help::print(search.as_deref(), &app.scope(), out);
+                help::print_help(search.as_deref(), &app.command_scope(), out);
                 if search.is_none() && app.view.assignment.is_some() {
-                    out.say(help::FOR_TASKS);
+                    out.push_text(help::TASK_HELP);
                 }
             }
-            PrintedPane::Window => panes::window(&app.frame(), out),
+            PrintedPane::Window => panes::print_open_overlay(&app.frame_input(), out),
         }
 
         // Reset the view, so that the pane does not affect the output of later lines.
@@ -502,7 +510,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         app.view.zoom = None;
         app.view.tab = Tab::Node;
         app.view.shows_fields = false;
-        app.follow_explanation();
+        app.close_outdated_explanation();
         if *pane == PrintedPane::Story {
             app.session.show_only(None);
         }
@@ -510,17 +518,17 @@ impl<'a, W: Playable> Repl<'a, W> {
 
     /// Prints everything that is new since the last call: Story rows, messages, notes and goals.
     fn print_updates(&mut self) {
-        self.runner.collect();
-        let frame = self.runner.app.frame();
+        self.runner.collect_toasts();
+        let frame = self.runner.app.frame_input();
         let out = &mut self.reply.printout;
 
         self.printed
-            .print_story_updates(&frame, self.runner.position().opening, out);
-        for toast in self.runner.said.drain(..) {
+            .print_story_updates(&frame, self.runner.run_position().cluster_number, out);
+        for toast in self.runner.toasts.drain(..) {
             if toast.is_error {
                 self.reply.warnings.push(toast.text);
             } else {
-                out.say(&toast.text);
+                out.push_text(&toast.text);
             }
         }
         self.printed.print_guidance(&frame, out);
@@ -528,9 +536,12 @@ impl<'a, W: Playable> Repl<'a, W> {
 
     /// Prints the time and the situation, after the rows that have led to it.
     fn print_current_situation(&mut self) {
-        let frame = self.runner.app.frame();
-        self.printed
-            .print_story_updates(&frame, self.runner.position().opening, &mut self.reply.printout);
-        story::now(&frame.pane_input, &mut self.reply.printout);
+        let frame = self.runner.app.frame_input();
+        self.printed.print_story_updates(
+            &frame,
+            self.runner.run_position().cluster_number,
+            &mut self.reply.printout,
+        );
+        story::print_current_situation(&frame.pane_input, &mut self.reply.printout);
     }
 }

@@ -59,11 +59,11 @@ impl<W: Playable> App<W> {
     /// Advances the recovery by one frame. If a run is scheduled, finishes the recovery and then
     /// replays the run.
     fn advance_recovery_and_replay(&mut self) {
-        self.recover_for_a_frame();
+        self.advance_recovery_for_frame();
 
         // The recovered past replaces the session, so it must be complete before commands follow.
         while self.recovery.is_some() && self.pending_run_replay.run.is_some() {
-            self.recover_for_a_frame();
+            self.advance_recovery_for_frame();
         }
 
         let script = self.pending_run_replay.script.take();
@@ -77,7 +77,7 @@ impl<W: Playable> App<W> {
             events: run.events,
         });
         if let Err(message) = replay_result {
-            self.complain(message);
+            self.show_error(message);
         } else if let Some(time) = run.back_to {
             self.go_to_time(time);
         } else if let Some(script) = script {

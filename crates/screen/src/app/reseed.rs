@@ -2,7 +2,7 @@
 //! during a run, so the run restarts.
 
 use raft_consensus::__private::{is_plain_figure_2, with_plain_figure_2};
-use raft_play_files::__private::slides::reseeded;
+use raft_play_files::__private::slides::reseed_initial_cluster;
 use raft_play_files::__private::typed::with_labels;
 use raft_play_files::possible;
 use raft_play_files::save::share::Begun;
@@ -15,18 +15,18 @@ use crate::store::files::{ClusterSource, ScreenFiles};
 use crate::store::open::ResolvedOpenRequest;
 
 impl<W: Playable> App<W> {
-    /// Restarts the run with plain Figure 2 if `is_plain` is true, or with the whole algorithm.
-    pub(super) fn begin_again(&mut self, is_plain: bool) {
+    /// Restarts the run with plain Figure 2 if `is_subject_unmodified` is true, or with the whole algorithm.
+    pub(super) fn restart_with_algorithm(&mut self, is_plain: bool) {
         let algorithm_name = if is_plain {
             "plain Figure 2"
         } else {
             "the whole algorithm"
         };
         if is_plain_figure_2(self.session.snapshot().settings.rules) == is_plain {
-            return self.tell(format!("This run follows {algorithm_name} already"));
+            return self.show_notice(format!("This run follows {algorithm_name} already"));
         }
 
-        let was_in_data_folder = self.openings.is_in_data_folder;
+        let was_in_data_folder = self.navigation_history.is_in_data_folder;
         let open_result = self.reopen_with_algorithm(is_plain);
         self.report_restart(open_result, &format!("as {algorithm_name}"), was_in_data_folder);
     }
@@ -41,9 +41,12 @@ impl<W: Playable> App<W> {
     }
 
     /// Restarts the run from its initial state, with another seed.
-    pub(super) fn reseed(&mut self, seed: u64) {
-        let was_in_data_folder = self.openings.is_in_data_folder;
-        let run_origin = self.cx().current_run().and_then(|run| run.past?.start);
+    pub(super) fn restart_with_seed(&mut self, seed: u64) {
+        let was_in_data_folder = self.navigation_history.is_in_data_folder;
+        let run_origin = self
+            .activity_context()
+            .capture_run_for_save()
+            .and_then(|run| run.past?.start);
 
         let open_result = match run_origin {
             Some(Begun::Fresh { nodes, .. }) => self.open(Opening::New(Some(nodes), Some(seed))),
@@ -57,7 +60,8 @@ impl<W: Playable> App<W> {
     /// scene that the run began with, if any.
     fn reopen_with_seed(&mut self, scene: Option<String>, seed: u64) -> Result<(), String> {
         let initial_state = self.initial_state_of_run()?;
-        let reseeded_state = reseeded(initial_state, self.session.story().labels(), scene, seed)?;
+        let reseeded_state =
+            reseed_initial_cluster(initial_state, self.session.story().labels(), scene, seed)?;
 
         // Don't open it as typed logs, because their address has no seed.
         self.open_initial_state(reseeded_state, false)
@@ -68,14 +72,14 @@ impl<W: Playable> App<W> {
         match open_result {
             // Keep the toast that says that the new run has no files, which matters more.
             Ok(()) if was_in_data_folder => {}
-            Ok(()) => self.tell_keys(
+            Ok(()) => self.show_notice_with_keys(
                 format!(
                     "The run begins again, {change}. {} returns",
-                    self.toast_state.way_to("undo")
+                    self.toast_state.key_or_command_for("undo")
                 ),
                 format!("The run begins again, {change}."),
             ),
-            Err(message) => self.complain(message),
+            Err(message) => self.show_error(message),
         }
     }
 
@@ -84,7 +88,10 @@ impl<W: Playable> App<W> {
     fn initial_state_of_run(&mut self) -> Result<Save, String> {
         const NO_SAVE_ERROR: &str = "Your own programs follow their own algorithm";
 
-        let SavedRun { save, past, .. } = self.cx().current_run().ok_or(NO_SAVE_ERROR)?;
+        let SavedRun { save, past, .. } = self
+            .activity_context()
+            .capture_run_for_save()
+            .ok_or(NO_SAVE_ERROR)?;
         if save.solution.is_some() {
             return Err("A task keeps its settings".to_owned());
         }
@@ -93,8 +100,8 @@ impl<W: Playable> App<W> {
         let Some(past) = past else { return Ok(save) };
 
         let files = self.files.get_mut();
-        let mut initial_world = files.begin_past(&past)?;
-        let initial_run = files.current_run(&mut initial_world).ok_or(NO_SAVE_ERROR)?;
+        let mut initial_world = files.create_cluster_at_start_of_past(&past)?;
+        let initial_run = files.capture_run(&mut initial_world).ok_or(NO_SAVE_ERROR)?;
         Ok(initial_run.save)
     }
 
@@ -103,7 +110,8 @@ impl<W: Playable> App<W> {
         let labels = self.session.story().labels().cloned();
 
         let resolve = |files: &mut dyn ScreenFiles<W>| {
-            let mut opened = files.open(ClusterSource::state(initial_state.clone(), labels.clone()))?;
+            let mut opened =
+                files.open_cluster(ClusterSource::from_state(initial_state.clone(), labels.clone()))?;
 
             // Typed logs stay typed logs, so that their link includes the changed setting.
             let logs = possible::plain_state(&opened.world.snapshot());
@@ -111,8 +119,8 @@ impl<W: Playable> App<W> {
                 (Ok(logs), Some(labels)) if has_typed_logs => Opening::Logs(with_labels(logs, labels), None),
                 _ => Opening::Run(Box::new(initial_state.into())),
             };
-            Ok(ResolvedOpenRequest::plain(opened, opening))
+            Ok(ResolvedOpenRequest::for_play(opened, opening))
         };
-        self.replace(resolve, None)
+        self.replace_cluster(resolve, None)
     }
 }

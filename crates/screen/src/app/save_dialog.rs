@@ -30,14 +30,14 @@ impl SaveDialogState {
     fn edit_name(&mut self, dialog: &mut SaveDialog, edit: LineEdit<'_>) {
         let inserts_text = matches!(
             edit,
-            LineEdit::Text(_) | LineEdit::Key(InputRequest::InsertChar(_))
+            LineEdit::Paste(_) | LineEdit::Key(InputRequest::InsertChar(_))
         );
         if self.is_name_offered && inserts_text {
             dialog.name.reset();
         }
         self.is_name_offered = false;
 
-        edit.into_line(&mut dialog.name);
+        edit.apply_to(&mut dialog.name);
         dialog.overwrite = None;
     }
 
@@ -83,16 +83,16 @@ impl<W: Playable> App<W> {
         };
 
         match input {
-            OverlayInput::Choose(step) => {
+            OverlayInput::MoveSelection(step) => {
                 let history = self.windows.input_histories.entry(Mode::Save).or_default();
                 self.windows.save_dialog.browse_history(dialog, history, step);
             }
-            OverlayInput::Type(edit) => self.windows.save_dialog.edit_name(dialog, edit),
+            OverlayInput::EditLine(edit) => self.windows.save_dialog.edit_name(dialog, edit),
             OverlayInput::Confirm => {
                 let dialog = dialog.clone();
                 self.confirm_save_dialog(&dialog);
             }
-            OverlayInput::Row(_) | OverlayInput::Node(_) => {}
+            OverlayInput::ClickRow(_) | OverlayInput::ClickServer(_) => {}
         }
     }
 
@@ -100,7 +100,7 @@ impl<W: Playable> App<W> {
     fn confirm_save_dialog(&mut self, dialog: &SaveDialog) {
         let name = dialog.name.value().trim();
         if name.is_empty() {
-            return self.complain("Type a name for the save.");
+            return self.show_error("Type a name for the save.");
         }
 
         // The user agrees to overwrite a file by accepting the suggested name, or by confirming
@@ -113,6 +113,6 @@ impl<W: Playable> App<W> {
         } else {
             Overwrite::No
         };
-        self.save(name, overwrite);
+        self.save_cluster_as(name, overwrite);
     }
 }

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
-use raft_play_files::__private::slides::is_lesson_name;
+use raft_play_files::__private::slides::has_markdown_extension;
 
 use super::App;
 use crate::cluster::session::Playable;
 use crate::state::view::Overlay;
-use crate::store::autosaver::POLL;
+use crate::store::autosaver::SAVE_POLL_INTERVAL;
 use crate::store::error::FileError;
 use crate::store::files::UserNamedSave;
 use crate::store::host::{Overwrite, Refusal};
@@ -44,16 +44,16 @@ impl<W: Playable> App<W> {
     /// True if the cluster was last saved or opened under `name`, and neither another window nor an
     /// editor has changed that file since.
     pub(super) fn is_unmodified_named_save(&self, name: &str) -> bool {
-        let stored_save = self.files.get().own_save(name);
+        let stored_save = self.files.get().find_user_save(name);
         stored_save.is_some() && stored_save == self.autosave.user_named_save
     }
 
     /// Saves the cluster. If the file exists and must not be overwritten, asks the user first.
-    pub(super) fn save(&mut self, name: &str, overwrite: Overwrite) {
+    pub(super) fn save_cluster_as(&mut self, name: &str, overwrite: Overwrite) {
         // Only one save is written at a time.
         self.wait_for_background_save(Duration::MAX);
 
-        if is_lesson_name(name) {
+        if has_markdown_extension(name) {
             return self.save_lesson_and_report(name, overwrite);
         }
 
@@ -67,7 +67,7 @@ impl<W: Playable> App<W> {
             Some(SaveOutcome::NotWritten) => {}
             None => {
                 self.view.overlay = None;
-                self.tell(format!("Saving as {name}…"));
+                self.show_notice(format!("Saving as {name}…"));
             }
         }
     }
@@ -81,22 +81,22 @@ impl<W: Playable> App<W> {
         if let Some(path) = saved_path {
             self.close_save_dialog();
             let notice = format!("Saved as {}", path.display());
-            self.tell_keys(format!("{notice}. :lecture {name} presents it"), notice);
+            self.show_notice_with_keys(format!("{notice}. :lecture {name} presents it"), notice);
         }
     }
 
     /// Saves the cluster without a background thread, and reports the result.
     fn save_on_current_thread(&mut self, name: &str, overwrite: Overwrite) {
-        let pose = self.cx().prepare_save();
-        let save_result = self
-            .files
-            .get_mut()
-            .save(self.session.world_mut(), pose, name, overwrite);
+        let pose = self.activity_context().prepare_save();
+        let save_result =
+            self.files
+                .get_mut()
+                .write_named_save(self.session.world_mut(), pose, name, overwrite);
 
         if save_result.is_ok() {
             self.close_save_dialog();
         }
-        self.report_save(name, Some(self.session.work_done()), save_result);
+        self.report_save(name, Some(self.session.user_action_count()), save_result);
     }
 
     fn close_save_dialog(&mut self) {
@@ -114,14 +114,14 @@ impl<W: Playable> App<W> {
         let Some(mut store) = slots.store() else {
             return false;
         };
-        let Some(run) = self.cx().current_run() else {
+        let Some(run) = self.activity_context().capture_run_for_save() else {
             return false;
         };
 
         let (sender, receiver) = channel();
         self.background_save = Some(BackgroundSave {
             name: name.to_owned(),
-            work: Some(self.session.work_done()),
+            work: Some(self.session.user_action_count()),
             result: receiver,
         });
 
@@ -143,7 +143,10 @@ impl<W: Playable> App<W> {
         let start_time = self.autosave.saver.now();
         let has_time_left = || self.autosave.saver.now().saturating_sub(start_time) < timeout;
         let save_result = loop {
-            match background_save.result.recv_timeout(timeout.min(POLL)) {
+            match background_save
+                .result
+                .recv_timeout(timeout.min(SAVE_POLL_INTERVAL))
+            {
                 Ok(save_result) => break save_result,
                 Err(RecvTimeoutError::Timeout) if has_time_left() => {}
                 Err(RecvTimeoutError::Timeout) => return None,
@@ -176,19 +179,23 @@ impl<W: Playable> App<W> {
         match save_result {
             Ok(path) => {
                 if saved_work.is_some() {
-                    self.autosave.saver.settled = saved_work;
-                    let named_save = self.files.get().own_save(name).unwrap_or_else(|| UserNamedSave {
-                        name: name.to_owned(),
-                        stamp: None,
-                    });
+                    self.autosave.saver.settled_work = saved_work;
+                    let named_save = self
+                        .files
+                        .get()
+                        .find_user_save(name)
+                        .unwrap_or_else(|| UserNamedSave {
+                            name: name.to_owned(),
+                            stamp: None,
+                        });
                     self.autosave.user_named_save = Some(named_save);
                 }
-                self.tell(format!("Saved as {}", path.display()));
+                self.show_notice(format!("Saved as {}", path.display()));
             }
             Err(FileError::Exists(path)) => {
                 self.ask_to_overwrite(name, &path);
             }
-            Err(error) => self.complain(error),
+            Err(error) => self.show_error(error),
         }
     }
 }

@@ -20,18 +20,18 @@ use crate::state::view::{OpenDialog, OpenRow, Overlay};
 
 /// Returns the results for the web page's search field, best first, to be serialized as JSON.
 pub fn results_for<W: Playable>(app: &App<W>, question: &str) -> impl Serialize + use<W> {
-    palette::found(question, &[], &app.scope())
+    palette::search_help(question, &[], &app.command_scope())
 }
 
 /// Returns a notice for the web page's search field that lists corrected and unknown words.
-pub fn notice_for(question: &str) -> Option<String> {
-    palette::search_notice(question, &[])
+pub fn format_search_notice(question: &str) -> Option<String> {
+    palette::format_query_notice(question, &[])
 }
 
 /// Opens a search result. `line` is the command that the result links to, e.g. `open figure-7`.
 pub fn open_result<W: Playable>(app: &mut App<W>, line: String) {
     app.view.toast = None;
-    app.look_up(line);
+    app.visit_search_result(line);
     app.refresh_after_action();
 }
 
@@ -48,22 +48,22 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the search that is on the screen.
-    pub(crate) fn search(&self) -> Option<&SearchSession> {
+    pub(crate) fn active_search(&self) -> Option<&SearchSession> {
         self.windows.search_for_mode(self.mode())
     }
 
     /// True if the help shows all commands instead of results.
-    pub(crate) fn lists_commands(&self) -> bool {
-        let Some(search) = self.search() else {
+    pub(crate) fn is_help_listing_commands(&self) -> bool {
+        let Some(search) = self.active_search() else {
             return false;
         };
-        self.mode() == Mode::Help && palette::asks_for_commands(search.input.value())
+        self.mode() == Mode::Help && palette::is_command_list_query(search.input.value())
     }
 
     /// Returns the rows that the help lists: all commands if the user asks for them, else `keys`.
     pub(crate) fn help_rows(&self, keys: &[KeyHint]) -> Vec<KeyHint> {
-        if self.lists_commands() {
-            palette::all_commands(&self.scope())
+        if self.is_help_listing_commands() {
+            palette::list_commands_by_topic(&self.command_scope())
         } else {
             keys.to_vec()
         }
@@ -72,21 +72,21 @@ impl<W: Playable> App<W> {
     pub(super) fn count_help_pages(&self) -> usize {
         let help = draw::HelpContent {
             rows: &self.help_rows(&self.keys()),
-            lecture_keys: &keymap::of_lecture(&self.frame()),
-            lists_commands: self.lists_commands(),
+            lecture_keys: &keymap::list_lecture_keys(&self.frame_input()),
+            lists_commands: self.is_help_listing_commands(),
         };
-        help.pages(self.area())
+        help.count_pages(self.screen_area())
     }
 
     /// Searches for the typed text, and returns a session with the first result selected.
     fn run_search(&self, input: Input) -> SearchSession {
         let is_course = self.view.course.is_some();
         let keys = if is_course {
-            keymap::of_course()
+            keymap::list_course_keys()
         } else {
             self.keys()
         };
-        let mut results = palette::found(input.value(), &keys, &self.scope());
+        let mut results = palette::search_help(input.value(), &keys, &self.command_scope());
 
         // The course has no palette, so drop the results that would type into it.
         if is_course {
@@ -94,7 +94,7 @@ impl<W: Playable> App<W> {
         }
 
         // Matching items of the legend come last.
-        for sign in draw::signs_with(input.value().trim()) {
+        for sign in draw::find_legend_items(input.value().trim()) {
             results.push(SearchResult {
                 title: sign.to_owned(),
                 source: "sign".to_owned(),
@@ -103,7 +103,7 @@ impl<W: Playable> App<W> {
         }
 
         SearchSession {
-            notice: palette::search_notice(input.value(), &keys),
+            notice: palette::format_query_notice(input.value(), &keys),
             input,
             results,
             ..SearchSession::default()
@@ -146,14 +146,14 @@ impl<W: Playable> App<W> {
     /// instead, or `None` if it is consumed.
     pub(super) fn handle_search_input<'t>(&mut self, input: OverlayInput<'t>) -> Option<OverlayInput<'t>> {
         if self.mode() == Mode::Help
-            && let OverlayInput::Type(edit) = input
+            && let OverlayInput::EditLine(edit) = input
         {
             self.edit_help_search(edit);
             return None;
         }
 
         // The list of all commands has pages like the help, and no results to select.
-        if self.lists_commands() {
+        if self.is_help_listing_commands() {
             if matches!(input, OverlayInput::Confirm) {
                 self.view.overlay = None;
                 return None;
@@ -161,24 +161,24 @@ impl<W: Playable> App<W> {
             return Some(input);
         }
 
-        let Some(search) = self.search() else {
+        let Some(search) = self.active_search() else {
             return Some(input);
         };
-        let mut selected_row = search.chosen;
+        let mut selected_row = search.selected_index;
         match input {
-            OverlayInput::Choose(step) => {
+            OverlayInput::MoveSelection(step) => {
                 prompt::choose(&mut selected_row, search.results.len(), step);
                 self.select_search_result(selected_row);
             }
-            OverlayInput::Row(row) if row != selected_row => self.select_search_result(row),
+            OverlayInput::ClickRow(row) if row != selected_row => self.select_search_result(row),
             // A click on the selected row confirms it. The open dialog opens saves itself.
-            OverlayInput::Confirm | OverlayInput::Row(_) => {
+            OverlayInput::Confirm | OverlayInput::ClickRow(_) => {
                 if self.is_save_requested(selected_row) {
                     return Some(OverlayInput::Confirm);
                 }
                 self.open_selected_result();
             }
-            OverlayInput::Type(_) | OverlayInput::Node(_) => return Some(input),
+            OverlayInput::EditLine(_) | OverlayInput::ClickServer(_) => return Some(input),
         }
         None
     }
@@ -186,7 +186,7 @@ impl<W: Playable> App<W> {
     /// Edits the text of the help's search, and searches again. Begins a search if there is none.
     fn edit_help_search(&mut self, edit: LineEdit<'_>) {
         let mut previous_search = self.windows.search.take().unwrap_or_default();
-        edit.into_line(&mut previous_search.input);
+        edit.apply_to(&mut previous_search.input);
 
         self.view.overlay = Some(Overlay::Help(0));
         self.windows.search = Some(SearchSession {
@@ -197,7 +197,7 @@ impl<W: Playable> App<W> {
 
     /// Searches for the filter text of the open dialog, and lists the results after the matching
     /// saves. Ends the search if the text is empty or a path.
-    pub(super) fn search_beyond(&mut self, dialog: &OpenDialog) {
+    pub(super) fn update_open_dialog_search(&mut self, dialog: &OpenDialog) {
         let filter_text = dialog.filter.value().trim();
         if filter_text.is_empty() || looks_like_path(filter_text) {
             self.windows.search = None;
@@ -234,7 +234,7 @@ impl<W: Playable> App<W> {
         let Some(search) = &mut self.windows.search else {
             return;
         };
-        search.chosen = row;
+        search.selected_index = row;
 
         if let Some(Overlay::Open(dialog)) = &self.view.overlay
             && row < dialog.rows.len()
@@ -264,26 +264,31 @@ impl<W: Playable> App<W> {
         }
         let name = dialog.filter.value().trim();
         let files = self.files.get_mut();
-        files.lecture(name).is_some() || files.lesson_text(name).is_some() || files.peek(name).is_ok()
+        files.load_lecture(name).is_some()
+            || files.load_lesson_text(name).is_some()
+            || files.peek_save(name).is_ok()
     }
 
     /// Follows the link of the selected result. A link to a command only types it into the palette.
     fn open_selected_result(&mut self) {
-        let Some(search) = self.search() else {
+        let Some(search) = self.active_search() else {
             return;
         };
-        let Some(result) = search.results.get(search.chosen) else {
+        let Some(result) = search.results.get(search.selected_index) else {
             return;
         };
 
         match result.link.clone() {
             Some(SearchResultAction::Opens(line)) => {
                 self.view.overlay = None;
-                self.look_up(line);
+                self.visit_search_result(line);
             }
             Some(SearchResultAction::Types(prefix)) => {
                 self.windows.behind_palette = None;
-                self.view.overlay = Some(Overlay::Palette(palette::begun_with(&prefix, &self.scope())));
+                self.view.overlay = Some(Overlay::Palette(palette::open_with_text(
+                    &prefix,
+                    &self.command_scope(),
+                )));
             }
             None => {}
         }
@@ -305,9 +310,9 @@ fn looks_like_path(text: &str) -> bool {
 
 /// Returns a search result that opens the save in this row of the open dialog.
 fn save_to_search_result(row: &OpenRow) -> SearchResult {
-    let (source, text) = match row.about() {
+    let (source, text) = match row.included_scene_description() {
         Some(included_scene) => ("scene", included_scene.shows),
-        None => (row.shown_origin(), row.title.as_str()),
+        None => (row.origin_label(), row.title.as_str()),
     };
     SearchResult {
         title: row.name.clone(),

@@ -9,7 +9,7 @@ use super::keys::KeyOutcome;
 use crate::activity::UserActivity;
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
-use crate::draw::layout::plan_of;
+use crate::draw::layout::lay_out_slide;
 use crate::export::html::{self, PictureExportMode};
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::state::slide::ShownSlide;
@@ -20,10 +20,10 @@ use crate::state::slide::ShownSlide;
 ///
 /// Returns a message for the user if there is no such slide.
 pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Result<(), String> {
-    let (UserActivity::Lecture(lecture), mut cx) = app.parts() else {
+    let (UserActivity::Lecture(lecture), mut cx) = app.activity_and_context() else {
         return Err("Only a lecture has slides. Leave out `from`".to_owned());
     };
-    lecture.go_to(&mut cx, address)?;
+    lecture.go_to_slide(&mut cx, address)?;
 
     app.refresh_view();
     app.advance_activity(None);
@@ -39,7 +39,7 @@ pub const fn lay_out_by_host<W: Playable>(app: &mut App<W>, is_laid_out_by_host:
 /// Renders the current slide as HTML, with its pictures. Returns an empty string if none is shown.
 pub fn slide_html<W: Playable>(app: &App<W>) -> String {
     app.shown_slide()
-        .map(|slide| html::of_slide(slide, PictureExportMode::Included))
+        .map(|slide| html::render_slide_text(slide, PictureExportMode::Included))
         .unwrap_or_default()
 }
 
@@ -47,7 +47,7 @@ impl<W: Playable> App<W> {
     /// Returns the slide of a lecture, unless the user has hidden it.
     pub(super) const fn shown_slide(&self) -> Option<&ShownSlide> {
         match &self.activity {
-            UserActivity::Lecture(lecture) if !self.view.notes.hidden => Some(lecture.shown()),
+            UserActivity::Lecture(lecture) if !self.view.notes.hidden => Some(lecture.shown_slide()),
             _ => None,
         }
     }
@@ -55,32 +55,32 @@ impl<W: Playable> App<W> {
     /// Goes to the next or the previous note, or to another part of a long slide.
     pub(super) fn turn_notes(&mut self, step: Step) {
         let screenful = self.adjacent_screenful(step);
-        let (activity, mut cx) = self.parts();
+        let (activity, mut cx) = self.activity_and_context();
 
         if let UserActivity::Lecture(lecture) = activity
             && let Some(screenful) = screenful
         {
-            lecture.scroll_to(screenful);
+            lecture.scroll_to_screenful(screenful);
         } else {
-            activity.turn(&mut cx, step);
+            activity.turn_note(&mut cx, step);
         }
     }
 
     /// Goes to the slide with this number.
     pub(super) fn go_to_slide(&mut self, address: SlideAddress) {
-        let (UserActivity::Lecture(lecture), mut cx) = self.parts() else {
-            return self.complain("Only a lecture has slides with numbers");
+        let (UserActivity::Lecture(lecture), mut cx) = self.activity_and_context() else {
+            return self.show_error("Only a lecture has slides with numbers");
         };
 
-        let result = lecture.go_to(&mut cx, address);
+        let result = lecture.go_to_slide(&mut cx, address);
         if let Err(error) = result {
-            self.complain(error);
+            self.show_error(error);
         }
     }
 
     /// Advances the run of the current slide by one frame, which took `elapsed` of wall time.
     pub(super) fn play_slide_frame(&mut self, elapsed: Duration) -> Ticked {
-        match self.parts() {
+        match self.activity_and_context() {
             (UserActivity::Lecture(lecture), mut cx) => lecture.play_frame(&mut cx, elapsed),
             _ => Ticked::RunsOn,
         }
@@ -94,15 +94,15 @@ impl<W: Playable> App<W> {
             return None;
         }
 
-        let layout = plan_of(&self.frame(), self.area())?;
-        let last_index = layout.screenfuls() - 1;
+        let layout = lay_out_slide(&self.frame_input(), self.screen_area())?;
+        let last_index = layout.screenful_count() - 1;
         let current_index = slide.screenful.min(last_index);
 
         match step {
             Step::Forward if current_index < last_index => Some(current_index + 1),
             Step::Forward => None,
             // Going back first undoes what the slide or the user has done to the cluster.
-            Step::Back if slide.at.is_played || slide.is_touched => None,
+            Step::Back if slide.position.is_played || slide.is_touched => None,
             Step::Back => current_index.checked_sub(1),
         }
     }
@@ -119,14 +119,14 @@ impl<W: Playable> App<W> {
             return KeyOutcome::Ignored;
         };
 
-        let mut choice_letters = ('a'..='z').take(slide.choices);
+        let mut choice_letters = ('a'..='z').take(slide.open_choice_count);
         let Some(choice) = choice_letters.position(|letter| letter.eq_ignore_ascii_case(&character)) else {
             return KeyOutcome::Ignored;
         };
 
         self.view.toast = None;
-        if let (UserActivity::Lecture(lecture), mut cx) = self.parts() {
-            lecture.choose(&mut cx, choice);
+        if let (UserActivity::Lecture(lecture), mut cx) = self.activity_and_context() {
+            lecture.choose_answer(&mut cx, choice);
         }
         self.refresh_view();
         self.advance_activity(None);

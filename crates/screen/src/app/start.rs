@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_play_files::__private::{LogTableLabels, latest_plan};
+use raft_play_files::__private::{LogTableLabels, plan_with_latest_generator};
 use raft_play_files::possible::State;
 use raft_server::machine::{Inspect, KeyValue};
 
@@ -14,9 +14,9 @@ use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::Opening;
 use crate::store::begin::ClusterDataFolder;
-use crate::store::files::{OpenedCluster, Owner};
+use crate::store::files::{OpenedCluster, ScreenFilesOwner};
 use crate::store::history::Slots;
-use crate::store::lesson::change_view;
+use crate::store::lesson::apply_view_command;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{Desk, Store};
 
@@ -55,7 +55,7 @@ impl App<NarratedWorld<KeyValue>> {
 
 impl<W: Playable> App<W> {
     /// Creates an application for a cluster that is open already.
-    pub(crate) fn playing(world: W, files: Owner<W>, start: Start) -> Self {
+    pub(crate) fn from_open_cluster(world: W, files: ScreenFilesOwner<W>, start: Start) -> Self {
         let mut app = Self::new_without_activity(world, files, start);
         app.begin_free_play_or_task(None);
         app.advance_activity(Some(Duration::ZERO));
@@ -80,7 +80,7 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
     let ResolvedOpenRequest {
         opened,
         opening,
-        purpose,
+        activity: purpose,
     } = resolved;
     let OpenedCluster {
         world,
@@ -118,17 +118,17 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
         },
     );
     app.autosave.saver.slots = history;
-    app.cx().begin_keeping(saved_version);
+    app.activity_context().reset_autosave(saved_version);
     app.begin_activity(opening, pose, purpose);
 
     // The browser has an entry for the first address already.
-    app.openings.navigation = None;
-    app.openings.is_in_data_folder = is_in_data_folder;
+    app.navigation_history.pending_navigation = None;
+    app.navigation_history.is_in_data_folder = is_in_data_folder;
     Ok(app)
 }
 
 /// The application's files, and the first cluster that was opened with them.
-type FirstCluster<W> = (Owner<W>, ResolvedOpenRequest<W>);
+type FirstCluster<W> = (ScreenFilesOwner<W>, ResolvedOpenRequest<W>);
 
 /// Opens the cluster that the application starts with. Only this cluster can have a data folder.
 fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
@@ -139,60 +139,62 @@ fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
     // The folder may contain a cluster already, which then continues.
     if let (&Opening::New(nodes, seed), Some(folder)) = (&opening, &data_dir) {
         let seed = seed.unwrap_or_else(|| desk.store.seed());
-        let opened = desk.open_folder(folder.clone(), nodes, seed)?;
-        let resolved = ResolvedOpenRequest::plain(opened, Opening::New(nodes, Some(seed)));
-        return Ok((Owner::new(desk), resolved));
+        let opened = desk.open_data_folder(folder.clone(), nodes, seed)?;
+        let resolved = ResolvedOpenRequest::for_play(opened, Opening::New(nodes, Some(seed)));
+        return Ok((ScreenFilesOwner::new(desk), resolved));
     }
 
     // A quiz without a plan gets its seed from the store.
     let opening = match opening {
-        Opening::Quiz(None, count) => Opening::Quiz(Some(latest_plan(desk.store.seed())), count),
+        Opening::Quiz(None, count) => {
+            Opening::Quiz(Some(plan_with_latest_generator(desk.store.seed())), count)
+        }
         opening => opening,
     };
 
-    let mut files = Owner::<NarratedWorld<M>>::new(desk);
-    let mut resolved = files.get_mut().find(opening)?;
+    let mut files = ScreenFilesOwner::<NarratedWorld<M>>::new(desk);
+    let mut resolved = files.get_mut().open_request(opening)?;
     if let Some(folder) = data_dir {
-        resolved.opened.world.move_to_folder(folder.path)?;
+        resolved.opened.world.move_to_data_folder(folder.path)?;
     }
     Ok((files, resolved))
 }
 
 /// Creates an application that shows a real cluster, or the recording of one.
 #[cfg(feature = "terminal")]
-pub fn observing<S: Store + 'static>(
+pub fn new_observer_app<S: Store + 'static>(
     world: crate::cluster::observed::ObservedWorld,
     desk: crate::store::observed::ObservedDesk<S>,
     start: Start,
 ) -> App<crate::cluster::observed::ObservedWorld> {
-    App::playing(world, Owner::new(desk), start)
+    App::from_open_cluster(world, ScreenFilesOwner::new(desk), start)
 }
 
 /// Treats the first cluster as the typed logs in `state`, even if its seed or its rules differ.
-pub fn show_as_typed<W: Playable>(app: &mut App<W>, state: State) {
+pub fn treat_as_typed_logs<W: Playable>(app: &mut App<W>, state: State) {
     app.begin_activity(Opening::Logs(state, None), None, ActivityAfterOpen::Play);
 }
 
 /// Executes the lines of a script that change the view.
-pub fn arrange_view<W: Playable>(app: &mut App<W>, lines: &[String]) {
+pub fn apply_view_commands<W: Playable>(app: &mut App<W>, lines: &[String]) {
     for line in lines {
         // A line can name a server that joins during the script, so replay the script first.
         app.catch_up();
 
-        let result = change_view(&mut app.view, line, app.session.snapshot());
+        let result = apply_view_command(&mut app.view, line, app.session.snapshot());
         if let Err(message) = result {
-            app.complain(message);
+            app.show_error(message);
         }
     }
 }
 
 /// Returns the labels of the cluster that `app` shows, if it has any.
-pub fn labels_on<W: Playable>(app: &App<W>) -> Option<&LogTableLabels> {
+pub fn cluster_labels<W: Playable>(app: &App<W>) -> Option<&LogTableLabels> {
     app.session.story().labels()
 }
 
 /// Makes the header say that the shown run has failed its test.
-pub fn show_as_failed<W: Playable>(app: &mut App<W>) {
+pub fn mark_run_as_failed<W: Playable>(app: &mut App<W>) {
     app.session.has_failed = true;
 }
 

@@ -43,20 +43,20 @@ mod why;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_simulator::__private::story::{StoryRow, text_of};
+use raft_simulator::__private::story::{StoryRow, unstyled_sentence_text};
 use raft_simulator::playground::{Command, Condition};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
 use super::time::FRAME;
 use super::*;
-use crate::activity::context::TOAST;
+use crate::activity::context::TOAST_DURATION;
 use crate::cluster::story::Step;
 use crate::export::picture;
 use crate::state::action::{Action, Place};
 use crate::state::explanation::Because;
 use crate::state::view::{Overlay, Tab};
-use crate::testing::{Keyboard, key};
+use crate::testing::{Keyboard, key_press_from_name};
 
 /// Starts five servers with S5 as the leader, and runs the commands. Only `wait` and `until` let
 /// time pass. The last command may be refused, so that a test can inspect the error.
@@ -151,28 +151,28 @@ fn current_line_index(keyboard: &Keyboard) -> Option<usize> {
 /// Returns the texts of all rows of the Story, whether or not they fit on the screen.
 fn story_row_texts(keyboard: &Keyboard) -> Vec<String> {
     let rows = keyboard.app.scene().story.rows().all();
-    rows.iter().map(StoryRow::text).collect()
+    rows.iter().map(StoryRow::describe_final_state).collect()
 }
 
 /// Returns the sentence that describes the situation, e.g. `S5 leads term 1, but can reach only 1
 /// of 5, so it can't commit.`
 fn headline_text(keyboard: &Keyboard) -> String {
-    text_of(&keyboard.app.scene().situation())
+    unstyled_sentence_text(&keyboard.app.scene().describe_situation())
 }
 
 /// Returns the texts of the steps in the open "Why?" explanation.
 fn explanation_steps(keyboard: &Keyboard) -> Vec<String> {
-    let steps = &keyboard.app.frame().explanation.unwrap().steps;
+    let steps = &keyboard.app.frame_input().explanation.unwrap().steps;
     steps.iter().map(|step| step.text.clone()).collect()
 }
 
 /// Formats the open "Why?" explanation: its title, one line per step, and its verdict. The blamed
 /// step has a star, e.g. `* You crash S5`.
 fn format_explanation(keyboard: &Keyboard) -> String {
-    let explanation = keyboard.app.frame().explanation.expect("a chain is open");
+    let explanation = keyboard.app.frame_input().explanation.expect("a chain is open");
     let mut lines = vec![explanation.titles[0].clone()];
     for step in &explanation.steps {
-        let is_blamed = explanation.blamed == Some(step.line);
+        let is_blamed = explanation.blamed_line == Some(step.line);
         let bullet = if is_blamed { '*' } else { '-' };
         lines.push(format!("{bullet} {}", step.text));
     }

@@ -15,7 +15,7 @@ use crate::cluster::story::Step;
 use crate::state::servers::Servers;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{Motion, Pace};
-use crate::store::autosaver::POLL;
+use crate::store::autosaver::SAVE_POLL_INTERVAL;
 
 /// The message at the end of a recording.
 const END_OF_RECORDING: &str = "This is the end of the recording. Home goes to the beginning";
@@ -53,15 +53,15 @@ impl<W: Playable> App<W> {
         };
         let toast_expiry = self.view.toast.is_some().then_some(self.toast_state.time_left);
         let next_recovery_step = self.recovery.is_some().then_some(Duration::ZERO);
-        let next_save_poll = self.background_save.is_some().then_some(POLL);
+        let next_save_poll = self.background_save.is_some().then_some(SAVE_POLL_INTERVAL);
 
         let deadlines = [
             next_frame,
             toast_expiry,
             next_recovery_step,
             next_save_poll,
-            self.activity.rests_for(),
-            self.autosave.saver.rests_for(),
+            self.activity.time_until_file_poll(),
+            self.autosave.saver.time_until_next_check(),
         ];
         deadlines.into_iter().flatten().min()
     }
@@ -97,7 +97,7 @@ impl<W: Playable> App<W> {
         self.advance_toast_timeout(elapsed);
 
         // These continue while time is paused.
-        self.recover_for_a_frame();
+        self.advance_recovery_for_frame();
         self.session.receive();
         self.show_session_error();
 
@@ -120,26 +120,27 @@ impl<W: Playable> App<W> {
         let speed = self.current_speed();
         let current_note = self.view.notes.steps.get(self.view.notes.current);
         let note_goal = current_note.and_then(|note| note.until.clone());
-        let lecture_sets_speed =
-            self.is_playing_note() && self.view.speed == Speed::Auto && self.activity.lecture().is_some();
+        let lecture_sets_speed = self.is_playing_note()
+            && self.view.speed == Speed::Auto
+            && self.activity.ongoing_lecture().is_some();
 
         let ticked = match self.view.pace {
             Pace::Running if lecture_sets_speed => self.play_slide_frame(elapsed),
             Pace::Running => self.let_time_run(|session| {
-                session.tick_for_note(note_goal.as_ref(), |session| session.tick(elapsed, speed))
+                session.tick_until_note_time(note_goal.as_ref(), |session| session.tick(elapsed, speed))
             }),
             Pace::ToNextLine => self.let_time_run(|session| session.tick_to_line(elapsed, speed)),
             Pace::Paused => return,
         };
 
         self.refresh_view();
-        self.after(ticked);
-        self.tell_of_branch();
+        self.handle_tick_result(ticked);
+        self.announce_new_branch();
         self.show_session_error();
 
         if self.view.pace != Pace::Paused && self.is_at_end_of_recording() {
             self.pause();
-            self.tell(END_OF_RECORDING);
+            self.show_notice(END_OF_RECORDING);
         }
         self.refresh_disk_records();
     }
@@ -149,16 +150,16 @@ impl<W: Playable> App<W> {
     pub(super) fn let_time_run<T>(&mut self, run_session: impl FnOnce(&mut Session<W>) -> T) -> T {
         // Lectures and levels have no guide, and expect refusals: while a rule is on, a step of its
         // counterexample can be impossible.
-        let Some(guide) = self.activity.guide() else {
+        let Some(guide) = self.activity.guide_mut() else {
             return run_session(&mut self.session);
         };
 
         // Discard any earlier refusal. It comes from a jump in time, perhaps on another branch.
         self.session.take_refusal();
 
-        let result = self.session.guided(guide, run_session);
+        let result = self.session.run_with_guide(guide, run_session);
         if let Some(refusal) = self.session.take_refusal() {
-            self.complain(refusal);
+            self.show_error(refusal);
         }
         result
     }
@@ -168,22 +169,22 @@ impl<W: Playable> App<W> {
     pub(super) fn show_session_error(&mut self) {
         let latest_error = self.session.drain_complaints().pop();
         if let Some(error) = latest_error {
-            self.complain(error);
-            self.cx().prolong();
+            self.show_error(error);
+            self.activity_context().prolong_toast();
         }
     }
 
     /// Reacts to the result of a tick. The activity, such as a lecture, may handle it first.
-    pub(super) fn after(&mut self, ticked: Ticked) {
-        let (activity, mut cx) = self.parts();
-        let is_handled_by_activity = activity.handles(&mut cx, ticked);
+    pub(super) fn handle_tick_result(&mut self, ticked: Ticked) {
+        let (activity, mut cx) = self.activity_and_context();
+        let is_handled_by_activity = activity.handle_tick_result(&mut cx, ticked);
         if !is_handled_by_activity {
             self.pause_if_tick_stopped(ticked);
         }
 
         // The activity follows the cluster in either case.
-        let (activity, mut cx) = self.parts();
-        activity.has_run(&mut cx, ticked);
+        let (activity, mut cx) = self.activity_and_context();
+        activity.handle_time_passed(&mut cx, ticked);
     }
 
     /// Pauses if the tick has reached something that stops time, and tells the user why.
@@ -214,14 +215,14 @@ impl<W: Playable> App<W> {
     /// Tells the user that a step has found no next line within its time limit.
     fn announce_idle_cluster(&mut self) {
         if self.is_at_end_of_recording() {
-            return self.tell(END_OF_RECORDING);
+            return self.show_notice(END_OF_RECORDING);
         }
 
         match self.view.servers {
-            Servers::Recorded => self.tell("Nothing happened for 2 s"),
+            Servers::Recorded => self.show_notice("Nothing happened for 2 s"),
             Servers::Simulated | Servers::Live => {
-                let propose_key = self.toast_state.way_to("propose");
-                self.tell_keys(
+                let propose_key = self.toast_state.key_or_command_for("propose");
+                self.show_notice_with_keys(
                     format!("Only heartbeats for 2 s. {propose_key} sends a value"),
                     "Only heartbeats for 2 s. Write a value",
                 );
@@ -242,16 +243,16 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn announce_end_of_task(&mut self) {
-        let back_key = self.toast_state.way_to("previous-row");
-        self.tell(format!(
+        let back_key = self.toast_state.key_or_command_for("previous-row");
+        self.show_notice(format!(
             "The time of this task is over. {back_key} goes back, and :grade checks your goals"
         ));
     }
 
     fn announce_manual_mode(&mut self) {
-        let list_key = self.toast_state.way_to("messages");
-        let toggle_key = self.toast_state.way_to("manual");
-        self.tell(format!(
+        let list_key = self.toast_state.key_or_command_for("messages");
+        let toggle_key = self.toast_state.key_or_command_for("manual");
+        self.show_notice(format!(
             "Manual mode: time stands still. {list_key} lists the next events, {toggle_key} ends it"
         ));
     }
@@ -263,26 +264,26 @@ impl<W: Playable> App<W> {
             return self.announce_manual_mode();
         }
 
-        self.activity.interrupt();
-        let position_before = self.session.extent();
+        self.activity.stop_playback();
+        let position_before = self.session.position_and_branch_end();
 
-        let outcome = self.let_time_run(|session| session.wait(wait, last_leader));
+        let outcome = self.let_time_run(|session| session.run_wait_command(wait, last_leader));
         self.pause();
         self.view.violation = self.session.violation();
 
         let waits_for_condition = matches!(wait, WaitCommand::Until(_));
-        let has_moved = self.session.extent() != position_before;
+        let has_moved = self.session.position_and_branch_end() != position_before;
         match outcome {
             WaitOutcome::Met if self.session.is_over() => self.announce_end_of_task(),
-            WaitOutcome::Met if waits_for_condition && !has_moved => self.tell("This is true already"),
-            WaitOutcome::Met | WaitOutcome::Violation => self.tell_of_branch(),
+            WaitOutcome::Met if waits_for_condition && !has_moved => self.show_notice("This is true already"),
+            WaitOutcome::Met | WaitOutcome::Violation => self.announce_new_branch(),
             WaitOutcome::Stopped => {
                 let now = self.session.snapshot().now;
-                self.complain(format!(
+                self.show_error(format!(
                     "This takes too long, and has stopped at {now} s. Give the command again to go on"
                 ));
             }
-            WaitOutcome::Unmet(error) => self.complain(error.to_string()),
+            WaitOutcome::Unmet(error) => self.show_error(error.to_string()),
         }
     }
 
@@ -294,8 +295,8 @@ impl<W: Playable> App<W> {
 
         // The cluster behind a text-only slide belongs to an earlier slide, so it must not run.
         if self.shown_slide().is_some_and(ShownSlide::is_only_text) {
-            let next_key = self.toast_state.way_to("notes on");
-            return self.tell_keys(
+            let next_key = self.toast_state.key_or_command_for("notes on");
+            return self.show_notice_with_keys(
                 format!("This slide has only text. {next_key} goes on"),
                 "This slide has only text. “Next” goes on",
             );
@@ -304,7 +305,7 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn pause(&mut self) {
-        self.cx().pause();
+        self.activity_context().pause();
     }
 
     /// Resumes time, or tells the user why it can't run. Also resumes after a violation, so that
@@ -320,10 +321,10 @@ impl<W: Playable> App<W> {
         } else if self.session.is_over() {
             self.announce_end_of_task();
         } else if self.is_at_end_of_recording() {
-            self.tell(END_OF_RECORDING);
+            self.show_notice(END_OF_RECORDING);
         } else {
-            let restart_key = self.toast_state.way_to("restart");
-            self.tell_keys(
+            let restart_key = self.toast_state.key_or_command_for("restart");
+            self.show_notice_with_keys(
                 format!("Nothing can happen: every server is down or frozen. {restart_key} restarts one"),
                 "Nothing can happen: every server is down or frozen. Restart one.",
             );
@@ -346,7 +347,7 @@ impl<W: Playable> App<W> {
         // If the previous step is still running, finish it at once.
         if self.view.pace == Pace::ToNextLine && self.session.is_searching() {
             let ticked = self.let_time_run(Session::finish_line);
-            self.after(ticked);
+            self.handle_tick_result(ticked);
         }
 
         match self.find_next_recorded_line() {
@@ -362,7 +363,7 @@ impl<W: Playable> App<W> {
     /// and `limit_message` is shown.
     pub(super) fn change_speed(&mut self, speed: Speed, limit_message: &str) {
         if speed == self.view.speed {
-            self.tell(limit_message);
+            self.show_notice(limit_message);
         }
         self.set_speed(speed);
     }

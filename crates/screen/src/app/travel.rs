@@ -45,8 +45,8 @@ fn find_story_cursor_target(input: &PaneInput<'_>, step: Step) -> Option<StoryCu
     if current_row.is_none()
         && let Some(cursor_line) = journey.cursor
     {
-        let row = story.row_at(cursor_line);
-        let mut lines = story.rows().all()[row].lines.iter().copied();
+        let row = story.row_of_line(cursor_line);
+        let mut lines = story.rows().all()[row].line_indices.iter().copied();
         let adjacent_line = match step {
             Step::Back => lines.rfind(|line| *line < cursor_line),
             Step::Forward => lines.find(|line| *line > cursor_line),
@@ -78,9 +78,11 @@ fn find_adjacent_row(input: &PaneInput<'_>, current_row: Option<usize>, step: St
 
     let row = match (step, current_row) {
         (Step::Back, Some(row)) => row.checked_sub(1)?,
-        (Step::Back, None) => story.history().begun(passed_lines).checked_sub(1)?,
+        (Step::Back, None) => story.history().count_begun_rows(passed_lines).checked_sub(1)?,
         (Step::Forward, Some(row)) => row + 1,
-        (Step::Forward, None) => (0..row_count).find(|row| subject::stop_of(story, *row) >= passed_lines)?,
+        (Step::Forward, None) => {
+            (0..row_count).find(|row| subject::cursor_line_of_row(story, *row) >= passed_lines)?
+        }
     };
     (row < row_count).then_some(row)
 }
@@ -96,15 +98,15 @@ impl<W: Playable> App<W> {
         let was_stopped = self.session.take_stopped();
         if was_stopped {
             let now = self.session.snapshot().now;
-            self.tell(format!("Stopped at {now} s"));
+            self.show_notice(format!("Stopped at {now} s"));
             return false;
         }
 
         let latest_error = self.session.drain_complaints().pop();
         if let Some(error) = latest_error {
-            self.complain(error);
+            self.show_error(error);
         } else if !has_arrived {
-            self.complain(MOMENT_NOT_STORED);
+            self.show_error(MOMENT_NOT_STORED);
         }
         has_arrived
     }
@@ -112,7 +114,7 @@ impl<W: Playable> App<W> {
     /// Goes back to the previous line that the filter shows, or else to the beginning of the run.
     pub(super) fn go_to_previous_line(&mut self) {
         let Some(current_line) = self.session.here() else {
-            return self.tell("This is the beginning");
+            return self.show_notice("This is the beginning");
         };
 
         let has_arrived = match self.session.story().shown_next(current_line, Step::Back) {
@@ -146,7 +148,7 @@ impl<W: Playable> App<W> {
 
         let has_arrived = match (target, step) {
             (StoryCursorTarget::Row(row), _) => {
-                let line = subject::stop_of(self.session.story(), row);
+                let line = subject::cursor_line_of_row(self.session.story(), row);
                 self.session.go_to_row(row, line)
             }
             (StoryCursorTarget::Event(line), _) => self.session.go_to_line(line),
@@ -155,7 +157,7 @@ impl<W: Playable> App<W> {
         };
 
         // This jump is no `Action`, so `count_action` has not counted it.
-        self.openings.actions += 1;
+        self.navigation_history.action_count += 1;
         self.finish_jump(has_arrived);
     }
 
@@ -179,12 +181,12 @@ impl<W: Playable> App<W> {
 
         let has_arrived = match (self.find_adjacent_marked_line(step), step) {
             (Some(line), _) => self.session.go_to_line(line),
-            (None, Step::Back) if is_at_beginning => return self.tell("This is the beginning"),
+            (None, Step::Back) if is_at_beginning => return self.show_notice("This is the beginning"),
             (None, Step::Back) => self.session.go_home(),
             (None, Step::Forward) if is_in_past => self.session.go_to_end(),
             (None, Step::Forward) => {
-                let run_key = self.toast_state.way_to("run");
-                return self.tell_keys(
+                let run_key = self.toast_state.key_or_command_for("run");
+                return self.show_notice_with_keys(
                     format!("This is the last mark. {run_key} continues"),
                     "This is the last mark. ▶ continues",
                 );
@@ -243,10 +245,10 @@ impl<W: Playable> App<W> {
         let notice = format!("The run ends at {now} s");
 
         match self.view.servers {
-            Servers::Recorded => self.tell(notice),
+            Servers::Recorded => self.show_notice(notice),
             Servers::Simulated | Servers::Live => {
-                let run_key = self.toast_state.way_to("run");
-                self.tell_keys(
+                let run_key = self.toast_state.key_or_command_for("run");
+                self.show_notice_with_keys(
                     format!("{notice}. {run_key} continues"),
                     format!("{notice}. ▶ continues"),
                 );
@@ -271,7 +273,7 @@ impl<W: Playable> App<W> {
     /// Goes back to the moment before the user's last command.
     pub(super) fn undo_command(&mut self) {
         match self.session.undo() {
-            Undone::Nothing => self.tell("There is nothing to undo"),
+            Undone::Nothing => self.show_notice("There is nothing to undo"),
             Undone::Lost => {
                 self.finish_jump(false);
             }
@@ -280,8 +282,8 @@ impl<W: Playable> App<W> {
 
                 let now = self.session.snapshot().now;
                 let notice = format!("back to {now} s, before: {undone_command}");
-                let redo_key = self.toast_state.way_to("redo");
-                self.tell_keys(format!("{notice} · {redo_key} returns"), notice);
+                let redo_key = self.toast_state.key_or_command_for("redo");
+                self.show_notice_with_keys(format!("{notice} · {redo_key} returns"), notice);
             }
         }
     }
@@ -289,24 +291,24 @@ impl<W: Playable> App<W> {
     /// Returns to the moment that the last undo has left.
     pub(super) fn redo_command(&mut self) {
         let Some(has_arrived) = self.session.redo() else {
-            return self.tell("There is nothing to redo");
+            return self.show_notice("There is nothing to redo");
         };
 
         let has_succeeded = self.finish_jump(has_arrived);
         if has_succeeded {
-            self.tell(format!("back at {} s", self.session.snapshot().now));
+            self.show_notice(format!("back at {} s", self.session.snapshot().now));
         }
     }
 
     /// Goes to the end of the branch with this name.
     pub(super) fn switch_to_branch(&mut self, name: &str) {
         let Some(has_arrived) = self.session.switch(name) else {
-            return self.complain(format!("There is no branch `{name}`. :branches lists them"));
+            return self.show_error(format!("There is no branch `{name}`. :branches lists them"));
         };
 
         let has_succeeded = self.finish_jump(has_arrived);
         if has_succeeded {
-            self.tell(format!("Branch {name}, at its end"));
+            self.show_notice(format!("Branch {name}, at its end"));
         }
     }
 
@@ -314,10 +316,10 @@ impl<W: Playable> App<W> {
     pub(super) fn compare_with_branch(&mut self, name: &str, time: VirtualTime) {
         if self.session.journey().branches.is_empty() {
             return self
-                .complain("There is only one branch. Go back and do something else to begin another one");
+                .show_error("There is only one branch. Go back and do something else to begin another one");
         }
         if self.session.journey().branch.to_string() == name {
-            return self.complain(format!("{name} is the current branch. Name another one"));
+            return self.show_error(format!("{name} is the current branch. Name another one"));
         }
 
         if let Some(comparison) = self.session.compare(name, time) {
@@ -329,11 +331,11 @@ impl<W: Playable> App<W> {
         // Tell the user why there is no comparison.
         let was_stopped = self.session.take_stopped();
         if was_stopped {
-            self.tell("The comparison was stopped. :compare starts it again");
+            self.show_notice("The comparison was stopped. :compare starts it again");
         } else if self.session.has_branch(name) {
-            self.complain(format!("Branch `{name}` is no longer stored at {time} s"));
+            self.show_error(format!("Branch `{name}` is no longer stored at {time} s"));
         } else {
-            self.complain(format!("There is no branch `{name}`. :branches lists them"));
+            self.show_error(format!("There is no branch `{name}`. :branches lists them"));
         }
     }
 
@@ -351,8 +353,8 @@ impl<W: Playable> App<W> {
         };
         match (target_time, step) {
             (Some(time), _) => self.compare_with_branch(&other_branch, time),
-            (None, Step::Back) => self.tell("The branches are equal before this"),
-            (None, Step::Forward) => self.tell("Both branches end here. Esc closes the comparison"),
+            (None, Step::Back) => self.show_notice("The branches are equal before this"),
+            (None, Step::Forward) => self.show_notice("Both branches end here. Esc closes the comparison"),
         }
     }
 
@@ -368,7 +370,7 @@ impl<W: Playable> App<W> {
         let has_succeeded = self.finish_jump(has_arrived);
         if has_succeeded {
             let now = self.session.snapshot().now;
-            self.tell(format!("Branch {branch}, at {now} s"));
+            self.show_notice(format!("Branch {branch}, at {now} s"));
         }
     }
 
@@ -376,12 +378,12 @@ impl<W: Playable> App<W> {
     pub(super) fn add_bookmark(&mut self, name: &str) {
         let now = self.session.snapshot().now;
         self.session.bookmark(name);
-        self.tell(format!("Bookmark {name} is at {now} s. :go {name} returns to it"));
+        self.show_notice(format!("Bookmark {name} is at {now} s. :go {name} returns to it"));
     }
 
     pub(super) fn go_to_bookmark(&mut self, name: &str) {
         let Some(has_arrived) = self.session.go_to_bookmark(name) else {
-            return self.complain(format!(
+            return self.show_error(format!(
                 "`{name}` is neither a time in seconds nor a bookmark. :bookmark NAME creates one"
             ));
         };
@@ -389,13 +391,13 @@ impl<W: Playable> App<W> {
     }
 
     /// Tells the user if the last command has started a branch.
-    pub(super) fn tell_of_branch(&mut self) {
+    pub(super) fn announce_new_branch(&mut self) {
         let Some(old_branch) = self.session.take_left() else {
             return;
         };
 
         let new_branch = self.session.journey().branch;
-        self.tell_keys(
+        self.show_notice_with_keys(
             format!(
                 "New branch {new_branch}. :branch {old_branch} returns, :compare {old_branch} shows both"
             ),

@@ -13,7 +13,7 @@
 //! `:crash 2` that is `Action::Do`. A line without an action, such as `:crash 2,3`, becomes
 //! `Action::Words`, which `run_typed_line` parses again for `dispatch_intent`.
 
-use raft_play_files::__private::language::remedies;
+use raft_play_files::__private::language::build_heal_all_commands;
 
 use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
@@ -21,12 +21,12 @@ use crate::activity::autosave::LeaveReason;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::speed;
-use crate::describe::faults::left_by_healing;
+use crate::describe::faults::describe_fault_left_after_healing;
 use crate::state::action::Action;
 use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
-use crate::state::servers::{ONLY_KEY_VALUE, Servers, needs_key_value};
+use crate::state::servers::{ONLY_KEY_VALUE, Servers, needs_key_value_store};
 use crate::state::view::{Host, Pace, Tab};
 use crate::store::host::Overwrite;
 
@@ -49,7 +49,7 @@ impl<W: Playable> App<W> {
         if is_escape {
             // `Esc` dismisses a warning about unsaved work, so the next attempt to leave warns
             // again.
-            self.autosave.asked = None;
+            self.autosave.refused_leave = None;
         }
 
         // If an error is shown, `Esc` only closes it.
@@ -72,7 +72,7 @@ impl<W: Playable> App<W> {
 
     /// Reads the disk of the selected server if the inspector shows it.
     pub(super) fn refresh_disk_records(&mut self) {
-        let is_disk_visible = self.view.tab == Tab::Disk && self.has_inspector();
+        let is_disk_visible = self.view.tab == Tab::Disk && self.is_inspector_visible();
         let server = if is_disk_visible {
             self.view.selected(self.session.snapshot())
         } else {
@@ -85,29 +85,29 @@ impl<W: Playable> App<W> {
     /// actions also need the past of an opened save, and are dropped while that is still being
     /// recovered.
     pub(super) fn dispatch_if_supported(&mut self, action: Action) {
-        if self.machine_vtable().is_custom_machine() && needs_key_value(&action) {
-            return self.complain(ONLY_KEY_VALUE);
+        if self.machine_vtable().is_custom_machine() && needs_key_value_store(&action) {
+            return self.show_error(ONLY_KEY_VALUE);
         }
         if !self.view.servers.allow(&action) {
-            return self.complain(self.view.servers.refusal());
+            return self.show_error(self.view.servers.refusal());
         }
 
         // If the user keeps working after a warning on quitting, they may have forgotten it.
         let is_deliberate_action = self.count_action(&action);
-        if is_deliberate_action && self.autosave.asked == Some(LeaveReason::Quitting) {
-            self.autosave.asked = None;
+        if is_deliberate_action && self.autosave.refused_leave == Some(LeaveReason::Quitting) {
+            self.autosave.refused_leave = None;
         }
 
-        let is_ready = self.recover_before(&action);
+        let is_ready = self.wait_for_recovery_before_action(&action);
         if !is_ready {
             return;
         }
 
-        let work_before = self.session.work_done();
+        let work_before = self.session.user_action_count();
         self.dispatch_action(action);
-        if self.session.work_done() > work_before {
+        if self.session.user_action_count() > work_before {
             // An earlier warning about unsaved work does not cover the new work.
-            self.autosave.asked = None;
+            self.autosave.refused_leave = None;
         }
     }
 
@@ -126,7 +126,7 @@ impl<W: Playable> App<W> {
             Action::GoTo(time) => self.go_to_time(time),
             Action::GoToBookmark(name) => self.go_to_bookmark(&name),
             Action::Bookmark(name) => self.add_bookmark(&name),
-            Action::Undo if self.can_return() => self.return_to_left(),
+            Action::Undo if self.should_undo_return_to_previous_screen() => self.return_to_previous_screen(),
             Action::Undo if self.can_undo_answer() => self.undo_answer(),
             Action::Undo => self.undo_command(),
             Action::Redo if self.can_redo_edit() => self.redo_edit(),
@@ -142,11 +142,11 @@ impl<W: Playable> App<W> {
                 self.change_speed(faster, "This is the fastest speed.");
             }
             Action::SetSpeed(speed) => self.set_speed(speed),
-            Action::Pick(id) => self.pick(id),
+            Action::Pick(id) => self.select_server(id),
             Action::PickNeighbour(step) => self.select_adjacent_server(step),
             Action::PickLeader => self.select_next_leader(),
             Action::FollowLeader => self.follow_leader(),
-            Action::Back => self.back(),
+            Action::Back => self.handle_escape(),
             Action::OnSelected(verb) => self.apply_server_verb(verb),
             Action::Do(command) => {
                 self.give_command(command);
@@ -165,11 +165,11 @@ impl<W: Playable> App<W> {
             Action::Help if self.mode() == Mode::Course => self.open_help(Some(String::new())),
             Action::Help => self.open_help(None),
             Action::TurnNotes(step) => self.turn_notes(step),
-            Action::Lecture(name) => self.try_open(Opening::Lecture(name, (1, 1))),
-            Action::Learn(action) => self.learn(action),
+            Action::Lecture(name) => self.open_or_show_error(Opening::Lecture(name, (1, 1))),
+            Action::Learn(action) => self.handle_learn_action(action),
             Action::Logs(state) => self.open_typed_logs(state),
             Action::EditLogs(edit) => self.edit_logs(edit),
-            Action::Possible(question) => self.ask_possible(question),
+            Action::Possible(question) => self.answer_possibility_question(question),
             Action::PossibleHere(outcome) => self.answer_question_at_cursor(outcome),
             Action::ShowNotes(is_visible) => self.view.notes.hidden = !is_visible,
             Action::Scroll(step) => self.scroll_disk_or_logs(step),
@@ -182,7 +182,7 @@ impl<W: Playable> App<W> {
             Action::ListOnly(id) => self.toggle_message_server_filter(id),
             Action::FoldMessages => self.toggle_routine_messages(),
             Action::ToggleManual => self.toggle_manual_mode(),
-            Action::NextTab if !self.has_inspector() => self.show_tab(self.view.tab),
+            Action::NextTab if !self.is_inspector_visible() => self.show_tab(self.view.tab),
             Action::NextTab => self.show_tab(self.view.tab.next(self.view.servers)),
             Action::ShowTab(tab) => self.show_tab(tab),
             Action::MoveLink(direction) => self.move_link_selection(direction),
@@ -191,47 +191,49 @@ impl<W: Playable> App<W> {
             Action::OnLink(verb) => self.change_selected_link(verb),
             Action::SetTheme(theme) => self.view.theme = theme,
             Action::SetMotion(motion) => self.view.motion = motion,
-            Action::Save(name) => self.save(&name, Overwrite::No),
-            Action::Open(name) => self.try_open(Opening::Name(name)),
-            Action::NewCluster(nodes) => self.try_open(Opening::New(Some(nodes), None)),
-            Action::Script(name) => self.script(&name),
-            Action::Share(file) => self.share(file.as_deref()),
-            Action::Lamport { file, stretch } => self.lamport(&file, stretch),
-            Action::Record { file, stretch, steps } => self.record(&file, stretch, steps),
-            Action::Grade => self.grade(),
-            Action::Answer(question, text) => self.answer(question, &text),
+            Action::Save(name) => self.save_cluster_as(&name, Overwrite::No),
+            Action::Open(name) => self.open_or_show_error(Opening::Name(name)),
+            Action::NewCluster(nodes) => self.open_or_show_error(Opening::New(Some(nodes), None)),
+            Action::Script(name) => self.export_script(&name),
+            Action::Share(file) => self.export_share_code(file.as_deref()),
+            Action::Lamport { file, stretch } => self.export_lamport_diagram(&file, stretch),
+            Action::Record { file, stretch, steps } => self.export_animation(&file, stretch, steps),
+            Action::Grade => self.grade_task(),
+            Action::Answer(question, text) => self.answer_question(question, &text),
             Action::EditAnswer(question) => self.edit_answer(question),
-            Action::Student(name) => self.name_student(name),
-            Action::HandIn => self.hand_in(),
-            Action::Export(name) => self.export(&name),
+            Action::Student(name) => self.restart_task_for_student(name),
+            Action::HandIn => self.export_solution(),
+            Action::Export(name) => self.export_screenshot(&name),
             Action::Confirm => self.handle_overlay_input(OverlayInput::Confirm),
-            Action::Choose(step) => self.handle_overlay_input(OverlayInput::Choose(step)),
+            Action::Choose(step) => self.handle_overlay_input(OverlayInput::MoveSelection(step)),
             Action::Complete => self.complete_palette_line(),
-            Action::Edit(request) => self.handle_overlay_input(OverlayInput::Type(LineEdit::Key(request))),
-            Action::Paste(text) => self.handle_overlay_input(OverlayInput::Type(LineEdit::Text(&text))),
+            Action::Edit(request) => {
+                self.handle_overlay_input(OverlayInput::EditLine(LineEdit::Key(request)))
+            }
+            Action::Paste(text) => self.handle_overlay_input(OverlayInput::EditLine(LineEdit::Paste(&text))),
             Action::MoveIntoGroup(id) => self.move_server_into_partition_group(id),
             Action::NewGroup => self.add_partition_group(),
             Action::LinkTo(id) => self.confirm_link_prompt(id),
-            Action::Press(place) => self.press(place),
+            Action::Press(place) => self.handle_mouse_press(place),
             Action::Drag(place) => self.handle_mouse_drag(place),
-            Action::Release(place) => self.release(place),
+            Action::Release(place) => self.handle_mouse_release(place),
             Action::Wheel(place, step) => self.handle_mouse_wheel(place, step),
             Action::Unbound(key) => self.explain_unbound_key(&key),
             Action::Resize(size) => self.size = size,
             Action::Leave(_) | Action::Suspend if self.view.host == Host::Page => {
-                self.complain("Close the page to leave.");
+                self.show_error("Close the page to leave.");
             }
-            Action::Leave(exit) => self.quit(exit),
-            Action::Suspend => self.suspend(),
+            Action::Leave(exit) => self.quit_if_work_is_saved(exit),
+            Action::Suspend => self.save_and_suspend(),
             Action::Repaint => self.host_output.request = Some(AppRequest::Repaint),
         }
     }
 
     /// Parses the line of an [`Action::Words`], and dispatches its intent.
     fn run_typed_line(&mut self, line: &str) {
-        match crate::input::palette::intent(line, &self.scope()) {
+        match crate::input::palette::parse_intent(line, &self.command_scope()) {
             Ok(intent) => self.dispatch_intent(intent),
-            Err(error) => self.complain(error),
+            Err(error) => self.show_error(error),
         }
     }
 
@@ -247,7 +249,7 @@ impl<W: Playable> App<W> {
                 | PaletteIntent::Note(_)
         );
         if needs_simulated_cluster && self.view.servers != Servers::Simulated {
-            return self.complain(self.view.servers.refusal());
+            return self.show_error(self.view.servers.refusal());
         }
 
         // These are about the whole run, so the past of an opened save must be recovered first.
@@ -255,7 +257,7 @@ impl<W: Playable> App<W> {
             intent,
             PaletteIntent::Wait(_) | PaletteIntent::Note(_) | PaletteIntent::Row(_)
         ) {
-            let is_past_recovered = self.recover_past();
+            let is_past_recovered = self.try_finish_recovery();
             if !is_past_recovered {
                 return;
             }
@@ -266,25 +268,25 @@ impl<W: Playable> App<W> {
             PaletteIntent::Help(question) => self.open_help(Some(question)),
             PaletteIntent::Each(commands) => self.give_commands(commands),
             PaletteIntent::EndFaults => self.end_all_faults(),
-            PaletteIntent::Open(opening) => self.try_open(opening),
-            PaletteIntent::Figure2(is_plain) => self.begin_again(is_plain),
+            PaletteIntent::Open(opening) => self.open_or_show_error(opening),
+            PaletteIntent::Figure2(is_plain) => self.restart_with_algorithm(is_plain),
             PaletteIntent::Wait(wait) => self.run_wait_command(&wait, self.view.last_leader),
             PaletteIntent::Slide(address) => self.go_to_slide(address),
             PaletteIntent::Row(step) => self.go_to_adjacent_row(step),
-            PaletteIntent::Seed(seed) => self.reseed(seed),
-            PaletteIntent::Note(text) => self.note(text.as_deref()),
+            PaletteIntent::Seed(seed) => self.restart_with_seed(seed),
+            PaletteIntent::Note(text) => self.add_or_delete_slide(text.as_deref()),
             PaletteIntent::Possible(text) => self.answer_typed_question(&text),
-            PaletteIntent::Report => self.complain("Only a script and the prompt of --repl print JSON"),
+            PaletteIntent::Report => self.show_error("Only a script and the prompt of --repl print JSON"),
         }
     }
 
     /// Executes `heal all`, and tells the user about a fault that it does not end.
     fn end_all_faults(&mut self) {
-        let commands = remedies(self.session.snapshot(), self.session.own_disks());
-        if let Some(notice) = left_by_healing(self.session.snapshot()) {
-            self.tell(notice);
+        let commands = build_heal_all_commands(self.session.snapshot(), self.session.disk_overrides());
+        if let Some(notice) = describe_fault_left_after_healing(self.session.snapshot()) {
+            self.show_notice(notice);
         } else if commands.is_empty() {
-            self.tell("No fault is on");
+            self.show_notice("No fault is on");
         }
         self.give_commands(commands);
     }
@@ -292,11 +294,11 @@ impl<W: Playable> App<W> {
     /// Tells the user that a key has no function, and which key helps.
     fn explain_unbound_key(&mut self, key: &str) {
         if self.mode() == Mode::Course {
-            self.tell(format!("{key} has no function here. ? gives a hint."));
+            self.show_notice(format!("{key} has no function here. ? gives a hint."));
         } else if self.view.overlay.is_some() {
-            self.complain(format!("{key} has no function here. Esc closes this."));
+            self.show_error(format!("{key} has no function here. Esc closes this."));
         } else {
-            self.complain(format!(
+            self.show_error(format!(
                 "{key} has no function. ? lists all keys, : all commands."
             ));
         }

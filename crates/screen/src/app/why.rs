@@ -26,23 +26,26 @@ pub(super) struct WhyWindowState {
 
 impl WhyWindowState {
     /// Returns the chain of causes, if this overlay shows one of its steps.
-    pub(super) fn explanation_in(&self, overlay: Option<&Overlay>) -> Option<&RowExplanation> {
+    pub(super) fn explanation_for_overlay(&self, overlay: Option<&Overlay>) -> Option<&RowExplanation> {
         let Some(Overlay::Why(line)) = overlay else {
             return None;
         };
         let explanation = self.explanation.as_ref()?;
 
-        let contains_line = explanation.place_of(*line).is_some();
+        let contains_line = explanation.step_index_of_line(*line).is_some();
         contains_line.then_some(explanation)
     }
 
     /// Forgets the steps of a message, before an overlay explains something else.
-    pub(super) fn clear_arrival(&mut self) {
+    pub(super) fn clear_arrival_preview(&mut self) {
         self.arrival = None;
     }
 
     /// Returns the steps that a message would take on arrival, if this overlay explains a message.
-    pub(super) fn arrival_in(&self, overlay: Option<&Overlay>) -> Option<&MessageArrivalPreview> {
+    pub(super) fn arrival_preview_for_overlay(
+        &self,
+        overlay: Option<&Overlay>,
+    ) -> Option<&MessageArrivalPreview> {
         match overlay {
             Some(Overlay::Because(_)) => self.arrival.as_ref(),
             _ => None,
@@ -58,23 +61,25 @@ impl<W: Playable> App<W> {
 
     /// Returns the chain of causes, if one is open.
     pub(super) fn shown_explanation(&self) -> Option<&RowExplanation> {
-        self.windows.why.explanation_in(self.view.overlay.as_ref())
+        self.windows
+            .why
+            .explanation_for_overlay(self.view.overlay.as_ref())
     }
 
     /// Explains the row with the cursor, or the last row that was not routine, or else the event at
     /// the shown moment.
     pub(super) fn explain_current_moment(&mut self) {
-        if let Some(row) = self.scene().subject() {
+        if let Some(row) = self.scene().row_to_explain() {
             return self.explain_story_row(row);
         }
         let Some(line) = self.find_line_to_explain() else {
-            return self.tell("Nothing has happened yet");
+            return self.show_notice("Nothing has happened yet");
         };
 
         // If the filter hides that line, use the last visible one before it.
         match self.session.story().shown_next(line + 1, Step::Back) {
             Some(visible_line) => self.explain_single_event(visible_line),
-            None => self.tell_keys(
+            None => self.show_notice_with_keys(
                 "The filter shows no events yet. :filter off shows all",
                 "The filter shows no events yet.",
             ),
@@ -101,8 +106,8 @@ impl<W: Playable> App<W> {
     /// Opens the chain of causes for a row of the Story, with its last step selected.
     pub(super) fn explain_story_row(&mut self, row: usize) {
         // The chain must describe the current moment, not the preview of an earlier step.
-        self.session.end_glimpse();
-        let explanation = RowExplanation::of(
+        self.session.end_moment_preview();
+        let explanation = RowExplanation::for_row(
             self.session.story(),
             row,
             self.passed_line_count(),
@@ -116,13 +121,15 @@ impl<W: Playable> App<W> {
     /// Shows the explanation of a story line, and previews its moment in the picture.
     pub(super) fn show_explanation_step(&mut self, line: usize) {
         self.view.overlay = Some(Overlay::Why(line));
-        self.windows.why.position_when_asked = Some(self.session.extent());
+        self.windows.why.position_when_asked = Some(self.session.position_and_branch_end());
 
         // The prompt has no picture.
         if !self.toast_state.is_at_prompt {
-            let is_moment_stored = self.session.begin_glimpse(line, request::SHOWN);
+            let is_moment_stored = self
+                .session
+                .begin_moment_preview(line, request::SHOWN_REQUEST_COUNT);
             if !is_moment_stored {
-                self.complain("This moment is no longer stored, so the picture stays as it is");
+                self.show_error("This moment is no longer stored, so the picture stays as it is");
             }
         }
         self.refresh_view();
@@ -130,15 +137,16 @@ impl<W: Playable> App<W> {
 
     /// Closes the explanation if the run has moved on. Once it is closed, for whatever reason, ends
     /// the preview of its moment.
-    pub(super) fn follow_explanation(&mut self) {
+    pub(super) fn close_outdated_explanation(&mut self) {
         if matches!(self.view.overlay, Some(Overlay::Why(_))) {
-            let has_moved = self.windows.why.position_when_asked != Some(self.session.extent());
+            let has_moved =
+                self.windows.why.position_when_asked != Some(self.session.position_and_branch_end());
             if !has_moved {
                 return;
             }
             self.view.overlay = None;
         }
-        self.session.end_glimpse();
+        self.session.end_moment_preview();
     }
 
     /// Explains a story line alone, without a chain of causes.
@@ -154,11 +162,11 @@ impl<W: Playable> App<W> {
         if line >= self.session.story().len() {
             return;
         }
-        self.session.end_glimpse();
+        self.session.end_moment_preview();
 
         let is_in_open_chain = self
             .shown_explanation()
-            .is_some_and(|chain| chain.place_of(line).is_some());
+            .is_some_and(|chain| chain.step_index_of_line(line).is_some());
         if !is_in_open_chain {
             self.windows.why.explanation = self.find_chain_with_line(line);
         }
@@ -177,10 +185,10 @@ impl<W: Playable> App<W> {
         // The line can be later than the shown moment, but the chain must include it.
         let passed_lines = self.passed_line_count().max(line + 1);
         let outlook = story.outlook(self.session.snapshot());
-        subject::rows_of(story, line)
+        subject::find_rows_begun_or_decided_by(story, line)
             .into_iter()
-            .map(|row| RowExplanation::of(story, row, passed_lines, &outlook))
-            .find(|chain| chain.place_of(line).is_some())
+            .map(|row| RowExplanation::for_row(story, row, passed_lines, &outlook))
+            .find(|chain| chain.step_index_of_line(line).is_some())
     }
 
     /// Explains something in the picture, such as a server, an entry or a message. `asked_in` is
@@ -192,10 +200,10 @@ impl<W: Playable> App<W> {
 
         match explanation::explain(subject, cluster, story.names(), passed_lines) {
             Ok(because) => {
-                self.windows.why.arrival = MessageArrivalPreview::of(subject, cluster);
+                self.windows.why.arrival = MessageArrivalPreview::for_message(subject, cluster);
                 self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
             }
-            Err(error) => self.complain(error),
+            Err(error) => self.show_error(error),
         }
     }
 
@@ -207,7 +215,7 @@ impl<W: Playable> App<W> {
         };
 
         if let Some(chain) = self.shown_explanation() {
-            let mut step_index = chain.place_of(line).unwrap_or(0);
+            let mut step_index = chain.step_index_of_line(line).unwrap_or(0);
             prompt::choose(&mut step_index, chain.steps.len(), step);
             return self.show_explanation_step(chain.steps[step_index].line);
         }
@@ -236,11 +244,12 @@ impl<W: Playable> App<W> {
             return;
         };
 
-        let adjacent_row = subject::neighbours(story, current_row, step, self.passed_line_count()).next();
+        let adjacent_row =
+            subject::notable_rows_from(story, current_row, step, self.passed_line_count()).next();
         match (adjacent_row, step) {
             (Some(row), _) => self.explain_story_row(row),
-            (None, Step::Back) => self.tell("Nothing earlier needs an explanation"),
-            (None, Step::Forward) => self.tell("Nothing later needs an explanation"),
+            (None, Step::Back) => self.show_notice("Nothing earlier needs an explanation"),
+            (None, Step::Forward) => self.show_notice("Nothing later needs an explanation"),
         }
     }
 

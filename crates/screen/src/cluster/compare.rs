@@ -39,11 +39,11 @@ pub(crate) struct ComparedBranch {
 impl ComparedBranch {
     /// Creates a compared branch from a [`Side`] alone: each line becomes a row, and there are no
     /// requests. The state machine, labels and initial facts come from `current_story`.
-    pub(crate) fn of(side: &Side, current_story: &Story) -> Self {
+    pub(crate) fn from_side(side: &Side, current_story: &Story) -> Self {
         let past_lines = lines_up_to(&side.story, side.snapshot.now);
 
-        let mut story = Story::of(current_story.machine_vtable(), current_story.labels());
-        story.start = current_story.start;
+        let mut story = Story::for_state_machine(current_story.machine_vtable(), current_story.labels());
+        story.initial_facts = current_story.initial_facts;
         story.extend(past_lines.iter().cloned());
         Self {
             story,
@@ -52,41 +52,46 @@ impl ComparedBranch {
     }
 
     /// True if the other branch has a row with the same time, server and outcome as this row.
-    pub(crate) fn shares(&self, row_index: usize, other: &Self) -> bool {
+    pub(crate) fn is_row_shared_with(&self, row_index: usize, other: &Self) -> bool {
         let row = &self.story.rows().all()[row_index];
 
         // Rows are sorted by time, so a binary search skips the earlier ones.
         let other_rows = other.story.rows().all();
-        let earlier_count = other_rows.partition_point(|other_row| other_row.head.at < row.head.at);
+        let earlier_count = other_rows.partition_point(|other_row| other_row.head_line.at < row.head_line.at);
         let mut simultaneous_rows = other_rows[earlier_count..]
             .iter()
-            .take_while(|other_row| other_row.head.at == row.head.at);
+            .take_while(|other_row| other_row.head_line.at == row.head_line.at);
 
         simultaneous_rows.any(|other_row: &StoryRow| {
-            other_row.head.node == row.head.node && other_row.latest() == row.latest()
+            other_row.head_line.node == row.head_line.node
+                && other_row.latest_content() == row.latest_content()
         })
     }
 
     /// Returns the indices of up to `max_rows` rows to display, in order. Rows after the branches
     /// diverge have priority over earlier ones.
-    pub(crate) fn shown(&self, diverged_at: Option<VirtualTime>, max_rows: usize) -> Vec<usize> {
+    pub(crate) fn select_rows_to_show(
+        &self,
+        diverged_at: Option<VirtualTime>,
+        max_rows: usize,
+    ) -> Vec<usize> {
         let rows = self.story.rows();
         let row_count = rows.all().len();
         let first_divergent = match diverged_at {
-            Some(time) => rows.all().partition_point(|row| row.head.at < time),
+            Some(time) => rows.all().partition_point(|row| row.head_line.at < time),
             None => row_count,
         };
 
         // The first divergent row causes the others, so keep it unless space is very tight.
-        let mut divergent_rows = rows.most_important(first_divergent..row_count, max_rows);
+        let mut divergent_rows = rows.select_most_important(first_divergent..row_count, max_rows);
         let is_cause_dropped = divergent_rows.first().is_some_and(|row| *row != first_divergent);
         if is_cause_dropped && max_rows > 2 {
             divergent_rows = vec![first_divergent];
-            divergent_rows.extend(rows.most_important(first_divergent + 1..row_count, max_rows - 1));
+            divergent_rows.extend(rows.select_most_important(first_divergent + 1..row_count, max_rows - 1));
         }
 
         // Fill the remaining space with rows that both branches share.
-        let common_rows = rows.most_important(0..first_divergent, max_rows - divergent_rows.len());
+        let common_rows = rows.select_most_important(0..first_divergent, max_rows - divergent_rows.len());
         [common_rows, divergent_rows].concat()
     }
 }
@@ -178,10 +183,10 @@ fn is_same_line(left: &StoryLine, right: &StoryLine) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::fixture::{stable, story_line};
+    use crate::testing::fixture::{stable_cluster, story_line};
 
     fn side_with_lines(branch: BranchId, now: u64, lines: &[(u64, &str)]) -> Side {
-        let mut cluster = stable(3);
+        let mut cluster = stable_cluster(3);
         cluster.now = VirtualTime::from_nanos(now);
         Side {
             branch,
@@ -228,8 +233,8 @@ mod tests {
     #[test]
     fn selected_rows_include_first_divergent_row() {
         let lines: Vec<_> = (0..).zip(["a", "b", "c", "d", "e", "f"]).collect();
-        let branch = ComparedBranch::of(&side_with_lines(BranchId::MAIN, 60, &lines), &Story::new());
-        let select_rows = |max_rows| branch.shown(Some(VirtualTime::from_nanos(2)), max_rows);
+        let branch = ComparedBranch::from_side(&side_with_lines(BranchId::MAIN, 60, &lines), &Story::new());
+        let select_rows = |max_rows| branch.select_rows_to_show(Some(VirtualTime::from_nanos(2)), max_rows);
         assert_eq!(select_rows(9), [0, 1, 2, 3, 4, 5]);
         assert_eq!(select_rows(4), [2, 3, 4, 5]);
         assert_eq!(select_rows(3), [2, 4, 5]);

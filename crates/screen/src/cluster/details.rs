@@ -14,7 +14,7 @@ use super::session::Playable;
 /// The unreleased extension of [`Playable`]. The default methods suit a cluster of real servers.
 pub trait ClusterDetails {
     /// Returns the story lines since the last call, each with its [`LineFacts`].
-    fn drain_told(&mut self) -> Vec<NarratedLine>;
+    fn drain_narrated_lines(&mut self) -> Vec<NarratedLine>;
 
     /// Returns the view without the contents of the state machines, or `None` if that would save no time.
     fn view_without_contents(&mut self) -> Option<ClusterView> {
@@ -27,7 +27,7 @@ pub trait ClusterDetails {
     }
 
     /// Returns the per-server overrides of the disk settings.
-    fn own_disks(&self) -> DiskOverrides {
+    fn disk_overrides(&self) -> DiskOverrides {
         DiskOverrides::new()
     }
 
@@ -37,7 +37,7 @@ pub trait ClusterDetails {
     }
 
     /// True if the latest violation is not the first one that a client can notice.
-    fn is_side_effect(&self) -> bool {
+    fn is_secondary_violation(&self) -> bool {
         false
     }
 
@@ -47,13 +47,13 @@ pub trait ClusterDetails {
     }
 
     /// Returns the vtable of the state machine that the servers run.
-    fn played(&self) -> &'static MachineVtable {
+    fn machine_vtable(&self) -> &'static MachineVtable {
         MachineVtable::key_value()
     }
 
     /// Returns the facts about a user's state machine. `cluster` must be the current one.
     fn machine_facts(&mut self, _cluster: &ClusterView) -> StateMachineFacts {
-        StateMachineFacts::none()
+        StateMachineFacts::empty()
     }
 
     /// Returns the labels of the typed logs with which the run began.
@@ -62,25 +62,25 @@ pub trait ClusterDetails {
     }
 
     /// Sets the labels of the typed logs. Later story lines use the server names in them.
-    fn label(&mut self, _labels: Option<LogTableLabels>) {}
+    fn set_labels(&mut self, _labels: Option<LogTableLabels>) {}
 }
 
 /// Returns the cluster as [`ClusterDetails`], or `None` if another program implements the cluster.
-pub(crate) fn details<W: Playable>(world: &mut W) -> Option<&mut dyn ClusterDetails> {
+pub(crate) fn as_cluster_details<W: Playable>(world: &mut W) -> Option<&mut dyn ClusterDetails> {
     world.__private_details()
 }
 
 /// Returns the view of any cluster, for a caller that does not read the contents of the state machines.
 pub(crate) fn view_without_contents<W: Playable>(world: &mut W) -> ClusterView {
-    let view = details(world).and_then(ClusterDetails::view_without_contents);
+    let view = as_cluster_details(world).and_then(ClusterDetails::view_without_contents);
     view.unwrap_or_else(|| world.snapshot())
 }
 
 /// Returns the story lines since the last call. If the cluster has no [`ClusterDetails`], each line
 /// gets default [`LineFacts`].
-pub fn drain_told<W: Playable>(world: &mut W) -> Vec<NarratedLine> {
-    if let Some(details) = details(world) {
-        return details.drain_told();
+pub fn drain_narrated_lines<W: Playable>(world: &mut W) -> Vec<NarratedLine> {
+    if let Some(details) = as_cluster_details(world) {
+        return details.drain_narrated_lines();
     }
 
     let lines = world.drain_story().into_iter();
@@ -88,13 +88,13 @@ pub fn drain_told<W: Playable>(world: &mut W) -> Vec<NarratedLine> {
 }
 
 /// Returns the labels of the typed logs with which the cluster's run began, if there are any.
-pub(crate) fn labels_of<W: Playable>(world: &mut W) -> Option<LogTableLabels> {
-    details(world)?.labels().cloned()
+pub(crate) fn log_table_labels_of<W: Playable>(world: &mut W) -> Option<LogTableLabels> {
+    as_cluster_details(world)?.labels().cloned()
 }
 
 /// Sets the labels of a cluster's typed logs. Does nothing if the cluster doesn't support labels.
 pub fn label<W: Playable>(world: &mut W, labels: Option<LogTableLabels>) {
-    if let Some(details) = details(world) {
-        details.label(labels);
+    if let Some(details) = as_cluster_details(world) {
+        details.set_labels(labels);
     }
 }

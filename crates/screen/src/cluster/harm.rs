@@ -1,20 +1,20 @@
 //! If the user has switched a rule off, time stops only at the first violation that a client can notice.
 
-use raft_simulator::__private::explain::harm_of;
+use raft_simulator::__private::explain::describe_harm;
 use raft_simulator::check::{Property, Violation};
 
 /// Describes the harm of violating a property, e.g. `A client has got a wrong answer`. Returns
 /// `None` if the title is unknown, or if no client can notice the violation.
-pub(crate) fn words(property_title: &str) -> Option<&'static str> {
+pub(crate) fn describe_harm_by_title(property_title: &str) -> Option<&'static str> {
     let property = Property::ALL
         .iter()
         .find(|property| property.title() == property_title)?;
-    harm_of(*property)
+    describe_harm(*property)
 }
 
 /// Returns the run's first violation that a client can notice, if it is among the `latest` ones.
 pub(super) fn find_first_harm<'v>(earlier: &[Violation], latest: &'v [Violation]) -> Option<&'v Violation> {
-    let is_harmful = |violation: &Violation| harm_of(violation.property).is_some();
+    let is_harmful = |violation: &Violation| describe_harm(violation.property).is_some();
     if earlier.iter().any(is_harmful) {
         return None;
     }

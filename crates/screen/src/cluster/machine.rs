@@ -20,7 +20,7 @@ pub struct StateMachineFacts {
 }
 
 impl StateMachineFacts {
-    pub(crate) const fn none() -> Self {
+    pub(crate) const fn empty() -> Self {
         Self {
             changes: BTreeMap::new(),
             finding: None,
@@ -29,7 +29,7 @@ impl StateMachineFacts {
 
     /// Collects the facts from a world. `cluster` must be the world's current view.
     pub(super) fn from_world<M: Inspect + Default>(world: &mut World<M>, cluster: &ClusterView) -> Self {
-        let mut facts = Self::none();
+        let mut facts = Self::empty();
         if !played_in(world).is_custom_machine() {
             return facts;
         }
@@ -48,12 +48,12 @@ impl StateMachineFacts {
     }
 
     /// Returns how the last entry that a server applied has changed its state machine.
-    pub(crate) fn change_of(&self, node: &NodeView) -> Option<&AppliedStateChange> {
+    pub(crate) fn last_change_of(&self, node: &NodeView) -> Option<&AppliedStateChange> {
         self.changes.get(&node.id).map(Arc::as_ref)
     }
 
     /// Returns the two states whose difference shows the state machine's mistake, if there is one.
-    pub(crate) fn sides(&self) -> Option<&[StateComparisonSide; 2]> {
+    pub(crate) fn mismatched_states(&self) -> Option<&[StateComparisonSide; 2]> {
         self.finding.as_ref()?.sides.as_ref()
     }
 }

@@ -60,11 +60,11 @@ pub struct ObservedWorld {
 impl ObservedWorld {
     /// Shows a recording.
     pub fn recorded(recorded: Vec<Observation>) -> Self {
-        Self::of(recorded, false)
+        Self::from_recording(recorded, false)
     }
 
     /// Shows a recording. If `is_printed`, the story keeps the released notation that `run` prints.
-    pub(crate) fn of(recorded: Vec<Observation>, is_printed: bool) -> Self {
+    pub(crate) fn from_recording(recorded: Vec<Observation>, is_printed: bool) -> Self {
         let known_until = recorded.last().map(|last| last.at).unwrap_or_default();
         let mut world = Self {
             recorded,
@@ -263,7 +263,7 @@ impl Rewind for ObservedWorld {
 }
 
 impl ClusterDetails for ObservedWorld {
-    fn drain_told(&mut self) -> Vec<NarratedLine> {
+    fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
         std::mem::take(&mut self.lines)
     }
 }
@@ -287,7 +287,10 @@ impl Playable for ObservedWorld {
     }
 
     fn drain_story(&mut self) -> Vec<StoryLine> {
-        self.drain_told().into_iter().map(|(line, _)| line).collect()
+        self.drain_narrated_lines()
+            .into_iter()
+            .map(|(line, _)| line)
+            .collect()
     }
 
     fn __private_details(&mut self) -> Option<&mut dyn ClusterDetails> {

@@ -32,7 +32,7 @@ use raft_play_files::__private::player::CommandPlayer;
 use raft_play_files::lesson::Guide;
 use raft_play_files::possible;
 use raft_play_files::save::Fingerprint;
-use raft_simulator::__private::explain::credit_to_script;
+use raft_simulator::__private::explain::attribute_commands_to_script;
 use raft_simulator::__private::story::{LINES_MAX, StoryHistory};
 use raft_simulator::playground::{
     Branch, BranchId, ClientBar, ClientsView, ClusterView, DiskRecords, Moment, StoryLine, Timeline,
@@ -43,7 +43,7 @@ use self::run::{NextStoryLineSearch, WallTimeLimit};
 use self::travel::TimeTravelHistory;
 use super::clock::Clock;
 use super::compare::ComparedBranch;
-use super::details::{ClusterDetails, details, drain_told};
+use super::details::{ClusterDetails, as_cluster_details, drain_narrated_lines};
 use super::filter::Filter;
 use super::machine::StateMachineFacts;
 use super::position::{Journey, PRESENT};
@@ -70,7 +70,7 @@ pub const REPLAY_MOST: u64 = 1_000_000;
 pub struct Session<W: Playable> {
     world: W,
     cluster: ClusterView,
-    /// See [`omit_contents`](Self::omit_contents).
+    /// See [`set_omits_machine_contents`](Self::set_omits_machine_contents).
     omits_contents: bool,
     /// The position in time at which `cluster` was computed.
     view_position: (BranchId, Moment),
@@ -128,13 +128,13 @@ pub struct Session<W: Playable> {
 }
 
 fn disk_overrides_of<W: Playable>(world: &mut W) -> DiskOverrides {
-    details(world)
-        .map(|details| details.own_disks())
+    as_cluster_details(world)
+        .map(|details| details.disk_overrides())
         .unwrap_or_default()
 }
 
 fn machine_facts_of<W: Playable>(world: &mut W, cluster: &ClusterView) -> StateMachineFacts {
-    details(world)
+    as_cluster_details(world)
         .map(|details| details.machine_facts(cluster))
         .unwrap_or_default()
 }
@@ -143,11 +143,11 @@ impl<W: Playable> Session<W> {
     /// Creates a session for this cluster.
     pub fn new(mut world: W) -> Self {
         let timeline = Timeline::new(&mut world);
-        let mut story = match details(&mut world) {
-            Some(details) => Story::of(details.played(), details.labels()),
+        let mut story = match as_cluster_details(&mut world) {
+            Some(details) => Story::for_state_machine(details.machine_vtable(), details.labels()),
             None => Story::new(),
         };
-        story.extend_told(drain_told(&mut world));
+        story.extend_narrated(drain_narrated_lines(&mut world));
 
         // Only a real cluster that is running has anything to receive.
         let initial_trace_len = world.happened();
@@ -157,8 +157,11 @@ impl<W: Playable> Session<W> {
         });
 
         let cluster = world.snapshot();
-        story.trace_facts = details(&mut world).and_then(ClusterDetails::trace_facts);
-        story.start = Some(InitialClusterFacts::of(&cluster, story.labels().is_some()));
+        story.trace_facts = as_cluster_details(&mut world).and_then(ClusterDetails::trace_facts);
+        story.initial_facts = Some(InitialClusterFacts::from_cluster(
+            &cluster,
+            story.labels().is_some(),
+        ));
 
         // A hand-written state has no trace.
         let has_impossible_start = initial_trace_len == 0 && possible::obstacle(&cluster).is_some();
@@ -205,7 +208,7 @@ impl<W: Playable> Session<W> {
 
     /// Sets whether the view of the cluster may lack the contents of the state machines. Listing them takes time
     /// for each key, which a host should not spend after each command if it shows none.
-    pub(crate) fn omit_contents(&mut self, omits_contents: bool) {
+    pub(crate) fn set_omits_machine_contents(&mut self, omits_contents: bool) {
         let needs_contents_again = self.omits_contents && !omits_contents;
         self.omits_contents = omits_contents;
         if needs_contents_again {
@@ -309,7 +312,8 @@ impl<W: Playable> Session<W> {
             return false;
         }
 
-        let is_secondary = details(&mut self.world).is_some_and(|details| details.is_side_effect());
+        let is_secondary =
+            as_cluster_details(&mut self.world).is_some_and(|details| details.is_secondary_violation());
         if is_secondary {
             self.world.go_on();
         }
@@ -333,7 +337,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns up to `count` of the latest requests of clients, oldest first.
-    pub(crate) fn requests(&self, count: usize) -> Vec<ClientBar> {
+    pub(crate) fn latest_client_requests(&self, count: usize) -> Vec<ClientBar> {
         self.world.requests(count)
     }
 
@@ -386,7 +390,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Starts long work that does not run this cluster.
-    pub(crate) fn begin_work(&self, name: &'static str) -> Work {
+    pub(crate) fn start_progress_tracker(&self, name: &'static str) -> Work {
         Work::new(&self.watcher, name, VirtualTime::default())
     }
 
@@ -441,7 +445,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns the per-server overrides of the disk settings.
-    pub(crate) fn own_disks(&self) -> &DiskOverrides {
+    pub(crate) fn disk_overrides(&self) -> &DiskOverrides {
         &self.disk_overrides
     }
 
@@ -467,9 +471,9 @@ impl<W: Playable> Session<W> {
     /// Moves the cluster's new lines into the story and the journal. Returns true if the cluster
     /// had any lines, even if the story has them already.
     fn collect_story_lines(&mut self) -> bool {
-        let mut lines = drain_told(&mut self.world);
+        let mut lines = drain_narrated_lines(&mut self.world);
         if self.is_scripted {
-            credit_to_script(&mut lines);
+            attribute_commands_to_script(&mut lines);
         }
 
         let has_lines = !lines.is_empty();
@@ -477,17 +481,19 @@ impl<W: Playable> Session<W> {
         // A replay of the past produces lines that the story has already, so skip those. Line
         // numbers count from the start of the run.
         let first_line_number = self.world.told().saturating_sub(lines.len() as u64);
-        let next_unknown_number = self.time_travel.lines_before_session + self.story.history().told();
+        let next_unknown_number =
+            self.time_travel.lines_before_session + self.story.history().run_line_count();
         let duplicate_count = next_unknown_number.saturating_sub(first_line_number);
         let duplicate_count = usize::try_from(duplicate_count).unwrap_or(usize::MAX);
 
         if let Some(journal) = &mut self.journal {
             journal.extend(lines.iter().skip(duplicate_count).map(|(line, _)| line.clone()));
         }
-        self.story.extend_told(lines.into_iter().skip(duplicate_count));
+        self.story
+            .extend_narrated(lines.into_iter().skip(duplicate_count));
 
         if self.story.len() > LINES_MAX {
-            self.story.edit_history(StoryHistory::shorten);
+            self.story.edit_history(StoryHistory::shorten_if_too_long);
         }
         has_lines
     }

@@ -10,7 +10,7 @@ use raft_play_files::__private::player::CommandSchedule;
 use raft_play_files::save::Past;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::explain::{
-    TraceFacts, credit_to_script, tell_with_meanings, trace_facts_of, with_names,
+    TraceFacts, attribute_commands_to_script, narrate_records_with_facts, trace_facts_of, with_server_names,
 };
 use raft_simulator::__private::story::{NarratedLine, add_to_diagram};
 use raft_simulator::__private::{
@@ -133,7 +133,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
 
     /// Declares that the files of the cluster are in the user's data folder.
     #[must_use]
-    pub(crate) fn in_data_folder(self) -> Self {
+    pub(crate) fn with_files_in_data_folder(self) -> Self {
         Self {
             folder: DataFolderState::Follows,
             ..self
@@ -141,9 +141,14 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     }
 
     /// Writes the cluster to an empty data folder.
-    pub(crate) fn move_to_folder(&mut self, path: PathBuf) -> Result<(), ImageError> {
+    pub(crate) fn move_to_data_folder(&mut self, path: PathBuf) -> Result<(), ImageError> {
         // A copy of the world creates the files, and this world then takes them over.
-        let holder = restore_world(self.played(), self.world.image()?, HostKind::Inline, Some(path))?;
+        let holder = restore_world(
+            self.machine_vtable(),
+            self.world.image()?,
+            HostKind::Inline,
+            Some(path),
+        )?;
         self.folder = DataFolderState::held_by(holder);
         self.resume_files();
         Ok(())
@@ -158,7 +163,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             host,
             data_dir: None,
         };
-        begin_world(self.played(), options, BTreeMap::new()).map_err(|error| error.to_string())
+        begin_world(self.machine_vtable(), options, BTreeMap::new()).map_err(|error| error.to_string())
     }
 
     /// Returns to a checkpoint in a new world, so that the data folder stays as it is.
@@ -177,7 +182,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     #[must_use]
     pub fn drawn(mut self, from: VirtualTime, to: VirtualTime) -> Self {
         let cluster = self.world.snapshot();
-        let diagram = new_diagram::<M>(&cluster, from, to, self.played(), self.server_names());
+        let diagram = new_diagram::<M>(&cluster, from, to, self.machine_vtable(), self.server_names());
         self.diagram = Some(Box::new(diagram));
         self
     }
@@ -186,7 +191,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     fn server_names(&self) -> ServerNames {
         self.labels
             .as_ref()
-            .map(LogTableLabels::shown_names)
+            .map(LogTableLabels::display_names)
             .unwrap_or_default()
     }
 
@@ -216,20 +221,20 @@ impl<M: Inspect + Default> NarratedWorld<M> {
 
     /// Adds commands to the schedule that the story credits to the user, not to a script.
     #[must_use]
-    pub(crate) fn repeating(mut self, commands: &[TimedCommand]) -> Self {
+    pub(crate) fn with_scheduled_user_commands(mut self, commands: &[TimedCommand]) -> Self {
         self.user_commands = commands.to_vec();
-        self.schedule.add(commands);
+        self.schedule.add_commands(commands);
         self
     }
 
     /// Returns the scheduled commands, in order of time.
     pub fn agenda(&self) -> impl Iterator<Item = &TimedCommand> {
-        self.schedule.commands()
+        self.schedule.pending_commands()
     }
 
     /// Executes the next scheduled command. Returns false if an event comes first.
     fn execute_due_command(&mut self) -> bool {
-        let Some(scheduled) = self.schedule.take_due(&mut self.world) else {
+        let Some(scheduled) = self.schedule.take_due_command(&mut self.world) else {
             return false;
         };
         // Narrate the earlier records first, so that they aren't credited to the script.
@@ -267,9 +272,9 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         let records = self.world.drain_records();
         self.record_lost_messages(&records);
 
-        let mut lines = tell_with_meanings(&mut self.narrator, &records, &requests);
+        let mut lines = narrate_records_with_facts(&mut self.narrator, &records, &requests);
         if is_scripted {
-            credit_to_script(&mut lines);
+            attribute_commands_to_script(&mut lines);
         }
         if let Some(diagram) = &mut self.diagram {
             add_to_diagram(diagram, &records, &lines);
@@ -319,7 +324,7 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
 
     /// Scheduled commands are counted like events.
     fn carried_out(&self) -> u32 {
-        self.schedule.carried_out(&self.world)
+        self.schedule.executed_event_count_at_current_time(&self.world)
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
@@ -427,7 +432,7 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
 }
 
 impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
-    fn drain_told(&mut self) -> Vec<NarratedLine> {
+    fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
         self.narrate_new_records();
         std::mem::take(&mut self.lines)
     }
@@ -441,7 +446,7 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
         Some(raft_simulator::__private::view_without_contents(&mut self.world))
     }
 
-    fn own_disks(&self) -> DiskOverrides {
+    fn disk_overrides(&self) -> DiskOverrides {
         own_disks(&self.world)
     }
 
@@ -449,7 +454,7 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
         self.world.requests()
     }
 
-    fn is_side_effect(&self) -> bool {
+    fn is_secondary_violation(&self) -> bool {
         let (earlier, latest) = earlier_and_latest_violations(&self.world);
         // A student's program that fails to answer has nothing to do with the disabled rule.
         let is_program_failure = latest
@@ -462,7 +467,7 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
         self.refusal.take()
     }
 
-    fn played(&self) -> &'static MachineVtable {
+    fn machine_vtable(&self) -> &'static MachineVtable {
         played_in(&self.world)
     }
 
@@ -474,9 +479,9 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
         self.labels.as_ref()
     }
 
-    fn label(&mut self, labels: Option<LogTableLabels>) {
+    fn set_labels(&mut self, labels: Option<LogTableLabels>) {
         self.labels = labels;
-        self.narrator = with_names(self.narrator.clone(), self.server_names());
+        self.narrator = with_server_names(self.narrator.clone(), self.server_names());
     }
 }
 
@@ -486,7 +491,10 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     }
 
     fn drain_story(&mut self) -> Vec<StoryLine> {
-        self.drain_told().into_iter().map(|(line, _)| line).collect()
+        self.drain_narrated_lines()
+            .into_iter()
+            .map(|(line, _)| line)
+            .collect()
     }
 
     fn __private_details(&mut self) -> Option<&mut dyn ClusterDetails> {

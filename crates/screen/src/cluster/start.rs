@@ -12,15 +12,15 @@ const ENTRIES_SEARCHED: usize = 64;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct InitialClusterFacts {
     /// The time at which the cluster was opened.
-    pub(crate) at: VirtualTime,
+    pub(crate) opened_at: VirtualTime,
     /// The last index of the longest log if the logs were typed by hand, or else 0.
-    pub(crate) typed: u64,
+    pub(crate) last_typed_index: u64,
 }
 
 impl InitialClusterFacts {
     /// Collects the facts from a cluster that was just opened. `has_labels` is true if its logs
     /// come from a typed table.
-    pub(crate) fn of(cluster: &ClusterView, has_labels: bool) -> Self {
+    pub(crate) fn from_cluster(cluster: &ClusterView, has_labels: bool) -> Self {
         let logs = || cluster.nodes.iter().map(|node| &node.log);
         let are_logs_typed = has_labels || logs().any(has_repeated_no_op);
         let last_typed_index = if are_logs_typed {
@@ -30,8 +30,8 @@ impl InitialClusterFacts {
         };
 
         Self {
-            at: cluster.now,
-            typed: last_typed_index,
+            opened_at: cluster.now,
+            last_typed_index,
         }
     }
 }

@@ -30,7 +30,7 @@ pub struct Story {
     /// The row that has the cursor, if the user has moved by rows. One line can decide several rows.
     chosen: Option<usize>,
     /// `None` if the story belongs to no session.
-    pub(crate) start: Option<InitialClusterFacts>,
+    pub(crate) initial_facts: Option<InitialClusterFacts>,
     /// The trace facts at the moment that the session shows. `None` if the cluster is not
     /// simulated.
     pub(crate) trace_facts: Option<TraceFacts>,
@@ -67,7 +67,7 @@ impl Story {
             names: None,
             machine_vtable: MachineVtable::key_value(),
             chosen: None,
-            start: None,
+            initial_facts: None,
             trace_facts: None,
             is_asked_in_later_part: false,
         }
@@ -75,10 +75,10 @@ impl Story {
 
     /// Creates an empty story for a run with this state machine. `labels` is set if the run begins
     /// with typed logs.
-    pub(crate) fn of(vtable: &'static MachineVtable, labels: Option<&LogTableLabels>) -> Self {
+    pub(crate) fn for_state_machine(vtable: &'static MachineVtable, labels: Option<&LogTableLabels>) -> Self {
         Self {
             labels: labels.cloned(),
-            names: labels.map(LogTableLabels::shown_names),
+            names: labels.map(LogTableLabels::display_names),
             machine_vtable: vtable,
             ..Self::new()
         }
@@ -177,7 +177,7 @@ impl Story {
         ClusterOutlook::new(cluster, self.trace_facts.as_ref())
     }
 
-    pub(crate) fn meaning(&self, line: usize) -> &LineFacts {
+    pub(crate) fn line_facts(&self, line: usize) -> &LineFacts {
         &self.history().line_facts()[line]
     }
 
@@ -200,7 +200,7 @@ impl Story {
 
     /// Returns the row that contains a line. With a filter, returns the row of the last match up to
     /// that line.
-    pub(crate) fn row_at(&self, line: usize) -> usize {
+    pub(crate) fn row_of_line(&self, line: usize) -> usize {
         if self.filtered.is_some() {
             let matches_up_to_line = self.shown_before(line.saturating_add(1));
             return matches_up_to_line.saturating_sub(1);
@@ -211,9 +211,9 @@ impl Story {
     }
 
     /// Returns the first line of a row. With a filter, each line that matches is a row.
-    pub(crate) fn line_at(&self, row: usize) -> Option<usize> {
+    pub(crate) fn first_line_of_row(&self, row: usize) -> Option<usize> {
         match self.filtered {
-            None => Some(self.rows().all().get(row)?.first),
+            None => Some(self.rows().all().get(row)?.first_line_index),
             Some(_) => self.shown_at(row),
         }
     }
@@ -229,11 +229,11 @@ impl Story {
 
     /// Appends lines without facts, so that each line becomes a separate row.
     pub fn extend(&mut self, lines: impl IntoIterator<Item = StoryLine>) {
-        self.extend_told(lines.into_iter().map(|line| (line, LineFacts::default())));
+        self.extend_narrated(lines.into_iter().map(|line| (line, LineFacts::default())));
     }
 
     /// Appends lines with their facts, and updates the matches of the filter.
-    pub(crate) fn extend_told(&mut self, lines: impl IntoIterator<Item = NarratedLine>) {
+    pub(crate) fn extend_narrated(&mut self, lines: impl IntoIterator<Item = NarratedLine>) {
         let first_new_line = self.len();
         for line in lines {
             self.history.get_or_insert_default().push(line);
@@ -247,7 +247,7 @@ impl Story {
     /// Applies a change that can move or remove lines, then resets everything that holds indices.
     pub(super) fn edit_history(&mut self, change: impl FnOnce(&mut StoryHistory)) {
         change(self.history.get_or_insert_default());
-        if self.history().told() == 0 {
+        if self.history().run_line_count() == 0 {
             self.history = None;
         }
 
@@ -262,14 +262,14 @@ impl Story {
 
     /// Keeps only the first `line_count` lines.
     pub fn truncate(&mut self, line_count: usize) {
-        self.edit_history(|history| history.truncate(history.number_of(line_count)));
+        self.edit_history(|history| history.truncate(history.line_number_in_run(line_count)));
     }
 
     /// Removes the first `line_count` lines.
     pub fn forget(&mut self, line_count: usize) {
         let remaining_lines = self.narrated_lines_from(line_count);
         self.truncate(0);
-        self.extend_told(remaining_lines);
+        self.extend_narrated(remaining_lines);
     }
 
     /// Replaces all lines. The filter stays.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::Rule;
 use raft_consensus::types::{AppendEntriesResponse, Envelope, Message, NodeId, Payload};
-use raft_simulator::__private::explain::list_of;
+use raft_simulator::__private::explain::format_server_list;
 use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, Place, RoleView};
 use serde::Serialize;
@@ -85,7 +85,7 @@ impl IntroducedVocabulary {
 
     /// Names the role that a server believes it has, e.g. `leader`. Returns an empty string for a
     /// leader or follower if the course has not introduced that word.
-    pub(crate) fn role(&self, node: &NodeView, cluster: &ClusterView) -> &'static str {
+    pub(crate) fn role_name(&self, node: &NodeView, cluster: &ClusterView) -> &'static str {
         if matches!(node.condition, Condition::Down | Condition::Frozen) {
             return "down";
         }
@@ -104,14 +104,14 @@ impl IntroducedVocabulary {
     }
 
     /// Describes what a server is doing, e.g. `2 votes: S1 S3`, `voted for S1` or `disk is busy`.
-    pub(crate) fn activity(&self, node: &NodeView, cluster: &ClusterView) -> String {
+    pub(crate) fn describe_activity(&self, node: &NodeView, cluster: &ClusterView) -> String {
         self.classify_activity(node, cluster).to_long_text()
     }
 
     /// Picks the most important thing that a server is doing, among those the course has
     /// introduced.
     pub(crate) fn classify_activity(&self, node: &NodeView, cluster: &ClusterView) -> ServerActivity {
-        let is_saving = self.has("disk") && node.is_up() && server::is_saving(node, cluster);
+        let is_saving = self.has("disk") && node.is_up() && server::is_waiting_for_slow_write(node, cluster);
         let saves_before_voting = cluster.settings.rules.keeps(Rule::PersistVoteBeforeAnswering);
 
         if let Some(candidate) = self.find_vote_to_show(node, cluster) {
@@ -163,7 +163,7 @@ impl IntroducedVocabulary {
         // A restarted server knows no leader, but its log shows that the election is over.
         let knows_no_leader = matches!(node.role, RoleView::Follower { leader: None });
         let is_election_over = knows_no_leader && node.log.last_position().term == node.term;
-        if !is_election_over && let Some(candidate) = server::deciding_vote(node, cluster) {
+        if !is_election_over && let Some(candidate) = server::find_vote_in_open_election(node, cluster) {
             return Some(candidate);
         }
 
@@ -178,7 +178,7 @@ impl IntroducedVocabulary {
     }
 
     /// Describes a log entry without the numbers that only experts need, e.g. `x=1` or `no-op`.
-    pub(crate) fn entry(&self, payload: &Payload) -> String {
+    pub(crate) fn describe_entry(&self, payload: &Payload) -> String {
         if self.has_only_terms {
             return String::new();
         }
@@ -196,24 +196,27 @@ impl IntroducedVocabulary {
             // nothing.
             Payload::Configuration(_) if !self.has("voter") => "no-op".to_owned(),
             Payload::Configuration(configuration) if configuration.is_joint() => "old + new".to_owned(),
-            Payload::Configuration(configuration) => list_of(ServerNames::usual(), &configuration.voters),
+            Payload::Configuration(configuration) => {
+                format_server_list(ServerNames::usual(), &configuration.voters)
+            }
             _ => payload.brief(COURSE_MACHINE.describe),
         }
     }
 
     /// Formats the values that a server has applied, e.g. `x=1 y=2`. A quiz shows none.
-    pub(crate) fn values(&self, node: &NodeView) -> String {
+    pub(crate) fn format_applied_values(&self, node: &NodeView) -> String {
         if self.has_only_terms {
             String::new()
         } else {
-            content::values(node)
+            content::format_applied_values(node)
         }
     }
 
     /// Returns the short label of a message in flight, e.g. `x=1`, `I lead` or `yes`.
-    pub(crate) fn carried(&self, envelope: &Envelope, cluster: &ClusterView) -> String {
+    pub(crate) fn format_message_label(&self, envelope: &Envelope, cluster: &ClusterView) -> String {
         let message = &envelope.message;
-        let standard_label = || message::carried(message, |_, entry| self.entry(&entry.payload));
+        let standard_label =
+            || message::format_short_label(message, |_, entry| self.describe_entry(&entry.payload));
 
         match message {
             Message::AppendEntries(request) => {
@@ -225,7 +228,9 @@ impl IntroducedVocabulary {
             Message::InstallSnapshot(_) if !self.has("snapshot") => "copy".to_owned(),
             Message::InstallSnapshot(_) => match cluster.node(envelope.from) {
                 // Without a later write, the sender's values are the values in its snapshot.
-                Some(sender) if has_only_noop_entries(sender) => format!("snapshot {}", self.values(sender)),
+                Some(sender) if has_only_noop_entries(sender) => {
+                    format!("snapshot {}", self.format_applied_values(sender))
+                }
                 _ => standard_label(),
             },
             _ => match message.result() {
@@ -240,7 +245,7 @@ impl IntroducedVocabulary {
     fn label_append_request<'a>(&self, payloads: impl Iterator<Item = &'a Payload>) -> String {
         let entry_texts: Vec<String> = payloads
             .filter(|payload| payload.command().is_some() || self.has("no-op"))
-            .map(|payload| self.entry(payload))
+            .map(|payload| self.describe_entry(payload))
             .filter(|text| !text.is_empty())
             .collect();
 
@@ -276,7 +281,7 @@ impl IntroducedVocabulary {
                     && through < leader.log.last_index()
                     && let Some(matched_entry) = leader.log.entry(through)
                 {
-                    let entry_text = self.entry(&matched_entry.payload);
+                    let entry_text = self.describe_entry(&matched_entry.payload);
                     if !entry_text.is_empty() {
                         return format!("I have {entry_text}");
                     }
@@ -288,7 +293,7 @@ impl IntroducedVocabulary {
 
     /// True if the picture shows this message. Routine traffic is hidden until the course has
     /// introduced heartbeats.
-    pub(crate) fn shows(&self, message: &MessageView, cluster: &ClusterView) -> bool {
+    pub(crate) fn shows_message(&self, message: &MessageView, cluster: &ClusterView) -> bool {
         self.has("heartbeat") || !is_routine(message, cluster)
     }
 }

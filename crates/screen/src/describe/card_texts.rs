@@ -9,23 +9,23 @@ use super::server::{self, ServerStatus};
 pub(crate) struct ServerCardTexts {
     pub(crate) status: ServerStatus,
     /// The name of the server's role in several lengths, longest first.
-    pub(crate) words: Vec<&'static str>,
+    pub(crate) role_names: Vec<&'static str>,
     /// True if the server is joining, leaving, a learner or no member. Its role then matters more
     /// than its values.
-    pub(crate) is_changing: bool,
+    pub(crate) has_special_membership: bool,
     /// The term. `None` if the course has not introduced terms.
     pub(crate) term: Option<String>,
     /// The activity of the server, or else its values, in several lengths.
     pub(crate) details: Vec<String>,
     /// The time until the election timer expires, in thousandths of the longest timeout.
-    pub(crate) time_left: Option<u64>,
+    pub(crate) timer_permille: Option<u64>,
 }
 
 impl ServerCardTexts {
     /// Builds the texts of a card outside the course.
-    pub(crate) fn of(node: &NodeView, cluster: &ClusterView, details: Vec<String>) -> Self {
-        let status = ServerStatus::own(node, cluster);
-        let membership_names = server::membership(node, cluster);
+    pub(crate) fn new(node: &NodeView, cluster: &ClusterView, details: Vec<String>) -> Self {
+        let status = ServerStatus::as_believed_by(node, cluster);
+        let membership_names = server::membership_role_names(node, cluster);
         let term = if node.unknown.term {
             "?".to_owned()
         } else {
@@ -34,27 +34,27 @@ impl ServerCardTexts {
 
         Self {
             status,
-            words: membership_names.unwrap_or(status.words()).to_vec(),
-            is_changing: membership_names.is_some(),
+            role_names: membership_names.unwrap_or(status.long_and_short_name()).to_vec(),
+            has_special_membership: membership_names.is_some(),
             term: Some(term),
             details,
-            time_left: server::time_left(node, cluster),
+            timer_permille: server::election_timer_permille(node, cluster),
         }
     }
 
     /// Builds the texts of a card in the course, leaving out whatever it has not introduced.
-    pub(crate) fn for_learner(
+    pub(crate) fn for_course(
         node: &NodeView,
         cluster: &ClusterView,
         vocabulary: &IntroducedVocabulary,
         activity_text: String,
     ) -> Self {
         let details = list_course_details(node, cluster, vocabulary, activity_text);
-        let mut texts = Self::of(node, cluster, details);
+        let mut texts = Self::new(node, cluster, details);
 
-        let role_name = vocabulary.role(node, cluster);
-        texts.words = vec![role_name];
-        texts.is_changing = false;
+        let role_name = vocabulary.role_name(node, cluster);
+        texts.role_names = vec![role_name];
+        texts.has_special_membership = false;
         if role_name.is_empty() || role_name == "follower" {
             texts.status = ServerStatus::Follower;
         } else if texts.status == ServerStatus::Frozen {
@@ -65,7 +65,7 @@ impl ServerCardTexts {
             texts.term = None;
         }
         if !vocabulary.has("timer") {
-            texts.time_left = None;
+            texts.timer_permille = None;
         }
         texts
     }
@@ -80,7 +80,7 @@ fn list_course_details(
     activity_text: String,
 ) -> Vec<String> {
     // Either part can be empty, and then the separator must go.
-    let values = vocabulary.values(node);
+    let values = vocabulary.format_applied_values(node);
     let values_and_activity = format!("{values}, {activity_text}")
         .trim_matches([',', ' '])
         .to_owned();

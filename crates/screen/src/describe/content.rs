@@ -3,7 +3,9 @@
 use raft_consensus::Log;
 use raft_consensus::types::{Entry, LogIndex, LogPosition, Payload};
 use raft_server::machine::{KeyValueCommand, plain};
-use raft_simulator::__private::explain::{by_position, change_of_members, content_of};
+use raft_simulator::__private::explain::{
+    format_entry_content, format_membership_change, format_range_with_terms,
+};
 use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::NodeView;
 
@@ -18,7 +20,7 @@ const MAX_PAIR_LENGTH: usize = 12;
 const MAX_CUSTOM_STATE_VALUES: usize = 8;
 
 /// Formats the values that a server has applied, e.g. `x=1 y=2 +3`. Empty if it has none.
-pub(crate) fn values(node: &NodeView) -> String {
+pub(crate) fn format_applied_values(node: &NodeView) -> String {
     let shown_pairs = node.contents.iter().take(MAX_SHOWN_PAIRS);
     let mut texts: Vec<String> = shown_pairs
         .map(|(key, value)| format_truncated_pair(key, value))
@@ -45,7 +47,7 @@ fn format_truncated_pair(key: &str, value: &str) -> String {
 
 /// Formats the state of a custom state machine for a card, longest form first, e.g. `count=3`,
 /// `applied 7` and an empty text. The state has a pane, so a card shows all of it or nothing.
-pub(crate) fn state_or_progress(node: &NodeView) -> Vec<String> {
+pub(crate) fn format_custom_state_for_card(node: &NodeView) -> Vec<String> {
     let mut forms = Vec::new();
 
     let may_fit = (1..=MAX_CUSTOM_STATE_VALUES).contains(&node.contents.len());
@@ -65,21 +67,21 @@ pub(crate) fn state_or_progress(node: &NodeView) -> Vec<String> {
 }
 
 /// Formats the content of an entry whose log is unknown, e.g. `x=1`, `no-op` or `voters S1 S2 S3`.
-pub(crate) fn entry(entry: &Entry, vtable: &MachineVtable, names: &ServerNames) -> String {
-    content_of(&entry.payload, names, |command| {
+pub(crate) fn format_entry(entry: &Entry, vtable: &MachineVtable, names: &ServerNames) -> String {
+    format_entry_content(&entry.payload, names, |command| {
         vtable.abbreviated((vtable.describe)(command))
     })
 }
 
 /// Formats the content of the entry at `index`. The log has the previous configuration, so a
 /// membership change can be shown as a difference, e.g. `add S6`.
-pub(crate) fn in_log(log: &Log, index: LogIndex, log_entry: &Entry, story: &Story) -> String {
+pub(crate) fn format_entry_in_log(log: &Log, index: LogIndex, log_entry: &Entry, story: &Story) -> String {
     match &log_entry.payload {
         Payload::Configuration(new_configuration) if log.entry(index) == Some(log_entry) => {
             let old_configuration = log.configuration_at(index.previous());
-            change_of_members(Some(old_configuration), new_configuration, story.names())
+            format_membership_change(Some(old_configuration), new_configuration, story.names())
         }
-        _ => entry(log_entry, story.machine_vtable(), story.names()),
+        _ => format_entry(log_entry, story.machine_vtable(), story.names()),
     }
 }
 
@@ -87,14 +89,14 @@ pub(crate) fn in_log(log: &Log, index: LogIndex, log_entry: &Entry, story: &Stor
 pub(super) fn name_entry(log: &Log, index: LogIndex, log_entry: &Entry, story: &Story) -> String {
     let position = LogPosition::new(index, log_entry.term);
     match log_entry.payload {
-        Payload::Noop => by_position(position, position),
-        _ => in_log(log, index, log_entry, story),
+        Payload::Noop => format_range_with_terms(position, position),
+        _ => format_entry_in_log(log, index, log_entry, story),
     }
 }
 
 /// Explains the short notation of a key-value command, e.g. `x+=a appends a to x`. Returns `None`
 /// for `x=1`, which needs no explanation, and for entries without such a command.
-pub(crate) fn legend(payload: &Payload) -> Option<String> {
+pub(crate) fn explain_command_notation(payload: &Payload) -> Option<String> {
     if let Payload::SessionCommand(command) = payload {
         return Some(format!(
             "{}: command {} of session {}",

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Payload, Term};
 use raft_simulator::__private::ServerName;
 use raft_simulator::__private::explain::{
-    ConsistencyCheck, ConsistencyCheckResult, ServerDecision, by_position,
+    ConsistencyCheck, ConsistencyCheckResult, ServerDecision, format_range_with_terms,
 };
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 use serde::Serialize;
@@ -69,8 +69,8 @@ impl LogColumnCaption {
 
 impl DecisionAnnotations {
     /// Explains the decision in a line of the Story. Returns `None` if the line has no decision.
-    pub(crate) fn at(line: usize, cluster: &ClusterView, story: &Story) -> Option<Self> {
-        let decision = story.meaning(line).decision.as_ref()?;
+    pub(crate) fn from_story_line(line: usize, cluster: &ClusterView, story: &Story) -> Option<Self> {
+        let decision = story.line_facts(line).decision.as_ref()?;
         let node = cluster.node(story[line].node?)?;
         Some(Self::from_decision(decision, node, cluster, story))
     }
@@ -123,7 +123,7 @@ impl DecisionAnnotations {
     }
 
     /// Returns the log indices that have a mark or the caption. Their columns must be visible.
-    pub(crate) fn indices(&self) -> impl Iterator<Item = LogIndex> {
+    pub(crate) fn annotated_indices(&self) -> impl Iterator<Item = LogIndex> {
         let marked_indices = self.marks.iter().map(|mark| mark.index);
         let caption_index = self.pointer.as_ref().map(|caption| caption.index);
         marked_indices.chain(caption_index)
@@ -227,7 +227,7 @@ impl<'a> AnnotationBuilder<'a> {
             Payload::Noop => content::name_entry(log, index, entry, self.story),
             _ => format!(
                 "entry {index} ({})",
-                content::in_log(log, index, entry, self.story)
+                content::format_entry_in_log(log, index, entry, self.story)
             ),
         })
     }
@@ -270,7 +270,7 @@ impl<'a> AnnotationBuilder<'a> {
                 if is_before_deletion {
                     self.annotate_conflicting_entry(check.leader, first_deleted);
                 } else {
-                    let entry_name = by_position(first_deleted, first_deleted);
+                    let entry_name = format_range_with_terms(first_deleted, first_deleted);
                     self.annotate_accepted_append(check, "deletes", range, Some(entry_name));
                 }
             }
@@ -583,10 +583,10 @@ impl<'a> AnnotationBuilder<'a> {
         }
 
         let count = match configuration {
-            Some(configuration) => Count::within(configuration, holders),
+            Some(configuration) => Count::in_configuration(configuration, holders),
             None => Count::of(holders, self.node, self.cluster),
         };
-        let copies = count.of_all();
+        let copies = count.format_out_of_total();
 
         let has_current_term = entry.term == leader_term;
         let term_comparison = if is_committed && has_current_term {

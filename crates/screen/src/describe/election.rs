@@ -31,12 +31,16 @@ pub(crate) enum ElectionContention {
 
 impl ElectionContention {
     /// Classifies the election in a group by the number of its servers that ask for votes.
-    pub(crate) fn of(group: &BTreeSet<NodeId>, cluster: &ClusterView) -> Self {
-        let campaigning_nodes = cluster.nodes.iter().filter(|node| campaigns(node));
+    pub(crate) fn from_group(group: &BTreeSet<NodeId>, cluster: &ClusterView) -> Self {
+        let campaigning_nodes = cluster.nodes.iter().filter(|node| is_campaigning(node));
         let mut candidates: BTreeSet<NodeId> = campaigning_nodes.map(|node| node.id).collect();
 
         // A server that has won or given up counts until its last message has arrived.
-        for message in cluster.messages.iter().filter(|message| is_about_votes(message)) {
+        for message in cluster
+            .messages
+            .iter()
+            .filter(|message| is_election_message(message))
+        {
             let envelope = &message.envelope;
             let is_response = envelope.message.result().is_some();
             candidates.insert(if is_response { envelope.to } else { envelope.from });
@@ -64,7 +68,7 @@ pub(crate) struct CandidateVote {
 }
 
 /// True for a running candidate or pre-candidate.
-pub(crate) fn campaigns(node: &NodeView) -> bool {
+pub(crate) fn is_campaigning(node: &NodeView) -> bool {
     node.is_up()
         && matches!(
             node.role,
@@ -74,14 +78,14 @@ pub(crate) fn campaigns(node: &NodeView) -> bool {
 
 /// True if more servers campaign than the picture has labels for.
 pub(crate) fn has_many_candidates(cluster: &ClusterView) -> bool {
-    cluster.nodes.iter().filter(|node| campaigns(node)).count() > MAX_LABELLED_CANDIDATES
+    cluster.nodes.iter().filter(|node| is_campaigning(node)).count() > MAX_LABELLED_CANDIDATES
 }
 
 /// Returns the votes that running servers have given to other servers that still campaign. Votes in
 /// flight are included.
-pub(crate) fn votes(cluster: &ClusterView) -> Vec<CandidateVote> {
+pub(crate) fn collect_candidate_votes(cluster: &ClusterView) -> Vec<CandidateVote> {
     let mut votes = Vec::new();
-    for candidate in cluster.nodes.iter().filter(|node| campaigns(node)) {
+    for candidate in cluster.nodes.iter().filter(|node| is_campaigning(node)) {
         for voter in &cluster.nodes {
             if voter.id != candidate.id && voter.is_up() && has_voted_for(voter, candidate) {
                 votes.push(CandidateVote {
@@ -113,7 +117,7 @@ pub(crate) struct VoteTally {
 
 impl VoteTally {
     /// Counts a candidate's votes. Returns `None` if the server is no candidate or pre-candidate.
-    pub(crate) fn of(node: &NodeView, cluster: &ClusterView) -> Option<Self> {
+    pub(crate) fn for_candidate(node: &NodeView, cluster: &ClusterView) -> Option<Self> {
         let (RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }) = &node.role
         else {
             return None;
@@ -128,7 +132,7 @@ impl VoteTally {
     }
 
     /// Lists the voters by name, e.g. `S1 S3`. Returns `None` if there are none yet.
-    pub(crate) fn names(&self, names: &ServerNames) -> Option<String> {
+    pub(crate) fn format_voter_names(&self, names: &ServerNames) -> Option<String> {
         if self.voters.is_empty() {
             return None;
         }
@@ -145,8 +149,8 @@ impl VoteTally {
 
     /// Lists the voters for a label beside the card, in two lengths, e.g. `✓S1 S3` and `✓1,3`. A
     /// single vote is not worth a label.
-    pub(crate) fn lists(&self, names: &ServerNames) -> Vec<String> {
-        match self.names(names) {
+    pub(crate) fn format_voter_labels(&self, names: &ServerNames) -> Vec<String> {
+        match self.format_voter_names(names) {
             Some(voter_names) if self.voters.len() > 1 => {
                 vec![
                     format!("✓{voter_names}"),
@@ -159,22 +163,26 @@ impl VoteTally {
 
     /// Describes the votes in several lengths, longest first, e.g. from `2 of 5 votes: S1 S3` to
     /// `2/5`. The count is shortened before the list of voters is.
-    pub(crate) fn forms(&self, names: &ServerNames) -> Vec<String> {
+    pub(crate) fn format_longest_first(&self, names: &ServerNames) -> Vec<String> {
         if self.is_saving_own_vote {
             return ["saves its own vote", "saving vote", "saving"]
                 .map(str::to_owned)
                 .to_vec();
         }
 
-        let short_count = self.count.brief();
-        let medium_count = self.count.of_all();
+        let short_count = self.count.format_compact();
+        let medium_count = self.count.format_out_of_total();
         let long_count = if self.count.is_joint() {
             medium_count.clone()
         } else {
             format!("{medium_count} votes")
         };
-        let Some(voter_names) = self.names(names) else {
-            return vec![long_count, self.count.with_noun("vote", "votes"), short_count];
+        let Some(voter_names) = self.format_voter_names(names) else {
+            return vec![
+                long_count,
+                self.count.format_with_noun("vote", "votes"),
+                short_count,
+            ];
         };
 
         let mut forms = vec![
@@ -208,7 +216,7 @@ pub(crate) enum ElectionMessageRole {
 }
 
 impl ElectionMessageRole {
-    pub(crate) fn of(message: &MessageView) -> Self {
+    pub(crate) fn from_message(message: &MessageView) -> Self {
         match &message.envelope.message {
             Message::RequestVote(_) | Message::RequestPreVote(_) => Self::Request,
             response @ (Message::RequestVoteResponse(_) | Message::RequestPreVoteResponse(_)) => {
@@ -224,12 +232,12 @@ impl ElectionMessageRole {
 }
 
 /// True for a request for a vote or a pre-vote, and for its response.
-pub(crate) fn is_about_votes(message: &MessageView) -> bool {
-    ElectionMessageRole::of(message) != ElectionMessageRole::Other
+pub(crate) fn is_election_message(message: &MessageView) -> bool {
+    ElectionMessageRole::from_message(message) != ElectionMessageRole::Other
 }
 
 /// Returns the two servers between which a message travels, with the lower ID first.
-pub(crate) fn link_of(message: &MessageView) -> (NodeId, NodeId) {
+pub(crate) fn undirected_link_of(message: &MessageView) -> (NodeId, NodeId) {
     let from = message.envelope.from;
     let to = message.envelope.to;
     (from.min(to), from.max(to))
@@ -240,7 +248,7 @@ pub(crate) fn link_of(message: &MessageView) -> (NodeId, NodeId) {
 /// A link with election messages has one label: for the selected message, or else for the most
 /// informative one. In a crowded election, refusals get no label, and only a few candidates get
 /// one, each for a single request.
-pub(crate) fn yielding(
+pub(crate) fn choose_unlabelled_messages(
     messages: &[&MessageView],
     selected: Option<MessageId>,
     contention: ElectionContention,
@@ -251,10 +259,12 @@ pub(crate) fn yielding(
     };
 
     // All messages on a link with election traffic compete for its label.
-    let election_messages = messages.iter().filter(|message| is_about_votes(message));
-    let election_links: BTreeSet<_> = election_messages.map(|message| link_of(message)).collect();
+    let election_messages = messages.iter().filter(|message| is_election_message(message));
+    let election_links: BTreeSet<_> = election_messages
+        .map(|message| undirected_link_of(message))
+        .collect();
     let mut competing_messages = messages.to_vec();
-    competing_messages.retain(|message| election_links.contains(&link_of(message)));
+    competing_messages.retain(|message| election_links.contains(&undirected_link_of(message)));
 
     // Sort by priority. The message that arrives last keeps its label longest, so preferring it
     // stops the label from jumping.
@@ -262,7 +272,7 @@ pub(crate) fn yielding(
         (
             !is_selected(message),
             !is_selected_or_held(message),
-            ElectionMessageRole::of(message),
+            ElectionMessageRole::from_message(message),
             Reverse(message.due),
             message.id,
         )
@@ -272,7 +282,7 @@ pub(crate) fn yielding(
     let mut labelled_candidates = BTreeSet::new();
     let mut unlabelled_messages = BTreeSet::new();
     for message in competing_messages {
-        let role = ElectionMessageRole::of(message);
+        let role = ElectionMessageRole::from_message(message);
         let is_dispensable = match role {
             ElectionMessageRole::Vote | ElectionMessageRole::Other => false,
             ElectionMessageRole::Request => {
@@ -283,12 +293,12 @@ pub(crate) fn yielding(
         };
         let is_crowded_out =
             contention == ElectionContention::Crowded && is_dispensable && !is_selected_or_held(message);
-        if is_crowded_out || labelled_links.contains(&link_of(message)) {
+        if is_crowded_out || labelled_links.contains(&undirected_link_of(message)) {
             unlabelled_messages.insert(message.id);
             continue;
         }
 
-        labelled_links.insert(link_of(message));
+        labelled_links.insert(undirected_link_of(message));
         if role == ElectionMessageRole::Request {
             labelled_candidates.insert(message.envelope.from);
         }

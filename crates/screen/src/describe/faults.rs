@@ -5,7 +5,7 @@ use raft_consensus::__private::AnyRule;
 use raft_consensus::types::NodeId;
 use raft_play_files::__private::language::DiskOverrides;
 use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::is_delayed;
+use raft_simulator::__private::explain::is_slower_than_usual;
 use raft_simulator::playground::{
     ClusterView, DiskSettings, LinkSettings, NodeView, Settings, Span, Whereabouts,
 };
@@ -45,7 +45,7 @@ impl FaultLabel {
     }
 
     /// Returns the longest name of the fault after its link or server, e.g. `S1→S4 loss 30 %`.
-    pub(crate) fn with_site(&self, names: &ServerNames) -> String {
+    pub(crate) fn format_with_site(&self, names: &ServerNames) -> String {
         let fault_name = &self.words[0];
         match self.site {
             FaultSite::AllLinks | FaultSite::AllDisks => fault_name.clone(),
@@ -56,7 +56,7 @@ impl FaultLabel {
 }
 
 /// Returns a label for each active fault. A real cluster has none, because its faults are unknown.
-pub(crate) fn faults(cluster: &ClusterView, disk_overrides: &DiskOverrides) -> Vec<FaultLabel> {
+pub(crate) fn label_active_faults(cluster: &ClusterView, disk_overrides: &DiskOverrides) -> Vec<FaultLabel> {
     if cluster.is_observed {
         return Vec::new();
     }
@@ -92,7 +92,7 @@ pub(crate) fn faults(cluster: &ClusterView, disk_overrides: &DiskOverrides) -> V
 
 /// Names the first fault that `heal all` does not end, and the command that does. Returns e.g.
 /// `A message is still held. :release 12 lets it go on`.
-pub(crate) fn left_by_healing(cluster: &ClusterView) -> Option<String> {
+pub(crate) fn describe_fault_left_after_healing(cluster: &ClusterView) -> Option<String> {
     let settings = &cluster.settings;
     let defaults = Settings::default();
 
@@ -129,7 +129,7 @@ pub(crate) fn left_by_healing(cluster: &ClusterView) -> Option<String> {
 
 /// Formats the maximum of `latency`, e.g. `200 ms`, if it is more than twice the usual maximum.
 fn format_unusual_latency(latency: Span, usual_latency: Span) -> Option<String> {
-    is_delayed(latency, usual_latency).then(|| format!("{} ms", latency.max().as_millis()))
+    is_slower_than_usual(latency, usual_latency).then(|| format!("{} ms", latency.max().as_millis()))
 }
 
 /// Returns e.g. `30 %` for 300,000 parts per million.

@@ -56,15 +56,15 @@ impl PartitionGroup {
         Some(Self {
             servers,
             is_majority: reveals_majority.then_some(has_running_majority),
-            share: voter_count.of_all(),
-            short: voter_count.brief(),
+            share: voter_count.format_out_of_total(),
+            short: voter_count.format_compact(),
             verdict: reveals_majority.then_some(verdict),
             needs_restarts,
         })
     }
 
     /// Removes the number of voters, for when it would come too early or give an answer away.
-    pub(crate) fn uncounted(self) -> Self {
+    pub(crate) fn without_voter_count(self) -> Self {
         Self {
             share: String::new(),
             short: String::new(),
@@ -74,11 +74,11 @@ impl PartitionGroup {
 
     /// Removes the number of voters and the verdict if the number only looks like a majority
     /// because it includes servers that are down.
-    pub(crate) fn plain(self) -> Self {
+    pub(crate) fn without_misleading_count(self) -> Self {
         if self.needs_restarts {
             Self {
                 verdict: None,
-                ..self.uncounted()
+                ..self.without_voter_count()
             }
         } else {
             self
@@ -87,7 +87,7 @@ impl PartitionGroup {
 
     /// Returns the group's title in several lengths, longest first, e.g. from `3 of 5: a majority`
     /// to `3/5`.
-    pub(crate) fn titles(&self) -> Vec<String> {
+    pub(crate) fn format_titles(&self) -> Vec<String> {
         let mut titles = Vec::new();
         if let Some(verdict) = self.verdict {
             titles.push(format!("{}: {verdict}", self.share));
@@ -107,7 +107,7 @@ impl PartitionGroup {
 
 /// Returns the groups that are not empty, in the order of `partition`. Without a partition, all
 /// servers are one group.
-pub(crate) fn groups(
+pub(crate) fn build_partition_groups(
     cluster: &ClusterView,
     partition: &[BTreeSet<NodeId>],
     reveals_majority: bool,
@@ -136,7 +136,7 @@ pub(crate) struct CutLink {
 }
 
 /// Returns the links that are cut within a group. A link that is cut both ways is listed once.
-pub(crate) fn cut_links(cluster: &ClusterView) -> Vec<CutLink> {
+pub(crate) fn find_cut_links_within_groups(cluster: &ClusterView) -> Vec<CutLink> {
     let group_of = |id: NodeId| cluster.partition.iter().position(|group| group.contains(&id));
 
     let mut links = Vec::new();

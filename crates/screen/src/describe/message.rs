@@ -17,7 +17,7 @@ pub use crate::released::words::{label, state};
 pub(super) const MAX_LABEL_LENGTH: usize = 8;
 
 /// Formats the kind, the sender and the receiver of a message, e.g. `append S3→S1`.
-pub(crate) fn title(message: &MessageView, names: &ServerNames) -> String {
+pub(crate) fn format_kind_and_route(message: &MessageView, names: &ServerNames) -> String {
     let envelope = &message.envelope;
     format!(
         "{} {}→{}",
@@ -29,7 +29,7 @@ pub(crate) fn title(message: &MessageView, names: &ServerNames) -> String {
 
 /// Names a message as the paper does, with the result if it is a response, e.g.
 /// `AppendEntries accepted`. Typed commands use [`kind`] instead.
-pub(crate) fn name(message: &Message) -> &'static str {
+pub(crate) fn display_name(message: &Message) -> &'static str {
     let is_success = message.result() == Some(true);
     match message {
         Message::RequestVote(_) => "RequestVote",
@@ -54,11 +54,14 @@ pub(crate) fn name(message: &Message) -> &'static str {
 
 /// Names the kind of a message in the one or two words that typed commands use, e.g. `append`.
 pub fn kind(message: &Message) -> &'static str {
-    language::message_kind(message)
+    language::message_kind_name(message)
 }
 
 /// Returns the short label of a message in flight, e.g. `x=2`, `3 entries`, `vote?`, `✓` or `✗`.
-pub(crate) fn carried(message: &Message, format_entry: impl Fn(LogIndex, &Entry) -> String) -> String {
+pub(crate) fn format_short_label(
+    message: &Message,
+    format_entry: impl Fn(LogIndex, &Entry) -> String,
+) -> String {
     if let Some(is_success) = message.result() {
         return if is_success { "✓" } else { "✗" }.to_owned();
     }
@@ -175,7 +178,11 @@ pub fn says(message: &Message) -> String {
 
 /// Says when a message arrives or why it waits, e.g. `in 3.2 ms`, `held, 3.2 ms left` or
 /// `at S2, frozen`.
-pub(crate) fn whereabouts(message: &MessageView, now: VirtualTime, names: &ServerNames) -> String {
+pub(crate) fn describe_delivery_status(
+    message: &MessageView,
+    now: VirtualTime,
+    names: &ServerNames,
+) -> String {
     match message.whereabouts {
         Whereabouts::OnTheWire => format!("in {}", millis(message.due.since(now))),
         Whereabouts::Held { since } => format!("held, {} left", millis(message.due.since(since))),

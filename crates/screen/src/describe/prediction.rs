@@ -38,7 +38,7 @@ pub struct Counted {
 
 impl Counted {
     /// Names the entry as the subject of a sentence about its copies, e.g. `x=1` or `entry 5`.
-    pub(crate) fn name(&self, leader: &NodeView, entry: &Entry, story: &Story) -> String {
+    pub(crate) fn format_entry_name(&self, leader: &NodeView, entry: &Entry, story: &Story) -> String {
         match entry.payload {
             // The rest of the sentence names an earlier term, so the subject leaves it out.
             Payload::Noop if self.is_of_earlier_term => format!("entry {}", self.index),
@@ -54,28 +54,28 @@ impl Counted {
 /// (§5.4.2). An entry of an earlier term is returned only if it looks committed, because a majority
 /// has it.
 pub fn counted(leader: &NodeView, cluster: &ClusterView) -> Option<Counted> {
-    let outlook = ClusterOutlook::of(cluster);
-    let index = outlook.counted(leader)?;
+    let outlook = ClusterOutlook::from_cluster(cluster);
+    let index = outlook.find_entry_being_counted(leader)?;
     Some(Counted {
         index,
-        known: known(leader, index, cluster),
-        is_of_earlier_term: !outlook.counts_copies(leader, index),
+        known: count_acknowledged_copies(leader, index, cluster),
+        is_of_earlier_term: !outlook.can_commit_by_counting(leader, index),
     })
 }
 
 /// Counts the voters that have `node`'s entry at `index` on disk. All panes use this count.
-pub(crate) fn copies(node: &NodeView, index: LogIndex, cluster: &ClusterView) -> Count {
-    let (holders, counting_node) = ClusterOutlook::of(cluster).copies(node, index);
+pub(crate) fn count_copies_on_disk(node: &NodeView, index: LogIndex, cluster: &ClusterView) -> Count {
+    let (holders, counting_node) = ClusterOutlook::from_cluster(cluster).find_entry_copies(node, index);
     Count::of(&holders, counting_node, cluster)
 }
 
 /// Counts the copies of an entry that a leader knows of.
-pub(crate) fn known(leader: &NodeView, index: LogIndex, cluster: &ClusterView) -> Count {
+pub(crate) fn count_acknowledged_copies(leader: &NodeView, index: LogIndex, cluster: &ClusterView) -> Count {
     Count::of(&acknowledged(leader, index), leader, cluster)
 }
 
 /// Returns the servers that have acknowledged an entry, as far as the leader knows. Includes the
 /// leader if the entry is on its disk.
 pub fn acknowledged(leader: &NodeView, index: LogIndex) -> BTreeSet<NodeId> {
-    explain::acknowledged(leader, index)
+    explain::find_acknowledging_servers(leader, index)
 }

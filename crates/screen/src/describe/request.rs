@@ -6,15 +6,15 @@ use raft_simulator::__private::story::TrackedRequest;
 use raft_simulator::playground::{BarEnd, ClientBar};
 
 /// Number of requests in the picture. Two show a write with its retry, or with a later read.
-pub(crate) const SHOWN: usize = 2;
+pub(crate) const SHOWN_REQUEST_COUNT: usize = 2;
 
 /// Returns the server that got the latest attempt.
-pub(crate) fn receiver(request: &ClientBar) -> Option<NodeId> {
+pub(crate) fn last_receiver(request: &ClientBar) -> Option<NodeId> {
     request.tries.last().map(|&(_, to)| to)
 }
 
 /// Describes what the client has sent, e.g. `x=1`, `#2 x+=a again` or `read x`.
-pub(crate) fn sent(request: &ClientBar) -> String {
+pub(crate) fn describe_request(request: &ClientBar) -> String {
     if let Some(key) = key_of_read(request) {
         return format!("read {key}");
     }
@@ -29,7 +29,7 @@ pub(crate) fn sent(request: &ClientBar) -> String {
 }
 
 /// Describes what the client has got back, e.g. `ok`, `x is 1` or `pending`.
-pub(crate) fn outcome(request: &ClientBar) -> String {
+pub(crate) fn describe_outcome(request: &ClientBar) -> String {
     match &request.end {
         BarEnd::Waiting => "pending".to_owned(),
         BarEnd::Refused(_) => "refused".to_owned(),
@@ -50,7 +50,7 @@ pub(crate) fn is_same_write(story_request: &TrackedRequest, request: &ClientBar)
         return false;
     };
 
-    let has_same_server = story_request.node.is_none() || story_request.node == receiver(request);
+    let has_same_server = story_request.node.is_none() || story_request.node == last_receiver(request);
     // The Story abbreviates long commands.
     let has_same_command = match command.strip_suffix('…') {
         Some(prefix) => request.words.starts_with(prefix),

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term, VirtualTime};
-use raft_simulator::__private::explain::without_log_file;
+use raft_simulator::__private::explain::strip_log_file_name;
 use raft_simulator::__private::{ServerName, ServerNames};
 use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView};
 use serde::Serialize;
 
 use super::election::VoteTally;
-use super::prediction::{Count, copies, counted, known};
+use super::prediction::{Count, count_acknowledged_copies, count_copies_on_disk, counted};
 use crate::cluster::story::Story;
 
 /// The role of a server if it is running, or else its condition.
@@ -34,7 +34,7 @@ pub(crate) enum ServerStatus {
 
 impl ServerStatus {
     /// Returns a server's real status, which includes whether it is a stale leader.
-    pub(crate) fn of(node: &NodeView, cluster: &ClusterView) -> Self {
+    pub(crate) fn from_node(node: &NodeView, cluster: &ClusterView) -> Self {
         if node.unreachable.is_some() {
             return Self::Unreachable;
         }
@@ -63,15 +63,15 @@ impl ServerStatus {
 
     /// Returns the status that the server believes it has. Its card and its row in the logs show
     /// this.
-    pub(crate) fn own(node: &NodeView, cluster: &ClusterView) -> Self {
-        match Self::of(node, cluster) {
+    pub(crate) fn as_believed_by(node: &NodeView, cluster: &ClusterView) -> Self {
+        match Self::from_node(node, cluster) {
             Self::StaleLeader => Self::Leader,
             status => status,
         }
     }
 
     /// Returns the full name of the status, and a short name of up to nine characters.
-    pub(crate) const fn words(self) -> [&'static str; 2] {
+    pub(crate) const fn long_and_short_name(self) -> [&'static str; 2] {
         match self {
             Self::Leader => ["leader"; 2],
             Self::StaleLeader => ["stale leader", "stale"],
@@ -88,7 +88,7 @@ impl ServerStatus {
     }
 
     /// True for leaders and candidates, which send requests to the other servers.
-    pub(crate) const fn is_active(self) -> bool {
+    pub(crate) const fn is_leader_or_candidate(self) -> bool {
         matches!(
             self,
             Self::Leader | Self::StaleLeader | Self::Candidate | Self::PreCandidate
@@ -98,7 +98,7 @@ impl ServerStatus {
 
 /// Returns a long and a short role name for a server that is not simply a voter according to its
 /// own log, e.g. `follower, joining` and `joining`.
-pub(crate) fn membership(node: &NodeView, cluster: &ClusterView) -> Option<[&'static str; 2]> {
+pub(crate) fn membership_role_names(node: &NodeView, cluster: &ClusterView) -> Option<[&'static str; 2]> {
     let configuration = cluster.configuration_of(node)?;
     let is_leaving = !configuration.voters.contains(&node.id);
     let is_joining = configuration
@@ -110,16 +110,16 @@ pub(crate) fn membership(node: &NodeView, cluster: &ClusterView) -> Option<[&'st
         past_configurations.any(|(_, configuration)| configuration.is_member(node.id))
     };
 
-    Some(match ServerStatus::own(node, cluster) {
+    Some(match ServerStatus::as_believed_by(node, cluster) {
         ServerStatus::Leader if is_leaving => ["leader, leaving", "leaving"],
         ServerStatus::Leader if is_joining => ["leader, joining", "joining"],
         ServerStatus::Follower if is_leaving => ["follower, leaving", "leaving"],
         ServerStatus::Follower if is_joining => ["follower, joining", "joining"],
-        ServerStatus::Learner => ServerStatus::Learner.words(),
+        ServerStatus::Learner => ServerStatus::Learner.long_and_short_name(),
         ServerStatus::Outsider if was_member() => ["removed"; 2],
         // A new server has an empty log, which names no members.
         ServerStatus::Outsider if node.log.configuration().voters.is_empty() => ["joining"; 2],
-        ServerStatus::Outsider => ServerStatus::Outsider.words(),
+        ServerStatus::Outsider => ServerStatus::Outsider.long_and_short_name(),
         _ => return None,
     })
 }
@@ -132,9 +132,9 @@ pub(crate) fn is_stale(leader: &NodeView, cluster: &ClusterView) -> bool {
 
 /// Describes what a server is doing or why it has stopped, in several lengths, longest first, e.g.
 /// `transfers to S2`. Returns no texts if nothing matters more than the server's values.
-pub(crate) fn activity(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> Vec<String> {
+pub(crate) fn describe_activity(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> Vec<String> {
     if let Some(error) = node.unreachable.as_ref().or(node.failure.as_ref()) {
-        let mut forms = vec![error.clone(), without_log_file(error).to_owned()];
+        let mut forms = vec![error.clone(), strip_log_file_name(error).to_owned()];
         let has_disk_fault = node.disk.syncs_fail || node.disk.room.is_some();
         if node.failure.is_some() && has_disk_fault {
             forms.push("disk failed".to_owned());
@@ -150,7 +150,8 @@ pub(crate) fn activity(node: &NodeView, cluster: &ClusterView, names: &ServerNam
             transfer.map_or_else(Vec::new, |target| describe_leadership_transfer(names.of(target)))
         }
         (_, RoleView::Candidate { .. } | RoleView::PreCandidate { .. }) => {
-            VoteTally::of(node, cluster).map_or_else(Vec::new, |tally| tally.forms(names))
+            VoteTally::for_candidate(node, cluster)
+                .map_or_else(Vec::new, |tally| tally.format_longest_first(names))
         }
         (_, RoleView::Follower { .. }) => describe_incoming_snapshot(node, cluster),
     }
@@ -184,7 +185,7 @@ fn describe_incoming_snapshot(follower: &NodeView, cluster: &ClusterView) -> Vec
 }
 
 /// Returns the other server that `node` has voted for, as long as that vote can decide an election.
-pub(crate) fn deciding_vote(node: &NodeView, cluster: &ClusterView) -> Option<NodeId> {
+pub(crate) fn find_vote_in_open_election(node: &NodeView, cluster: &ClusterView) -> Option<NodeId> {
     let candidate = node.vote.filter(|candidate| *candidate != node.id)?;
 
     let is_election_open = if node.is_up() {
@@ -203,7 +204,8 @@ pub(crate) fn deciding_vote(node: &NodeView, cluster: &ClusterView) -> Option<No
 /// True if another server competes with `candidate` for `term`, or would campaign for that term
 /// next.
 fn has_rival_in_term(candidate: NodeId, term: Term, cluster: &ClusterView) -> bool {
-    let leads_or_campaigns = |node: &NodeView| ServerStatus::of(node, cluster).is_active();
+    let leads_or_campaigns =
+        |node: &NodeView| ServerStatus::from_node(node, cluster).is_leader_or_candidate();
     let competes = |node: &NodeView| leads_or_campaigns(node) && node.term == term;
     let would_campaign_next = |node: &NodeView| {
         node.is_up()
@@ -219,7 +221,7 @@ fn has_rival_in_term(candidate: NodeId, term: Term, cluster: &ClusterView) -> bo
 
 /// True if a server waits for a slow disk write. Quick writes don't count, because their label
 /// would only flicker.
-pub(crate) fn is_saving(node: &NodeView, cluster: &ClusterView) -> bool {
+pub(crate) fn is_waiting_for_slow_write(node: &NodeView, cluster: &ClusterView) -> bool {
     const SLOW_WRITE: Duration = Duration::from_millis(10);
 
     node.writes
@@ -229,12 +231,14 @@ pub(crate) fn is_saving(node: &NodeView, cluster: &ClusterView) -> bool {
 
 /// True if a server waits for its disk while its vote can decide an election.
 pub(crate) fn is_saving_vote(node: &NodeView, cluster: &ClusterView) -> bool {
-    node.is_up() && is_saving(node, cluster) && deciding_vote(node, cluster).is_some()
+    node.is_up()
+        && is_waiting_for_slow_write(node, cluster)
+        && find_vote_in_open_election(node, cluster).is_some()
 }
 
 /// Returns the time until a server campaigns, in thousandths of the longest timeout, so that the
 /// timers of all servers share one scale. Returns `None` if the server has no election timer.
-pub(crate) fn time_left(node: &NodeView, cluster: &ClusterView) -> Option<u64> {
+pub(crate) fn election_timer_permille(node: &NodeView, cluster: &ClusterView) -> Option<u64> {
     const FULL_SCALE: u128 = 1000;
 
     let is_leader = matches!(node.role, RoleView::Leader { .. });
@@ -254,7 +258,7 @@ pub(crate) fn time_left(node: &NodeView, cluster: &ClusterView) -> Option<u64> {
 ///
 /// The number of copies is the one in the row below the logs. The leader's count follows if it
 /// differs. While a note asks the user a question, the text does not say why the entry waits.
-pub(crate) fn progress(
+pub(crate) fn describe_commit_progress_or_lease(
     leader: &NodeView,
     cluster: &ClusterView,
     story: &Story,
@@ -269,15 +273,15 @@ pub(crate) fn progress(
     };
 
     let entry = leader.log.entry(awaited.index)?;
-    let entry_name = awaited.name(leader, entry, story);
-    let on_disk = copies(leader, awaited.index, cluster);
+    let entry_name = awaited.format_entry_name(leader, entry, story);
+    let on_disk = count_copies_on_disk(leader, awaited.index, cluster);
     let copies_text = describe_copies_on_disk(on_disk);
     let leader_belief = describe_differing_leader_count(leader_name, awaited.known, on_disk);
 
     let wait_reason = if is_question_open || awaited.known.is_joint() {
         String::new()
     } else if !awaited.is_of_earlier_term {
-        format!(", and {}", awaited.known.goal())
+        format!(", and {}", awaited.known.format_needed_majority())
     } else if leader_belief.is_some() {
         format!(", and it is from term {}", entry.term)
     } else {
@@ -326,14 +330,14 @@ fn describe_lease(
 
 /// Describes the copies of an entry, and the leader's count as a clause that can follow directly,
 /// e.g. `3 copies` and `, but S1 knows of only 2`. The clause is empty if both counts are equal.
-pub(crate) fn copies_and_knowledge(
+pub(crate) fn describe_copies_and_leader_count(
     leader: &NodeView,
     index: LogIndex,
     cluster: &ClusterView,
     names: &ServerNames,
 ) -> (String, String) {
-    let on_disk = copies(leader, index, cluster);
-    let acknowledged = known(leader, index, cluster);
+    let on_disk = count_copies_on_disk(leader, index, cluster);
+    let acknowledged = count_acknowledged_copies(leader, index, cluster);
 
     let leader_clause = match describe_differing_leader_count(names.of(leader.id), acknowledged, on_disk) {
         Some(belief) => format!(", but {belief}"),
@@ -345,12 +349,12 @@ pub(crate) fn copies_and_knowledge(
 /// Returns e.g. `2 copies`, or `copies at 2 of 3 old and 1 of 3 new voters` during joint consensus.
 fn describe_copies_on_disk(on_disk: Count) -> String {
     if on_disk.is_joint() {
-        format!("copies at {} voters", on_disk.of_all())
+        format!("copies at {} voters", on_disk.format_out_of_total())
     } else if on_disk.has() == 0 {
         // "0 copies" would contradict the entry in the leader's log.
         "no copy on disk".to_owned()
     } else {
-        on_disk.with_noun("copy", "copies")
+        on_disk.format_with_noun("copy", "copies")
     }
 }
 
@@ -364,7 +368,7 @@ fn describe_differing_leader_count(
         return None;
     }
     if acknowledged.is_joint() {
-        return Some(format!("{leader} knows of {}", acknowledged.brief()));
+        return Some(format!("{leader} knows of {}", acknowledged.format_compact()));
     }
 
     Some(match acknowledged.has() {

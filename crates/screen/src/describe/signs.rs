@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::__private::explain::{LifelineRole, LifelineServerState};
 use raft_simulator::__private::story::{
-    RowContent, RowEventKind, StoryHistory, TrackedRequest, verb_and_server,
+    RowContent, RowEventKind, StoryHistory, TrackedRequest, command_verb_and_server,
 };
 use raft_simulator::playground::Command;
 use serde::Serialize;
@@ -39,12 +39,12 @@ pub(crate) struct RowLifelineSigns {
 
 impl RowLifelineSigns {
     /// Returns the signs of a row as it is after `passed_lines` lines of the Story.
-    pub(crate) fn of(history: &StoryHistory, row_index: usize, passed_lines: usize) -> Self {
+    pub(crate) fn for_row(history: &StoryHistory, row_index: usize, passed_lines: usize) -> Self {
         let row = &history.rows().all()[row_index];
-        let row_server = row.head.node;
+        let row_server = row.head_line.node;
 
         let mut signs = Self::default();
-        match row.after(passed_lines) {
+        match row.content_after(passed_lines) {
             RowContent::Actions(commands) => signs.mark_command_targets(commands, row_server),
             RowContent::Request(request) => {
                 signs.mark_copies(request);
@@ -70,12 +70,12 @@ impl RowLifelineSigns {
             RowContent::Workload(_) | RowContent::Omitted(_) | RowContent::Violation(_) => {}
         }
 
-        signs.unmark_down_servers(history.lifelines(row_index, passed_lines));
+        signs.unmark_down_servers(history.lifelines_beside_row(row_index, passed_lines));
         signs
     }
 
     /// Returns the signs for an event that concerns at most one server.
-    pub(crate) fn of_event(server: Option<NodeId>) -> Self {
+    pub(crate) fn for_event(server: Option<NodeId>) -> Self {
         let mut signs = Self::default();
         signs.mark(server, LifelineSign::Event);
         signs
@@ -89,7 +89,10 @@ impl RowLifelineSigns {
             _ => LifelineSign::User,
         };
 
-        let targets = commands.iter().filter_map(verb_and_server).map(|(_, id)| id);
+        let targets = commands
+            .iter()
+            .filter_map(command_verb_and_server)
+            .map(|(_, id)| id);
         self.mark(targets, sign);
         self.mark(row_server, sign);
     }
@@ -127,7 +130,7 @@ impl RowLifelineSigns {
     }
 
     /// Returns the term of the connecting line if that line continues from this server to the next.
-    pub(crate) fn line_after(&self, id: NodeId) -> Option<Term> {
+    pub(crate) fn connecting_line_term_after(&self, id: NodeId) -> Option<Term> {
         let (&first_marked, _) = self.of_server.first_key_value()?;
         let (&last_marked, _) = self.of_server.last_key_value()?;
         if (first_marked..last_marked).contains(&id) {

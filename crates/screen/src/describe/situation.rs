@@ -7,10 +7,11 @@ use raft_consensus::types::{LogPosition, NodeId, Term};
 use raft_consensus::{ReplicationState, Rule};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
-    ClusterOutlook, LeadershipSituation, LostContactDirection, NoLeaderReason, ReachableVoters, list_of,
+    ClusterOutlook, LeadershipSituation, LostContactDirection, NoLeaderReason, ReachableVoters,
+    format_server_list,
 };
 use raft_simulator::__private::story::{
-    RequestStatus, SentencePart, SentenceTone, StyledSentence, piece, plain,
+    RequestStatus, SentencePart, SentenceTone, StyledSentence, plain_part, styled_part,
 };
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
@@ -31,7 +32,7 @@ struct UncommittedWrite {
 
 /// Says which server leads, whether it can commit, and which write waits if it can't. Returns e.g.
 /// `S1 leads term 2, but can reach only 2 of 5, so x=1 is pending.`
-pub(crate) fn situation(
+pub(crate) fn describe_situation(
     cluster: &ClusterView,
     story: &Story,
     passed_lines: usize,
@@ -43,8 +44,10 @@ pub(crate) fn situation(
 
     let outlook = story.outlook(cluster);
     let names = story.names();
-    let text = match outlook.situation(story.history(), passed_lines) {
-        LeadershipSituation::NoLeader(Some(reason)) => format!("No leader. {}.", obstacle(reason, names)),
+    let text = match outlook.assess_leadership(story.history(), passed_lines) {
+        LeadershipSituation::NoLeader(Some(reason)) => {
+            format!("No leader. {}.", describe_no_leader_reason(reason, names))
+        }
         LeadershipSituation::NoLeader(None) => format!("No leader. {}.", describe_candidates(cluster, names)),
         LeadershipSituation::Outdated(leader, highest_term) => {
             describe_outdated_leader(leader, highest_term, cluster, names)
@@ -60,7 +63,7 @@ pub(crate) fn situation(
             "{} leads term {}. {}.",
             names.of(leader.id),
             leader.term,
-            obstacle(NoLeaderReason::Outsider(removed_server), names)
+            describe_no_leader_reason(NoLeaderReason::Outsider(removed_server), names)
         ),
         LeadershipSituation::Led(leaders) => {
             let [(leader, reach)] = &leaders[..] else {
@@ -76,11 +79,11 @@ pub(crate) fn situation(
             }
         }
     };
-    vec![plain(text)]
+    vec![plain_part(text)]
 }
 
 /// Says only which server leads, e.g. `S1 leads term 2.`, for a user who must work out the rest.
-pub(crate) fn leadership(cluster: &ClusterView, names: &ServerNames, includes_term: bool) -> String {
+pub(crate) fn describe_who_leads(cluster: &ClusterView, names: &ServerNames, includes_term: bool) -> String {
     match cluster.leaders()[..] {
         [] => "No leader.".to_owned(),
         [leader] if includes_term => format!("{} leads term {}.", names.of(leader.id), leader.term),
@@ -102,7 +105,7 @@ fn spell_out_count(count: usize) -> String {
 }
 
 /// Formats a number of servers for the start of a sentence, e.g. `Five servers`.
-pub(crate) fn servers(count: usize) -> String {
+pub(crate) fn format_server_count(count: usize) -> String {
     let noun = if count == 1 { "server" } else { "servers" };
     format!("{} {noun}", spell_out_count(count))
 }
@@ -120,34 +123,34 @@ fn find_uncommitted_write(
     }
 
     // A later leader can have committed the entry, or another one at its index.
-    let status = status_of(last_position).unwrap_or(RequestStatus::Waits);
+    let status = status_of(last_position).unwrap_or(RequestStatus::Pending);
     if status == RequestStatus::Committed {
         return None;
     }
 
-    let command = content::entry(entry, story.machine_vtable(), story.names());
+    let command = content::format_entry(entry, story.machine_vtable(), story.names());
     let tone = SentenceTone::Entry {
         term: entry.term,
         is_committed: false,
     };
     Some(UncommittedWrite {
-        label: piece(command, tone),
+        label: styled_part(command, tone),
         status,
     })
 }
 
 /// Completes `reason` with its effect on a write, e.g. with `, so x=1 is pending.`
 fn append_write_status(reason: &str, write: UncommittedWrite) -> StyledSentence {
-    let singular_predicate = write.status.predicate(1).text;
+    let singular_predicate = write.status.styled_label_with_verb(1).text;
     vec![
-        plain(format!("{reason}, so ")),
+        plain_part(format!("{reason}, so ")),
         write.label,
-        plain(format!(" {singular_predicate}.")),
+        plain_part(format!(" {singular_predicate}.")),
     ]
 }
 
 /// Says why waiting will bring no leader, e.g. `No server runs`. The sentence has no full stop.
-pub(crate) fn obstacle(reason: NoLeaderReason, names: &ServerNames) -> String {
+pub(crate) fn describe_no_leader_reason(reason: NoLeaderReason, names: &ServerNames) -> String {
     match reason {
         NoLeaderReason::NoneRuns => "No server runs".to_owned(),
         NoLeaderReason::NoMajority => "No server is connected to a majority, so none can win".to_owned(),
@@ -155,7 +158,7 @@ pub(crate) fn obstacle(reason: NoLeaderReason, names: &ServerNames) -> String {
             "{} was removed and doesn't know it, so it forces elections",
             names.of(id)
         ),
-        NoLeaderReason::Failing(failure) => format!("Elections fail: {}", failure.words(names)),
+        NoLeaderReason::Failing(failure) => format!("Elections fail: {}", failure.format_reason(names)),
     }
 }
 
@@ -164,7 +167,7 @@ fn describe_candidates(cluster: &ClusterView, names: &ServerNames) -> String {
     let candidates: Vec<NodeId> = cluster
         .nodes
         .iter()
-        .filter(|node| ServerStatus::of(node, cluster).is_active())
+        .filter(|node| ServerStatus::from_node(node, cluster).is_leader_or_candidate())
         .map(|node| node.id)
         .collect();
 
@@ -172,7 +175,7 @@ fn describe_candidates(cluster: &ClusterView, names: &ServerNames) -> String {
         [] => "The first timer to expire starts an election".to_owned(),
         [candidate] => format!("{} asks for votes", names.of(candidate)),
         [first, second] => format!("{} and {} ask for votes", names.of(first), names.of(second)),
-        _ => format!("{} ask for votes", list_of(names, &candidates)),
+        _ => format!("{} ask for votes", format_server_list(names, &candidates)),
     }
 }
 
@@ -227,7 +230,7 @@ fn describe_voter_change(
     };
     Some(format!(
         "{name} changes the voters, but {} only {} of the {} {set_name} ones.",
-        reach.direction.verb(),
+        reach.direction.contact_verb(),
         minority.has,
         minority.of
     ))
@@ -267,23 +270,23 @@ fn describe_single_leader(
     status_of: WriteStatusFn<'_>,
 ) -> StyledSentence {
     let names = story.names();
-    let reachable = Count::within(&outlook.members(leader), &reach.reached);
+    let reachable = Count::in_configuration(&outlook.effective_configuration(leader), &reach.reached);
     if let Some(text) = describe_voter_change(leader, reach, reachable, names) {
-        return vec![plain(text)];
+        return vec![plain_part(text)];
     }
     if let Some(text) = describe_snapshot_transfer(leader, reach, names) {
-        return vec![plain(text)];
+        return vec![plain_part(text)];
     }
 
     let main_clause = format!("{} leads term {}", names.of(leader.id), leader.term);
-    let reach_verb = reach.direction.verb();
-    let voter_count = reachable.of_all();
+    let reach_verb = reach.direction.contact_verb();
+    let voter_count = reachable.format_out_of_total();
     if !reach.is_enough {
         let reason = format!("{main_clause}, but {reach_verb} only {voter_count}");
         return append_effect_of_lost_majority(&reason, leader, outlook, story, status_of);
     }
 
-    let text = if !reachable.is_all() {
+    let text = if !reachable.has_all_voters() {
         format!("{main_clause}. It {reach_verb} {voter_count} voters, which is a majority.")
     } else if leader.unknown.log || outlook.cluster.is_observed {
         // A log file says nothing about links, and nothing about a server that was killed.
@@ -291,7 +294,7 @@ fn describe_single_leader(
     } else {
         format!("{main_clause}, and can reach all voters.")
     };
-    vec![plain(text)]
+    vec![plain_part(text)]
 }
 
 /// Completes `reason`, which says that a leader reaches no majority, e.g. with
@@ -305,13 +308,13 @@ fn append_effect_of_lost_majority(
 ) -> StyledSentence {
     // Acknowledgements that are already in flight can still commit the last entry.
     let has_uncommitted_entries = leader.commit < leader.log.last_index();
-    if has_uncommitted_entries && !outlook.is_stalled(leader) {
-        return vec![plain(format!("{reason}."))];
+    if has_uncommitted_entries && !outlook.is_leader_stalled(leader) {
+        return vec![plain_part(format!("{reason}."))];
     }
 
     match find_uncommitted_write(leader, story, status_of) {
         Some(write) => append_write_status(reason, write),
-        None => vec![plain(format!("{reason}, so it can't commit."))],
+        None => vec![plain_part(format!("{reason}, so it can't commit."))],
     }
 }
 
@@ -327,7 +330,7 @@ fn describe_several_leaders(
     let (with_majority, without_majority): (Vec<_>, Vec<_>) =
         leaders.iter().partition(|(_, reach)| reach.is_enough);
     let lost_directions = without_majority.iter().map(|(_, reach)| reach.direction);
-    let reach_verb = merge_directions(lost_directions).verb();
+    let reach_verb = merge_directions(lost_directions).contact_verb();
     let name_of = |node: &NodeView| story.names().of(node.id);
 
     let reason = match with_majority[..] {
@@ -350,14 +353,14 @@ fn describe_several_leaders(
     // Only a reason that is about majorities explains why a write is stuck.
     if with_majority.len() <= 1 {
         for (leader, _) in without_majority {
-            if outlook.is_stalled(leader)
+            if outlook.is_leader_stalled(leader)
                 && let Some(write) = find_uncommitted_write(leader, story, status_of)
             {
                 return append_write_status(&text, write);
             }
         }
     }
-    vec![plain(format!("{text}."))]
+    vec![plain_part(format!("{text}."))]
 }
 
 /// Returns the direction that all of `directions` share, or `Mixed` if they differ.

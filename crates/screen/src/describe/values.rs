@@ -32,7 +32,10 @@ pub(crate) struct NestedValueDiff<'a> {
 }
 
 /// Pairs up the values of two states by their names. Unchanged values are included.
-pub(crate) fn pairs_of<'a>(old: &'a [(String, String)], new: &'a [(String, String)]) -> Vec<ValueDiff<'a>> {
+pub(crate) fn diff_states<'a>(
+    old: &'a [(String, String)],
+    new: &'a [(String, String)],
+) -> Vec<ValueDiff<'a>> {
     let to_parts = |state: &'a [(String, String)]| -> Vec<CompoundValuePart<'a>> {
         state
             .iter()
@@ -59,9 +62,9 @@ impl<'a> ValueDiff<'a> {
 
     /// Returns the innermost parts that differ, each with its path, e.g. `.owner` or `[3].0`. The
     /// path is empty if the value differs as a whole.
-    pub(crate) fn differences(&self) -> Vec<(String, Self)> {
+    pub(crate) fn find_innermost_differences(&self) -> Vec<(String, Self)> {
         let is_in_both_states = self.old.is_some() && self.new.is_some();
-        if is_in_both_states && let Some(nested) = self.nested() {
+        if is_in_both_states && let Some(nested) = self.split_into_parts() {
             return nested.collect_differences();
         }
 
@@ -75,7 +78,7 @@ impl<'a> ValueDiff<'a> {
     /// Splits the old and the new value into their parts, e.g. `[1, 2]` into `1` and `2`, and pairs
     /// these up. Returns `None` if the value has no parts, or if they would not show how it
     /// differs.
-    pub(crate) fn nested(&self) -> Option<NestedValueDiff<'a>> {
+    pub(crate) fn split_into_parts(&self) -> Option<NestedValueDiff<'a>> {
         let depth = self.depth + 1;
         if depth > DEPTH_MAX {
             return None;
@@ -146,7 +149,7 @@ impl<'a> NestedValueDiff<'a> {
                 // A removed item has its old index, and all others have their new one.
                 let index = if part.new.is_some() { new_index } else { old_index };
                 let accessor = self.format_accessor(part, index);
-                for (inner_path, difference) in part.differences() {
+                for (inner_path, difference) in part.find_innermost_differences() {
                     differences.push((format!("{accessor}{inner_path}"), difference));
                 }
             }

@@ -32,19 +32,27 @@ impl HiddenFactRemark {
     }
 
     /// Returns the form to show right beside the subject, e.g. `(stale)`.
-    pub(crate) fn brief(&self) -> &str {
+    pub(crate) fn without_subject(&self) -> &str {
         let [_, _, without_subject] = &self.0;
         without_subject
     }
 
     /// Returns e.g. `(S1 is stale)` for a leader whose term is over.
-    pub(crate) fn of_leader(node: &NodeView, cluster: &ClusterView, name: ServerName<'_>) -> Option<Self> {
+    pub(crate) fn for_stale_leader(
+        node: &NodeView,
+        cluster: &ClusterView,
+        name: ServerName<'_>,
+    ) -> Option<Self> {
         let is_leader = matches!(node.role, RoleView::Leader { .. }) && node.unreachable.is_none();
         (is_leader && is_stale(node, cluster)).then(|| Self::new(name, "is stale", "stale"))
     }
 
     /// Returns e.g. `(S4 was removed)` if a server has not learned that it was added or removed.
-    pub(crate) fn of_member(node: &NodeView, cluster: &ClusterView, name: ServerName<'_>) -> Option<Self> {
+    pub(crate) fn for_unnoticed_membership_change(
+        node: &NodeView,
+        cluster: &ClusterView,
+        name: ServerName<'_>,
+    ) -> Option<Self> {
         if cluster.is_observed || node.condition == Condition::Down {
             return None;
         }
@@ -76,7 +84,7 @@ impl HiddenFactRemark {
     }
 
     /// Returns e.g. `(S2 has 3 waiting)` for a frozen server with three unprocessed events.
-    pub(crate) fn of_backlog(node: &NodeView, name: ServerName<'_>) -> Option<Self> {
+    pub(crate) fn for_frozen_backlog(node: &NodeView, name: ServerName<'_>) -> Option<Self> {
         if node.condition != Condition::Frozen || node.backlog == 0 {
             return None;
         }
@@ -87,7 +95,7 @@ impl HiddenFactRemark {
 
     /// Returns e.g. `(S1 has a slow clock)`. The server can't notice that, as it has no other
     /// clock.
-    pub(crate) fn of_clock(node: &NodeView, name: ServerName<'_>) -> Option<Self> {
+    pub(crate) fn for_clock_drift(node: &NodeView, name: ServerName<'_>) -> Option<Self> {
         let label = match node.clock.drift_ppm {
             0 => return None,
             ..0 => "slow clock",
@@ -98,7 +106,7 @@ impl HiddenFactRemark {
 
     /// Returns e.g. `(x=1 has 3 copies on disk)`, for an entry whose leader knows of another
     /// number.
-    pub(crate) fn of_copies(entry_name: &str, copies: &str) -> Self {
+    pub(crate) fn for_copies_on_disk(entry_name: &str, copies: &str) -> Self {
         Self::new(
             entry_name,
             &format!("has {copies} on disk"),
@@ -107,24 +115,28 @@ impl HiddenFactRemark {
     }
 
     /// Returns e.g. `(x=1 is committed)` if the client was not told what has become of its write.
-    pub(crate) fn of_write(write: &ClientBar, status: RequestStatus) -> Option<Self> {
+    pub(crate) fn for_unreported_write_status(write: &ClientBar, status: RequestStatus) -> Option<Self> {
         let is_unknown_to_client = match status {
             RequestStatus::Doomed | RequestStatus::Lost => true,
             RequestStatus::Committed => matches!(write.end, BarEnd::Waiting | BarEnd::Unknown(_)),
-            RequestStatus::Waits => matches!(write.end, BarEnd::Unknown(_)),
+            RequestStatus::Pending => matches!(write.end, BarEnd::Unknown(_)),
             RequestStatus::Unanswered | RequestStatus::Refused | RequestStatus::Done => false,
         };
         if !is_unknown_to_client {
             return None;
         }
 
-        let singular_predicate = status.predicate(1).text;
-        Some(Self::new(&write.words, &singular_predicate, &status.word().text))
+        let singular_predicate = status.styled_label_with_verb(1).text;
+        Some(Self::new(
+            &write.words,
+            &singular_predicate,
+            &status.styled_label().text,
+        ))
     }
 
     /// Returns e.g. `(“x is 1” is wrong: …)`, with `mistake` after the colon.
-    pub(crate) fn of_answer(bar: &ClientBar, mistake: &str) -> Self {
-        let answer = format!("“{}”", request::outcome(bar));
+    pub(crate) fn for_wrong_answer(bar: &ClientBar, mistake: &str) -> Self {
+        let answer = format!("“{}”", request::describe_outcome(bar));
         Self([
             format!("({answer} is wrong: {mistake})"),
             format!("({answer}: {mistake})"),

@@ -19,7 +19,7 @@ use raft_simulator::__private::explain::{
 };
 use raft_simulator::__private::story::{
     ElectionSummary, LogRepairSummary, RequestStatus, RowContent, RowEventKind, StoryRow, TrackedRequest,
-    text_of,
+    unstyled_sentence_text,
 };
 use raft_simulator::check::Property;
 use raft_simulator::playground::{Made, RoleView};
@@ -36,7 +36,7 @@ pub(crate) struct RowExplanation {
     /// The index of the row.
     pub(crate) row: usize,
     /// The row is explained as it is after this number of lines.
-    pub(crate) passed: usize,
+    pub(crate) passed_lines: usize,
     /// The text of the row in several lengths, longest first.
     pub(crate) titles: Vec<String>,
     /// True if the row is a command without an outcome, such as a crash. It has no cause to ask
@@ -45,7 +45,7 @@ pub(crate) struct RowExplanation {
     /// The steps in chronological order. There is at least one.
     pub(crate) steps: Vec<CauseStep>,
     /// The line of the command without which the outcome would not have happened.
-    pub(crate) blamed: Option<usize>,
+    pub(crate) blamed_line: Option<usize>,
     /// A sentence after the steps, which explains why something does not happen.
     pub(crate) verdict: Option<String>,
 }
@@ -66,21 +66,21 @@ pub(crate) struct CauseStep {
 impl RowExplanation {
     /// Explains a row as it is after `passed_lines` lines, the moment that `outlook` describes. A
     /// row that begins later is explained as it will end.
-    pub(crate) fn of(
+    pub(crate) fn for_row(
         story: &Story,
         row_index: usize,
         passed_lines: usize,
         outlook: &ClusterOutlook<'_>,
     ) -> Self {
-        let is_future_row = story.rows().all()[row_index].first >= passed_lines;
+        let is_future_row = story.rows().all()[row_index].first_line_index >= passed_lines;
         let passed_lines = if is_future_row {
-            subject::stop_of(story, row_index) + 1
+            subject::cursor_line_of_row(story, row_index) + 1
         } else {
             passed_lines
         };
         let row_index = subject::find_last_row_of_same_request(story, row_index, passed_lines);
         let row = &story.rows().all()[row_index];
-        let content = row.after(passed_lines);
+        let content = row.content_after(passed_lines);
         let deciding_line = row.deciding_line(passed_lines);
 
         // Collect the steps. Only elections and requests can have a verdict.
@@ -110,17 +110,17 @@ impl RowExplanation {
 
         Self {
             row: row_index,
-            passed: passed_lines,
+            passed_lines,
             titles: format_row_titles(row, passed_lines),
-            is_command: matches!(row.latest(), RowContent::Actions(_)),
+            is_command: matches!(row.latest_content(), RowContent::Actions(_)),
             steps,
-            blamed,
+            blamed_line: blamed,
             verdict,
         }
     }
 
     /// Returns the index of the step for a line of the Story, if there is one.
-    pub(crate) fn place_of(&self, line: usize) -> Option<usize> {
+    pub(crate) fn step_index_of_line(&self, line: usize) -> Option<usize> {
         self.steps.iter().position(|step| step.line == line)
     }
 
@@ -131,12 +131,15 @@ impl RowExplanation {
 
     /// Names the blamed command, e.g. `cause: you crash S1`, unless it is in the explained row
     /// itself.
-    pub(crate) fn brief(&self, story: &Story) -> Option<String> {
-        let blamed_row = story.history().row_of_line(self.blamed?)?;
+    pub(crate) fn format_blamed_command(&self, story: &Story) -> Option<String> {
+        let blamed_row = story.history().row_of_line(self.blamed_line?)?;
         if blamed_row == self.row {
             return None;
         }
-        Some(format!("cause: {}", story.rows().all()[blamed_row].action()))
+        Some(format!(
+            "cause: {}",
+            story.rows().all()[blamed_row].describe_command()
+        ))
     }
 }
 
@@ -145,7 +148,7 @@ impl RowExplanation {
 fn correct_section_of_second_vote(steps: &mut [CauseStep], violation: &ExplainedViolation, story: &Story) {
     if matches!(violation.unsafe_step, Some(UnsafeStep::TwoVotes { .. }))
         && let Some(line_id) = violation.line
-        && let Some(vote_line) = story.history().line_of(line_id)
+        && let Some(vote_line) = story.history().find_line_index(line_id)
         && let Some(step) = steps.iter_mut().find(|step| step.line == vote_line)
     {
         Rule::OneVotePerTerm.section().clone_into(&mut step.section);
@@ -154,7 +157,7 @@ fn correct_section_of_second_vote(steps: &mut [CauseStep], violation: &Explained
 
 /// Strips a reference to the paper, such as ` (§5.2)`, from the end of a text. An explanation shows
 /// the section separately.
-pub(crate) fn without_section(text: &str) -> &str {
+pub(crate) fn strip_section_reference(text: &str) -> &str {
     if let Some(unclosed_text) = text.strip_suffix(')')
         && let Some((sentence, _section)) = unclosed_text.rsplit_once(" (§")
     {
@@ -165,28 +168,28 @@ pub(crate) fn without_section(text: &str) -> &str {
 }
 
 /// Says why a row is stuck or has gone wrong after `passed_lines` lines, e.g. `S2 is frozen`.
-pub(crate) fn reason(
+pub(crate) fn describe_row_problem(
     story: &Story,
     row_index: usize,
     passed_lines: usize,
     outlook: &ClusterOutlook<'_>,
 ) -> Option<String> {
     let row = &story.rows().all()[row_index];
-    if row.first >= passed_lines {
+    if row.first_line_index >= passed_lines {
         return None;
     }
 
-    let request = match row.after(passed_lines).requests().last() {
-        Some(request) if request.status() == RequestStatus::Waits => request,
-        _ => return row.reason(passed_lines),
+    let request = match row.content_after(passed_lines).requests().last() {
+        Some(request) if request.status() == RequestStatus::Pending => request,
+        _ => return row.explain_problem(passed_lines),
     };
     if row.is_open_after(passed_lines) {
         return describe_why_stuck(request, outlook, story.names());
     }
 
     // A closed row describes its own moment, if a later row continues its request.
-    let past_wait = WaitReason::at_line(request, story.meaning(row.first));
-    let past_reason = past_wait.map(|wait| wait.kind.words(story.names()));
+    let past_wait = WaitReason::find_at_past_line(request, story.line_facts(row.first_line_index));
+    let past_reason = past_wait.map(|wait| wait.kind.format_reason(story.names()));
     if subject::find_last_row_of_same_request(story, row_index, passed_lines) != row_index {
         return past_reason;
     }
@@ -207,7 +210,7 @@ fn describe_why_stuck(
     outlook: &ClusterOutlook<'_>,
     names: &ServerNames,
 ) -> Option<String> {
-    let wait = outlook.wait(request)?;
+    let wait = outlook.explain_waiting_request(request)?;
     let is_stuck = match wait.kind {
         WaitReasonKind::OnTheWay => false,
         WaitReasonKind::HeldUp(..) | WaitReasonKind::Unconfirmed(_) => {
@@ -215,23 +218,23 @@ fn describe_why_stuck(
         }
         _ => true,
     };
-    is_stuck.then(|| wait.kind.words(names))
+    is_stuck.then(|| wait.kind.format_reason(names))
 }
 
 /// Returns the title of a row's explanation in several lengths, longest first.
 fn format_row_titles(row: &StoryRow, passed_lines: usize) -> Vec<String> {
     // A closed row names the copies at its own moment, but the explanation is about the present.
-    if let RowContent::Request(request) = row.after(passed_lines)
-        && request.status() == RequestStatus::Waits
+    if let RowContent::Request(request) = row.content_after(passed_lines)
+        && request.status() == RequestStatus::Pending
         && !row.is_open_after(passed_lines)
     {
-        return vec![format!("{}: pending", row.action())];
+        return vec![format!("{}: pending", row.describe_command())];
     }
 
     // Skip the longest form of a failure, which begins with a file name.
-    let sentences = row.sentences(passed_lines);
-    let titles = sentences.iter().map(|sentence| text_of(sentence));
-    if matches!(row.latest(), RowContent::Event(RowEventKind::Failure, _)) {
+    let sentences = row.sentence_variants(passed_lines);
+    let titles = sentences.iter().map(|sentence| unstyled_sentence_text(sentence));
+    if matches!(row.latest_content(), RowContent::Event(RowEventKind::Failure, _)) {
         titles.skip(1).collect()
     } else {
         titles.collect()
@@ -257,7 +260,7 @@ fn explain_election(
     // The fault that keeps the candidate from winning matters more than the one that began the
     // elections, so it is added first.
     let campaign_line = find_campaign_to_explain(story, row, election, passed_lines);
-    if let Some(timeout) = story.meaning(campaign_line).cause.timeout()
+    if let Some(timeout) = story.line_facts(campaign_line).cause.timeout_reasons()
         && !timeout.failure.is_some_and(was_decided_by_voters)
     {
         chain.add_cause(timeout.obstacle);
@@ -277,21 +280,21 @@ fn find_campaign_to_explain(
     election: &ElectionSummary,
     passed_lines: usize,
 ) -> usize {
-    let is_campaign = |line: usize| matches!(story.meaning(line).event, StoryEvent::Campaign { .. });
+    let is_campaign = |line: usize| matches!(story.line_facts(line).event, StoryEvent::Campaign { .. });
     let campaigns_latest_first = || {
-        let lines = row.lines.iter().rev().copied();
+        let lines = row.line_indices.iter().rev().copied();
         lines.filter(|&line| line < passed_lines && is_campaign(line))
     };
 
     // The campaign after a failed one records why that one has failed.
     let records_failure = |line: &usize| {
-        let timeout = story.meaning(*line).cause.timeout();
+        let timeout = story.line_facts(*line).cause.timeout_reasons();
         timeout.is_some_and(|timeout| timeout.failure == election.failure)
     };
     campaigns_latest_first()
         .find(records_failure)
         .or_else(|| campaigns_latest_first().next())
-        .unwrap_or(row.first)
+        .unwrap_or(row.first_line_index)
 }
 
 /// True if the candidate has lost to other candidates or to newer logs, and not to a fault.
@@ -312,12 +315,14 @@ fn explain_election_failure(
     outlook: &ClusterOutlook<'_>,
 ) -> Option<String> {
     let names = chain.story.names();
-    let campaign = chain.story.meaning(campaign_line);
+    let campaign = chain.story.line_facts(campaign_line);
 
     if let ElectionFailureKind::TooFew { .. } = failure.kind
         && let Some(candidate) = outlook.cluster.node(failure.candidate)
     {
-        let reach = campaign.faults.reach(candidate.id, &outlook.members(candidate));
+        let reach = campaign
+            .faults
+            .find_reachable_voters(candidate.id, &outlook.effective_configuration(candidate));
         if !reach.is_enough {
             chain.add_causes(reach.origins);
         }
@@ -326,14 +331,17 @@ fn explain_election_failure(
     // The campaign's step names the failure only if it has no missed heartbeats to name.
     let step_names_failure = campaign
         .cause
-        .timeout()
+        .timeout_reasons()
         .is_some_and(|timeout| timeout.silence.is_none());
     match failure.kind {
         ElectionFailureKind::Removed => describe_removed_candidate(election, names),
-        _ if !step_names_failure => Some(format!("There is no winner, because {}.", failure.words(names))),
+        _ if !step_names_failure => Some(format!(
+            "There is no winner, because {}.",
+            failure.format_reason(names)
+        )),
         ElectionFailureKind::Split => {
             let mut objection = "";
-            if let Some(equal_timeouts) = campaign.faults.find(&FaultKind::EqualTimeouts) {
+            if let Some(equal_timeouts) = campaign.faults.find_active(&FaultKind::EqualTimeouts) {
                 chain.add_cause(equal_timeouts.origin);
                 objection = ", but here all are equal";
             }
@@ -370,7 +378,7 @@ fn predict_defeat_by_old_log(
     let candidate = outlook.cluster.node(id)?;
 
     let still_campaigns = candidate.term == term && matches!(candidate.role, RoleView::Candidate { .. });
-    if !still_campaigns || !outlook.is_too_old(candidate) {
+    if !still_campaigns || !outlook.is_log_too_old_to_win(candidate) {
         return None;
     }
     Some(format!(
@@ -408,15 +416,15 @@ fn add_unsafe_step(chain: &mut CauseChain<'_>, violation: &ExplainedViolation) {
 
     // Several lines can share an ID: a violation has the ID of the next event.
     let line = match violation.unsafe_step {
-        Some(UnsafeStep::Other(_)) => story.history().lines_at(line_id).next(),
-        _ => story.history().line_of(line_id),
+        Some(UnsafeStep::Other(_)) => story.history().line_indices_with_id(line_id).next(),
+        _ => story.history().find_line_index(line_id),
     };
     let Some(line) = line else {
         return;
     };
 
     match &violation.unsafe_step {
-        Some(unsafe_step) => chain.add_step_with_text(line, unsafe_step.words(story.names())),
+        Some(unsafe_step) => chain.add_step_with_text(line, unsafe_step.describe_step(story.names())),
         None => chain.add_step(line),
     }
 }
@@ -427,13 +435,17 @@ fn add_missed_write(chain: &mut CauseChain<'_>, server: NodeId, before_line: usi
     let story = chain.story;
     let missed_write = story
         .history()
-        .requests(before_line)
+        .recent_requests(before_line)
         .find(|request| request.is_committed() && !request.holders.contains(&server));
 
     if let Some(write) = missed_write
         && let Some(leader) = write.server()
         && let Some(append_line) = chain.find_line(write.lines.appended)
-        && let Some(fault) = story.meaning(append_line).faults.blocking(leader, server).next()
+        && let Some(fault) = story
+            .line_facts(append_line)
+            .faults
+            .blocking_faults(leader, server)
+            .next()
     {
         chain.add_cause(fault.origin);
         chain.add_cause(Some(write.lines.sent));
@@ -448,14 +460,16 @@ fn explain_log_repair(
     passed_lines: usize,
 ) {
     let story = chain.story;
-    chain.add_causes_of_line(row.first);
+    chain.add_causes_of_line(row.first_line_index);
 
-    let has_deleted_entries = !repair.deleted.named.is_empty();
-    if has_deleted_entries && let Some((_, win_line)) = subject::wins_before(story, row.first + 1).next() {
+    let has_deleted_entries = !repair.deleted.labelled_entries.is_empty();
+    if has_deleted_entries
+        && let Some((_, win_line)) = subject::election_wins_before(story, row.first_line_index + 1).next()
+    {
         chain.add_step_with_root_cause(win_line);
     }
 
-    chain.add_step_with_causes(row.first);
+    chain.add_step_with_causes(row.first_line_index);
     chain.add_step_with_causes(row.deciding_line(passed_lines));
     add_snapshot_steps(chain, row, repair.follower, passed_lines);
 }
@@ -464,17 +478,21 @@ fn explain_log_repair(
 /// the follower installs it.
 fn add_snapshot_steps(chain: &mut CauseChain<'_>, row: &StoryRow, follower: NodeId, passed_lines: usize) {
     let story = chain.story;
-    let mut row_lines = row.lines.iter().copied().filter(|line| *line < passed_lines);
+    let mut row_lines = row
+        .line_indices
+        .iter()
+        .copied()
+        .filter(|line| *line < passed_lines);
     let Some(send_line) = row_lines.find(|line| story[*line].made == Some(Made::Sending { follower })) else {
         return;
     };
 
     let leader = story[send_line].node;
     let snapshot_line = (0..send_line)
-        .rfind(|line| story[*line].node == leader && story.meaning(*line).event == StoryEvent::Snapshot);
+        .rfind(|line| story[*line].node == leader && story.line_facts(*line).event == StoryEvent::Snapshot);
     // The search continues after `send_line`.
     let install_line =
-        row_lines.find(|line| matches!(story.meaning(*line).event, StoryEvent::Installed { .. }));
+        row_lines.find(|line| matches!(story.line_facts(*line).event, StoryEvent::Installed { .. }));
 
     for line in [snapshot_line, Some(send_line), install_line]
         .into_iter()

@@ -29,7 +29,7 @@ pub(super) fn measure_height(input: &PaneInput<'_>, columns: u16) -> u16 {
 
 /// Returns `✗ <harm>: <unsafe step>. Violated: <property>. <detail>`, without the unknown parts.
 fn format_violation(input: &PaneInput<'_>, banner: &Banner) -> String {
-    let harm = match (input.harm(), input.unsafe_step()) {
+    let harm = match (input.describe_violation_harm(), input.describe_unsafe_step()) {
         (Some(harm), Some(unsafe_step)) => format!("{harm}: {unsafe_step}. "),
         (Some(harm), None) => format!("{harm}. "),
         (None, _) => String::new(),
@@ -38,7 +38,7 @@ fn format_violation(input: &PaneInput<'_>, banner: &Banner) -> String {
         "{} {harm}Violated: {}. {}",
         glyph::DOWN,
         banner.property,
-        input.detail_of(banner)
+        input.format_violation_detail(banner)
     )
 }
 

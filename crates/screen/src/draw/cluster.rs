@@ -19,7 +19,7 @@ use ratatui::style::Modifier;
 
 use self::client::ClientCardAreas;
 pub(super) use self::seating::ServerLayout;
-use super::text::{Pen, longest};
+use super::text::{Pen, choose_longest_fitting};
 use super::{Hit, pane};
 use crate::describe::election;
 use crate::describe::faults::{FaultLabel, FaultSite};
@@ -43,9 +43,13 @@ impl ClusterPaneLayout {
     /// Lays out the pane. Returns `None` if the servers don't fit into `area`.
     fn new(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
         let view = input.view;
-        let has_frame =
-            !view.presents && (area.height >= MIN_HEIGHT_FOR_NESTED_FRAMES || input.groups().len() < 2);
-        let inner = if has_frame { pane::inner(area) } else { area };
+        let has_frame = !view.presents
+            && (area.height >= MIN_HEIGHT_FOR_NESTED_FRAMES || input.partition_groups().len() < 2);
+        let inner = if has_frame {
+            pane::area_inside_frame(area)
+        } else {
+            area
+        };
 
         // In a presentation, the servers are centred until there is a request. A scene with notes
         // always reserves the client's area: the leader's replica count is drawn there, and the
@@ -58,10 +62,10 @@ impl ClusterPaneLayout {
         }
 
         // If the servers don't fit next to the client, they get the client's area too.
-        let mut servers = ServerLayout::of(input, server_area);
+        let mut servers = ServerLayout::new(input, server_area);
         if servers.is_none() {
             client = None;
-            servers = ServerLayout::of(input, inner);
+            servers = ServerLayout::new(input, inner);
         }
 
         Some(Self {
@@ -74,7 +78,7 @@ impl ClusterPaneLayout {
 }
 
 /// True if a pane of this size has room for all servers.
-pub(super) fn fits(input: &PaneInput<'_>, area: Rect) -> bool {
+pub(super) fn has_room_for_servers(input: &PaneInput<'_>, area: Rect) -> bool {
     ClusterPaneLayout::new(input, area).is_some()
 }
 
@@ -83,12 +87,12 @@ pub(super) fn fits(input: &PaneInput<'_>, area: Rect) -> bool {
 pub(super) struct DrawnClusterParts {
     pub(super) has_client: bool,
     /// The servers with a remark such as `(stale)` beside their card.
-    pub(super) remarked: BTreeSet<NodeId>,
+    pub(super) servers_with_remark: BTreeSet<NodeId>,
 }
 
 /// Draws the cluster pane: its frame, the servers and the client. Draws nothing if the servers
 /// don't fit.
-pub(super) fn draw(
+pub(super) fn draw_cluster_pane(
     input: &PaneInput<'_>,
     faults: &[FaultLabel],
     shows_counts: bool,
@@ -100,10 +104,10 @@ pub(super) fn draw(
         return DrawnClusterParts::default();
     };
     if layout.has_frame {
-        pane::draw("Cluster", &format_legend(input), theme, area, buffer);
+        pane::draw_titled_frame("Cluster", &format_legend(input), theme, area, buffer);
     }
 
-    let servers_with_remark = draw_seating(input, &layout.servers, faults, theme, buffer);
+    let servers_with_remark = draw_islands(input, &layout.servers, faults, theme, buffer);
     if let Some(client) = &layout.client {
         client.draw_verdicts_and_progress(input, shows_counts, theme, buffer);
         client.draw_card_and_link(input, &layout.servers, layout.inner, theme, buffer);
@@ -111,7 +115,7 @@ pub(super) fn draw(
 
     DrawnClusterParts {
         has_client: layout.client.is_some(),
-        remarked: servers_with_remark,
+        servers_with_remark,
     }
 }
 
@@ -134,7 +138,7 @@ fn format_legend(input: &PaneInput<'_>) -> String {
         format!("{} cut link", glyph::DOWN)
     } else if let Some(server) = input.focused_servers().first() {
         format!("only the links of {}", input.story.names().of(*server))
-    } else if has_split_vote(cluster) || !input.votes_for_rivals().is_empty() {
+    } else if has_split_vote(cluster) || !input.votes_for_rival_leaders().is_empty() {
         "line: a vote".to_owned()
     } else if cluster.is_observed {
         String::new()
@@ -147,13 +151,13 @@ fn format_legend(input: &PaneInput<'_>) -> String {
 
 /// True if more than one candidate has a vote from another server.
 fn has_split_vote(cluster: &ClusterView) -> bool {
-    let votes = election::votes(cluster);
+    let votes = election::collect_candidate_votes(cluster);
     votes.iter().any(|vote| vote.candidate != votes[0].candidate)
 }
 
 /// Draws the islands with their cards, links and messages. Returns the servers that got a remark on
 /// their role, such as `(stale)`.
-pub(super) fn draw_seating(
+pub(super) fn draw_islands(
     input: &PaneInput<'_>,
     layout: &ServerLayout,
     faults: &[FaultLabel],
@@ -194,10 +198,10 @@ fn draw_island_frame(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: 
         Some(false) => theme.wall,
         None => theme.warn,
     };
-    pane::outline(pane::DASHED, style.remove_modifier(Modifier::BOLD), area, buffer);
+    pane::draw_border(pane::DASHED, style.remove_modifier(Modifier::BOLD), area, buffer);
 
     // The title leaves room for a corner and a space on each side.
-    let title = longest(&group.titles(), area.width.saturating_sub(4));
+    let title = choose_longest_fitting(&group.format_titles(), area.width.saturating_sub(4));
     if !title.is_empty() {
         Pen::new(buffer, area, 0)
             .skip(1)
@@ -206,9 +210,9 @@ fn draw_island_frame(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: 
 }
 
 /// Returns what a click at `position` hits: a server's card, or else the pane itself.
-pub(super) fn hit(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
+pub(super) fn hit_test(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
     if let Some(layout) = ClusterPaneLayout::new(input, area)
-        && let Some(server) = layout.servers.node_at(position)
+        && let Some(server) = layout.servers.find_server_at(position)
     {
         return Hit::Node(server);
     }

@@ -66,11 +66,13 @@ pub fn draw(
     let has_requests = views.iter().any(|view| !view.requests.is_empty());
     let request_rows = if has_requests { status::MAX_ROWS } else { 0 };
     let free_rows = rest.height.saturating_sub(1 + request_rows + MIN_STORY_ROWS);
-    let [left_log_rows, right_log_rows] = inputs.each_ref().map(|input| table::rows(input, 1) - 1);
+    let [left_log_rows, right_log_rows] = inputs
+        .each_ref()
+        .map(|input| table::height_in_blocks(input, 1) - 1);
     let log_rows = left_log_rows.max(right_log_rows).min(free_rows);
     let card_rows = (free_rows - log_rows).min(MAX_CARD_ROWS);
 
-    let names = label::cut(input.story.names(), label::ORDINARY_NAME);
+    let names = label::truncate_names(input.story.names(), label::ORDINARY_NAME_WIDTH);
     let title_columns = BranchColumns::split(take_top(&mut rest, 1));
     draw_titles(comparison, &names, theme, &title_columns, buffer);
 
@@ -93,24 +95,25 @@ pub fn draw(
 /// nothing unless the cards of both branches fit with their frames.
 fn draw_cards(inputs: &[PaneInput<'_>; 2], height: u16, rest: &mut Rect, theme: &Theme, buffer: &mut Buffer) {
     let columns = BranchColumns::split(Rect { height, ..*rest });
-    let layouts = [0, 1]
-        .map(|side| ServerLayout::of(&inputs[side], columns.sides[side]).filter(ServerLayout::has_frames));
+    let layouts = [0, 1].map(|side| {
+        ServerLayout::new(&inputs[side], columns.sides[side]).filter(ServerLayout::has_framed_cards)
+    });
     let [Some(left_layout), Some(right_layout)] = layouts else {
         return;
     };
 
     take_top(rest, height);
     for (input, layout) in inputs.iter().zip([left_layout, right_layout]) {
-        cluster::draw_seating(input, &layout, &[], theme, buffer);
+        cluster::draw_islands(input, &layout, &[], theme, buffer);
     }
     columns.draw_divider(theme, buffer);
 }
 
 /// Draws the logs of both branches, and marks the servers whose state differs.
 fn draw_logs(inputs: &[PaneInput<'_>; 2], columns: &BranchColumns, theme: &Theme, buffer: &mut Buffer) {
-    let tables = [0, 1].map(|side| LogTableLayout::of(&inputs[side], columns.sides[side], false));
+    let tables = [0, 1].map(|side| LogTableLayout::new(&inputs[side], columns.sides[side], false));
     for (input, table) in inputs.iter().zip(&tables) {
-        logs::draw(input, table, theme, buffer);
+        logs::draw_table(input, table, theme, buffer);
     }
 
     // A server's mark goes in the row that the server has in the left table.
@@ -130,7 +133,7 @@ fn server_differs(node: &NodeView, cluster: &ClusterView, other_cluster: &Cluste
     let Some(other_node) = other_cluster.node(node.id) else {
         return true;
     };
-    ServerStatus::of(node, cluster) != ServerStatus::of(other_node, other_cluster)
+    ServerStatus::from_node(node, cluster) != ServerStatus::from_node(other_node, other_cluster)
         || node.term != other_node.term
         || node.commit != other_node.commit
         || node.log.last_position() != other_node.log.last_position()
@@ -206,8 +209,8 @@ fn format_leaders(cluster: &ClusterView, names: &ServerNames) -> String {
     for leader in cluster.leaders() {
         let name = names.of(leader.id);
         let label = format!("{} {name} t{}", glyph::LEADER, leader.term);
-        match HiddenFactRemark::of_leader(leader, cluster, name) {
-            Some(remark) => labels.push(format!("{label} {}", remark.brief())),
+        match HiddenFactRemark::for_stale_leader(leader, cluster, name) {
+            Some(remark) => labels.push(format!("{label} {}", remark.without_subject())),
             None => labels.push(label),
         }
     }
@@ -235,20 +238,20 @@ fn draw_stories(
         let mut area = columns.sides[side];
         let mark_column = take_left(&mut area, 1);
         let lifelines = if has_lifelines {
-            LifelineColumns::of(input.snapshot, area)
+            LifelineColumns::fit_into_area(input.snapshot, area)
         } else {
             None
         };
 
         let mut title_pen = Pen::new(buffer, area, 0);
         if let Some(lifelines) = &lifelines {
-            lifelines.draw_numbers(theme, &mut title_pen);
+            lifelines.draw_server_numbers(theme, &mut title_pen);
         }
         title_pen.skip(1).write("Story", theme.faint);
 
         let max_rows = usize::from(area.height.saturating_sub(1));
-        for (y, story_row) in (1..).zip(branch.shown(comparison.parted_at(), max_rows)) {
-            if !branch.shares(story_row, other_branch) {
+        for (y, story_row) in (1..).zip(branch.select_rows_to_show(comparison.parted_at(), max_rows)) {
+            if !branch.is_row_shared_with(story_row, other_branch) {
                 Pen::new(buffer, mark_column, y).put(glyph::CONFLICT, theme.warn);
             }
             let item = StoryPaneItem::Row(story_row);

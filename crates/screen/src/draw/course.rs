@@ -313,7 +313,7 @@ fn visible_list_lines(list: &List, area: Rect) -> Vec<ListLine<'_>> {
         .iter()
         .rposition(|line| line.item_index == list.chosen)
         .unwrap_or(0);
-    lines[pane::window(lines.len(), last_selected_line, area.height)].to_vec()
+    lines[pane::visible_row_range(lines.len(), last_selected_line, area.height)].to_vec()
 }
 
 /// Draws the glossary, the map of chapters, or the rules.
@@ -335,7 +335,7 @@ fn draw_list(list: &List, theme: &Theme, area: Rect, buffer: &mut Buffer) {
             .write(line.name, theme.strong)
             .write(&line.description, theme.base);
         if line.item_index == list.chosen {
-            palette::highlight(inner, row, theme, buffer);
+            palette::highlight_row(inner, row, theme, buffer);
         }
     }
 }

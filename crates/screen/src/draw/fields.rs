@@ -27,15 +27,15 @@ pub(super) struct Figure2FieldGroup {
 }
 
 /// Draws the fields of the selected server, and of a message in flight if there is a suitable one.
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let inner = pane::draw("Fields", "names as in Figure 2 of the paper", theme, area, buffer);
+pub fn draw_fields_pane(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let inner = pane::draw_titled_frame("Fields", "names as in Figure 2 of the paper", theme, area, buffer);
     let selected_id = input.view.selected(input.snapshot);
     let Some(node) = selected_id.and_then(|id| input.snapshot.node(id)) else {
         return;
     };
 
     let names = input.story.names();
-    let mut groups = vec![fields_of(node, names, input.view.notes.hide_answer())];
+    let mut groups = vec![collect_server_fields(node, names, input.view.notes.hide_answer())];
     if let Some(message) = choose_message_to_show(node.id, input.snapshot) {
         groups.push(collect_message_fields(message, names));
     }
@@ -71,7 +71,11 @@ fn draw_field_group(group: &Figure2FieldGroup, theme: &Theme, area: Rect, buffer
 ///
 /// `hides_commits` leaves out the fields that show what is committed, while a note hides its
 /// answer.
-pub(super) fn fields_of(node: &NodeView, names: &ServerNames, hides_commits: bool) -> Figure2FieldGroup {
+pub(super) fn collect_server_fields(
+    node: &NodeView,
+    names: &ServerNames,
+    hides_commits: bool,
+) -> Figure2FieldGroup {
     let voted_for = match node.vote {
         Some(candidate) => names.of(candidate).to_string(),
         None => "none".to_owned(),
@@ -100,7 +104,7 @@ pub(super) fn fields_of(node: &NodeView, names: &ServerNames, hides_commits: boo
 
 /// Returns e.g. `S2`, or for a leader `S1 · the lists are for S2 S3`.
 fn format_server_heading(node: &NodeView, names: &ServerNames) -> String {
-    let short_names = label::cut(names, label::ORDINARY_NAME);
+    let short_names = label::truncate_names(names, label::ORDINARY_NAME_WIDTH);
     let name = short_names.of(node.id);
 
     match &node.role {
@@ -166,7 +170,7 @@ fn collect_message_fields(message: &MessageView, names: &ServerNames) -> Figure2
         _ => ("", Vec::new()),
     };
 
-    let short_names = label::cut(names, label::ORDINARY_NAME);
+    let short_names = label::truncate_names(names, label::ORDINARY_NAME_WIDTH);
     let sender = short_names.of(envelope.from);
     let receiver = short_names.of(envelope.to);
     Figure2FieldGroup {

@@ -101,7 +101,7 @@ pub fn draw(
     }
 
     // The safety status is always shown, at the right end. The parts share the remaining width.
-    let (safety, safety_style) = format_safety_status(input, frame.has_failed, theme);
+    let (safety, safety_style) = format_safety_status(input, frame.is_failed_lab_test, theme);
     let parts_area = Rect {
         width: area.width.saturating_sub(width(&safety)),
         ..area
@@ -132,7 +132,7 @@ pub(super) fn draw_in_slide_footer(
     }
     if has_cluster {
         // The second fault part is a hint for the lecturer, not for the audience.
-        let mut fault_parts = build_fault_parts(&frame.faults(), input.story.names(), theme);
+        let mut fault_parts = build_fault_parts(&frame.active_fault_labels(), input.story.names(), theme);
         fault_parts.truncate(1);
         parts.extend(fault_parts);
         parts.extend(build_settings_parts(input, theme));
@@ -202,7 +202,7 @@ fn next_longer_form_fits(parts: &[HeaderPart], index: usize, max_width: u16) -> 
 /// Returns e.g. `safe ✓` or `✗ 2 violations`, and its style.
 fn format_safety_status(input: &PaneInput<'_>, has_test_failed: bool, theme: &Theme) -> (String, Style) {
     let cluster = input.snapshot;
-    if input.violation().is_some() {
+    if input.visible_violation().is_some() {
         return (format!("{} VIOLATION", glyph::DOWN), theme.alarm);
     }
     if has_test_failed {
@@ -287,7 +287,7 @@ fn build_fault_parts(faults: &[FaultLabel], names: &ServerNames, theme: &Theme) 
     let Some(first_fault) = faults.first() else {
         return Vec::new();
     };
-    let labels: Vec<String> = faults.iter().map(|fault| fault.with_site(names)).collect();
+    let labels: Vec<String> = faults.iter().map(|fault| fault.format_with_site(names)).collect();
 
     // Each form lists one fault fewer than the one before, and counts the others: `a, b +2`.
     let mut forms = vec![format!(" {} ", labels.join(", "))];
@@ -448,7 +448,7 @@ fn build_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
         let symbol = glyph::LEADER;
         let term = leader.term;
         let name = input.story.names().of(leader.id).to_string();
-        let short_name = fit(&name, label::ORDINARY_NAME);
+        let short_name = fit(&name, label::ORDINARY_NAME_WIDTH);
         let frozen = if leader.condition == Condition::Frozen {
             " frozen"
         } else {
@@ -470,7 +470,7 @@ fn build_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
 
 /// Returns a part such as `(S1 is a stale leader)` for each stale leader.
 fn build_stale_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
-    let style = with_screen_background(theme.verdict(), theme);
+    let style = with_screen_background(theme.hidden_fact_style(), theme);
 
     let mut parts = Vec::new();
     for leader in input.snapshot.leaders() {
@@ -479,7 +479,7 @@ fn build_stale_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderP
         }
 
         let name = input.story.names().of(leader.id).to_string();
-        let short_name = fit(&name, label::ORDINARY_NAME);
+        let short_name = fit(&name, label::ORDINARY_NAME_WIDTH);
         let forms = [
             format!(" ({name} is a stale leader) "),
             format!(" ({short_name}: stale) "),

@@ -7,7 +7,7 @@ use super::pane;
 use super::text::fill;
 use super::text::{Pen, width, wrap};
 use crate::draw::theme::Theme;
-use crate::input::keymap::{KeyGroup, KeyHint, is_basic};
+use crate::input::keymap::{KeyGroup, KeyHint, is_beginner_key};
 
 /// The groups of the legend. Each has a separator, and the items that it separates.
 const LEGEND: [(&str, &[&str]); 3] = [
@@ -92,13 +92,13 @@ pub(crate) struct HelpContent<'a> {
 
 impl HelpContent<'_> {
     /// Returns the number of pages on a screen of this size.
-    pub(crate) fn pages(self, screen: Rect) -> usize {
+    pub(crate) fn count_pages(self, screen: Rect) -> usize {
         HelpLayout::new(self, screen).pages.len()
     }
 }
 
 /// Returns the legend items that contain this symbol or word, e.g. `★ leader` for `★`.
-pub(crate) fn signs_with(query: &str) -> impl Iterator<Item = &'static str> {
+pub(crate) fn find_legend_items(query: &str) -> impl Iterator<Item = &'static str> {
     let items = LEGEND.iter().flat_map(|(_, items)| items.iter().copied());
     items.filter(move |item| item.split(' ').any(|word| word == query))
 }
@@ -137,7 +137,7 @@ impl<'a> HelpLayout<'a> {
         let largest_box = pane::center_horizontally(screen, MAX_WIDTH, screen.height.min(MAX_HEIGHT), 0);
         let mut layout = Self {
             pages: Vec::new(),
-            max_page_area: pane::box_inner(largest_box),
+            max_page_area: pane::area_inside_box(largest_box),
         };
 
         if content.lists_commands {
@@ -169,7 +169,7 @@ impl<'a> HelpLayout<'a> {
         let basic_rows: Vec<_> = content
             .rows
             .iter()
-            .filter(|hint| is_basic(hint))
+            .filter(|hint| is_beginner_key(hint))
             .map(HelpRow::from_hint)
             .collect();
         self.add_pages(&basic_rows, column_count);

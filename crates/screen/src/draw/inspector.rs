@@ -26,13 +26,18 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffe
         (Tab::Disk, None) => "Disk".to_owned(),
         (Tab::Clients, _) => "Clients".to_owned(),
     };
-    let inner = pane::draw(&title, key_hint_for_tab(input.view.tab), theme, area, buffer);
+    let inner = pane::draw_titled_frame(&title, key_hint_for_tab(input.view.tab), theme, area, buffer);
 
     match (input.view.tab, selected_node) {
         (Tab::Node, Some(node)) => {
             let omitted_answers = node::draw(node, input, theme, inner, buffer);
             if omitted_answers > 0 {
-                pane::foot(&more(omitted_answers, "more", input), theme, area, buffer);
+                pane::draw_footer(
+                    &format_overflow_footer(omitted_answers, "more", input),
+                    theme,
+                    area,
+                    buffer,
+                );
             }
         }
         (Tab::Disk, Some(node)) => disk::draw(input, node, theme, inner, buffer),
@@ -44,12 +49,12 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffe
 
 /// Returns the first and the last write that the disk tab shows, counted from the start of the
 /// disk's log. `area` includes the inspector's frame.
-pub fn writes_in_view(input: &PaneInput<'_>, area: Rect) -> Option<(u64, u64)> {
-    disk::writes_in_view(input, pane::inner(area))
+pub fn visible_disk_write_range(input: &PaneInput<'_>, area: Rect) -> Option<(u64, u64)> {
+    disk::visible_write_range(input, pane::area_inside_frame(area))
 }
 
 /// Formats the footer of a pane that is too small, e.g. `3 more rows (type :zoom inspector)`.
-pub(super) fn more(omitted_count: usize, label: &str, input: &PaneInput<'_>) -> String {
+pub(super) fn format_overflow_footer(omitted_count: usize, label: &str, input: &PaneInput<'_>) -> String {
     let zoom_hint = if input.view.zoom.is_none() {
         " (type :zoom inspector)"
     } else {

@@ -15,7 +15,7 @@ const GAP: u16 = 2;
 /// Returns the hints that fit, each with its first column. The last hint and the permanent ones are
 /// always included.
 fn lay_out_hints(hints: &[KeyHint], bar_width: u16) -> Vec<(&KeyHint, u16)> {
-    let is_required = |hint: &KeyHint| hints.last() == Some(hint) || keymap::is_permanent(hint);
+    let is_required = |hint: &KeyHint| hints.last() == Some(hint) || keymap::is_permanent_bar_hint(hint);
     let required_width: u16 = hints
         .iter()
         .filter(|hint| is_required(hint))
@@ -41,7 +41,7 @@ fn lay_out_hints(hints: &[KeyHint], bar_width: u16) -> Vec<(&KeyHint, u16)> {
 }
 
 pub fn draw(input: &PaneInput<'_>, theme: &Theme, hints: &[KeyHint], area: Rect, buffer: &mut Buffer) {
-    let idle_keys = keymap::idle_keys(input);
+    let idle_keys = keymap::list_inactive_bar_keys(input);
     for (hint, column) in lay_out_hints(hints, area.width) {
         let is_idle = idle_keys.contains(&hint.keys);
         let key_style = if is_idle { theme.faint } else { theme.accent };

@@ -5,15 +5,15 @@ use raft_simulator::__private::ServerNames;
 use ratatui::style::{Modifier, Style};
 
 use crate::describe::server::ServerStatus;
-use crate::draw::text::{digits, fit, width};
+use crate::draw::text::{count_digits, fit, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
 /// Every part of the screen has room for a name of this width. A longer name may be truncated.
-pub(super) const ORDINARY_NAME: u16 = 8;
+pub(super) const ORDINARY_NAME_WIDTH: u16 = 8;
 
 /// Returns the names of all servers, each truncated to `max_width`.
-pub(super) fn cut(names: &ServerNames, max_width: u16) -> ServerNames {
+pub(super) fn truncate_names(names: &ServerNames, max_width: u16) -> ServerNames {
     names
         .all()
         .map(|(id, _)| Some(truncate_name(names, id, max_width)))
@@ -41,7 +41,7 @@ fn truncate_name(names: &ServerNames, id: NodeId, max_width: u16) -> String {
 
 /// True if any custom name doesn't show its server's number, which is the key that selects the
 /// server. For server 1, `P1` shows the number, but `Bob` and `S0` don't.
-pub(super) fn hide_numbers(names: &ServerNames) -> bool {
+pub(super) fn has_name_without_number(names: &ServerNames) -> bool {
     names.custom_names().any(|(id, name)| {
         let from_first_digit = name.trim_start_matches(|character: char| !character.is_ascii_digit());
         from_first_digit != id.number().to_string()
@@ -59,15 +59,15 @@ pub(super) struct NameColumnWidths {
 impl NameColumnWidths {
     /// Makes room for the widest name, up to `max_name_width`, and for the servers' numbers if the
     /// names don't show them.
-    pub(super) fn of(input: &PaneInput<'_>, max_name_width: u16) -> Self {
+    pub(super) fn measure(input: &PaneInput<'_>, max_name_width: u16) -> Self {
         let names = input.story.names();
         let ids = || input.snapshot.nodes.iter().map(|node| node.id);
         let name_widths = ids().map(|id| width(&names.of(id).to_string()));
         let name_width = name_widths.max().unwrap_or(0).min(max_name_width);
 
         let highest_number = ids().map(NodeId::number).max().unwrap_or(0);
-        let number_width = if hide_numbers(names) {
-            digits(highest_number) + 1
+        let number_width = if has_name_without_number(names) {
+            count_digits(highest_number) + 1
         } else {
             0
         };
@@ -92,7 +92,7 @@ impl NameColumnWidths {
 
     /// Returns a server's number, right-aligned and followed by a space. Returns an empty string if
     /// numbers aren't shown.
-    pub(super) fn number_of(self, id: NodeId) -> String {
+    pub(super) fn format_number(self, id: NodeId) -> String {
         if self.number == 0 {
             return String::new();
         }
@@ -102,7 +102,7 @@ impl NameColumnWidths {
     }
 
     /// Returns a server's name, truncated to the column's width.
-    pub(super) fn name_of(self, id: NodeId, names: &ServerNames) -> String {
+    pub(super) fn format_name(self, id: NodeId, names: &ServerNames) -> String {
         truncate_name(names, id, self.name)
     }
 }
@@ -126,7 +126,7 @@ pub(super) fn status_style(status: ServerStatus, term: Term, theme: &Theme) -> S
     match status {
         ServerStatus::Down => theme.bad,
         ServerStatus::Frozen | ServerStatus::Unreachable => theme.warn,
-        _ if status.is_active() => theme.term(term).add_modifier(Modifier::BOLD),
+        _ if status.is_leader_or_candidate() => theme.term(term).add_modifier(Modifier::BOLD),
         _ => theme.term(term),
     }
 }

@@ -104,14 +104,14 @@ pub struct Layout {
 }
 
 /// Returns the layout of the frame's slide, or `None` if it has no slide.
-pub(crate) fn plan_of(frame: &FrameInput<'_>, screen: Rect) -> Option<SlideLayout> {
+pub(crate) fn lay_out_slide(frame: &FrameInput<'_>, screen: Rect) -> Option<SlideLayout> {
     let slide = frame.slide?;
-    let visibility = backdrop_of(slide, frame.pane_input.view);
-    Some(SlideLayout::of(slide, visibility, screen))
+    let visibility = effective_cluster_visibility(slide, frame.pane_input.view);
+    Some(SlideLayout::new(slide, visibility, screen))
 }
 
 /// Returns whether a slide shows the cluster. Every slide shows it while the user works with it.
-pub(crate) fn backdrop_of(slide: &ShownSlide, view: &View) -> ClusterVisibility {
+pub(crate) fn effective_cluster_visibility(slide: &ShownSlide, view: &View) -> ClusterVisibility {
     let overlay_needs_cluster = !matches!(
         view.overlay,
         None | Some(Overlay::Palette(_) | Overlay::Help(_) | Overlay::Open(_) | Overlay::Save(_))
@@ -126,15 +126,15 @@ pub(crate) fn backdrop_of(slide: &ShownSlide, view: &View) -> ClusterVisibility 
 impl Layout {
     /// Returns the layout for a picture without a slide, or `None` if the screen is too small.
     pub fn of(area: Rect, input: &PaneInput<'_>) -> Option<Self> {
-        Self::new_without_slide(area, &FrameInput::plain(*input))
+        Self::new_without_slide(area, &FrameInput::from_pane_input(*input))
     }
 
     /// Returns the layout for a frame, or `None` if the screen is too small.
-    pub(crate) fn of_frame(screen: Rect, frame: &FrameInput<'_>) -> Option<Self> {
-        Self::from_slide_layout(screen, frame, plan_of(frame, screen).as_ref())
+    pub(crate) fn from_frame(screen: Rect, frame: &FrameInput<'_>) -> Option<Self> {
+        Self::from_slide_layout(screen, frame, lay_out_slide(frame, screen).as_ref())
     }
 
-    /// Like [`of_frame`](Self::of_frame), for a caller that has already laid out the slide.
+    /// Like [`from_frame`](Self::from_frame), for a caller that has already laid out the slide.
     pub(super) fn from_slide_layout(
         screen: Rect,
         frame: &FrameInput<'_>,
@@ -161,7 +161,7 @@ impl Layout {
         }
 
         if input.story.machine_vtable().is_custom_machine() {
-            layout.place_state_pane(input, frame.sides(), screen, &mut rest);
+            layout.place_state_pane(input, frame.diverging_machine_states(), screen, &mut rest);
         }
         if !rest.is_empty() {
             layout.place_panes(input, screen, rest);
@@ -224,7 +224,7 @@ impl Layout {
     ) -> Option<Self> {
         let input = &frame.pane_input;
         let (mut layout, _) = Self::new_without_panes(screen, input)?;
-        layout.is_bare = slide_layout.is_text_only() || slide.is_bare(input.view);
+        layout.is_bare = slide_layout.is_text_only() || slide.is_presented_without_controls(input.view);
         layout.header = slide_layout.header;
         let Some(mut rest) = slide_layout.cluster else {
             return Some(layout);
@@ -314,7 +314,7 @@ impl Layout {
             }
             (None, Some(states)) => {
                 let max_rows = rows_beside_logs.max(rest.height / 2);
-                state::rows_of_sides(states, rest.width).min(max_rows)
+                state::comparison_pane_height(states, rest.width).min(max_rows)
             }
             (None, None) if is_server_tab => {
                 let cluster_rows = if self.is_large {
@@ -343,7 +343,7 @@ impl Layout {
         let is_low_and_wide =
             screen.height < MIN_HEIGHT_FOR_STACKING && screen.width >= MIN_WIDTH_FOR_TWO_PANES;
         match input.view.zoom {
-            Some(Pane::Cluster) if cluster::fits(input, rest) => self.cluster = Some(rest),
+            Some(Pane::Cluster) if cluster::has_room_for_servers(input, rest) => self.cluster = Some(rest),
             Some(Pane::Story) => self.story = Some(rest),
             Some(Pane::Logs | Pane::Cluster) => self.logs = Some(rest),
             Some(Pane::Inspector) => self.inspector = Some(rest),
@@ -364,7 +364,7 @@ impl Layout {
     fn place_cluster_and_logs(&mut self, input: &PaneInput<'_>, screen: Rect, area: Rect) {
         let mut cluster_area = area;
         let logs_area = take_bottom(&mut cluster_area, choose_logs_height(input, screen, area));
-        if cluster::fits(input, cluster_area) {
+        if cluster::has_room_for_servers(input, cluster_area) {
             self.cluster = Some(cluster_area);
             self.logs = Some(logs_area);
         } else {
@@ -396,7 +396,7 @@ impl Layout {
             height: rest.height.saturating_sub(log_rows),
             ..rest
         };
-        if !input.view.shows_fields && cluster::fits(input, cards_area) {
+        if !input.view.shows_fields && cluster::has_room_for_servers(input, cards_area) {
             self.cluster = Some(take_top(&mut rest, cards_area.height));
         }
         self.logs = Some(rest);
@@ -427,11 +427,11 @@ impl Layout {
         self.logs = Some(logs_area);
 
         // The remaining rows go to the cluster and its neighbours, or else back to the logs.
-        let has_server_pane = has_inspector && is_server_tab && input.inspected().is_some();
+        let has_server_pane = has_inspector && is_server_tab && input.explicitly_selected_server().is_some();
         if needs_story_pane(input) || has_server_pane {
             self.place_cluster_on_left(input, &mut rest);
             self.place_story_column(input, has_server_pane, rest);
-        } else if cluster::fits(input, rest) {
+        } else if cluster::has_room_for_servers(input, rest) {
             self.cluster = Some(rest);
         } else {
             self.logs = Some(logs_area.union(rest));
@@ -444,7 +444,9 @@ impl Layout {
         let width = (rest.width * 11 / 20)
             .min(rest.width.saturating_sub(SHORT_STORY_WIDTH))
             .max(rest.width.saturating_sub(MAX_STORY_WIDTH));
-        if rest.width >= MIN_WIDTH_FOR_TWO_PANES && cluster::fits(input, Rect { width, ..*rest }) {
+        if rest.width >= MIN_WIDTH_FOR_TWO_PANES
+            && cluster::has_room_for_servers(input, Rect { width, ..*rest })
+        {
             self.cluster = Some(take_left(rest, width));
         }
     }
@@ -475,7 +477,7 @@ impl Layout {
 /// and a filter.
 fn needs_story_pane(input: &PaneInput<'_>) -> bool {
     let view = input.view;
-    !input.is_untouched() || view.welcomes || view.assignment.is_some() || input.story.filter().is_some()
+    !input.is_run_untouched() || view.welcomes || view.assignment.is_some() || input.story.filter().is_some()
 }
 
 /// Returns the largest pitch of the logs that leaves enough of the screen to the other panes.
@@ -483,7 +485,7 @@ fn needs_story_pane(input: &PaneInput<'_>) -> bool {
 fn choose_log_pitch(input: &PaneInput<'_>, screen: Rect) -> u16 {
     let is_subject = input.is_about_logs();
     let max_pitch = if is_subject {
-        table::PITCH_MAX
+        table::MAX_PITCH
     } else {
         USUAL_MAX_PITCH
     };
@@ -496,7 +498,7 @@ fn choose_log_pitch(input: &PaneInput<'_>, screen: Rect) -> u16 {
         } else {
             ROWS_BESIDE_LARGE_SUBJECT_LOGS
         };
-        let framed_log_rows = table::rows_of_one_group(input, pitch) + 2;
+        let framed_log_rows = table::height_without_separators(input, pitch) + 2;
         if framed_log_rows + rows_for_other_panes <= screen.height {
             return pitch;
         }
@@ -508,24 +510,24 @@ fn choose_log_pitch(input: &PaneInput<'_>, screen: Rect) -> u16 {
 /// the cards. The pitch is 1 if none does.
 fn fit_log_rows_below_cards(input: &PaneInput<'_>, max_pitch: u16, card_rows: u16, area: Rect) -> u16 {
     let pitch = (2..=max_pitch)
-        .rfind(|pitch| table::rows_at(input, *pitch) + card_rows <= area.height)
+        .rfind(|pitch| table::height_at_pitch(input, *pitch) + card_rows <= area.height)
         .unwrap_or(1);
-    table::rows_at(input, pitch)
+    table::height_at_pitch(input, pitch)
 }
 
 /// Returns the height of the logs below the cluster, with their frame.
 fn choose_logs_height(input: &PaneInput<'_>, screen: Rect, area: Rect) -> u16 {
     // Take the most generous table that leaves room above it: first with spread-out rows, then
     // with more and more blocks of servers side by side.
-    let max_blocks = (area.width.saturating_sub(2) / table::BLOCK_MIN).max(1);
+    let max_blocks = (area.width.saturating_sub(2) / table::MIN_BLOCK_WIDTH).max(1);
     let spread_heights = (2..=choose_log_pitch(input, screen))
         .rev()
-        .map(|pitch| table::rows_at(input, pitch));
-    let compact_heights = (1..=max_blocks).map(|blocks| table::rows(input, blocks));
+        .map(|pitch| table::height_at_pitch(input, pitch));
+    let compact_heights = (1..=max_blocks).map(|blocks| table::height_in_blocks(input, blocks));
     let table_rows = spread_heights
         .chain(compact_heights)
         .find(|rows| rows + 2 + ROWS_ABOVE_LOGS <= area.height)
-        .unwrap_or_else(|| table::rows(input, max_blocks));
+        .unwrap_or_else(|| table::height_in_blocks(input, max_blocks));
     let framed_rows = table_rows + 2;
     if !input.is_about_logs() {
         return framed_rows;

@@ -12,7 +12,7 @@ use ratatui::style::Modifier;
 
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
-use crate::draw::label::{NameColumnWidths, ORDINARY_NAME};
+use crate::draw::label::{NameColumnWidths, ORDINARY_NAME_WIDTH};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::{LinkChoice, PaneInput};
 
@@ -52,8 +52,8 @@ impl LinkTableLayout {
     /// Fits the table into `inner`. If not all links fit, scrolls so that `selected` is visible.
     fn new(input: &PaneInput<'_>, selected: LinkChoice, inner: Rect) -> Self {
         let nodes = &input.snapshot.nodes;
-        let max_name_width = (inner.width / 8).max(ORDINARY_NAME);
-        let sender_label_widths = NameColumnWidths::of(input, max_name_width);
+        let max_name_width = (inner.width / 8).max(ORDINARY_NAME_WIDTH);
+        let sender_label_widths = NameColumnWidths::measure(input, max_name_width);
         let sender_column_width = MIN_SENDER_WIDTH.max(sender_label_widths.width() + 2);
 
         let server_count = u16::try_from(nodes.len()).unwrap_or(u16::MAX).max(1);
@@ -112,7 +112,7 @@ pub fn draw(input: &PaneInput<'_>, selected: LinkChoice, theme: &Theme, screen: 
         let first = table.first_row + 1;
         let last = table.first_row + usize::from(table.row_count);
         let footer = format!("rows {first}–{last} of {server_count} · Esc closes");
-        pane::foot(&footer, theme, area, buffer);
+        pane::draw_footer(&footer, theme, area, buffer);
     }
 
     draw_receiver_headings(input, &table, theme, &mut Pen::new(buffer, inner, 0));
@@ -127,7 +127,7 @@ pub fn draw(input: &PaneInput<'_>, selected: LinkChoice, theme: &Theme, screen: 
 
     // The description comes after the headings, the table's rows and an empty row.
     let first_description_row = table.row_count + 2;
-    let description = in_words(cluster, names, selected);
+    let description = describe_link(cluster, names, selected);
     for (row, line) in (first_description_row..).zip(wrap(&description, inner.width)) {
         Pen::new(buffer, inner, row).prose(&line, theme.strong, theme);
     }
@@ -164,9 +164,9 @@ fn draw_sender_label(
     pen: &mut Pen<'_>,
 ) {
     let widths = table.sender_label_widths;
-    let name = widths.name_of(sender, names);
+    let name = widths.format_name(sender, names);
     let padded_name = pad_to_width(&name, table.sender_column_width - widths.number);
-    pen.write(&widths.number_of(sender), theme.faint)
+    pen.write(&widths.format_number(sender), theme.faint)
         .write(&padded_name, theme.strong);
 }
 
@@ -260,7 +260,7 @@ fn format_ppm_as_percent(ppm: u32) -> String {
 }
 
 /// Describes a link, e.g. `S1 → S2: messages take 10–15 ms, and none are lost.`
-pub fn in_words(cluster: &ClusterView, names: &ServerNames, link: LinkChoice) -> String {
+pub fn describe_link(cluster: &ClusterView, names: &ServerNames, link: LinkChoice) -> String {
     let LinkChoice { from, to } = link;
     let sender = names.of(from);
     if from == to {
@@ -302,8 +302,8 @@ fn describe_fault_rates(settings: &LinkSettings) -> String {
 }
 
 /// Returns the link whose cell is at a position on the screen, or `Hit::Nothing`.
-pub fn hit(input: &PaneInput<'_>, selected: LinkChoice, screen: Rect, position: Position) -> Hit {
-    let inner = pane::box_inner(overlay_area(screen));
+pub fn hit_test(input: &PaneInput<'_>, selected: LinkChoice, screen: Rect, position: Position) -> Hit {
+    let inner = pane::area_inside_box(overlay_area(screen));
     let table = LinkTableLayout::new(input, selected, inner);
 
     // The cells begin below the headings, and to the right of the senders' labels.

@@ -25,7 +25,7 @@ use self::columns::LogColumn;
 use self::heading::group_letter;
 use self::table::{LogTableLayout, ServerLogLane};
 use super::layout::take_bottom;
-use super::text::{Pen, longest, width};
+use super::text::{Pen, choose_longest_fitting, width};
 use super::{Hit, pane};
 use crate::describe::content;
 use crate::draw::theme::{Theme, glyph};
@@ -44,15 +44,16 @@ pub(super) fn draw_pane(
     mut area: Rect,
     buffer: &mut Buffer,
 ) {
-    let table = LogTableLayout::of(input, pane::inner(area), true).without_remarks_on(servers_with_remark);
-    let hint_text = hint(
+    let table = LogTableLayout::new(input, pane::area_inside_frame(area), true)
+        .without_remarks_on(servers_with_remark);
+    let hint_text = format_hint(
         input,
         &table,
         theme,
         area.width.saturating_sub(TITLE_AND_FRAME_WIDTH),
     );
-    pane::draw("Logs", &theme.spelled(&hint_text), theme, area, buffer);
-    draw(input, &table, theme, buffer);
+    pane::draw_titled_frame("Logs", &theme.spelled(&hint_text), theme, area, buffer);
+    draw_table(input, &table, theme, buffer);
 
     if table.is_course {
         let bottom_edge = take_bottom(&mut area, 1);
@@ -62,7 +63,7 @@ pub(super) fn draw_pane(
 
 /// Returns the hint in the pane's frame. With a cursor in the logs, it lists the cursor's keys.
 /// Otherwise it is a legend, e.g. `≠ differs from S1 · filled: committed`.
-pub(super) fn hint(
+pub(super) fn format_hint(
     input: &PaneInput<'_>,
     table: &LogTableLayout<'_>,
     theme: &Theme,
@@ -181,7 +182,7 @@ fn explain_command_shorthand(input: &PaneInput<'_>, table: &LogTableLayout<'_>) 
         let shows_command = !column.span.is_folded() && column.widths.value > 0;
         if shows_command
             && let Some(entry) = log.entry(LogIndex::new(column.span.last))
-            && let Some(explanation) = content::legend(&entry.payload)
+            && let Some(explanation) = content::explain_command_notation(&entry.payload)
         {
             return Some(explanation);
         }
@@ -210,7 +211,12 @@ fn explain_group_letters(table: &LogTableLayout<'_>) -> Option<String> {
 }
 
 /// Draws the table without a frame: the titles, the lanes, the group separators and the footer.
-pub(super) fn draw(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme, buffer: &mut Buffer) {
+pub(super) fn draw_table(
+    input: &PaneInput<'_>,
+    table: &LogTableLayout<'_>,
+    theme: &Theme,
+    buffer: &mut Buffer,
+) {
     for &row in &table.title_rows {
         draw_column_titles(input, table, theme, row, buffer);
     }
@@ -341,14 +347,14 @@ fn draw_snapshot_block(
         format!("{symbol}{}", base.index),
         symbol.to_string(),
     ];
-    let style = match input.commit(node) {
+    let style = match input.visible_commit_index(node) {
         Some(_) => theme.committed(base.term),
-        None => theme.term_tinted(base.term),
+        None => theme.tinted_term_style(base.term),
     };
 
     buffer.set_style(area, style);
     extend_cell_background(table, style, theme, area, buffer);
-    Pen::new(buffer, area, 0).write(&longest(&wordings, area.width), style);
+    Pen::new(buffer, area, 0).write(&choose_longest_fitting(&wordings, area.width), style);
     column_count
 }
 
@@ -426,7 +432,7 @@ fn draw_commit_index_mark(
     buffer: &mut Buffer,
 ) {
     let uses_mark = !theme.has_colours() && input.view.course.is_none();
-    if !uses_mark || input.commit(lane.node) != Some(LogIndex::new(column.span.last)) {
+    if !uses_mark || input.visible_commit_index(lane.node) != Some(LogIndex::new(column.span.last)) {
         return;
     }
 
@@ -443,7 +449,7 @@ fn draw_commit_index_mark(
 }
 
 /// Returns the indices in the rightmost run of unfolded columns, or `1..=1` if there is none.
-pub(super) fn in_view(table: &LogTableLayout<'_>) -> RangeInclusive<u64> {
+pub(super) fn newest_unfolded_range(table: &LogTableLayout<'_>) -> RangeInclusive<u64> {
     let spans_from_right = table.columns.iter().rev().map(|column| column.span);
     let mut unfolded_run = spans_from_right
         .skip_while(|span| span.is_folded())
@@ -456,7 +462,7 @@ pub(super) fn in_view(table: &LogTableLayout<'_>) -> RangeInclusive<u64> {
 
 /// Returns what a click at `position` hits: a server's heading, a log entry, or else the pane
 /// itself.
-pub(super) fn hit(table: &LogTableLayout<'_>, position: Position) -> Hit {
+pub(super) fn hit_test(table: &LogTableLayout<'_>, position: Position) -> Hit {
     // Cells can extend above and below the row of their lane.
     let project_onto = |lane: &ServerLogLane<'_>| Position::new(position.x, lane.area.y);
     let is_hit = |lane: &&ServerLogLane<'_>| {

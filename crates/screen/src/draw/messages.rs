@@ -96,17 +96,21 @@ pub fn draw(input: &PaneInput<'_>, list: &MessageList, theme: &Theme, layout: &L
     let cluster = input.snapshot;
     let names = input.story.names();
     let area = overlay_area(layout, *buffer.area());
-    let list_area = rows_area(pane::box_inner(area));
+    let list_area = rows_area(pane::area_inside_box(area));
 
     let events = list.rows(cluster);
     let selection = list.chosen(&events);
     let selected_index = selection.map_or(0, |(index, _)| index);
-    let visible_range = pane::window(events.len(), selected_index, list_area.height);
+    let visible_range = pane::visible_row_range(events.len(), selected_index, list_area.height);
 
     // Draw the box.
-    let filter = list.filter_in_words(names);
+    let filter = list.describe_filters(names);
     let hint = if filter.is_empty() { "Esc closes" } else { &filter };
-    let box_title = pane::list_name(&title(cluster, events.len()), &visible_range, events.len());
+    let box_title = pane::format_list_title(
+        &format_list_title(cluster, events.len()),
+        &visible_range,
+        events.len(),
+    );
     let inner = pane::draw_box(&box_title, hint, theme, area, buffer);
     let Some((_, selected_event)) = selection else {
         let notice = "There are no messages now. Esc closes this list, and Space continues.";
@@ -115,7 +119,7 @@ pub fn draw(input: &PaneInput<'_>, list: &MessageList, theme: &Theme, layout: &L
     };
 
     // Format all visible rows first, because their texts decide the widths of the columns.
-    let short_names = label::cut(names, label::ORDINARY_NAME);
+    let short_names = label::truncate_names(names, label::ORDINARY_NAME_WIDTH);
     let rows: Vec<MessageListRow> = events[visible_range.clone()]
         .iter()
         .map(|event| format_event_row(cluster, &short_names, *event))
@@ -125,18 +129,18 @@ pub fn draw(input: &PaneInput<'_>, list: &MessageList, theme: &Theme, layout: &L
         let message = message_of(cluster, events[index]);
         draw_row(row, message, columns, theme, &mut Pen::new(buffer, list_area, y));
         if index == selected_index {
-            palette::highlight(list_area, y, theme, buffer);
+            palette::highlight_row(list_area, y, theme, buffer);
         }
     }
 
-    let description = wrap(&in_words(cluster, names, selected_event), inner.width);
+    let description = wrap(&describe_event(cluster, names, selected_event), inner.width);
     for (y, line) in (list_area.height..inner.height).zip(&description) {
         Pen::new(buffer, inner, y).prose(line, theme.strong, theme);
     }
 }
 
 /// Returns the title of the list, e.g. `Messages on their way · 4`.
-pub fn title(cluster: &ClusterView, event_count: usize) -> String {
+pub fn format_list_title(cluster: &ClusterView, event_count: usize) -> String {
     if cluster.settings.manual {
         format!("What can happen next · {event_count} · g executes it")
     } else {
@@ -187,14 +191,14 @@ fn draw_row(
 }
 
 /// Returns the subject, the action, the status and the content of an event, for plain text.
-pub(super) fn cells(cluster: &ClusterView, names: &ServerNames, event: Choice) -> Vec<String> {
+pub(super) fn format_event_cells(cluster: &ClusterView, names: &ServerNames, event: Choice) -> Vec<String> {
     let row = format_event_row(cluster, names, event);
     vec![row.subject, row.action, row.status, row.content]
 }
 
 /// Returns an event's subject and a summary, e.g. `S1's disk` and `completes its write · in 1.2
 /// ms`.
-pub fn summary(cluster: &ClusterView, names: &ServerNames, event: Choice) -> (String, String) {
+pub fn summarize_event(cluster: &ClusterView, names: &ServerNames, event: Choice) -> (String, String) {
     let row = format_event_row(cluster, names, event);
     (row.subject, format!("{} · {}", row.action, row.status))
 }
@@ -223,10 +227,14 @@ fn format_event_row(cluster: &ClusterView, names: &ServerNames, event: Choice) -
 /// Returns the texts of the row for a message in flight.
 fn format_message_row(cluster: &ClusterView, names: &ServerNames, message: &MessageView) -> MessageListRow {
     let envelope = &message.envelope;
-    let whereabouts = message::whereabouts(message, cluster.now, names);
+    let whereabouts = message::describe_delivery_status(message, cluster.now, names);
     MessageListRow {
         subject: format!("{} → {}", names.of(envelope.from), names.of(envelope.to)),
-        action: format!("{} (message {})", message::name(&envelope.message), message.id),
+        action: format!(
+            "{} (message {})",
+            message::display_name(&envelope.message),
+            message.id
+        ),
         content: format!("term {}: {}", envelope.term, message::says(&envelope.message)),
         status: match message.whereabouts {
             Whereabouts::OnTheWire => format!("arrives {whereabouts}"),
@@ -284,7 +292,7 @@ fn describe_write_completion(node: &NodeView) -> String {
 
 /// Describes an event in full, e.g. `S1's disk completes its write.` The description of a message
 /// has its content, the time of sending and the time of arrival.
-pub fn in_words(cluster: &ClusterView, names: &ServerNames, event: Choice) -> String {
+pub fn describe_event(cluster: &ClusterView, names: &ServerNames, event: Choice) -> String {
     let Some(message) = message_of(cluster, event) else {
         let (subject, action) = describe_server_event(cluster, names, event);
         return format!("{subject} {action}.");
@@ -293,7 +301,7 @@ pub fn in_words(cluster: &ClusterView, names: &ServerNames, event: Choice) -> St
     let MessageListRow {
         content, send_time, ..
     } = format_message_row(cluster, names, message);
-    let name = message::name(&message.envelope.message);
+    let name = message::display_name(&message.envelope.message);
     format!(
         "{name}, {content}. It was {send_time}, and is due at {} s.",
         message.due
@@ -301,12 +309,12 @@ pub fn in_words(cluster: &ClusterView, names: &ServerNames, event: Choice) -> St
 }
 
 /// Returns true if the list covers this position.
-pub fn covers(layout: &Layout, screen: Rect, position: Position) -> bool {
+pub fn covers_position(layout: &Layout, screen: Rect, position: Position) -> bool {
     overlay_area(layout, screen).contains(position)
 }
 
 /// Returns the row of the list at a position on the screen.
-pub fn hit(
+pub fn hit_test(
     cluster: &ClusterView,
     list: &MessageList,
     layout: &Layout,
@@ -315,6 +323,6 @@ pub fn hit(
 ) -> Hit {
     let events = list.rows(cluster);
     let selected_index = list.chosen(&events).map_or(0, |(index, _)| index);
-    let inner = pane::box_inner(overlay_area(layout, screen));
-    palette::row_in(rows_area(inner), events.len(), selected_index, position)
+    let inner = pane::area_inside_box(overlay_area(layout, screen));
+    palette::hit_test_list(rows_area(inner), events.len(), selected_index, position)
 }

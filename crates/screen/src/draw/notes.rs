@@ -1,18 +1,18 @@
 //! The notes: the current step, and how to continue.
 
-use raft_play_files::__private::language::{condition_with_names, time_of};
+use raft_play_files::__private::language::{awaited_clock_time, format_condition_with_names};
 use raft_play_files::__private::slides::CHOICE_GAP;
 use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::story::text_of;
+use raft_simulator::__private::story::unstyled_sentence_text;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use super::text::{Pen, fill, fit, longest, width, wrap, wrap_rows};
+use super::text::{Pen, choose_longest_fitting, fill, fit, width, wrap, wrap_rows};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::{Notes, PaneInput};
 
 /// Maximum height of the notes on the usual screen.
-pub(crate) const ROWS_MAX: u16 = 4;
+pub(crate) const MAX_ROWS: u16 = 4;
 /// Size of the usual screen.
 pub(crate) const USUAL_COLUMNS: u16 = 80;
 pub(crate) const USUAL_ROWS: u16 = 24;
@@ -49,7 +49,7 @@ fn wrap_note(text: &str, columns: u16) -> Vec<String> {
 }
 
 /// Returns the number of rows that a note needs on a screen of this width.
-pub(crate) fn rows_of(note: &str, screen_width: u16) -> u16 {
+pub(crate) fn count_note_rows(note: &str, screen_width: u16) -> u16 {
     let (text, _) = strip_backticks(note);
     let lines = wrap_note(&text, screen_width.saturating_sub(MARGIN_WIDTH));
     u16::try_from(lines.len()).unwrap_or(u16::MAX)
@@ -116,14 +116,14 @@ fn write_with_highlighted_keys(
 /// Draws a sentence about the event at which time has stopped, or else about the situation.
 pub(super) fn draw_headline(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let wordings: Vec<String> = input
-        .headlines()
+        .headline_forms()
         .iter()
-        .map(|sentence| theme.spelled(&text_of(sentence)).into_owned())
+        .map(|sentence| theme.spelled(&unstyled_sentence_text(sentence)).into_owned())
         .collect();
 
     let mut pen = Pen::new(buffer, area, 0);
     pen.skip(3);
-    let headline = longest(&wordings, pen.left());
+    let headline = choose_longest_fitting(&wordings, pen.left());
     pen.prose(&headline, theme.strong, theme);
 }
 
@@ -158,8 +158,11 @@ pub(super) fn measure_height(input: &PaneInput<'_>, screen: Rect) -> u16 {
     if screen.width < USUAL_COLUMNS || screen.height < USUAL_ROWS {
         return rows_with_hint;
     }
-    let rows_for_text = texts().map(|text| rows_of(text, screen.width)).max().unwrap_or(0);
-    rows_with_hint.max(rows_for_text.min(ROWS_MAX))
+    let rows_for_text = texts()
+        .map(|text| count_note_rows(text, screen.width))
+        .max()
+        .unwrap_or(0);
+    rows_with_hint.max(rows_for_text.min(MAX_ROWS))
 }
 
 /// Removes the backticks that mark keys and commands, e.g. in ``Press `5` `g` now``. An unpaired
@@ -244,10 +247,13 @@ fn format_wait_hint(notes: &Notes, names: &ServerNames) -> Option<String> {
     if step.is_question() {
         // The condition would give the answer away.
         Some("waits for the answer".to_owned())
-    } else if time_of(condition).is_some() {
+    } else if awaited_clock_time(condition).is_some() {
         Some("PgDn plays this".to_owned())
     } else {
-        Some(format!("waits for: {}", condition_with_names(condition, names)))
+        Some(format!(
+            "waits for: {}",
+            format_condition_with_names(condition, names)
+        ))
     }
 }
 

@@ -55,9 +55,9 @@ pub fn draw(dialog: &OpenDialog, theme: &Theme, screen: Rect, buffer: &mut Buffe
         list,
         preview,
     } = OpenDialogLayout::new(dialog, screen);
-    let visible_saves = pane::window(dialog.rows.len(), dialog.chosen, list.height);
+    let visible_saves = pane::visible_row_range(dialog.rows.len(), dialog.chosen, list.height);
 
-    let title = pane::list_name("Open", &visible_saves, dialog.rows.len());
+    let title = pane::format_list_title("Open", &visible_saves, dialog.rows.len());
     let inner = pane::draw_window(&title, "↑ ↓ choose · Enter open · Esc", theme, window, buffer);
     let cursor = prompt::draw_input_line("Search: ", &dialog.filter, theme, inner, buffer);
     if dialog.rows.is_empty() {
@@ -76,9 +76,9 @@ pub fn draw(dialog: &OpenDialog, theme: &Theme, screen: Rect, buffer: &mut Buffe
     for (row, index) in (0..list.height).zip(visible_saves) {
         let save = &dialog.rows[index];
         let name = fit(&shorten_path(&save.name), name_width).into_owned();
-        let (description, category) = match save.about() {
+        let (description, category) = match save.included_scene_description() {
             Some(about) => (about.shows, about.topic),
-            None => (save.title.as_str(), save.shown_origin()),
+            None => (save.title.as_str(), save.origin_label()),
         };
 
         let mut pen = Pen::new(buffer, list, row);
@@ -88,7 +88,7 @@ pub fn draw(dialog: &OpenDialog, theme: &Theme, screen: Rect, buffer: &mut Buffe
         pen.align_right(width(category)).write(category, theme.faint);
 
         if index == dialog.chosen {
-            palette::highlight(list, row, theme, buffer);
+            palette::highlight_row(list, row, theme, buffer);
             if width(description) > description_width {
                 preview_texts.insert(0, description);
             }
@@ -133,7 +133,7 @@ fn draw_preview(texts: &[&str], theme: &Theme, area: Rect, buffer: &mut Buffer) 
 /// Returns the row of the save at `position`.
 pub fn hit_test(dialog: &OpenDialog, screen: Rect, position: Position) -> Hit {
     let list = OpenDialogLayout::new(dialog, screen).list;
-    palette::row_in(list, dialog.rows.len(), dialog.chosen, position)
+    palette::hit_test_list(list, dialog.rows.len(), dialog.chosen, position)
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use crate::cluster::compare::ComparedBranch;
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
 use crate::input::keymap::{self, KeyHint};
-use crate::input::palette::{asks_for_commands, lists_rules};
+use crate::input::palette::{is_command_list_query, is_listing_rules};
 use crate::state::frame::FrameInput;
 use crate::state::view::{Overlay, PaneInput};
 
@@ -35,7 +35,7 @@ pub fn draw(
     match input.view.overlay.as_ref()? {
         // These overlays have a text cursor.
         Overlay::Help(page) => return draw_help_or_search(frame, help_hints, *page, theme, buffer),
-        Overlay::Palette(palette) if lists_rules(palette) => {
+        Overlay::Palette(palette) if is_listing_rules(palette) => {
             return rules::draw(palette, theme, screen, buffer);
         }
         Overlay::Palette(palette) => {
@@ -49,7 +49,7 @@ pub fn draw(
         }
         Overlay::Propose(field) => return prompt::draw_propose(input, field, theme, prompt_area, buffer),
         Overlay::Filter(field) => return prompt::draw_filter(field, names, theme, prompt_area, buffer),
-        Overlay::Save(dialog) if frame.offers_name => {
+        Overlay::Save(dialog) if frame.offers_previous_name => {
             return prompt::draw_save_again(dialog, theme, prompt_area, buffer);
         }
         Overlay::Save(dialog) => return prompt::draw_save(dialog, theme, prompt_area, buffer),
@@ -66,12 +66,12 @@ pub fn draw(
         }
         Overlay::Task(progress) => task::draw_window(progress, theme, layout, buffer),
         Overlay::Compare(comparison) => {
-            let branches = match frame.compared {
+            let branches = match frame.compared_branches {
                 Some(branches) => branches,
                 None => &comparison
                     .sides
                     .each_ref()
-                    .map(|side| ComparedBranch::of(side, input.story)),
+                    .map(|side| ComparedBranch::from_side(side, input.story)),
             };
             compare::draw(input, comparison, branches, theme, screen, buffer);
         }
@@ -93,7 +93,7 @@ fn draw_help_or_search(
 ) -> Option<Position> {
     let screen = *buffer.area();
     if let Some(session) = frame.search
-        && !asks_for_commands(session.input.value())
+        && !is_command_list_query(session.input.value())
     {
         return search::draw("Help", session, theme, screen, buffer);
     }
@@ -101,7 +101,7 @@ fn draw_help_or_search(
     // Any search that gets here asks for the list of all commands.
     let content = HelpContent {
         rows: help_hints,
-        lecture_keys: &keymap::of_lecture(frame),
+        lecture_keys: &keymap::list_lecture_keys(frame),
         lists_commands: frame.search.is_some(),
     };
     help::draw(theme, content, page_index, screen, buffer);
@@ -144,13 +144,15 @@ pub fn find_toast_row(input: &PaneInput<'_>, layout: &Layout) -> Rect {
 /// lets the mouse through to the panes.
 pub fn hit_test(input: &PaneInput<'_>, layout: &Layout, screen: Rect, position: Position) -> Option<Hit> {
     match input.view.overlay.as_ref()? {
-        Overlay::Palette(palette) if lists_rules(palette) => Some(rules::hit_test(palette, screen, position)),
+        Overlay::Palette(palette) if is_listing_rules(palette) => {
+            Some(rules::hit_test(palette, screen, position))
+        }
         Overlay::Palette(palette) => Some(palette::hit_test(palette, screen, position)),
         Overlay::Open(dialog) => Some(open::hit_test(dialog, screen, position)),
-        Overlay::Messages(list) if messages::covers(layout, screen, position) => {
-            Some(messages::hit(input.snapshot, list, layout, screen, position))
+        Overlay::Messages(list) if messages::covers_position(layout, screen, position) => {
+            Some(messages::hit_test(input.snapshot, list, layout, screen, position))
         }
-        Overlay::Links(selected) => Some(links::hit(input, *selected, screen, position)),
+        Overlay::Links(selected) => Some(links::hit_test(input, *selected, screen, position)),
         Overlay::Sliders(_) => sliders::hit_test(layout, position),
         Overlay::Help(_)
         | Overlay::Why(_)

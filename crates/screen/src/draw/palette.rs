@@ -8,7 +8,7 @@ use super::layout::{take_bottom, take_top};
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane, prompt};
 use crate::draw::theme::Theme;
-use crate::input::palette::instructions;
+use crate::input::palette::format_highlighted_usage;
 use crate::state::view::{Palette, PaletteRow};
 
 const MAX_VISIBLE_COMMANDS: usize = 14;
@@ -97,9 +97,10 @@ pub fn draw(
     let layout = PaletteLayout::new(palette, screen);
     let list = layout.list;
     let highlighted = palette.highlighted();
-    let visible_commands = pane::window(palette.candidates.len(), highlighted.unwrap_or(0), list.height);
+    let visible_commands =
+        pane::visible_row_range(palette.candidates.len(), highlighted.unwrap_or(0), list.height);
 
-    let title = pane::list_name("Commands", &visible_commands, palette.candidates.len());
+    let title = pane::format_list_title("Commands", &visible_commands, palette.candidates.len());
     let hint = "↓ select · ↑ history · Tab complete · Enter run · Esc";
     let inner = pane::draw_window(&title, hint, theme, layout.window, buffer);
     let cursor = prompt::draw_input_line(": ", &palette.input, theme, inner, buffer);
@@ -120,7 +121,7 @@ pub fn draw(
             &mut Pen::new(buffer, list, row),
         );
         if Some(index) == highlighted {
-            highlight(list, row, theme, buffer);
+            highlight_row(list, row, theme, buffer);
         }
     }
 
@@ -164,7 +165,7 @@ fn draw_details(
     {
         lines.extend(wrap(&command.explanation, area.width));
     }
-    if let Some(syntax) = instructions(palette, vtable) {
+    if let Some(syntax) = format_highlighted_usage(palette, vtable) {
         lines.extend(wrap(&syntax, area.width));
     }
 
@@ -175,7 +176,7 @@ fn draw_details(
 }
 
 /// Highlights a row of a list, counted from the top of `list_area`.
-pub fn highlight(list_area: Rect, row: u16, theme: &Theme, buffer: &mut Buffer) {
+pub fn highlight_row(list_area: Rect, row: u16, theme: &Theme, buffer: &mut Buffer) {
     let row_area = Rect {
         y: list_area.y + row,
         height: 1,
@@ -188,16 +189,16 @@ pub fn highlight(list_area: Rect, row: u16, theme: &Theme, buffer: &mut Buffer) 
 pub fn hit_test(palette: &Palette, screen: Rect, position: Position) -> Hit {
     let list_area = PaletteLayout::new(palette, screen).list;
     let selected = palette.highlighted().unwrap_or(0);
-    row_in(list_area, palette.candidates.len(), selected, position)
+    hit_test_list(list_area, palette.candidates.len(), selected, position)
 }
 
 /// Returns the row at `position` in a list that has scrolled to its `selected` row.
-pub fn row_in(list_area: Rect, row_count: usize, selected: usize, position: Position) -> Hit {
+pub fn hit_test_list(list_area: Rect, row_count: usize, selected: usize, position: Position) -> Hit {
     if !list_area.contains(position) {
         return Hit::Nothing;
     }
 
-    let mut visible_rows = pane::window(row_count, selected, list_area.height);
+    let mut visible_rows = pane::visible_row_range(row_count, selected, list_area.height);
     let offset = usize::from(position.y - list_area.y);
     visible_rows.nth(offset).map_or(Hit::Nothing, Hit::Row)
 }

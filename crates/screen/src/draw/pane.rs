@@ -15,7 +15,7 @@ use crate::draw::theme::{Theme, glyph};
 const MAX_SLIVER_WIDTH: u16 = 24;
 
 /// Returns the area inside a pane's frame.
-pub fn inner(area: Rect) -> Rect {
+pub fn area_inside_frame(area: Rect) -> Rect {
     Block::bordered().inner(area)
 }
 
@@ -28,7 +28,7 @@ pub(super) const HEAVY: BorderCharacters = ['┏', '━', '┓', '┃', '┗', '
 pub(super) const DASHED: BorderCharacters = ['╭', glyph::DASH, '╮', '╎', '╰', '╯'];
 
 /// Draws a frame along the edges of `area`, and leaves the inside unchanged.
-pub(super) fn outline(border: BorderCharacters, style: Style, area: Rect, buffer: &mut Buffer) {
+pub(super) fn draw_border(border: BorderCharacters, style: Style, area: Rect, buffer: &mut Buffer) {
     let [
         upper_left,
         horizontal,
@@ -58,27 +58,27 @@ pub(super) fn outline(border: BorderCharacters, style: Style, area: Rect, buffer
 }
 
 /// Draws the frame of a pane with its title, and with a hint if that fits. Returns the area inside.
-pub fn draw(title: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
-    outline(ROUND, theme.faint.add_modifier(Modifier::DIM), area, buffer);
+pub fn draw_titled_frame(title: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
+    draw_border(ROUND, theme.faint.add_modifier(Modifier::DIM), area, buffer);
 
-    let mut pen = Pen::new(buffer, edge(area, area.y), 0);
+    let mut pen = Pen::new(buffer, edge_row(area, area.y), 0);
     pen.write(&format!(" {title} "), theme.strong);
     if !hint.is_empty() && width(hint) + 3 <= pen.left() {
         pen.align_right(width(hint) + 3)
             .write(&format!(" {hint} "), theme.faint);
     }
-    inner(area)
+    area_inside_frame(area)
 }
 
 /// Returns the screen row `y` of a frame, without its first and last column.
-pub(super) fn edge(area: Rect, y: u16) -> Rect {
+pub(super) fn edge_row(area: Rect, y: u16) -> Rect {
     Rect::new(area.x + 1, y, area.width.saturating_sub(2), area.height.min(1))
 }
 
 /// Writes a right-aligned text on the lower edge of a pane's frame.
-pub fn foot(text: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn draw_footer(text: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let text = format!(" {} ", theme.spelled(text));
-    let lower_edge = edge(area, area.bottom().saturating_sub(1));
+    let lower_edge = edge_row(area, area.bottom().saturating_sub(1));
     Pen::new(buffer, lower_edge, 0)
         .align_right(width(&text) + 1)
         .write(&text, theme.faint);
@@ -102,7 +102,7 @@ pub fn draw_box(title: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut
         .title(padded(title, theme.strong))
         .title_bottom(padded(&theme.spelled(hint), theme.faint).right_aligned());
     block.render(area, buffer);
-    box_inner(area)
+    area_inside_box(area)
 }
 
 /// Like [`draw_box`], for a modal window. Fades the panes, and clears the whole rows that the window
@@ -145,7 +145,7 @@ pub fn clear_area(theme: &Theme, area: Rect, buffer: &mut Buffer) {
 }
 
 /// Returns the area inside a box's frame and padding.
-pub fn box_inner(area: Rect) -> Rect {
+pub fn area_inside_box(area: Rect) -> Rect {
     Block::bordered().padding(Padding::horizontal(1)).inner(area)
 }
 
@@ -164,7 +164,7 @@ pub fn center_horizontally(screen: Rect, width: u16, height: u16, top_margin: u1
 
 /// Returns the title of a list. If some rows are hidden, appends the visible range, e.g.
 /// `Open · 1–16 of 20`.
-pub fn list_name(title: &str, visible_rows: &Range<usize>, row_count: usize) -> String {
+pub fn format_list_title(title: &str, visible_rows: &Range<usize>, row_count: usize) -> String {
     if visible_rows.len() >= row_count {
         return title.to_owned();
     }
@@ -176,7 +176,7 @@ pub fn list_name(title: &str, visible_rows: &Range<usize>, row_count: usize) -> 
 }
 
 /// Returns the visible rows of a list, which scrolls just far enough to show the `selected` row.
-pub fn window(row_count: usize, selected: usize, height: u16) -> Range<usize> {
+pub fn visible_row_range(row_count: usize, selected: usize, height: u16) -> Range<usize> {
     let height = usize::from(height);
     let start = (selected + 1).saturating_sub(height).min(row_count);
     let end = (start + height).min(row_count);
@@ -185,7 +185,7 @@ pub fn window(row_count: usize, selected: usize, height: u16) -> Range<usize> {
 
 /// Returns the inside of a box, without the input line in its first row.
 pub fn area_below_input(box_area: Rect) -> Rect {
-    let inner = box_inner(box_area);
+    let inner = area_inside_box(box_area);
     let input_rows = inner.height.min(1);
     Rect {
         y: inner.y + input_rows,

@@ -41,14 +41,14 @@ impl PlainPrintout {
     }
 
     /// Adds each line of `text` as a paragraph without a margin.
-    pub(crate) fn say(&mut self, text: &str) {
+    pub(crate) fn push_text(&mut self, text: &str) {
         for line in text.lines() {
             self.push_with_margin("", line);
         }
     }
 
     /// Adds a line that is neither wrapped nor converted to ASCII.
-    pub(crate) fn verbatim(&mut self, line: String) {
+    pub(crate) fn push_verbatim(&mut self, line: String) {
         self.paragraphs.push(PrintoutParagraph::Verbatim(line));
     }
 

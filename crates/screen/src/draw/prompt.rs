@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
 use raft_server::machine::plain;
-use raft_simulator::__private::explain::list_of;
+use raft_simulator::__private::explain::format_server_list;
 use raft_simulator::__private::{MachineVtable, ServerName, ServerNames};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -216,11 +216,11 @@ fn format_partition_groups(draft: &PartitionDraft, names: &ServerNames, max_widt
         groups
     };
 
-    let short_names = label::cut(names, label::ORDINARY_NAME);
-    let named_groups = if label::hide_numbers(names) {
+    let short_names = label::truncate_names(names, label::ORDINARY_NAME_WIDTH);
+    let named_groups = if label::has_name_without_number(names) {
         format_groups(&|id| format!("{} {}", id.number(), short_names.of(id)), ", ")
     } else {
-        let format_group = |group| format!("{{{}}}", list_of(&short_names, group));
+        let format_group = |group| format!("{{{}}}", format_server_list(&short_names, group));
         draft.groups.iter().map(format_group).collect()
     };
     if names.is_empty() || width(&named_groups.join(" | ")) <= max_width {

@@ -94,7 +94,7 @@ fn choose_visible_rules(wrapped_texts: &[Vec<String>], selected: usize, max_rows
 /// Draws a palette that has at least one rule. Returns the position of the text cursor.
 pub(super) fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer) -> Option<Position> {
     let layout = RuleListLayout::new(palette, screen);
-    let title = pane::list_name("Rules", &layout.visible_rules, palette.candidates.len());
+    let title = pane::format_list_title("Rules", &layout.visible_rules, palette.candidates.len());
     let hint = "↓ select · Enter break the rule · ? see an example · Esc";
     let inner = pane::draw_window(&title, hint, theme, layout.window, buffer);
 
@@ -109,7 +109,7 @@ pub(super) fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut 
         if let RuleListLine::Command(rule) = line
             && palette.highlighted() == Some(*rule)
         {
-            palette::highlight(list, row, theme, buffer);
+            palette::highlight_row(list, row, theme, buffer);
         }
     }
 

@@ -82,12 +82,12 @@ impl SearchLayout {
         let mut page_height: u16 = 0;
         let mut result_lines = Vec::new();
         for (index, result) in search.results.iter().enumerate() {
-            let lines = SearchResultLines::new(result, index == search.chosen, text_width);
+            let lines = SearchResultLines::new(result, index == search.selected_index, text_width);
 
             // When a page is full, stop if it has the selected result. Otherwise start the next.
             let is_page_full = page_height.saturating_add(lines.height()) > largest_list.height;
             if is_page_full {
-                if index > search.chosen {
+                if index > search.selected_index {
                     break;
                 }
                 page_start = index;
@@ -134,7 +134,7 @@ pub(super) fn draw(
     buffer: &mut Buffer,
 ) -> Option<Position> {
     let layout = SearchLayout::new(search, screen);
-    let title = pane::list_name(title, &layout.visible_results, search.results.len());
+    let title = pane::format_list_title(title, &layout.visible_results, search.results.len());
     let inner = pane::draw_window(&title, choose_key_hint(search), theme, layout.window, buffer);
 
     if search.results.is_empty() {
@@ -152,8 +152,8 @@ pub(super) fn draw(
             continue;
         }
         draw_result(&search.results[index], lines, theme, area, buffer);
-        if index == search.chosen {
-            palette::highlight(area, 0, theme, buffer);
+        if index == search.selected_index {
+            palette::highlight_row(area, 0, theme, buffer);
         }
     }
 
@@ -162,7 +162,7 @@ pub(super) fn draw(
 
 /// Returns the keys for the lower edge of the window. They depend on the selected result.
 fn choose_key_hint(search: &SearchSession) -> &'static str {
-    let Some(selected) = search.results.get(search.chosen) else {
+    let Some(selected) = search.results.get(search.selected_index) else {
         return "Esc";
     };
     match selected.link {

@@ -91,11 +91,11 @@ pub(super) fn draw_footer(
         width: layout.footer.width.saturating_sub(width(&right_text) + 2),
         ..layout.footer
     };
-    let repeats_slide_title = slide.title.as_ref() == Some(&slide.lecture);
+    let repeats_slide_title = slide.title.as_ref() == Some(&slide.lecture_title);
     let lecture_title = if repeats_slide_title {
         None
     } else {
-        Some(slide.lecture.as_str())
+        Some(slide.lecture_title.as_str())
     };
     header::draw_in_slide_footer(
         frame,
@@ -115,12 +115,12 @@ fn collect_footer_hints(slide: &ShownSlide, layout: &SlideLayout, is_presenting:
     }
 
     let mut hints = Vec::new();
-    if slide.choices > 0 {
-        hints.push(format!("{} answer", letters_of(slide)));
+    if slide.open_choice_count > 0 {
+        hints.push(format!("{} answer", format_answer_keys(slide)));
     }
 
     let (slide_number, _) = slide.number;
-    let has_more_text = slide.screenful < layout.screenfuls() - 1;
+    let has_more_text = slide.screenful < layout.screenful_count() - 1;
     if has_more_text {
         hints.push("▾ PgDn shows more".to_owned());
     } else if slide_number == 1 || !is_presenting {
@@ -134,8 +134,8 @@ fn collect_footer_hints(slide: &ShownSlide, layout: &SlideLayout, is_presenting:
 }
 
 /// Returns the keys that answer the question of a slide, e.g. `a-c` for three choices.
-pub(crate) fn letters_of(slide: &ShownSlide) -> String {
-    let last_letter = ('a'..='z').take(slide.choices).last().unwrap_or('a');
+pub(crate) fn format_answer_keys(slide: &ShownSlide) -> String {
+    let last_letter = ('a'..='z').take(slide.open_choice_count).last().unwrap_or('a');
     format!("a-{last_letter}")
 }
 
@@ -144,7 +144,7 @@ fn format_slide_number(slide: &ShownSlide, layout: &SlideLayout) -> String {
     let ShownSlide {
         label, last_label, ..
     } = slide;
-    let screenful_count = layout.screenfuls();
+    let screenful_count = layout.screenful_count();
     if screenful_count <= 1 {
         return format!("{label} / {last_label}");
     }

@@ -96,7 +96,7 @@ pub fn hit_test(layout: &Layout, position: Position) -> Option<Hit> {
         return None;
     }
 
-    let inner = pane::box_inner(area);
+    let inner = pane::area_inside_box(area);
     let row = position.y.checked_sub(inner.y).map(usize::from);
     let Some(&slider) = row.and_then(|row| Slider::ALL.get(row)) else {
         return Some(Hit::Nothing);

@@ -14,7 +14,7 @@ use self::table::StateDiffTable;
 use super::layout::take_top;
 use super::text::{Pen, fit, width};
 use super::{inspector, pane};
-use crate::describe::values::pairs_of;
+use crate::describe::values::diff_states;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::frame::FrameInput;
 
@@ -25,23 +25,23 @@ const TITLE_AND_HINT_PADDING: u16 = 8;
 
 /// Builds the table that shows two states side by side.
 fn build_comparison_table(sides: &[StateComparisonSide; 2], max_size: Size) -> StateDiffTable {
-    let diffs = pairs_of(&sides[0].contents, &sides[1].contents);
+    let diffs = diff_states(&sides[0].contents, &sides[1].contents);
     StateDiffTable::new(&diffs, &[ShownDiffSides::Old, ShownDiffSides::New], max_size)
 }
 
 /// Returns the height that the pane needs to show both states completely.
-pub(super) fn rows_of_sides(sides: &[StateComparisonSide; 2], pane_width: u16) -> u16 {
+pub(super) fn comparison_pane_height(sides: &[StateComparisonSide; 2], pane_width: u16) -> u16 {
     let inner_width = pane_width.saturating_sub(2);
     let table = build_comparison_table(sides, Size::new(inner_width, u16::MAX));
     u16::try_from(table.line_count() + FRAME_AND_TITLE_HEIGHT).unwrap_or(u16::MAX)
 }
 
 /// Draws the two states that show a mistake, or else the state of the selected server.
-pub(super) fn draw(frame: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub(super) fn draw_state_pane(frame: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let input = &frame.pane_input;
     let selected_id = input.view.selected(input.snapshot);
 
-    let hidden_row_count = if let Some(sides) = frame.sides() {
+    let hidden_row_count = if let Some(sides) = frame.diverging_machine_states() {
         draw_state_comparison(sides, theme, area, buffer)
     } else if let Some(node) = selected_id.and_then(|id| input.snapshot.node(id)) {
         draw_server_state(frame, node, theme, area, buffer)
@@ -55,8 +55,8 @@ pub(super) fn draw(frame: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &m
         } else {
             "more rows"
         };
-        pane::foot(
-            &inspector::more(hidden_row_count, noun, input),
+        pane::draw_footer(
+            &inspector::format_overflow_footer(hidden_row_count, noun, input),
             theme,
             area,
             buffer,
@@ -72,7 +72,7 @@ fn draw_state_comparison(
     buffer: &mut Buffer,
 ) -> usize {
     let hint = format!("{} they differ here", glyph::CONFLICT);
-    let mut inner = pane::draw("The two states", &hint, theme, area, buffer);
+    let mut inner = pane::draw_titled_frame("The two states", &hint, theme, area, buffer);
     let title_row = take_top(&mut inner, 1);
 
     let table = build_comparison_table(sides, inner.as_size());
@@ -91,14 +91,14 @@ fn draw_server_state(
     buffer: &mut Buffer,
 ) -> usize {
     let title = format!("State of {}", frame.pane_input.story.names().of(node.id));
-    let change = frame.machine.change_of(node);
+    let change = frame.machine_facts.last_change_of(node);
     let hint = change.map(format_change_summary).unwrap_or_default();
     let hint_room = area.width.saturating_sub(width(&title) + TITLE_AND_HINT_PADDING);
-    let inner = pane::draw(&title, &fit(&hint, hint_room), theme, area, buffer);
+    let inner = pane::draw_titled_frame(&title, &fit(&hint, hint_room), theme, area, buffer);
 
     // Without a change, compare the state with itself, so that nothing is marked.
     let previous_contents = change.map_or(&node.contents, |change| &change.before);
-    let diffs = pairs_of(previous_contents, &node.contents);
+    let diffs = diff_states(previous_contents, &node.contents);
     if diffs.is_empty() {
         let text = match node.condition {
             Condition::Down => "The server is down. After a restart, it builds its state again from its disk",

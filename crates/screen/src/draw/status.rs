@@ -7,7 +7,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::text::{Pen, fit, longest, width};
+use super::text::{Pen, choose_longest_fitting, fit, width};
 use crate::describe::prediction::counted;
 use crate::describe::{request, server};
 use crate::draw::theme::Theme;
@@ -44,7 +44,7 @@ pub(super) fn draw_on_edge(input: &PaneInput<'_>, theme: &Theme, edge: Rect, buf
     let total_width: u16 = lines.iter().map(width_on_edge).sum();
     if lines.len() > 1 && total_width > edge.width + 1 {
         let free_width = edge.width.saturating_sub(width_on_edge(&lines[0]) + 2);
-        let progress_forms = progress(input).unwrap_or_default();
+        let progress_forms = describe_leader_progress(input).unwrap_or_default();
         if let Some(short_form) = progress_forms.into_iter().find(|form| width(form) <= free_width) {
             lines[1] = vec![(short_form, theme.base)];
         } else {
@@ -78,8 +78,8 @@ fn build_status_lines(input: &PaneInput<'_>, theme: &Theme, max_width: u16) -> V
     for request in input.view.shown_requests() {
         lines.push(build_request_line(request, input, theme, max_width));
     }
-    if let Some(forms) = progress(input) {
-        lines.push(vec![(longest(&forms, max_width), theme.base)]);
+    if let Some(forms) = describe_leader_progress(input) {
+        lines.push(vec![(choose_longest_fitting(&forms, max_width), theme.base)]);
     }
 
     let first_kept = lines.len().saturating_sub(usize::from(MAX_ROWS));
@@ -88,13 +88,13 @@ fn build_status_lines(input: &PaneInput<'_>, theme: &Theme, max_width: u16) -> V
 
 /// Describes the copies that the leader still waits for, or else its lease, in several lengths.
 /// Returns `None` if that would distract or mislead.
-pub(super) fn progress(input: &PaneInput<'_>) -> Option<Vec<String>> {
+pub(super) fn describe_leader_progress(input: &PaneInput<'_>) -> Option<Vec<String>> {
     let view = input.view;
     let cluster = input.snapshot;
     let leader = cluster.node(view.proposal_goal(cluster)?)?;
 
     let presents_decision = view.presents && input.decision_annotations().is_some();
-    let would_distract = presents_decision || !input.votes_for_rivals().is_empty();
+    let would_distract = presents_decision || !input.votes_for_rival_leaders().is_empty();
     if would_distract || view.course.is_some() || view.notes.hide_answer() {
         return None;
     }
@@ -102,41 +102,45 @@ pub(super) fn progress(input: &PaneInput<'_>) -> Option<Vec<String>> {
     if let Some(counted_entry) = counted(leader, cluster) {
         // Entries before the first column of typed logs are not on the screen.
         let index = counted_entry.index;
-        if index.number() <= input.unwritten() {
+        if index.number() <= input.hidden_leading_entry_count() {
             return None;
         }
 
         // More copies would not help an entry that will be lost.
         if let Some(term) = leader.log.term_at(index)
-            && input.status_of_entry(LogPosition::new(index, term)) == Some(RequestStatus::Doomed)
+            && input.visible_write_status_of_entry(LogPosition::new(index, term))
+                == Some(RequestStatus::Doomed)
         {
             return None;
         }
     }
 
-    server::progress(leader, cluster, input.story, view.notes.ask())
+    server::describe_commit_progress_or_lease(leader, cluster, input.story, view.notes.ask())
 }
 
 /// Returns what the client was told, truncated to `max_width`, and its style.
-pub(super) fn outcome(bar: &ClientBar, theme: &Theme, max_width: u16) -> (String, Style) {
+pub(super) fn format_request_outcome(bar: &ClientBar, theme: &Theme, max_width: u16) -> (String, Style) {
     let style = match bar.end {
         BarEnd::Waiting => theme.warn,
         BarEnd::Answered { .. } => theme.good,
         BarEnd::Refused(_) | BarEnd::Unknown(_) => theme.bad,
     };
-    (fit(&request::outcome(bar), max_width).into_owned(), style)
+    (
+        fit(&request::describe_outcome(bar), max_width).into_owned(),
+        style,
+    )
 }
 
 /// Returns e.g. `client x=1 → S2: pending (will be lost)`.
 fn build_request_line(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme, max_width: u16) -> StatusLine {
-    let command = request::sent(bar);
-    let receiver = match request::receiver(bar) {
+    let command = request::describe_request(bar);
+    let receiver = match request::last_receiver(bar) {
         Some(id) => format!(" → {}: ", input.story.names().of(id)),
         None => ": ".to_owned(),
     };
-    let (outcome_text, outcome_style) = outcome(bar, theme, max_width / 3);
-    let remark = match input.verdict_on_request(bar) {
-        Some(verdict) => format!(" {}", verdict.brief()),
+    let (outcome_text, outcome_style) = format_request_outcome(bar, theme, max_width / 3);
+    let remark = match input.hidden_fact_about_request(bar) {
+        Some(verdict) => format!(" {}", verdict.without_subject()),
         None => String::new(),
     };
 
@@ -151,6 +155,6 @@ fn build_request_line(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme, max
         (command, theme.strong),
         (receiver, theme.base),
         (outcome_text, outcome_style),
-        (remark, theme.verdict()),
+        (remark, theme.hidden_fact_style()),
     ]
 }

@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use raft_simulator::__private::explain::LifelineServerState;
 use raft_simulator::__private::story::{
-    RowContent, SentencePart, SentenceTone, StoryRow, StyledSentence, of_event,
+    RowContent, SentencePart, SentenceTone, StoryRow, StyledSentence, line_sentence_variants,
 };
 use raft_simulator::playground::{Mark, Weight};
 use ratatui::buffer::Buffer;
@@ -25,7 +25,7 @@ use super::{Hit, pane};
 use crate::describe::signs::RowLifelineSigns;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::keymap;
-use crate::state::first_steps::PURPOSE;
+use crate::state::first_steps::RAFT_PURPOSE;
 use crate::state::view::{Pane, PaneInput};
 
 /// Width of the sentences from which they leave room for their times.
@@ -46,7 +46,7 @@ fn empty_story_notice(input: &PaneInput<'_>) -> &'static str {
     if !input.story.is_empty() {
         "No event matches. Esc shows all"
     } else if input.view.welcomes {
-        PURPOSE
+        RAFT_PURPOSE
     } else if input.snapshot.delivered == 0 {
         "Nothing has happened yet"
     } else {
@@ -66,7 +66,7 @@ pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mu
 
     let (lifelines, list_area) = lay_out_lifelines_and_list(input, area);
     if let Some(lifelines) = &lifelines {
-        lifelines.draw_numbers(theme, &mut Pen::new(buffer, inner, 0));
+        lifelines.draw_server_numbers(theme, &mut Pen::new(buffer, inner, 0));
     }
     for (y, item) in (0..).zip(visible_items(input, area)) {
         let mut pen = Pen::new(buffer, list_area, y);
@@ -79,7 +79,7 @@ fn draw_frame(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buf
     let story = input.story;
     let has_hint = !story.is_empty() && story.filter().is_none();
     let hint = if has_hint { "Enter: why?" } else { "" };
-    let inner = pane::draw("Story", &theme.spelled(hint), theme, area, buffer);
+    let inner = pane::draw_titled_frame("Story", &theme.spelled(hint), theme, area, buffer);
 
     if let Some(filter) = story.filter() {
         let match_count = format!(" {} {} of {} ", glyph::DOT, story.shown_len(), story.len());
@@ -94,7 +94,7 @@ fn draw_frame(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buf
 
     if input.view.welcomes && !story.machine_vtable().is_custom_machine() {
         let key = keymap::key_for("learn").unwrap_or_else(|| ":learn".to_owned());
-        pane::foot(&format!("New to Raft? Press {key} to learn"), theme, area, buffer);
+        pane::draw_footer(&format!("New to Raft? Press {key} to learn"), theme, area, buffer);
     }
 
     // The beginning of a long Story is replaced by a summary.
@@ -102,7 +102,7 @@ fn draw_frame(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buf
     let summary = story.history().summary();
     let is_within_summary = summary.is_some_and(|summary| passed_lines <= summary.lines().len());
     if is_within_summary {
-        pane::foot("routine events are left out", theme, area, buffer);
+        pane::draw_footer("routine events are left out", theme, area, buffer);
     }
     inner
 }
@@ -111,16 +111,16 @@ fn draw_frame(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buf
 /// `area` includes the pane's frame.
 fn lay_out_lifelines_and_list(input: &PaneInput<'_>, area: Rect) -> (Option<LifelineColumns>, Rect) {
     let story = input.story;
-    let mut list_area = pane::inner(area);
+    let mut list_area = pane::area_inside_frame(area);
 
     let newest_line = story.len().checked_sub(1);
-    let has_lifelines =
-        story.filter().is_none() && newest_line.is_some_and(|line| !story.meaning(line).lifelines.is_empty());
+    let has_lifelines = story.filter().is_none()
+        && newest_line.is_some_and(|line| !story.line_facts(line).lifelines.is_empty());
     if !has_lifelines || list_area.height < MIN_HEIGHT_FOR_LIFELINES {
         return (None, list_area);
     }
 
-    let lifelines = LifelineColumns::of(input.snapshot, list_area);
+    let lifelines = LifelineColumns::fit_into_area(input.snapshot, list_area);
     if lifelines.is_some() {
         // The first row shows the numbers of the servers.
         take_top(&mut list_area, 1);
@@ -142,7 +142,7 @@ fn visible_items(input: &PaneInput<'_>, area: Rect) -> Vec<StoryPaneItem> {
 fn line_index_of_item(input: &PaneInput<'_>, item: &StoryPaneItem) -> usize {
     match *item {
         StoryPaneItem::Row(row) | StoryPaneItem::Gap(row) | StoryPaneItem::Reason(row, _) => {
-            input.story.rows().all()[row].first
+            input.story.rows().all()[row].first_line_index
         }
         StoryPaneItem::Event(line) | StoryPaneItem::Match(line) => line,
     }
@@ -157,11 +157,11 @@ fn lifeline_states_for_item<'a>(
     let story = input.story;
     match *item {
         StoryPaneItem::Row(row) | StoryPaneItem::Reason(row, _) => {
-            story.history().lifelines(row, passed_lines)
+            story.history().lifelines_beside_row(row, passed_lines)
         }
         // A gap is above its row, so it shows the states before that row's first line.
-        StoryPaneItem::Gap(_) => &story.meaning(line_index_of_item(input, item) - 1).lifelines,
-        StoryPaneItem::Event(line) | StoryPaneItem::Match(line) => &story.meaning(line).lifelines,
+        StoryPaneItem::Gap(_) => &story.line_facts(line_index_of_item(input, item) - 1).lifelines,
+        StoryPaneItem::Event(line) | StoryPaneItem::Match(line) => &story.line_facts(line).lifelines,
     }
 }
 
@@ -186,7 +186,7 @@ fn is_cursor_on_item(input: &PaneInput<'_>, item: &StoryPaneItem) -> bool {
     // A row with several lines unfolds, and then one of its events has the cursor.
     let line_index = line_index_of_item(input, item);
     let is_single_line = match *item {
-        StoryPaneItem::Row(row) => input.story.rows().all()[row].lines == [line_index],
+        StoryPaneItem::Row(row) => input.story.rows().all()[row].line_indices == [line_index],
         _ => true,
     };
     is_single_line && is_cursor_shown(input) && cursor_line(input) == Some(line_index)
@@ -244,9 +244,9 @@ fn draw_item_lifelines(
     let story = input.story;
     let passed_lines = input.journey.passed(story.len());
     let signs = match *item {
-        StoryPaneItem::Row(row) => RowLifelineSigns::of(story.history(), row, passed_lines),
+        StoryPaneItem::Row(row) => RowLifelineSigns::for_row(story.history(), row, passed_lines),
         StoryPaneItem::Event(line) | StoryPaneItem::Match(line) => {
-            RowLifelineSigns::of_event(story[line].node)
+            RowLifelineSigns::for_event(story[line].node)
         }
         StoryPaneItem::Gap(_) | StoryPaneItem::Reason(..) => RowLifelineSigns::default(),
     };
@@ -271,8 +271,8 @@ fn draw_item_sentence(
     let row = item_as_row(input, item);
 
     let wordings = match row {
-        Some(row) => row.sentences_in_list(passed_lines),
-        None => of_event(line, story.meaning(line_index)),
+        Some(row) => row.sentence_variants_for_list(passed_lines),
+        None => line_sentence_variants(line, story.line_facts(line_index)),
     };
     if wordings.is_empty() {
         return;
@@ -285,7 +285,7 @@ fn draw_item_sentence(
     pen.put(if has_cursor { glyph::HERE } else { ' ' }, theme.accent);
 
     let time_label = if pen.left() >= MIN_WIDTH_FOR_TIME {
-        let time = row.map_or(line.at, |row| row.place(passed_lines).0);
+        let time = row.map_or(line.at, |row| row.time_and_server(passed_lines).0);
         format!(" {time} ")
     } else {
         String::new()
@@ -317,7 +317,7 @@ fn choose_sentence_style(
     let weight = row.map_or(line.weight, StoryRow::weight);
     let passed_lines = input.journey.passed(input.story.len());
     let is_side_effect_violation = row.is_some_and(
-        |row| matches!(row.after(passed_lines), RowContent::Violation(violation) if violation.is_side_effect),
+        |row| matches!(row.content_after(passed_lines), RowContent::Violation(violation) if violation.is_side_effect),
     );
 
     match weight {
@@ -389,13 +389,13 @@ fn draw_text_in_tone(text: &str, tone: SentenceTone, plain_style: Style, theme: 
         SentenceTone::Entry {
             term,
             is_committed: false,
-        } => pen.write(text, theme.term_tinted(term)),
+        } => pen.write(text, theme.tinted_term_style(term)),
     };
 }
 
 /// Returns the indices of the Story lines from the first line of the top row to the first line of
 /// the bottom row. Returns `0..1` if no row is visible.
-pub(super) fn in_view(input: &PaneInput<'_>, area: Rect) -> Range<usize> {
+pub(super) fn visible_line_range(input: &PaneInput<'_>, area: Rect) -> Range<usize> {
     let mut rows = visible_items(input, area);
     rows.retain(|item| matches!(item, StoryPaneItem::Row(_) | StoryPaneItem::Match(_)));
 
@@ -416,7 +416,7 @@ fn item_at_position(input: &PaneInput<'_>, area: Rect, position: Position) -> Op
 }
 
 /// Returns the index of the row whose sentence or reason is drawn at a position on the screen.
-pub(super) fn row_at(input: &PaneInput<'_>, area: Rect, position: Position) -> Option<usize> {
+pub(super) fn row_at_position(input: &PaneInput<'_>, area: Rect, position: Position) -> Option<usize> {
     match item_at_position(input, area, position)? {
         StoryPaneItem::Row(row) | StoryPaneItem::Reason(row, _) => Some(row),
         StoryPaneItem::Event(_) | StoryPaneItem::Match(_) | StoryPaneItem::Gap(_) => None,
@@ -424,7 +424,7 @@ pub(super) fn row_at(input: &PaneInput<'_>, area: Rect, position: Position) -> O
 }
 
 /// Returns what a click at `position` hits: a Story line, or else the pane itself.
-pub(super) fn hit(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
+pub(super) fn hit_test(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
     match item_at_position(input, area, position) {
         Some(StoryPaneItem::Gap(_)) | None => Hit::Pane(Pane::Story),
         Some(item) => Hit::Line(line_index_of_item(input, &item)),

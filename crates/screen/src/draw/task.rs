@@ -106,7 +106,7 @@ pub(super) fn measure_pane_height(assignment: &Assignment, story_area: Rect) -> 
 /// Returns as much as fits: the goals and the questions, only the goals, or the goals unwrapped.
 fn fit_lines_to_pane(assignment: &Assignment, area: Rect, theme: &Theme) -> Vec<TaskLine> {
     // The questions come after the goals.
-    let all_rows = assignment.progress().rows;
+    let all_rows = assignment.to_task_progress().rows;
     let goals = &all_rows[..all_rows.len() - assignment.questions.len()];
 
     for rows in [&all_rows[..], goals] {
@@ -121,12 +121,12 @@ fn fit_lines_to_pane(assignment: &Assignment, area: Rect, theme: &Theme) -> Vec<
 /// Draws the pane that is always visible during a task.
 pub(super) fn draw_pane(assignment: &Assignment, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let student = assignment.student.as_deref().unwrap_or("no name yet");
-    pane::draw(&format!("Task · {student}"), "", theme, area, buffer);
+    pane::draw_titled_frame(&format!("Task · {student}"), "", theme, area, buffer);
 
     let lines = fit_lines_to_pane(assignment, area, theme);
-    draw_lines(&lines, theme, pane::box_inner(area), buffer);
+    draw_lines(&lines, theme, pane::area_inside_box(area), buffer);
 
-    pane::foot(&format_hand_in_hint(assignment), theme, area, buffer);
+    pane::draw_footer(&format_hand_in_hint(assignment), theme, area, buffer);
 }
 
 /// Returns the key that grades the task, followed by e.g. `: 2 open questions, hand in`.

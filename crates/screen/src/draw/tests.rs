@@ -21,12 +21,12 @@ use crate::state::overlay::{ProgressRow, TaskProgress};
 use crate::state::view::{
     OpenDialog, OpenRow, Overlay, Palette, PaletteRow, PartitionDraft, SaveDialog, ThemeName, Toast, View,
 };
-use crate::testing::fixture::{self, id, index, micros};
+use crate::testing::fixture::{self, id, index, time_from_micros};
 
 /// Draws the screen with the fixture's key hints. `size` is the width and the height.
 fn render_screen(cluster: &ClusterView, story: &Story, view: &View, size: (u16, u16)) -> Buffer {
-    let frame = FrameInput::plain(fixture::scene(cluster, story, view));
-    render_frame(&frame, &fixture::keys(), &fixture::bar(), size)
+    let frame = FrameInput::from_pane_input(fixture::pane_input(cluster, story, view));
+    render_frame(&frame, &fixture::help_hints(), &fixture::key_bar_hints(), size)
 }
 
 /// Draws a frame in a test terminal of this size, and returns its cells.
@@ -47,7 +47,7 @@ fn render_frame(
 fn view_with_overlay(overlay: Overlay) -> View {
     View {
         overlay: Some(overlay),
-        ..fixture::view()
+        ..fixture::paused_view()
     }
 }
 
@@ -148,22 +148,27 @@ fn sample_overlays() -> Vec<(&'static str, Overlay)> {
 fn sample_clusters() -> Vec<(&'static str, ClusterView)> {
     vec![
         ("minority", fixture::minority_leader()),
-        ("fresh", fixture::fresh(5)),
-        ("election", fixture::election(5)),
-        ("hurt", fixture::hurt()),
-        ("three-groups", fixture::three_groups()),
-        ("one", fixture::stable(1)),
-        ("two", fixture::stable(2)),
-        ("nine", fixture::stable(9)),
-        ("fifteen", fixture::stable(15)),
-        ("twenty-five", fixture::stable(25)),
-        ("long", fixture::long_logs(100)),
-        ("busy", fixture::busy(5, 40)),
+        ("fresh", fixture::fresh_cluster(5)),
+        ("election", fixture::cluster_in_election(5)),
+        ("hurt", fixture::cluster_with_faults()),
+        ("three-groups", fixture::cluster_in_three_groups()),
+        ("one", fixture::stable_cluster(1)),
+        ("two", fixture::stable_cluster(2)),
+        ("nine", fixture::stable_cluster(9)),
+        ("fifteen", fixture::stable_cluster(15)),
+        ("twenty-five", fixture::stable_cluster(25)),
+        ("long", fixture::cluster_with_long_logs(100)),
+        ("busy", fixture::busy_cluster(5, 40)),
     ]
 }
 
 fn render_text(cluster: &ClusterView, view: &View, size: (u16, u16)) -> String {
-    picture::text(&render_screen(cluster, &fixture::story(), view, size))
+    picture::text(&render_screen(
+        cluster,
+        &fixture::minority_leader_story(),
+        view,
+        size,
+    ))
 }
 
 /// Returns the first position of a text on the screen.
@@ -183,7 +188,7 @@ fn main_screen_matches_snapshot_at_three_sizes() {
         let name = format!("minority_leader_{}x{}", size.0, size.1);
         insta::assert_snapshot!(
             name,
-            render_text(&fixture::minority_leader(), &fixture::view(), size)
+            render_text(&fixture::minority_leader(), &fixture::paused_view(), size)
         );
     }
 }
@@ -193,16 +198,21 @@ fn every_sample_cluster_matches_snapshot_at_80x24() {
     for (name, cluster) in sample_clusters() {
         insta::assert_snapshot!(
             format!("world_{name}"),
-            render_text(&cluster, &fixture::view(), (80, 24))
+            render_text(&cluster, &fixture::paused_view(), (80, 24))
         );
     }
 }
 
 #[test]
 fn a_filtered_story_says_so() {
-    let mut story = fixture::story();
+    let mut story = fixture::minority_leader_story();
     story.show_only(crate::cluster::filter::Filter::new("S3 leads"));
-    let buffer = render_screen(&fixture::minority_leader(), &story, &fixture::view(), (80, 24));
+    let buffer = render_screen(
+        &fixture::minority_leader(),
+        &story,
+        &fixture::paused_view(),
+        (80, 24),
+    );
     insta::assert_snapshot!(picture::text(&buffer));
 }
 
@@ -210,7 +220,7 @@ fn a_filtered_story_says_so() {
 fn a_low_screen_shows_story_and_logs_side_by_side() {
     insta::assert_snapshot!(render_text(
         &fixture::minority_leader(),
-        &fixture::view(),
+        &fixture::paused_view(),
         (120, 15)
     ));
 }
@@ -233,14 +243,19 @@ fn a_broken_promise_and_a_broken_rule_are_seen() {
         .settings
         .rules
         .without(raft_consensus::Rule::CommitOwnTermOnly);
-    insta::assert_snapshot!(render_text(&cluster, &fixture::violated(), (120, 30)));
+    insta::assert_snapshot!(render_text(&cluster, &fixture::view_with_violation(), (120, 30)));
 }
 
 /// Includes the styles: colours of terms, highlighted leaders and struck-out text.
 #[test]
 fn the_colours_of_the_main_screen() {
-    let view = fixture::view();
-    let buffer = render_screen(&fixture::minority_leader(), &fixture::story(), &view, (80, 24));
+    let view = fixture::paused_view();
+    let buffer = render_screen(
+        &fixture::minority_leader(),
+        &fixture::minority_leader_story(),
+        &view,
+        (80, 24),
+    );
     insta::assert_debug_snapshot!(buffer);
 }
 
@@ -248,7 +263,7 @@ fn the_colours_of_the_main_screen() {
 fn ascii_draws_the_same_screen() {
     let view = View {
         ascii: true,
-        ..fixture::view()
+        ..fixture::paused_view()
     };
     insta::assert_snapshot!(render_text(&fixture::minority_leader(), &view, (80, 24)));
 }
@@ -261,7 +276,7 @@ fn toast_replaces_timeline_above_key_bar() {
             text: "saved to /home/ada/saves/split.ron".to_owned(),
             is_error: false,
         }),
-        ..fixture::view()
+        ..fixture::paused_view()
     };
     let screen_text = render_text(&fixture::minority_leader(), &view, (80, 24));
     let lines: Vec<&str> = screen_text.lines().collect();
@@ -274,14 +289,14 @@ fn toast_replaces_timeline_above_key_bar() {
 
 #[test]
 fn leadership_transfer_shows_its_target() {
-    let mut cluster = fixture::stable(5);
+    let mut cluster = fixture::stable_cluster(5);
     for node in &mut cluster.nodes {
         if let RoleView::Leader { transfer, .. } = &mut node.role {
             *transfer = Some(id(4));
         }
     }
     for size in [(80, 24), (120, 30), (200, 50)] {
-        let screen_text = render_text(&cluster, &fixture::view(), size);
+        let screen_text = render_text(&cluster, &fixture::paused_view(), size);
         let names_successor = ["transfers to S4", "transfer: S4", "★ to S4"]
             .iter()
             .any(|words| screen_text.contains(words));
@@ -292,7 +307,7 @@ fn leadership_transfer_shows_its_target() {
 /// During joint consensus, the entry needs two majorities. The screen shows both counts.
 #[test]
 fn while_the_configuration_is_joint_both_majorities_are_counted() {
-    let mut cluster = fixture::stable(5);
+    let mut cluster = fixture::stable_cluster(5);
     let leader = cluster.leaders()[0].id;
     let joint = Configuration {
         outgoing: Some(fixture::ids([1, 2, 3])),
@@ -308,7 +323,7 @@ fn while_the_configuration_is_joint_both_majorities_are_counted() {
     let new_copies = usize::from(leader.number() >= 3);
     let counts = format!("{old_copies} of 3 old and {new_copies} of 3 new");
 
-    let screen_text = render_text(&cluster, &fixture::view(), (200, 50));
+    let screen_text = render_text(&cluster, &fixture::paused_view(), (200, 50));
     assert!(screen_text.contains(&counts), "{screen_text}");
     assert!(screen_text.contains("old + new"), "{screen_text}");
 }
@@ -318,8 +333,8 @@ fn timeout_now_message_is_labelled_take_over() {
     let timeout_now = Message::TimeoutNow(TimeoutNow {
         last: LogPosition::GENESIS,
     });
-    let mut cluster = fixture::stable(5);
-    fixture::send(&mut cluster, 1, 4, 1, timeout_now, 500);
+    let mut cluster = fixture::stable_cluster(5);
+    fixture::add_message_in_flight(&mut cluster, 1, 4, 1, timeout_now, 500);
     for size in [(80, 24), (120, 36), (200, 50)] {
         let screen_text = render_text(&cluster, &View::default(), size);
         assert!(screen_text.contains("take over"), "{screen_text}");
@@ -333,7 +348,7 @@ fn a_cut_link_has_a_cross_and_an_arrow_if_it_is_cut_one_way() {
         (vec![(2, 5)], "✗←"),
         (vec![(2, 5), (5, 2)], "⠤✗⠤"),
     ] {
-        let mut cluster = fixture::fresh(5);
+        let mut cluster = fixture::fresh_cluster(5);
         cluster.cut = cut.into_iter().map(|(from, to)| (id(from), id(to))).collect();
         let screen_text = render_text(&cluster, &View::default(), (120, 36));
         let screen_text = screen_text.replace(|sign| ('\u{2800}'..='\u{28ff}').contains(&sign), "⠤");
@@ -345,15 +360,20 @@ fn a_cut_link_has_a_cross_and_an_arrow_if_it_is_cut_one_way() {
 #[test]
 fn help_pages_list_every_key_at_every_size() {
     let keys = crate::input::keymap::help();
-    let cluster = fixture::fresh(3);
+    let cluster = fixture::fresh_cluster(3);
     for size in [(60, 20), (72, 20), (80, 24), (120, 15), (120, 30), (200, 50)] {
         let area = Rect::new(0, 0, size.0, size.1);
         let pages = help_pages(&keys, area);
         let screen_text: String = (0..pages)
             .map(|page| {
                 let view = view_with_overlay(Overlay::Help(page));
-                let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
-                picture::text(&render_frame(&FrameInput::plain(input), &keys, &[], size))
+                let input = fixture::pane_input(&cluster, &fixture::EMPTY_STORY, &view);
+                picture::text(&render_frame(
+                    &FrameInput::from_pane_input(input),
+                    &keys,
+                    &[],
+                    size,
+                ))
             })
             .collect();
 
@@ -379,13 +399,19 @@ fn help_pages_list_every_key_at_every_size() {
 #[test]
 fn hit_test_returns_what_is_drawn_at_position() {
     let cluster = fixture::minority_leader();
-    let story = fixture::story();
-    let view = fixture::view();
-    let input = fixture::scene(&cluster, &story, &view);
+    let story = fixture::minority_leader_story();
+    let view = fixture::paused_view();
+    let input = fixture::pane_input(&cluster, &story, &view);
     let area = Rect::new(0, 0, 120, 30);
     let buffer = render_screen(&cluster, &story, &view, (120, 30));
 
-    let hit_on = |text: &str| hit_in(&FrameInput::plain(input), area, find_text(&buffer, text).unwrap());
+    let hit_on = |text: &str| {
+        hit_test_screen(
+            &FrameInput::from_pane_input(input),
+            area,
+            find_text(&buffer, text).unwrap(),
+        )
+    };
     assert_eq!(hit_on("S2 ─"), Hit::Node(id(2)));
     assert_eq!(hit_on("S4 ● follower"), Hit::Node(id(4)));
     assert_eq!(
@@ -410,7 +436,7 @@ fn hit_test_returns_what_is_drawn_at_position() {
 #[test]
 fn the_mouse_finds_rows_of_lists() {
     let cluster = fixture::minority_leader();
-    let story = fixture::story();
+    let story = fixture::minority_leader_story();
     let area = Rect::new(0, 0, 80, 24);
     let lists = [
         (Overlay::Palette(sample_palette()), "restart 3"),
@@ -420,8 +446,11 @@ fn the_mouse_finds_rows_of_lists() {
         let view = view_with_overlay(overlay);
         let buffer = render_screen(&cluster, &story, &view, (80, 24));
         let position = find_text(&buffer, third_row).unwrap();
-        let input = fixture::scene(&cluster, &story, &view);
-        assert_eq!(hit_in(&FrameInput::plain(input), area, position), Hit::Row(2));
+        let input = fixture::pane_input(&cluster, &story, &view);
+        assert_eq!(
+            hit_test_screen(&FrameInput::from_pane_input(input), area, position),
+            Hit::Row(2)
+        );
     }
 }
 
@@ -432,17 +461,17 @@ fn a_message_moves_from_its_sender_to_its_receiver() {
     let area = Rect::new(0, 0, 200, 50);
     let view = View {
         notes: crate::state::view::Notes::default(),
-        ..fixture::view()
+        ..fixture::paused_view()
     };
 
     let mut distances_from_sender = Vec::new();
     for permille in [0, 250, 500, 750, 1000] {
         let message = &mut cluster_view.messages[0];
-        message.sent = micros(12_402_000 - permille * 10);
-        message.due = micros(12_402_000 + (1000 - permille) * 10);
-        let buffer = render_screen(&cluster_view, &fixture::UNTOLD, &view, (200, 50));
-        let input = fixture::scene(&cluster_view, &fixture::UNTOLD, &view);
-        let cluster = pane::inner(Layout::of(area, &input).unwrap().cluster.unwrap());
+        message.sent = time_from_micros(12_402_000 - permille * 10);
+        message.due = time_from_micros(12_402_000 + (1000 - permille) * 10);
+        let buffer = render_screen(&cluster_view, &fixture::EMPTY_STORY, &view, (200, 50));
+        let input = fixture::pane_input(&cluster_view, &fixture::EMPTY_STORY, &view);
+        let cluster = pane::area_inside_frame(Layout::of(area, &input).unwrap().cluster.unwrap());
 
         // A message is an arrow on a coloured background.
         let is_message = |position: &Position| {
@@ -466,13 +495,13 @@ fn reduced_motion_keeps_message_still_in_flight() {
     let view = View {
         notes: crate::state::view::Notes::default(),
         motion: crate::state::view::Motion::Reduced,
-        ..fixture::view()
+        ..fixture::paused_view()
     };
     let screens = [0, 500, 1000].map(|permille| {
         let message = &mut cluster.messages[0];
-        message.sent = micros(12_402_000 - permille * 10);
-        message.due = micros(12_402_000 + (1000 - permille) * 10);
-        render_screen(&cluster, &fixture::UNTOLD, &view, (120, 30))
+        message.sent = time_from_micros(12_402_000 - permille * 10);
+        message.due = time_from_micros(12_402_000 + (1000 - permille) * 10);
+        render_screen(&cluster, &fixture::EMPTY_STORY, &view, (120, 30))
     });
 
     let cluster_rows = |buffer: &Buffer| {
@@ -486,7 +515,7 @@ fn reduced_motion_keeps_message_still_in_flight() {
     assert_eq!(cluster_rows(&screens[0]), cluster_rows(&screens[2]));
 
     cluster.messages.clear();
-    let without_message = render_screen(&cluster, &fixture::UNTOLD, &view, (120, 30));
+    let without_message = render_screen(&cluster, &fixture::EMPTY_STORY, &view, (120, 30));
     assert_ne!(
         cluster_rows(&screens[0]),
         cluster_rows(&without_message),
@@ -496,21 +525,22 @@ fn reduced_motion_keeps_message_still_in_flight() {
 
 #[test]
 fn scrolled_logs_start_at_requested_index() {
-    let cluster = fixture::long_logs(100);
+    let cluster = fixture::cluster_with_long_logs(100);
     for (first, expected) in [(Some(1), 1), (Some(42), 42), (Some(1000), 100), (Some(0), 1)] {
         let view = View {
             log_scroll: first,
             ..View::default()
         };
-        let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
-        let indices = visible_indices(&FrameInput::plain(input), Rect::new(0, 0, 120, 30)).unwrap();
+        let input = fixture::pane_input(&cluster, &fixture::EMPTY_STORY, &view);
+        let indices =
+            visible_log_indices(&FrameInput::from_pane_input(input), Rect::new(0, 0, 120, 30)).unwrap();
         assert_eq!(*indices.start(), expected);
     }
 
     // Without scrolling, the logs end at the newest entry.
     let view = View::default();
-    let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
-    let indices = visible_indices(&FrameInput::plain(input), Rect::new(0, 0, 120, 30)).unwrap();
+    let input = fixture::pane_input(&cluster, &fixture::EMPTY_STORY, &view);
+    let indices = visible_log_indices(&FrameInput::from_pane_input(input), Rect::new(0, 0, 120, 30)).unwrap();
     assert_eq!(*indices.end(), 100);
 }
 
@@ -542,14 +572,14 @@ fn every_character_has_enough_contrast() {
             .into_iter()
             .map(|(_, overlay)| view_with_overlay(overlay))
             .collect();
-        views.extend([fixture::view(), fixture::violated()]);
+        views.extend([fixture::paused_view(), fixture::view_with_violation()]);
         for view in views {
             for (name, cluster) in sample_clusters() {
                 let view = View {
                     theme,
                     ..view.clone()
                 };
-                let buffer = render_screen(&cluster, &fixture::story(), &view, (120, 34));
+                let buffer = render_screen(&cluster, &fixture::minority_leader_story(), &view, (120, 34));
 
                 // Spaces and half blocks only show a background.
                 let text_cells = buffer
@@ -557,8 +587,8 @@ fn every_character_has_enough_contrast() {
                     .iter()
                     .filter(|cell| !" ▄▀".contains(cell.symbol()));
                 for cell in text_cells {
-                    let foreground = luminance(&picture::colour(cell.fg, "#none"));
-                    let background = luminance(&picture::colour(cell.bg, "#none"));
+                    let foreground = luminance(&picture::to_css_colour(cell.fg, "#none"));
+                    let background = luminance(&picture::to_css_colour(cell.bg, "#none"));
                     let ratio = (foreground.max(background) + 0.05) / (foreground.min(background) + 0.05);
                     assert!(
                         ratio >= min_ratio,
@@ -602,9 +632,9 @@ fn any_view() -> impl Strategy<Value = View> {
                 is_error: true,
             }),
             ..if violated {
-                fixture::violated()
+                fixture::view_with_violation()
             } else {
-                fixture::view()
+                fixture::paused_view()
             }
         },
     )
@@ -623,10 +653,10 @@ proptest! {
         position in (0_u16..250, 0_u16..80),
     ) {
         let snapshot = &sample_clusters()[world].1;
-        let story = if has_story { fixture::story() } else { Story::default() };
+        let story = if has_story { fixture::minority_leader_story() } else { Story::default() };
         let buffer = render_screen(snapshot, &story, &view, (width, height));
-        let scene = fixture::scene(snapshot, &story, &view);
-        hit_in(&FrameInput::plain(scene), *buffer.area(), position.into());
+        let scene = fixture::pane_input(snapshot, &story, &view);
+        hit_test_screen(&FrameInput::from_pane_input(scene), *buffer.area(), position.into());
         for cell in buffer.content() {
             prop_assert!(!view.ascii || cell.symbol().is_ascii(), "{:?}", cell.symbol());
             let is_plain = [cell.fg, cell.bg].iter().all(|&colour| colour == ratatui::style::Color::Reset);
@@ -642,20 +672,20 @@ proptest! {
         world in 0..sample_clusters().len(),
         view in any_view(),
     ) {
-        render_screen(&sample_clusters()[world].1, &fixture::story(), &view, (width, height));
+        render_screen(&sample_clusters()[world].1, &fixture::minority_leader_story(), &view, (width, height));
     }
 }
 
 #[test]
 fn draws_empty_cluster_and_empty_help_without_panic() {
-    let cluster = fixture::fresh(0);
+    let cluster = fixture::fresh_cluster(0);
     for size in [(1, 1), (40, 12), (80, 24), (120, 34)] {
-        render_screen(&cluster, &fixture::UNTOLD, &View::default(), size);
+        render_screen(&cluster, &fixture::EMPTY_STORY, &View::default(), size);
         let view = View {
             overlay: Some(Overlay::Help(0)),
             ..View::default()
         };
-        let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
-        render_frame(&FrameInput::plain(input), &[], &[], size);
+        let input = fixture::pane_input(&cluster, &fixture::EMPTY_STORY, &view);
+        render_frame(&FrameInput::from_pane_input(input), &[], &[], size);
     }
 }

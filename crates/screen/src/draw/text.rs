@@ -59,7 +59,7 @@ const fn is_one_cell(character: char) -> bool {
 pub fn wrap(text: &str, columns: u16) -> Vec<String> {
     let columns = columns.max(1);
     let words = text.split_whitespace();
-    let pieces: Vec<&str> = words.flat_map(|word| pieces_of(word, columns)).collect();
+    let pieces: Vec<&str> = words.flat_map(|word| split_at_width(word, columns)).collect();
     if pieces.is_empty() {
         return vec![String::new()];
     }
@@ -67,7 +67,7 @@ pub fn wrap(text: &str, columns: u16) -> Vec<String> {
 }
 
 /// Splits a text into pieces of up to `columns` columns, even within a word.
-pub(crate) fn pieces_of(text: &str, columns: u16) -> impl Iterator<Item = &str> {
+pub(crate) fn split_at_width(text: &str, columns: u16) -> impl Iterator<Item = &str> {
     let mut remaining = text;
     std::iter::from_fn(move || {
         // Each piece has at least one character, or a very wide one would never be consumed.
@@ -143,7 +143,7 @@ pub fn wrap_rows(text: &str, columns: u16, rows: u16) -> Vec<String> {
 
 /// Returns the first of `forms` that fits, or else the last one, truncated. Callers list the forms
 /// from longest to shortest.
-pub(crate) fn longest(forms: &[impl AsRef<str>], columns: u16) -> String {
+pub(crate) fn choose_longest_fitting(forms: &[impl AsRef<str>], columns: u16) -> String {
     for form in forms {
         if width(form.as_ref()) <= columns {
             return form.as_ref().to_owned();
@@ -155,7 +155,7 @@ pub(crate) fn longest(forms: &[impl AsRef<str>], columns: u16) -> String {
 }
 
 /// Returns the number of decimal digits.
-pub(crate) fn digits(number: u64) -> u16 {
+pub(crate) fn count_digits(number: u64) -> u16 {
     u16::try_from(number.checked_ilog10().unwrap_or(0) + 1).unwrap_or(20)
 }
 
@@ -230,7 +230,7 @@ impl<'b> Pen<'b> {
     }
 
     /// Draws a line that is `permille` thousandths of `columns` long. It is empty only at 0.
-    pub(crate) fn bar(&mut self, permille: u64, columns: u16, style: Style) -> &mut Self {
+    pub(crate) fn draw_progress_bar(&mut self, permille: u64, columns: u16, style: Style) -> &mut Self {
         let length = (permille.min(1000) * u64::from(columns)).div_ceil(1000);
         for _ in 0..length {
             self.put(glyph::LINE, style);

@@ -90,7 +90,7 @@ impl Theme {
     }
 
     /// Gives the terms of the servers and of their logs different colours, while there are enough.
-    pub(crate) fn for_terms_of(mut self, cluster: &ClusterView) -> Self {
+    pub(crate) fn with_distinct_term_colours(mut self, cluster: &ClusterView) -> Self {
         let RaftTermPalette::Colours(colours, _) = self.palette else {
             return self;
         };
@@ -126,7 +126,7 @@ impl Theme {
     }
 
     /// Lets `Pen::prose` recognise these server names.
-    pub(crate) fn for_names(self, names: &ServerNames) -> Self {
+    pub(crate) fn with_server_names(self, names: &ServerNames) -> Self {
         Self {
             names: names.clone(),
             ..self
@@ -280,7 +280,7 @@ impl Theme {
     }
 
     /// Returns the style for a fact that only the user can see. Nothing else is in italics.
-    pub(crate) const fn verdict(&self) -> Style {
+    pub(crate) const fn hidden_fact_style(&self) -> Style {
         self.strong.add_modifier(Modifier::ITALIC)
     }
 
@@ -331,7 +331,7 @@ impl Theme {
 
     /// Returns the style for a block of a term that must not look filled, such as an entry that is not
     /// committed.
-    pub(crate) fn term_tinted(&self, term: Term) -> Style {
+    pub(crate) fn tinted_term_style(&self, term: Term) -> Style {
         match self.palette {
             // The dark themes are the ones with black text on their blocks.
             RaftTermPalette::Colours(_, BLACK) => self.term(term).bg(Color::Indexed(DARK_GREY)),
@@ -342,7 +342,7 @@ impl Theme {
     }
 
     /// Returns the style for committed entries of several terms.
-    pub(crate) fn committed_terms(&self) -> Style {
+    pub(crate) fn committed_mixed_terms_style(&self) -> Style {
         match self.palette {
             RaftTermPalette::Colours(_, text_colour) => Style {
                 bg: self.faint.fg,
@@ -416,7 +416,7 @@ pub mod glyph {
     /// A server that has an entry on its disk.
     pub(crate) const COPY: char = '■';
     /// A server that has an uncommitted entry on its disk.
-    pub(crate) const OPEN_COPY: char = '□';
+    pub(crate) const UNCOMMITTED_COPY: char = '□';
     /// A candidate.
     pub const CANDIDATE: char = '◆';
     /// A pre-candidate.
@@ -545,14 +545,14 @@ mod tests {
 
     #[test]
     fn the_terms_on_one_screen_have_different_colours() {
-        let mut cluster = crate::testing::fixture::fresh(5);
+        let mut cluster = crate::testing::fixture::fresh_cluster(5);
         for name in [ThemeName::Dark, ThemeName::Light, ThemeName::HighContrast] {
             for step in 1..=12 {
                 for (index, node) in (0..).zip(&mut cluster.nodes) {
                     node.term = Term::new(1 + index * step);
                 }
 
-                let theme = Theme::named(name).for_terms_of(&cluster);
+                let theme = Theme::named(name).with_distinct_term_colours(&cluster);
                 let mut colours: Vec<String> = cluster
                     .nodes
                     .iter()

@@ -35,7 +35,7 @@ pub(super) fn text_width_in_pane(pane_width: u16) -> u16 {
 }
 
 /// Returns the height of a pane that explains a single event or object, including its frame.
-pub(super) fn rows_of_single(frame: &FrameInput<'_>, pane_width: u16) -> u16 {
+pub(super) fn single_explanation_height(frame: &FrameInput<'_>, pane_width: u16) -> u16 {
     let lines = sheet::lay_out_single_explanation(frame, text_width_in_pane(pane_width));
     u16::try_from(lines.len() + FRAME_HEIGHT).unwrap_or(u16::MAX)
 }
@@ -54,7 +54,7 @@ pub(super) fn draw(
             }
         }
         ExplanationPosition::Single(area) => {
-            let inner = pane::draw("Why?", "Esc closes", theme, area, buffer);
+            let inner = pane::draw_titled_frame("Why?", "Esc closes", theme, area, buffer);
             let lines = sheet::lay_out_single_explanation(frame, text_width_in_pane(area.width));
             for (row, line) in (0..inner.height).zip(&lines) {
                 line.draw(theme, &mut Pen::new(buffer, inner, row));
@@ -77,7 +77,7 @@ pub(super) fn lay_out_title(explanation: &RowExplanation, columns: u16) -> Vec<E
 }
 
 /// Returns the index of the Story line whose step is drawn at `point`. Only a chain has steps.
-pub(super) fn step_at(
+pub(super) fn step_line_at_position(
     input: &PaneInput<'_>,
     explanation: &RowExplanation,
     position: ExplanationPosition,

@@ -93,11 +93,11 @@ impl Format {
 ///
 /// Returns a message for the user if the part is too long, or if it is not reached.
 pub fn record<W: Playable>(session: Session<W>, shot: &Shot, format: Format) -> Result<String, String> {
-    record_on(None, session, shot, format)
+    record_with_slide(None, session, shot, format)
 }
 
 /// Like [`record`], but also draws `slide` in every picture.
-pub(crate) fn record_on<W: Playable>(
+pub(crate) fn record_with_slide<W: Playable>(
     slide: Option<&ShownSlide>,
     mut session: Session<W>,
     shot: &Shot,
@@ -194,7 +194,7 @@ impl<'a> FrameRecorder<'a> {
         let height = shot.size.height.max(2);
         let terminal = Terminal::new(TestBackend::new(width, height)).map_err(|error| error.to_string())?;
 
-        let (background, foreground) = grounds(shot.view.theme);
+        let (background, foreground) = default_colours_for_theme(shot.view.theme);
         let output = match format {
             Format::Svg => AnimationOutput::Svg(picture::Film::new(background, foreground)),
             Format::Cast => AnimationOutput::Cast(AsciinemaCast::new(width, height - 1)),
@@ -233,10 +233,10 @@ impl<'a> FrameRecorder<'a> {
         }
 
         view.last_leader = view.followed_leader(session.snapshot());
-        view.requests = session.requests(request::SHOWN);
+        view.requests = session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
         let frame = FrameInput {
             slide: self.slide,
-            ..FrameInput::of(session, view)
+            ..FrameInput::from_session(session, view)
         };
         let drawn = self.terminal.draw(|canvas| draw_frame(&frame, &[], &[], canvas));
 
@@ -283,7 +283,7 @@ impl<'a> FrameRecorder<'a> {
 
 /// Returns the `(background, foreground)` colours that replace the terminal's defaults in exported
 /// pictures. The background is the theme's, so that it is drawn only once.
-pub(crate) fn grounds(theme: ThemeName) -> (&'static str, &'static str) {
+pub(crate) fn default_colours_for_theme(theme: ThemeName) -> (&'static str, &'static str) {
     match theme {
         ThemeName::Dark => ("#121212", "#dadada"),
         ThemeName::Light => ("#ffffff", "#262626"),
@@ -427,7 +427,7 @@ mod tests {
             command: Command::Crash(NodeId::new(1)),
         };
         let world = NarratedWorld::from_the_start(world.unwrap());
-        Session::new(world.repeating(&[crash]))
+        Session::new(world.with_scheduled_user_commands(&[crash]))
     }
 
     fn shot_between(from_millis: u64, to_millis: u64, steps: bool) -> Shot {

@@ -10,7 +10,7 @@ use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 
-use super::animation::grounds;
+use super::animation::default_colours_for_theme;
 use super::html::{self, PictureExportMode};
 use super::picture;
 use crate::draw::draw_frame;
@@ -62,11 +62,16 @@ impl LectureHandout {
     }
 
     /// Adds a slide's SVGs and its section of the page. `frame` holds the slide's cluster.
-    pub(crate) fn add(&mut self, frame: &FrameInput<'_>, mut slide: ShownSlide, slide_address: SlideAddress) {
+    pub(crate) fn add_slide(
+        &mut self,
+        frame: &FrameInput<'_>,
+        mut slide: ShownSlide,
+        slide_address: SlideAddress,
+    ) {
         slide.is_picture = true;
 
         // A long text fills several screens, and each screen becomes an SVG.
-        let screenful_count = SlideLayout::of(&slide, slide.visibility, SLIDE_AREA).screenfuls();
+        let screenful_count = SlideLayout::new(&slide, slide.visibility, SLIDE_AREA).screenful_count();
         for screenful in 0..screenful_count {
             slide.screenful = screenful;
             let buffer = render_slide(frame, &slide, SLIDE_AREA);
@@ -74,7 +79,7 @@ impl LectureHandout {
         }
 
         let title = encode_text(slide.title.as_deref().unwrap_or_default());
-        let text = html::of_slide(&slide, PictureExportMode::Included);
+        let text = html::render_slide_text(&slide, PictureExportMode::Included);
         let cluster = if slide.visibility == ClusterVisibility::Hidden {
             String::new()
         } else {
@@ -152,7 +157,7 @@ fn render_slide(frame: &FrameInput<'_>, slide: &ShownSlide, area: Rect) -> Buffe
 
 /// Converts `buffer` to SVG, with the default colours of the frame's theme.
 fn to_themed_svg(frame: &FrameInput<'_>, buffer: &Buffer) -> String {
-    let (background, foreground) = grounds(frame.pane_input.view.theme);
+    let (background, foreground) = default_colours_for_theme(frame.pane_input.view.theme);
     picture::svg(buffer, background, foreground)
 }
 

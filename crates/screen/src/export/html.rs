@@ -19,7 +19,7 @@ pub(crate) enum PictureExportMode {
     /// The picture's data, if it can be shown.
     Included,
     /// Only the picture's size in bytes. That is enough to detect a change.
-    Counted,
+    SizeOnly,
 }
 
 struct SlideHtmlWriter {
@@ -30,7 +30,7 @@ struct SlideHtmlWriter {
 }
 
 /// Renders the text blocks of a slide as an HTML fragment, without the slide's title.
-pub(crate) fn of_slide(slide: &ShownSlide, picture_mode: PictureExportMode) -> String {
+pub(crate) fn render_slide_text(slide: &ShownSlide, picture_mode: PictureExportMode) -> String {
     let mut writer = SlideHtmlWriter {
         html: String::new(),
         picture_mode,
@@ -45,7 +45,7 @@ pub(crate) fn of_slide(slide: &ShownSlide, picture_mode: PictureExportMode) -> S
 
     for (index, block) in slide.blocks.iter().enumerate() {
         writer.button_count = if Some(index) == last_question {
-            slide.choices
+            slide.open_choice_count
         } else {
             0
         };
@@ -107,7 +107,7 @@ impl SlideHtmlWriter {
 
     fn write_list_items(&mut self, items: &[ListItem]) {
         for item in items {
-            let tag = match item.is_crossed {
+            let tag = match item.is_checked {
                 Some(true) => "li class=\"crossed\"",
                 Some(false) => "li class=\"uncrossed\"",
                 None => "li",
@@ -185,8 +185,8 @@ impl SlideHtmlWriter {
         };
 
         let source = match self.picture_mode {
-            PictureExportMode::Included => file.address(),
-            PictureExportMode::Counted => file.bytes().to_string(),
+            PictureExportMode::Included => file.to_data_url(),
+            PictureExportMode::SizeOnly => file.size_in_bytes().to_string(),
         };
         let description = encode_double_quoted_attribute(&picture.description);
         // Writing to a string can't fail.
@@ -199,7 +199,7 @@ fn tags_for_style(style: &TextStyle) -> Vec<String> {
     let mut tags = Vec::new();
 
     // A lesson is untrusted, so a link only shows its URL as a tooltip.
-    if let Some(address) = &style.address {
+    if let Some(address) = &style.link_url {
         let address = encode_double_quoted_attribute(address);
         tags.push(format!("u title=\"{address}\""));
     }

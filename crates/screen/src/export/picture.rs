@@ -339,8 +339,8 @@ fn group_cells_by_style<'a>(row: &[(u32, &'a Cell)]) -> Vec<StyledCells<'a>> {
 impl StyledCells<'_> {
     /// Returns the `(foreground, background)` colours in CSS notation. Reversed text swaps them.
     fn resolve_colours(&self, default_colours: Ink<'_>) -> (String, String) {
-        let foreground = colour(self.first_cell.fg, default_colours.text);
-        let background = colour(self.first_cell.bg, default_colours.ground);
+        let foreground = to_css_colour(self.first_cell.fg, default_colours.text);
+        let background = to_css_colour(self.first_cell.bg, default_colours.ground);
         if self.first_cell.modifier.contains(Modifier::REVERSED) {
             (background, foreground)
         } else {
@@ -581,7 +581,7 @@ pub(crate) fn palette_index(colour: Color) -> Option<u8> {
 
 /// Returns a colour in CSS notation, e.g. `#cd3131` for red. `default_colour` replaces the
 /// terminal's default colour.
-pub(crate) fn colour(colour: Color, default_colour: &str) -> String {
+pub(crate) fn to_css_colour(colour: Color, default_colour: &str) -> String {
     match colour {
         Color::Reset => default_colour.to_owned(),
         Color::Rgb(red, green, blue) => format_hex_colour(red, green, blue),
@@ -628,11 +628,11 @@ mod tests {
 
     #[test]
     fn palette_colours_match_those_of_terminals() {
-        assert_eq!(colour(Color::Indexed(16), ""), "#000000");
-        assert_eq!(colour(Color::Indexed(231), ""), "#ffffff");
-        assert_eq!(colour(Color::Indexed(214), ""), "#ffaf00");
-        assert_eq!(colour(Color::Indexed(233), ""), "#121212");
-        assert_eq!(colour(Color::Reset, "default"), "default");
+        assert_eq!(to_css_colour(Color::Indexed(16), ""), "#000000");
+        assert_eq!(to_css_colour(Color::Indexed(231), ""), "#ffffff");
+        assert_eq!(to_css_colour(Color::Indexed(214), ""), "#ffaf00");
+        assert_eq!(to_css_colour(Color::Indexed(233), ""), "#121212");
+        assert_eq!(to_css_colour(Color::Reset, "default"), "default");
     }
 
     #[test]

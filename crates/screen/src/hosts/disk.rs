@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use crossbeam_channel::RecvTimeoutError;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::played_by;
+use raft_play_files::__private::machine_of_shelf;
 use raft_play_files::__private::slides::{
-    LESSON_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, is_lesson, is_lesson_name, within_folder,
+    LESSON_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, has_markdown_extension, is_lesson,
+    parse_path_within_folder,
 };
 use raft_play_files::digest::digest;
 use raft_play_files::homework::{SUBMISSION_BYTES_MAX, TaskText};
@@ -171,7 +172,7 @@ impl Store for Shelf {
         let path = Path::new(&name);
 
         // A missing file counts if it is named like a lesson, so that the user gets the read error.
-        let may_be_lesson = path.is_file() || (!path.exists() && is_lesson_name(&name));
+        let may_be_lesson = path.is_file() || (!path.exists() && has_markdown_extension(&name));
         if !may_be_lesson {
             return None;
         }
@@ -180,7 +181,7 @@ impl Store for Shelf {
             Ok(text) if is_lesson(&name, &text) => Some(Ok(text)),
             // The file may be too large for a lesson because an earlier release wrote a save
             // under this name. So report the error only if it doesn't load as a save either.
-            Err(error) if is_lesson_name(&name) && self.load(&name).is_err() => {
+            Err(error) if has_markdown_extension(&name) && self.load(&name).is_err() => {
                 Some(Err(format!("{name}: {error}")))
             }
             Ok(_) | Err(_) => None,
@@ -213,7 +214,7 @@ impl Store for Shelf {
         let Ok(relative_path) = path.strip_prefix(folder) else {
             return true;
         };
-        within_folder(&relative_path.to_string_lossy()).is_none()
+        parse_path_within_folder(&relative_path.to_string_lossy()).is_none()
     }
 
     fn __private_shelf(&self) -> Option<&Shelf> {
@@ -221,7 +222,7 @@ impl Store for Shelf {
     }
 
     fn __private_played(&self) -> &'static MachineVtable {
-        played_by(self)
+        machine_of_shelf(self)
     }
 
     fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::time::SystemTime;
 
-use raft_play_files::__private::{description_of, played_by};
+use raft_play_files::__private::{description_of, machine_of_shelf};
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::{Listed, Origin, Shelf, shipped_text};
 use time::{OffsetDateTime, UtcOffset};
@@ -105,7 +105,7 @@ fn describe_save(shelf: &Shelf, path: &Path, read_budget: &mut u64) -> Option<St
     *read_budget = read_budget.checked_sub(file_size)?;
 
     let text = read_text(path, file_size).ok()?;
-    let description = description_of(&text, &path.display().to_string(), played_by(shelf));
+    let description = description_of(&text, &path.display().to_string(), machine_of_shelf(shelf));
     Some(description.unwrap_or_else(|error| error.to_string()))
 }
 

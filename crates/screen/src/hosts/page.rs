@@ -42,11 +42,11 @@ use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
 use crate::describe::groups::PartitionGroup;
 use crate::describe::prediction::Count;
-use crate::draw::inspector::node::answers;
+use crate::draw::inspector::node::answer_server_questions;
 use crate::draw::links;
 use crate::input::keymap;
 use crate::state::assignment::Assignment;
-use crate::state::first_steps::PURPOSE;
+use crate::state::first_steps::RAFT_PURPOSE;
 use crate::state::overlay::{Mode, Overlay};
 use crate::state::search::SearchSession;
 use crate::state::view::PaneInput;
@@ -223,7 +223,7 @@ impl Open {
             Overlay::Links(link) => Self::Link {
                 from: link.from,
                 to: link.to,
-                what: links::in_words(cluster, names, *link),
+                what: links::describe_link(cluster, names, *link),
             },
             Overlay::Sliders(slider) => Self::Help(Dialog::from_settings(*slider, &cluster.settings)),
             Overlay::Point(entry) => Self::Entry(entry.map(LogIndex::number)),
@@ -284,41 +284,41 @@ impl<W: Playable> App<W> {
     /// Returns the [`stage`](Self::stage) and all other data that the web page draws, ready to be
     /// serialized as JSON. `first_column` is the first log index to show.
     pub fn facts(&self, first_column: Option<u64>) -> impl Serialize + use<W> {
-        let frame = self.frame();
+        let frame = self.frame_input();
         let input = frame.pane_input;
         let slide = frame.slide.map(|slide| PageSlide::new(slide, &frame));
         let stage = self.stage(first_column);
 
-        let mut picture = PageClusterDiagram::new(&input, frame.faults(), stage.first);
+        let mut picture = PageClusterDiagram::new(&input, frame.active_fault_labels(), stage.first);
         if slide.as_ref().is_some_and(|slide| slide.hides_counts) {
             picture.hide_copy_counts(&input);
         }
 
         PageFrameData {
             stage,
-            groups: input.groups(),
+            groups: input.partition_groups(),
             doing: self.activity_info(),
             picture,
             outcomes: PageStory::from_frame(&frame),
-            verbs: verbs::build_action_buttons(&self.scene(), self.may_undo()),
+            verbs: verbs::build_action_buttons(&self.scene(), self.has_undoable_action()),
             slide,
             search: frame
                 .search
-                .map(|search| dialog::PageSearch::new(search, self.lists_commands())),
+                .map(|search| dialog::PageSearch::new(search, self.is_help_listing_commands())),
         }
     }
 
     /// Returns the current screen as data. `first_column` is the first log index to show. By
     /// default, the newest entries are shown.
     pub fn stage(&self, first_column: Option<u64>) -> Stage {
-        let frame = self.frame();
-        let mut stage = Stage::new(&frame.pane_input, frame.lost, self.runs(), first_column);
+        let frame = self.frame_input();
+        let mut stage = Stage::new(&frame.pane_input, frame.lost_messages, self.runs(), first_column);
 
         // An explained message shows the steps of Figure 2 instead of the values of a rule.
         if let Some(explanation) = &mut stage.why
-            && let Some(arrival) = frame.arrival
+            && let Some(arrival) = frame.arrival_preview
         {
-            let steps = arrival.lines(frame.pane_input.story.names());
+            let steps = arrival.format_lines(frame.pane_input.story.names());
             explanation.values = steps.into_iter().map(|(text, _)| text).collect();
             explanation.otherwise.clear();
         }
@@ -345,7 +345,7 @@ impl<W: Playable> App<W> {
 
     /// Returns the name and the description of each command or search result that the help lists.
     fn list_help_search_choices(&self, search: &SearchSession) -> Vec<(String, String)> {
-        if self.lists_commands() {
+        if self.is_help_listing_commands() {
             let commands = self.help_rows(&[]).into_iter();
             commands.map(|hint| (hint.keys, hint.what)).collect()
         } else {
@@ -423,11 +423,12 @@ impl Stage {
                 .map(|rule| rule.word().to_owned())
                 .collect(),
             hides_notes: view.notes.hidden && !view.notes.steps.is_empty(),
-            selected: selected_server.map(|node| (node.id, answers(node, input, "“Answer” shows it"))),
+            selected: selected_server
+                .map(|node| (node.id, answer_server_questions(node, input, "“Answer” shows it"))),
             toast,
             violation: input
-                .violation()
-                .map(|banner| (banner.property.clone(), input.detail_of(banner))),
+                .visible_violation()
+                .map(|banner| (banner.property.clone(), input.format_violation_detail(banner))),
             requests: view
                 .shown_requests()
                 .iter()
@@ -437,7 +438,7 @@ impl Stage {
             extensions: list_enabled_extensions(cluster),
             longest_timeout: u64::try_from(longest_timeout.as_millis()).unwrap_or(u64::MAX),
             shows_fields: view.shows_fields,
-            welcome: view.welcomes.then_some(PURPOSE),
+            welcome: view.welcomes.then_some(RAFT_PURPOSE),
             task: view.assignment.as_deref().cloned(),
             course: None,
         }

@@ -72,7 +72,7 @@ struct ReplLoop<'a, W: Playable> {
 
 /// Reads and executes lines until the input ends, and returns the exit code. Always saves the
 /// cluster as `last`, even after a panic.
-pub fn converse<W: Playable>(app: &mut App<W>, options: &ReplOptions<'_, W>) -> Result<u8, ScreenError> {
+pub fn run_repl<W: Playable>(app: &mut App<W>, options: &ReplOptions<'_, W>) -> Result<u8, ScreenError> {
     let log = options.log.map(open_log_file).transpose()?;
     let signals = listen_for_signals(if is_hang_up_ignored() {
         Signal::STOPPING
@@ -145,7 +145,7 @@ impl<W: Playable> ReplLoop<'_, W> {
     fn run(&mut self, options: &ReplOptions<'_, W>) -> io::Result<ReplEnding> {
         // This guard restores the terminal on return. A signal can end the program while the editor
         // has the terminal in raw mode.
-        let _modes = TerminalModes::current();
+        let _modes = TerminalModes::save_current();
         let reader = LineReaderThread::start(self.is_interactive, options.history.clone())?;
 
         self.repl.set_columns(terminal::columns());
@@ -196,10 +196,10 @@ impl<W: Playable> ReplLoop<'_, W> {
 
             match input {
                 ReplInput::CompletionRequest(prefix, reply_sender) => {
-                    let _ = reply_sender.send(self.repl.continuations(&prefix));
+                    let _ = reply_sender.send(self.repl.complete_line(&prefix));
                 }
                 ReplInput::PreviewRequest(line, reply_sender) => {
-                    let _ = reply_sender.send(self.repl.preview(&line));
+                    let _ = reply_sender.send(self.repl.preview_line(&line));
                 }
                 ReplInput::Line(line) => return self.execute_line(&line),
                 ReplInput::Unreadable(problem) => return Ok(self.report_invalid_line(&problem.to_string())),
@@ -227,7 +227,7 @@ impl<W: Playable> ReplLoop<'_, W> {
         self.repl.set_columns(terminal::columns());
         let reply = self.repl.answer(line);
         if !self.is_interactive {
-            self.repl.expect_more_lines();
+            self.repl.postpone_autosave();
         }
 
         let line_error = self.print_reply(reply)?;

@@ -19,7 +19,7 @@ use crate::state::action::Action;
 use crate::state::frame::FrameInput;
 
 pub use crate::state::overlay::Mode;
-use crate::state::servers::{Servers, needs_key_value};
+use crate::state::servers::{Servers, needs_key_value_store};
 use crate::state::view::{Host, PaneInput};
 
 /// A key in the table.
@@ -59,7 +59,7 @@ impl Binding {
     /// True if the action is possible with this kind of servers and this state machine.
     fn works_with(&self, servers: Servers, vtable: &MachineVtable) -> bool {
         match &self.effect {
-            Effect::Does(action) if vtable.is_custom_machine() && needs_key_value(action) => false,
+            Effect::Does(action) if vtable.is_custom_machine() && needs_key_value_store(action) => false,
             Effect::Does(action) => servers.allow(action),
             Effect::WithNode(_) => true,
         }
@@ -194,11 +194,11 @@ pub fn help() -> Vec<KeyHint> {
 
 /// Returns the keys of the main screen that work with these servers.
 pub fn help_for(servers: Servers) -> Vec<KeyHint> {
-    help_in(servers, MachineVtable::key_value())
+    list_main_screen_keys(servers, MachineVtable::key_value())
 }
 
 /// Returns the keys of the main screen that work with these servers and their state machine.
-pub(crate) fn help_in(servers: Servers, vtable: &MachineVtable) -> Vec<KeyHint> {
+pub(crate) fn list_main_screen_keys(servers: Servers, vtable: &MachineVtable) -> Vec<KeyHint> {
     let user_keys = user::installed_keys();
     let mut hints = Vec::new();
 
@@ -221,14 +221,14 @@ pub(crate) fn help_in(servers: Servers, vtable: &MachineVtable) -> Vec<KeyHint> 
 }
 
 /// Returns the help for the keys of the course.
-pub(crate) fn of_course() -> Vec<KeyHint> {
+pub(crate) fn list_course_keys() -> Vec<KeyHint> {
     rows_in(Mode::Course)
         .map(|row| new_hint(row.group, row.keys, row.what))
         .collect()
 }
 
 /// Returns the help for navigating a lecture. It is empty if the frame shows no slide.
-pub(crate) fn of_lecture(frame: &FrameInput<'_>) -> Vec<KeyHint> {
+pub(crate) fn list_lecture_keys(frame: &FrameInput<'_>) -> Vec<KeyHint> {
     if frame.slide.is_none() {
         return Vec::new();
     }
@@ -251,7 +251,7 @@ pub(crate) fn of_lecture(frame: &FrameInput<'_>) -> Vec<KeyHint> {
 }
 
 /// True if the hint is for one of the keys that a newcomer needs. The README lists the same keys.
-pub(crate) fn is_basic(hint: &KeyHint) -> bool {
+pub(crate) fn is_beginner_key(hint: &KeyHint) -> bool {
     const BEGINNER_KEYS: [&str; 15] = [
         "Space", "1-9", "n", "c", "r", "p", "h", "↓", "↑", "Enter", "u", "s", "o", "q", ":",
     ];
@@ -332,7 +332,7 @@ pub fn bar(input: &PaneInput<'_>, width: u16) -> Vec<KeyHint> {
 }
 
 /// Returns the labels of the key bar's keys that can do nothing at the moment.
-pub(crate) fn idle_keys(input: &PaneInput<'_>) -> Vec<String> {
+pub(crate) fn list_inactive_bar_keys(input: &PaneInput<'_>) -> Vec<String> {
     collect_bar_candidates(input)
         .into_iter()
         .filter(|candidate| !candidate.is_active)
@@ -373,7 +373,7 @@ impl KeyHintCandidate {
         Some(Self {
             rank: bar.rank,
             is_active: active_bar.is_some(),
-            is_permanent: is_permanent(&hint),
+            is_permanent: is_permanent_bar_hint(&hint),
             ends_fault: row.has_command("restart") || row.has_command("heal"),
             hint,
         })
@@ -411,7 +411,7 @@ fn new_hint(group: KeyGroup, label: &str, description: &str) -> KeyHint {
 }
 
 /// True if the key bar must keep this hint, because its key quits or leads to all other commands.
-pub(crate) fn is_permanent(hint: &KeyHint) -> bool {
+pub(crate) fn is_permanent_bar_hint(hint: &KeyHint) -> bool {
     const PERMANENT_COMMANDS: [&str; 3] = ["quit", "palette", "help"];
 
     let mut permanent_keys = PERMANENT_COMMANDS.into_iter().filter_map(key_for);
@@ -479,7 +479,7 @@ fn find_default_binding(command: &str) -> Option<&'static Binding> {
 /// Returns the palette command of a key, e.g. `heal` for `h`.
 ///
 /// Ignores the user's keys, because notes refer to the default keys.
-pub(crate) fn command_for(key_label: &str) -> Option<&'static str> {
+pub(crate) fn find_command_for_key(key_label: &str) -> Option<&'static str> {
     let binding = command_bindings().find(|binding| binding.has_key_labelled(key_label))?;
     Some(binding.words)
 }

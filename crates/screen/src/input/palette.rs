@@ -15,12 +15,14 @@ mod lookup;
 mod scope;
 mod search;
 
-pub(crate) use self::answer::{CommandFeedback, answer_to, preview_surprise};
-pub(crate) use self::lookup::{line_in, our_line};
+pub(crate) use self::answer::{CommandFeedback, prepare_command_feedback, preview_surprising_line};
+pub(crate) use self::lookup::{canonicalize_line, canonicalize_line_without_scope};
 pub(crate) use self::scope::CommandScope;
-pub(crate) use self::search::{all_commands, asks_for_commands, found, search_notice};
+pub(crate) use self::search::{
+    format_query_notice, is_command_list_query, list_commands_by_topic, search_help,
+};
 
-use raft_play_files::__private::language::{CanonicalLine, command_in};
+use raft_play_files::__private::language::{CanonicalLine, split_command_and_arguments};
 use raft_simulator::__private::MachineVtable;
 
 use self::commands::{NOTE, PaletteCommand, STORY_SUFFIX, iter_commands};
@@ -32,7 +34,7 @@ use crate::cluster::story::Step;
 pub use crate::released::palette::{Context, complete, enter, open, parse, refresh};
 use crate::state::action::{Action, Question};
 use crate::state::intent::PaletteIntent;
-use crate::state::prompt::{LINE_END, SEVERAL_LINES};
+use crate::state::prompt::{LINE_BREAK_MARK, SEVERAL_LINES_ERROR};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
 
@@ -42,12 +44,12 @@ use crate::state::view::{Host, Palette, PaletteRow};
 /// # Errors
 ///
 /// Says what is wrong, and what to type instead.
-pub(crate) fn action_in(line: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
-    intent(line, scope).map(|intent| intent.into_action(line))
+pub(crate) fn parse_action(line: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
+    parse_intent(line, scope).map(|intent| intent.into_action(line))
 }
 
 /// Parses a typed line such as `wait 300ms` into the intent that the application executes.
-pub(crate) fn intent(line: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+pub(crate) fn parse_intent(line: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
     match identify_command(line, scope) {
         Ok((command, canonical_line)) => parse_arguments(command, &canonical_line.arguments, scope),
         // Some names, such as `palette`, exist only in the key table.
@@ -63,11 +65,11 @@ fn parse_arguments(
     arguments: &str,
     scope: &CommandScope<'_>,
 ) -> Result<PaletteIntent, String> {
-    // `LINE_END` marks the line breaks of pasted text. Only a few commands accept them.
+    // `LINE_BREAK_MARK` marks the line breaks of pasted text. Only a few commands accept them.
     let text = match command.name {
-        "logs" => arguments.replace(LINE_END, "\n"),
-        "answer" | NOTE => arguments.replace(LINE_END, " "),
-        _ if arguments.contains(LINE_END) => return Err(SEVERAL_LINES.to_owned()),
+        "logs" => arguments.replace(LINE_BREAK_MARK, "\n"),
+        "answer" | NOTE => arguments.replace(LINE_BREAK_MARK, " "),
+        _ if arguments.contains(LINE_BREAK_MARK) => return Err(SEVERAL_LINES_ERROR.to_owned()),
         _ => arguments.to_owned(),
     };
 
@@ -91,13 +93,13 @@ fn parse_arguments(
 /// True if a line begins with the name, an alias or a synonym of a command.
 pub fn knows(line: &str) -> bool {
     let vtable = MachineVtable::key_value();
-    let (name, _) = command_in(line);
+    let (name, _) = split_command_and_arguments(line);
     if find_command_by_name(name, vtable).is_some() {
         return true;
     }
 
     // A line is translated if it uses a synonym.
-    let canonical_line = build_vocabulary(vtable).read(line);
+    let canonical_line = build_vocabulary(vtable).resolve_line(line);
     canonical_line.is_ok_and(|line| line.is_translated)
 }
 
@@ -110,17 +112,17 @@ pub(crate) fn replace_alias_with_name(line: &str) -> String {
 }
 
 /// Returns a palette with this text typed already.
-pub(crate) fn begun_with(text: &str, scope: &CommandScope<'_>) -> Palette {
+pub(crate) fn open_with_text(text: &str, scope: &CommandScope<'_>) -> Palette {
     let mut palette = Palette {
         input: Input::new(text.to_owned()),
         ..Palette::default()
     };
-    list_candidates(&mut palette, scope);
+    refresh_candidates(&mut palette, scope);
     palette
 }
 
 /// Recomputes the candidates for the typed line, and clears the selection and the error.
-pub(crate) fn list_candidates(palette: &mut Palette, scope: &CommandScope<'_>) {
+pub(crate) fn refresh_candidates(palette: &mut Palette, scope: &CommandScope<'_>) {
     let line = palette.input.value();
 
     // The typed command comes first, except after a space, where the user wants to see what can
@@ -175,10 +177,10 @@ fn highlighted_or_first_row(palette: &Palette) -> Option<&PaletteRow> {
 }
 
 /// Replaces the typed line by the highlighted candidate, or else the first, without placeholders.
-pub(crate) fn fill_in(palette: &mut Palette, scope: &CommandScope<'_>) {
+pub(crate) fn complete_typed_line(palette: &mut Palette, scope: &CommandScope<'_>) {
     if let Some(row) = highlighted_or_first_row(palette) {
         palette.input = Input::new(strip_placeholders(&row.words).to_owned());
-        list_candidates(palette, scope);
+        refresh_candidates(palette, scope);
     }
 }
 
@@ -192,7 +194,7 @@ pub enum Entered {
 }
 
 /// Handles Enter: runs the selected candidate, or else the typed line. Never runs a guess.
-pub(crate) fn confirm(palette: &mut Palette, scope: &CommandScope<'_>) -> Entered {
+pub(crate) fn handle_enter(palette: &mut Palette, scope: &CommandScope<'_>) -> Entered {
     let Some(row) = selected_row(palette) else {
         return confirm_typed_line(palette, scope);
     };
@@ -200,11 +202,11 @@ pub(crate) fn confirm(palette: &mut Palette, scope: &CommandScope<'_>) -> Entere
     // A usage text such as `read KEY` can't run. The user must type its arguments first.
     let has_placeholders = strip_placeholders(&row.words) != row.words;
     if has_placeholders {
-        fill_in(palette, scope);
+        complete_typed_line(palette, scope);
         return Entered::Stay;
     }
 
-    match action_in(&row.words, scope) {
+    match parse_action(&row.words, scope) {
         Ok(action) => Entered::Run(action),
         Err(error) => stay_with_error(palette, error),
     }
@@ -216,7 +218,7 @@ fn confirm_typed_line(palette: &mut Palette, scope: &CommandScope<'_>) -> Entere
     match resolve_line(&line, scope) {
         // This action would only reopen the palette with the same text, e.g. `break `.
         ResolvedPaletteLine::Runnable(_, Action::Ask(Question::Palette(prefix))) if prefix == line => {
-            stay_with_error(palette, missing_argument(line.trim(), scope))
+            stay_with_error(palette, format_missing_argument_error(line.trim(), scope))
         }
         ResolvedPaletteLine::Runnable(_, action) => Entered::Run(action),
         ResolvedPaletteLine::Invalid(error) => stay_with_error(palette, error),
@@ -225,12 +227,12 @@ fn confirm_typed_line(palette: &mut Palette, scope: &CommandScope<'_>) -> Entere
             let expanded_line = strip_placeholders(&row.words);
             if line.trim() != expanded_line.trim() {
                 palette.input = Input::new(expanded_line.to_owned());
-                list_candidates(palette, scope);
+                refresh_candidates(palette, scope);
                 return Entered::Stay;
             }
 
             // The name is complete, so report what is missing.
-            let error = action_in(&line, scope).err();
+            let error = parse_action(&line, scope).err();
             stay_with_error(palette, error.unwrap_or_default())
         }
     }
@@ -285,10 +287,10 @@ fn resolve_without_arguments(command: &PaletteCommand, scope: &CommandScope<'_>)
         .find(|row| command_name(&row.words) == command.name);
 
     let (action, row) = match server_row {
-        Some(row) => (action_in(&row.words, scope), row),
+        Some(row) => (parse_action(&row.words, scope), row),
         // The usage text has placeholders, so it is only shown. The name alone is parsed.
         None => (
-            action_in(command.name, scope),
+            parse_action(command.name, scope),
             usage_row(command, scope.machine_vtable),
         ),
     };
@@ -351,7 +353,7 @@ fn find_candidates(line: &str, scope: &CommandScope<'_>) -> Vec<PaletteRow> {
             // The word may be part of a synonym. Its commands come before the fuzzy matches.
             let command_rows = list_command_rows(scope);
             let mut rows = Vec::new();
-            for meant_name in build_vocabulary(scope.machine_vtable).meant_by(name) {
+            for meant_name in build_vocabulary(scope.machine_vtable).find_commands_by_keyword(name) {
                 if let Some(row) = command_rows
                     .iter()
                     .find(|row| command_name(&row.words) == meant_name)
@@ -408,14 +410,14 @@ const FULL_SCREEN_COMMANDS: [&str; 15] = [
 ];
 
 /// True if a line begins with the main name of a command that needs the full screen.
-pub(crate) fn needs_screen(line: &str) -> bool {
+pub(crate) fn needs_full_screen(line: &str) -> bool {
     let name = command_name(line.trim_start_matches(':'));
     FULL_SCREEN_COMMANDS.contains(&name)
 }
 
 /// Returns the lines that Tab can complete a typed line to at the prompt, e.g. `crash 1` and
 /// `crash 2` for `crash `.
-pub(crate) fn continuations(typed: &str, scope: &CommandScope<'_>) -> Vec<String> {
+pub(crate) fn list_prompt_completions(typed: &str, scope: &CommandScope<'_>) -> Vec<String> {
     let mut lines = match typed.split_once(' ') {
         None => list_prompt_command_names(scope.machine_vtable),
         Some((name, _)) => {
@@ -436,7 +438,7 @@ pub(crate) fn continuations(typed: &str, scope: &CommandScope<'_>) -> Vec<String
 /// Returns the names and aliases of the commands that work at the prompt, each followed by a space.
 fn list_prompt_command_names(vtable: &MachineVtable) -> Vec<String> {
     let commands: Vec<&PaletteCommand> = commands_for_machine(vtable)
-        .filter(|command| !needs_screen(command.name))
+        .filter(|command| !needs_full_screen(command.name))
         .collect();
     let names = commands.iter().map(|command| &command.name);
 
@@ -451,7 +453,7 @@ fn list_prompt_command_names(vtable: &MachineVtable) -> Vec<String> {
 
 /// Returns e.g. `` `speed` needs an argument. Usage: … ``, or the lookup error if `name` is no
 /// command.
-pub(crate) fn missing_argument(name: &str, scope: &CommandScope<'_>) -> String {
+pub(crate) fn format_missing_argument_error(name: &str, scope: &CommandScope<'_>) -> String {
     match find_command_by_prefix(name, scope.machine_vtable) {
         Ok(command) => command.format_missing_argument_error(scope.machine_vtable),
         Err(error) => error,
@@ -459,7 +461,7 @@ pub(crate) fn missing_argument(name: &str, scope: &CommandScope<'_>) -> String {
 }
 
 /// True if a command's argument is free text, in which `#` does not start a comment.
-pub(crate) fn has_prose(line: &CanonicalLine) -> bool {
+pub(crate) fn has_free_text_argument(line: &CanonicalLine) -> bool {
     let is_question = line.name == "help" && !line.arguments.is_empty();
     is_question || ["answer", NOTE].contains(&line.name)
 }
@@ -481,14 +483,14 @@ fn list_command_rows(scope: &CommandScope<'_>) -> Vec<PaletteRow> {
 }
 
 /// True if the palette lists the rules to break.
-pub(crate) fn lists_rules(palette: &Palette) -> bool {
+pub(crate) fn is_listing_rules(palette: &Palette) -> bool {
     palette.input.value().starts_with("break ") && !palette.candidates.is_empty()
 }
 
 /// Replaces the typed line by `break RULE ?`, which shows what goes wrong without the selected
 /// rule. Returns false if no rule is selected.
-pub(crate) fn ask_for_harm(palette: &mut Palette) -> bool {
-    if !lists_rules(palette) {
+pub(crate) fn type_story_command_for_selected_rule(palette: &mut Palette) -> bool {
+    if !is_listing_rules(palette) {
         return false;
     }
     // The rule is the second word of a row such as `break one-vote-per-term`.
@@ -600,7 +602,7 @@ fn join_command_line(name: &str, arguments: &str) -> String {
 
 /// Returns the usage of the highlighted command, or else of the first, e.g.
 /// `Usage: save NAME. Example: save monday`. Returns `None` if the command takes no argument.
-pub(crate) fn instructions(palette: &Palette, vtable: &'static MachineVtable) -> Option<String> {
+pub(crate) fn format_highlighted_usage(palette: &Palette, vtable: &'static MachineVtable) -> Option<String> {
     let line = match highlighted_or_first_row(palette) {
         Some(row) => row.words.as_str(),
         None => palette.input.value(),
@@ -626,7 +628,7 @@ pub fn reference() -> impl Iterator<Item = (&'static str, Vec<[String; 4]>)> {
 }
 
 /// Returns the syntax and the example of the command with this name.
-pub(crate) fn syntax_of(name: &str) -> Option<[&'static str; 2]> {
+pub(crate) fn find_syntax_and_example(name: &str) -> Option<[&'static str; 2]> {
     let command = find_command_by_name(name, MachineVtable::key_value())?;
     Some([command.syntax, command.example])
 }

@@ -45,15 +45,15 @@ impl<W: Playable> LibraryAdapter<W> {
 }
 
 impl<W: Playable> SaveFiles<W> for LibraryAdapter<W> {
-    fn list(&self) -> Vec<OpenRow> {
+    fn list_saves(&self) -> Vec<OpenRow> {
         self.library.list()
     }
 
-    fn preview(&self, name: &str) -> Vec<String> {
+    fn preview_save(&self, name: &str) -> Vec<String> {
         self.library.preview(name)
     }
 
-    fn open(&mut self, source: ClusterSource) -> Result<OpenedCluster<W>, FileError> {
+    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster<W>, FileError> {
         let opened = match source {
             ClusterSource::New { nodes, .. } => self.library.new_cluster(nodes),
             ClusterSource::Name(name) => self.library.open(&name),
@@ -66,14 +66,14 @@ impl<W: Playable> SaveFiles<W> for LibraryAdapter<W> {
         opened.map(OpenedCluster::from).map_err(FileError::Host)
     }
 
-    fn peek(&mut self, name: &str) -> Result<OpenedCluster<W>, FileError> {
+    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster<W>, FileError> {
         self.library
             .peek(name)
             .map(OpenedCluster::from)
             .map_err(FileError::Host)
     }
 
-    fn begin_past(&self, past: &Past) -> Result<W, FileError> {
+    fn create_cluster_at_start_of_past(&self, past: &Past) -> Result<W, FileError> {
         self.library.begin_past(past).map_err(FileError::Host)
     }
 
@@ -89,11 +89,11 @@ impl<W: Playable> SaveFiles<W> for LibraryAdapter<W> {
         self.library.update_progress(recording, note_index);
     }
 
-    fn current_run(&mut self, world: &mut W) -> Option<SavedRun> {
+    fn capture_run(&mut self, world: &mut W) -> Option<SavedRun> {
         self.library.current_run(world)
     }
 
-    fn save(
+    fn write_named_save(
         &mut self,
         world: &mut W,
         _: Pose,
@@ -103,11 +103,11 @@ impl<W: Playable> SaveFiles<W> for LibraryAdapter<W> {
         Ok(self.library.save(world, name, overwrite)?)
     }
 
-    fn saves_last(&self) -> bool {
+    fn can_save_last(&self) -> bool {
         self.library.saves_last()
     }
 
-    fn has_last(&self) -> bool {
+    fn has_last_save(&self) -> bool {
         self.library.has_last()
     }
 
@@ -119,33 +119,37 @@ impl<W: Playable> SaveFiles<W> for LibraryAdapter<W> {
         self.library.keep_previous(run).map_err(FileError::Host)
     }
 
-    fn farewell(&self) -> String {
+    fn farewell_message(&self) -> String {
         self.library.farewell()
     }
 
-    fn lecture(&self, name: &str) -> Option<Result<Lecture, FileError>> {
+    fn load_lecture(&self, name: &str) -> Option<Result<Lecture, FileError>> {
         Some(self.library.lecture(name)?.map_err(FileError::Host))
     }
 
-    fn watch(&mut self, watcher: &Watcher) {
+    fn set_watcher(&mut self, watcher: &Watcher) {
         self.library.watch(watcher);
     }
 }
 
 impl<W> TaskFiles for LibraryAdapter<W> {
-    fn ends_at(&self) -> Option<VirtualTime> {
+    fn task_end_time(&self) -> Option<VirtualTime> {
         self.library.ends_at()
     }
 
-    fn take_run(&mut self) -> Option<Repeat> {
+    fn take_run_to_repeat(&mut self) -> Option<Repeat> {
         self.library.take_run()
     }
 
-    fn permitted(&self) -> Option<Vec<CommandKind>> {
+    fn permitted_command_kinds(&self) -> Option<Vec<CommandKind>> {
         self.library.permitted()
     }
 
-    fn permits(&self, attempt: AttemptedCommands<'_>, commands_before: usize) -> Result<(), FileError> {
+    fn check_commands_permitted(
+        &self,
+        attempt: AttemptedCommands<'_>,
+        commands_before: usize,
+    ) -> Result<(), FileError> {
         // A `Library` checks one command at a time, and needs the number of commands before each.
         for (index, command) in attempt.commands.iter().enumerate() {
             self.library
@@ -155,23 +159,23 @@ impl<W> TaskFiles for LibraryAdapter<W> {
         Ok(())
     }
 
-    fn assignment(&mut self, recording: Recording<'_>) -> Option<Assignment> {
+    fn grade_for_task_panel(&mut self, recording: Recording<'_>) -> Option<Assignment> {
         self.library.assignment(recording)
     }
 
-    fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, FileError> {
+    fn grade_run(&mut self, recording: Recording<'_>) -> Result<TaskProgress, FileError> {
         self.library.grade(recording).map_err(FileError::Host)
     }
 
-    fn answer(&mut self, question: usize, text: &str) -> Result<String, FileError> {
+    fn store_answer(&mut self, question: usize, text: &str) -> Result<String, FileError> {
         self.library.answer(question, text).map_err(FileError::Host)
     }
 
-    fn course_progress(&self) -> Option<Result<String, FileError>> {
+    fn load_course_progress(&self) -> Option<Result<String, FileError>> {
         Some(self.library.course_progress()?.map_err(FileError::Host))
     }
 
-    fn keep_course_progress(&mut self, text: &str) -> Result<(), FileError> {
+    fn save_course_progress(&mut self, text: &str) -> Result<(), FileError> {
         self.library.keep_course_progress(text).map_err(FileError::Host)
     }
 }
@@ -189,7 +193,7 @@ impl<W> ExportFiles<W> for LibraryAdapter<W> {
         self.library.share_state(world).map_err(FileError::Host)
     }
 
-    fn script(
+    fn write_script(
         &mut self,
         name: &str,
         recording: Recording<'_>,
@@ -202,17 +206,17 @@ impl<W> ExportFiles<W> for LibraryAdapter<W> {
         Ok(path)
     }
 
-    fn text(&mut self, name: &str, text: &str) -> Result<PathBuf, FileError> {
+    fn write_text(&mut self, name: &str, text: &str) -> Result<PathBuf, FileError> {
         Ok(self.library.write(name, text)?)
     }
 
-    fn screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
+    fn write_screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
         Ok(self
             .library
             .export(name, &screenshot.pane_input, screenshot.size)?)
     }
 
-    fn diagram(
+    fn write_diagram(
         &mut self,
         name: &str,
         run: RunToReplay<'_>,
@@ -221,11 +225,16 @@ impl<W> ExportFiles<W> for LibraryAdapter<W> {
         Ok(self.library.lamport(name, run.recording, time_range)?)
     }
 
-    fn animation(&mut self, name: &str, run: RunToReplay<'_>, shot: Shot) -> Result<PathBuf, FileError> {
+    fn write_animation(
+        &mut self,
+        name: &str,
+        run: RunToReplay<'_>,
+        shot: Shot,
+    ) -> Result<PathBuf, FileError> {
         Ok(self.library.record(name, run.recording, shot)?)
     }
 
-    fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), FileError> {
+    fn send_speaker_notes(&mut self, notes: &SpeakerNotes) -> Result<(), FileError> {
         self.library.inform_speaker(notes).map_err(FileError::Host)
     }
 }

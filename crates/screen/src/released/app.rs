@@ -5,7 +5,7 @@ use raft_play_files::possible::State;
 
 use super::adapter::LibraryAdapter;
 use super::library::Library;
-use super::owner::Owner;
+use super::owner::ScreenFilesOwner;
 use crate::app::exports::take_export;
 use crate::app::travel::visit;
 use crate::app::{App, Start};
@@ -16,8 +16,8 @@ impl<W: Playable> App<W> {
     /// Creates an application that shows this world.
     #[deprecated = "use `showing`"]
     pub fn new(world: W, library: Box<dyn Library<W>>, start: Start) -> Self {
-        let files = Owner::from_adapter(LibraryAdapter { library });
-        Self::playing(world, files, start)
+        let files = ScreenFilesOwner::from_adapter(LibraryAdapter { library });
+        Self::from_open_cluster(world, files, start)
     }
 
     /// Forwards to `__private::visit`. Not public API: only released web crates call it.
@@ -41,7 +41,7 @@ impl<W: Playable> App<W> {
     /// Returns a message for the user if a scene can't be opened, or if there is no such note.
     #[deprecated = "use `open`"]
     pub fn begin_lecture(&mut self, lecture: Lecture, scene_and_note: (usize, usize)) -> Result<(), String> {
-        self.replace(|files| files.find_lecture(lecture, scene_and_note), None)
+        self.replace_cluster(|files| files.open_lecture(lecture, scene_and_note), None)
     }
 
     /// Begins the course at a chapter and a step, both from 1. `None` continues from the stored progress.

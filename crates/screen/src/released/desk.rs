@@ -24,7 +24,7 @@ use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::state::view::{OpenRow, PaneInput};
-use crate::store::begin::{begin_with, headless_of};
+use crate::store::begin::{create_cluster_at_start, format_headless_command};
 use crate::store::error::FileError;
 use crate::store::files::{self, ClusterSource, ExportFiles, Repeat, RunToReplay, SaveFiles, TaskFiles};
 use crate::store::host::{Overwrite, Refusal, Store};
@@ -39,14 +39,14 @@ type Cluster = NarratedWorld<KeyValue>;
 /// Returns a message for the user if the cluster can't start, or if there is no such save.
 #[deprecated = "use `App::showing`"]
 pub fn begin(begun: &Begun, host: HostKind) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-    let opened = begin_with(MachineVtable::key_value(), begun, BTreeMap::new(), host);
+    let opened = create_cluster_at_start(MachineVtable::key_value(), begun, BTreeMap::new(), host);
     to_released_result(opened)
 }
 
 /// Returns the command that runs the same cluster from its beginning without a screen.
 #[deprecated = "`App::showing` fills in `Desk::headless`"]
 pub fn headless(begun: &Begun) -> String {
-    headless_of(MachineVtable::key_value(), begun)
+    format_headless_command(MachineVtable::key_value(), begun)
 }
 
 /// Converts the result of opening a cluster to the types of the deprecated API.
@@ -84,29 +84,32 @@ impl<S: Store> Desk<S> {
     /// Returns a message for the user if the run can't be opened.
     #[deprecated = "use `App::open`"]
     pub fn open_run(&mut self, run: SavedRun, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-        to_released_result(self.continue_run(run, name))
+        to_released_result(self.open_saved_run(run, name))
     }
 }
 
 impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     fn list(&self) -> Vec<OpenRow> {
-        SaveFiles::<Cluster>::list(self)
+        SaveFiles::<Cluster>::list_saves(self)
     }
 
     fn preview(&self, name: &str) -> Vec<String> {
-        SaveFiles::<Cluster>::preview(self, name)
+        SaveFiles::<Cluster>::preview_save(self, name)
     }
 
     fn open(&mut self, name: &str) -> Result<Opened<Cluster>, String> {
-        to_released_result(SaveFiles::open(self, ClusterSource::Name(name.to_owned())))
+        to_released_result(SaveFiles::open_cluster(
+            self,
+            ClusterSource::Name(name.to_owned()),
+        ))
     }
 
     fn peek(&mut self, name: &str) -> Result<Opened<Cluster>, String> {
-        to_released_result(SaveFiles::peek(self, name))
+        to_released_result(SaveFiles::peek_save(self, name))
     }
 
     fn new_cluster(&mut self, node_count: u64) -> Result<Opened<Cluster>, String> {
-        to_released_result(SaveFiles::open(
+        to_released_result(SaveFiles::open_cluster(
             self,
             ClusterSource::New {
                 nodes: node_count,
@@ -116,15 +119,21 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn open_for(&mut self, student: &str) -> Result<Opened<Cluster>, String> {
-        to_released_result(SaveFiles::open(self, ClusterSource::Student(student.to_owned())))
+        to_released_result(SaveFiles::open_cluster(
+            self,
+            ClusterSource::Student(student.to_owned()),
+        ))
     }
 
     fn open_state(&mut self, save: Save) -> Result<Opened<Cluster>, String> {
-        to_released_result(SaveFiles::open(self, ClusterSource::state(save, None)))
+        to_released_result(SaveFiles::open_cluster(
+            self,
+            ClusterSource::from_state(save, None),
+        ))
     }
 
     fn begin_past(&self, past: &Past) -> Result<Cluster, String> {
-        Ok(SaveFiles::begin_past(self, past)?)
+        Ok(SaveFiles::create_cluster_at_start_of_past(self, past)?)
     }
 
     fn adopt_past(&mut self, past: Option<&Past>) {
@@ -132,7 +141,13 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn save(&mut self, world: &mut Cluster, name: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        Ok(SaveFiles::save(self, world, Pose::default(), name, overwrite)?)
+        Ok(SaveFiles::write_named_save(
+            self,
+            world,
+            Pose::default(),
+            name,
+            overwrite,
+        )?)
     }
 
     fn save_last(&mut self, world: &mut Cluster) -> Result<PathBuf, String> {
@@ -140,15 +155,15 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn farewell(&self) -> String {
-        SaveFiles::<Cluster>::farewell(self)
+        SaveFiles::<Cluster>::farewell_message(self)
     }
 
     fn current(&mut self, world: &mut Cluster) -> Option<Save> {
-        SaveFiles::current_run(self, world).map(|run| run.save)
+        SaveFiles::capture_run(self, world).map(|run| run.save)
     }
 
     fn current_run(&mut self, world: &mut Cluster) -> Option<SavedRun> {
-        SaveFiles::current_run(self, world)
+        SaveFiles::capture_run(self, world)
     }
 
     fn save_previous(&mut self, save: &Save) -> Result<(), String> {
@@ -160,11 +175,11 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn saves_last(&self) -> bool {
-        SaveFiles::<Cluster>::saves_last(self)
+        SaveFiles::<Cluster>::can_save_last(self)
     }
 
     fn has_last(&self) -> bool {
-        SaveFiles::<Cluster>::has_last(self)
+        SaveFiles::<Cluster>::has_last_save(self)
     }
 
     fn update_progress(&mut self, recording: Recording<'_>, note_index: usize) {
@@ -176,15 +191,15 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn lecture(&self, name: &str) -> Option<Result<Lecture, String>> {
-        Some(SaveFiles::<Cluster>::lecture(self, name)?.map_err(String::from))
+        Some(SaveFiles::<Cluster>::load_lecture(self, name)?.map_err(String::from))
     }
 
     fn watch(&mut self, watcher: &Watcher) {
-        SaveFiles::<Cluster>::watch(self, watcher);
+        SaveFiles::<Cluster>::set_watcher(self, watcher);
     }
 
     fn take_run(&mut self) -> Option<Repeat> {
-        TaskFiles::take_run(self)
+        TaskFiles::take_run_to_repeat(self)
     }
 
     fn has_answers(&self) -> bool {
@@ -192,39 +207,39 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn ends_at(&self) -> Option<VirtualTime> {
-        TaskFiles::ends_at(self)
+        TaskFiles::task_end_time(self)
     }
 
     fn permitted(&self) -> Option<Vec<CommandKind>> {
-        TaskFiles::permitted(self)
+        TaskFiles::permitted_command_kinds(self)
     }
 
     fn permits(&self, command: &Command, commands_before: usize) -> Result<(), String> {
-        Ok(TaskFiles::permits(
+        Ok(TaskFiles::check_commands_permitted(
             self,
-            AttemptedCommands::of(command),
+            AttemptedCommands::from_command(command),
             commands_before,
         )?)
     }
 
     fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, String> {
-        Ok(TaskFiles::grade(self, recording)?)
+        Ok(TaskFiles::grade_run(self, recording)?)
     }
 
     fn assignment(&mut self, recording: Recording<'_>) -> Option<Assignment> {
-        TaskFiles::assignment(self, recording)
+        TaskFiles::grade_for_task_panel(self, recording)
     }
 
     fn answer(&mut self, question: usize, text: &str) -> Result<String, String> {
-        Ok(TaskFiles::answer(self, question, text)?)
+        Ok(TaskFiles::store_answer(self, question, text)?)
     }
 
     fn course_progress(&self) -> Option<Result<String, String>> {
-        Some(TaskFiles::course_progress(self)?.map_err(String::from))
+        Some(TaskFiles::load_course_progress(self)?.map_err(String::from))
     }
 
     fn keep_course_progress(&mut self, text: &str) -> Result<(), String> {
-        Ok(TaskFiles::keep_course_progress(self, text)?)
+        Ok(TaskFiles::save_course_progress(self, text)?)
     }
 
     fn share_run(&mut self, world: &mut Cluster) -> Option<String> {
@@ -240,7 +255,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn script(&mut self, name: &str, recording: Recording<'_>) -> Result<PathBuf, Refusal> {
-        Ok(ExportFiles::<Cluster>::script(self, name, recording, None)?)
+        Ok(ExportFiles::<Cluster>::write_script(self, name, recording, None)?)
     }
 
     fn script_reaching(
@@ -249,11 +264,11 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         recording: Recording<'_>,
         final_state: Fingerprint,
     ) -> Result<PathBuf, Refusal> {
-        ExportFiles::<Cluster>::script(self, name, recording, Some(final_state)).map_err(Refusal::from)
+        ExportFiles::<Cluster>::write_script(self, name, recording, Some(final_state)).map_err(Refusal::from)
     }
 
     fn write(&mut self, name: &str, text: &str) -> Result<PathBuf, Refusal> {
-        Ok(ExportFiles::<Cluster>::text(self, name, text)?)
+        Ok(ExportFiles::<Cluster>::write_text(self, name, text)?)
     }
 
     fn lamport(
@@ -263,12 +278,14 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         time_range: (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, Refusal> {
         let run = unlabelled_replay(recording);
-        Ok(ExportFiles::<Cluster>::diagram(self, name, run, time_range)?)
+        Ok(ExportFiles::<Cluster>::write_diagram(
+            self, name, run, time_range,
+        )?)
     }
 
     fn record(&mut self, name: &str, recording: Recording<'_>, shot: Shot) -> Result<PathBuf, Refusal> {
         let run = unlabelled_replay(recording);
-        Ok(ExportFiles::<Cluster>::animation(self, name, run, shot)?)
+        Ok(ExportFiles::<Cluster>::write_animation(self, name, run, shot)?)
     }
 
     fn export(&mut self, name: &str, input: &PaneInput<'_>, size: Size) -> Result<PathBuf, Refusal> {
@@ -276,6 +293,6 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
-        Ok(ExportFiles::<Cluster>::inform_speaker(self, notes)?)
+        Ok(ExportFiles::<Cluster>::send_speaker_notes(self, notes)?)
     }
 }

@@ -329,7 +329,7 @@ impl<W> From<Opened<W>> for files::OpenedCluster<W> {
         Self {
             title: opened.title,
             notes: opened.notes,
-            ..Self::bare(opened.world)
+            ..Self::from_world(opened.world)
         }
     }
 }

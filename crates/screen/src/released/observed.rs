@@ -16,11 +16,11 @@ use crate::store::observed::ObservedDesk;
 
 impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
     fn list(&self) -> Vec<OpenRow> {
-        SaveFiles::list(self)
+        SaveFiles::list_saves(self)
     }
 
     fn open(&mut self, name: &str) -> Result<Opened<ObservedWorld>, String> {
-        let cluster = SaveFiles::open(self, ClusterSource::Name(name.to_owned()))?;
+        let cluster = SaveFiles::open_cluster(self, ClusterSource::Name(name.to_owned()))?;
         Ok(Opened::from(cluster))
     }
 
@@ -29,7 +29,7 @@ impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
             nodes: node_count,
             seed: None,
         };
-        let cluster = SaveFiles::open(self, source)?;
+        let cluster = SaveFiles::open_cluster(self, source)?;
         Ok(Opened::from(cluster))
     }
 
@@ -39,7 +39,13 @@ impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
         name: &str,
         overwrite: Overwrite,
     ) -> Result<PathBuf, Refusal> {
-        Ok(SaveFiles::save(self, world, Pose::default(), name, overwrite)?)
+        Ok(SaveFiles::write_named_save(
+            self,
+            world,
+            Pose::default(),
+            name,
+            overwrite,
+        )?)
     }
 
     fn save_last(&mut self, world: &mut ObservedWorld) -> Result<PathBuf, String> {
@@ -47,11 +53,11 @@ impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
     }
 
     fn farewell(&self) -> String {
-        SaveFiles::farewell(self)
+        SaveFiles::farewell_message(self)
     }
 
     fn script(&mut self, name: &str, recording: Recording<'_>) -> Result<PathBuf, Refusal> {
-        Ok(ExportFiles::script(self, name, recording, None)?)
+        Ok(ExportFiles::write_script(self, name, recording, None)?)
     }
 
     fn share(&mut self, recording: Recording<'_>) -> Result<String, String> {

@@ -8,14 +8,14 @@ use crate::cluster::session::Playable;
 use crate::store::files::ScreenFiles;
 
 /// Owns the [`ScreenFiles`] implementation that a screen uses.
-pub(crate) struct Owner<W>(FilesStorage<W>);
+pub(crate) struct ScreenFilesOwner<W>(FilesStorage<W>);
 
 enum FilesStorage<W> {
     Boxed(Box<dyn ScreenFiles<W>>),
     Adapter(LibraryAdapter<W>),
 }
 
-impl<W: Playable> Owner<W> {
+impl<W: Playable> ScreenFilesOwner<W> {
     pub(crate) fn new(files: impl ScreenFiles<W> + 'static) -> Self {
         Self(FilesStorage::Boxed(Box::new(files)))
     }

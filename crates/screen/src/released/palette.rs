@@ -49,29 +49,29 @@ impl<'a> From<&Context<'a>> for CommandScope<'a> {
 /// Returns a message for the user that says what is wrong, and what to type instead.
 #[deprecated = "give `Action::Words` to `App::update`"]
 pub fn parse(line: &str, context: &Context<'_>) -> Result<Action, String> {
-    palette::action_in(line, &context.into())
+    palette::parse_action(line, &context.into())
 }
 
 /// Creates a palette whose input line already contains `prefix`.
 #[deprecated = "give `Action::Ask` to `App::update`"]
 pub fn open(prefix: &str, context: &Context<'_>) -> Palette {
-    palette::begun_with(prefix, &context.into())
+    palette::open_with_text(prefix, &context.into())
 }
 
 /// Recomputes the completion candidates for the typed line, and clears the selection.
 #[deprecated = "`App::update` does this after each edit"]
 pub fn refresh(palette: &mut Palette, context: &Context<'_>) {
-    palette::list_candidates(palette, &context.into());
+    palette::refresh_candidates(palette, &context.into());
 }
 
 /// Puts the highlighted candidate, or else the first, into the line, up to its first placeholder.
 #[deprecated = "give `Action::Complete` to `App::update`"]
 pub fn complete(palette: &mut Palette, context: &Context<'_>) {
-    palette::fill_in(palette, &context.into());
+    palette::complete_typed_line(palette, &context.into());
 }
 
 /// Runs the selected candidate, or else the typed line. Never runs a guess.
 #[deprecated = "give `Action::Confirm` to `App::update`"]
 pub fn enter(palette: &mut Palette, context: &Context<'_>) -> Entered {
-    palette::confirm(palette, &context.into())
+    palette::handle_enter(palette, &context.into())
 }

@@ -6,7 +6,10 @@ use std::path::PathBuf;
 
 use ratatui::layout::{Position, Rect};
 
-use crate::draw::{Hit, draw_frame, hit_in, key_in, visible_indices, visible_lines, visible_writes};
+use crate::draw::{
+    Hit, draw_frame, find_clicked_key, hit_test_screen, visible_disk_records, visible_log_indices,
+    visible_story_lines,
+};
 use crate::export::screenshot;
 use crate::input::keymap::{self, KeyHint};
 use crate::state::action::Size;
@@ -24,7 +27,7 @@ pub fn draw(
     bar_hints: &[KeyHint],
     frame: &mut ratatui::Frame<'_>,
 ) {
-    draw_frame(&FrameInput::plain(*input), help_rows, bar_hints, frame);
+    draw_frame(&FrameInput::from_pane_input(*input), help_rows, bar_hints, frame);
 }
 
 /// Returns the name of the key at a position of the key bar. `bar_hints` must be the hints that
@@ -36,31 +39,31 @@ pub fn key_at(
     area: Rect,
     position: Position,
 ) -> Option<String> {
-    key_in(&FrameInput::plain(*input), bar_hints, area, position)
+    find_clicked_key(&FrameInput::from_pane_input(*input), bar_hints, area, position)
 }
 
 /// Returns the element that is drawn at `position`, on a screen that covers `area`.
 #[deprecated = "a scene lacks the slide of a lecture. Give `App::update` the actions of the mouse"]
 pub fn hit(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
-    hit_in(&FrameInput::plain(*input), area, position)
+    hit_test_screen(&FrameInput::from_pane_input(*input), area, position)
 }
 
 /// Returns the newest log indices that are visible without a fold, on a screen of this size.
 #[deprecated = "a scene lacks the slide of a lecture. Give `App::update` the actions of the mouse"]
 pub fn indices_in_view(input: &PaneInput<'_>, area: Rect) -> Option<RangeInclusive<u64>> {
-    visible_indices(&FrameInput::plain(*input), area)
+    visible_log_indices(&FrameInput::from_pane_input(*input), area)
 }
 
 /// Returns the lines of the story that are visible on a screen of this size, by index.
 #[deprecated = "a scene lacks the slide of a lecture. Give `App::update` the actions of the mouse"]
 pub fn lines_in_view(input: &PaneInput<'_>, area: Rect) -> Option<Range<usize>> {
-    visible_lines(&FrameInput::plain(*input), area)
+    visible_story_lines(&FrameInput::from_pane_input(*input), area)
 }
 
 /// Returns the first and the last visible disk record. Records are counted from the start of the disk's log.
 #[deprecated = "a scene lacks the slide of a lecture. Give `App::update` the actions of the mouse"]
 pub fn writes_in_view(input: &PaneInput<'_>, area: Rect) -> Option<(u64, u64)> {
-    visible_writes(&FrameInput::plain(*input), area)
+    visible_disk_records(&FrameInput::from_pane_input(*input), area)
 }
 
 /// Renders the screen as an SVG image, and writes it to the file `name`.
@@ -72,7 +75,7 @@ pub(super) fn export_screenshot<W>(
 ) -> Result<PathBuf, Refusal> {
     let help_rows = keymap::help();
     let bar_hints = keymap::bar(input, size.width);
-    let svg = screenshot::svg(size, input.view.theme, |frame| {
+    let svg = screenshot::render_to_svg(size, input.view.theme, |frame| {
         draw(input, &help_rows, &bar_hints, frame);
     });
 
@@ -82,5 +85,5 @@ pub(super) fn export_screenshot<W>(
         pane_input: *input,
         size,
     };
-    Ok(files.screenshot(name, &screenshot)?)
+    Ok(files.write_screenshot(name, &screenshot)?)
 }

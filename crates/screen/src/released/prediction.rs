@@ -8,7 +8,7 @@ use raft_consensus::types::{LogIndex, NodeId, Term};
 use raft_simulator::__private::explain::{ClusterOutlook, NextCommitStatus, ReplicationStage, VoteProspect};
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
-use crate::describe::prediction::{Count, known};
+use crate::describe::prediction::{Count, count_acknowledged_copies};
 
 /// Why an entry is not committed, from the point of view of one server.
 #[deprecated = "the screen no longer uses it, and it knows nothing about timing or lost messages"]
@@ -108,9 +108,9 @@ pub fn commit(node: &NodeView, cluster: &ClusterView) -> CommitOutlook {
             .node(id)
             .is_some_and(|server| server.commit >= entry_index)
     };
-    let count_acknowledgements = |index| known(node, index, cluster);
+    let count_acknowledgements = |index| count_acknowledged_copies(node, index, cluster);
 
-    match ClusterOutlook::of(cluster).commit(node) {
+    match ClusterOutlook::from_cluster(cluster).next_commit_status(node) {
         NextCommitStatus::Complete => CommitOutlook::AllCommitted,
         NextCommitStatus::Down => CommitOutlook::Down,
         NextCommitStatus::NoLeader => CommitOutlook::NoLeader,
@@ -165,7 +165,7 @@ const fn to_missing_reason(stage: ReplicationStage) -> Missing {
 /// its election timer expired now.
 #[deprecated = "the screen no longer uses it, and it knows nothing about timing or lost messages"]
 pub fn election(candidate: &NodeView, cluster: &ClusterView) -> ElectionOutlook {
-    let forecast = ClusterOutlook::of(cluster).forecast_election(candidate);
+    let forecast = ClusterOutlook::from_cluster(cluster).forecast_election(candidate);
     let term = forecast.term;
     let is_campaigning = matches!(candidate.role, RoleView::Candidate { .. });
 
@@ -200,7 +200,7 @@ mod tests {
     use raft_simulator::playground::Condition;
 
     use super::*;
-    use crate::testing::fixture::{id, ids, minority_leader, stable};
+    use crate::testing::fixture::{id, ids, minority_leader, stable_cluster};
 
     #[test]
     fn minority_leader_waits_for_its_disk_and_for_cut_off_followers() {
@@ -239,7 +239,7 @@ mod tests {
 
     #[test]
     fn check_quorum_prevents_votes_while_the_leader_is_heard() {
-        let mut cluster = stable(5);
+        let mut cluster = stable_cluster(5);
         let outlook = |cluster: &ClusterView| election(cluster.node(id(2)).unwrap(), cluster);
         assert_eq!(outlook(&cluster).granting, ids([1, 2, 3, 4, 5]));
 
@@ -261,7 +261,7 @@ mod tests {
 
     #[test]
     fn running_election_groups_voters_by_their_vote_in_the_candidates_term() {
-        let mut cluster = stable(5);
+        let mut cluster = stable_cluster(5);
         for node in &mut cluster.nodes {
             node.role = RoleView::Follower { leader: None };
         }
@@ -309,7 +309,7 @@ mod tests {
 
     #[test]
     fn every_server_of_a_stable_cluster_reports_all_committed() {
-        let cluster = stable(5);
+        let cluster = stable_cluster(5);
         assert!(
             cluster
                 .nodes

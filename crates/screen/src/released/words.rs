@@ -5,21 +5,21 @@ use raft_consensus::types::{NodeId, VirtualTime};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{ClusterView, Command, MessageView, StoryLine};
 
-use crate::describe::message::{title, whereabouts};
+use crate::describe::message::{describe_delivery_status, format_kind_and_route};
 use crate::state::explanation::{Because, Explainable, explain};
 use crate::state::message_list::MessageList;
-use crate::state::prompt::{missing_server, toggle_link};
+use crate::state::prompt::{format_missing_server_error, toggle_link_command};
 
 /// Describes the kind, the sender and the receiver: `append S3→S1`.
 #[deprecated = "it does not know the names of the servers; `App` does"]
 pub fn label(message: &MessageView) -> String {
-    title(message, ServerNames::usual())
+    format_kind_and_route(message, ServerNames::usual())
 }
 
 /// Describes where a message is: `in 3.2 ms`, `held, 3.2 ms left`, `at S2, frozen`.
 #[deprecated = "it does not know the names of the servers; `App` does"]
 pub fn state(message: &MessageView, now: VirtualTime) -> String {
-    whereabouts(message, now, ServerNames::usual())
+    describe_delivery_status(message, now, ServerNames::usual())
 }
 
 /// Finds the event in the story that explains the current state of `subject`.
@@ -43,19 +43,19 @@ pub fn find(
 /// Returns a message for the user if there is no such link, or if a partition separates the servers.
 #[deprecated = "it does not know the names of the servers; `App` does"]
 pub fn link(cluster: &ClusterView, from: NodeId, to: NodeId, one_way: bool) -> Result<Command, String> {
-    toggle_link(cluster, ServerNames::usual(), from, to, one_way)
+    toggle_link_command(cluster, ServerNames::usual(), from, to, one_way)
 }
 
 /// Returns the message for a server that doesn't exist.
 #[deprecated = "it does not know the names of the servers; `App` does"]
 pub fn no_such_node(cluster: &ClusterView, id: NodeId) -> String {
-    missing_server(cluster, ServerNames::usual(), id)
+    format_missing_server_error(cluster, ServerNames::usual(), id)
 }
 
 impl MessageList {
     /// Describes the filter of the list. Returns an empty text if everything is listed.
     #[deprecated = "it does not know the names of the servers; `App` does"]
     pub fn filter(&self) -> String {
-        self.filter_in_words(ServerNames::usual())
+        self.describe_filters(ServerNames::usual())
     }
 }

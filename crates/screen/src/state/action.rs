@@ -60,7 +60,7 @@ pub enum Action {
     PickLeader,
     /// Selects the current leader, and each later leader when it takes over.
     FollowLeader,
-    /// Closes the overlay. If none is open, undoes the last view change, see `App::back`.
+    /// Closes the overlay. If none is open, undoes the last view change, see `App::handle_escape`.
     Back,
     /// Acts on the selected server.
     OnSelected(Verb),

@@ -47,7 +47,7 @@ pub struct Asked {
 
 impl Asked {
     /// Returns a message if `answer` has the wrong format. It never depends on the right answer.
-    pub(crate) fn remark(&self, answer: &str) -> Option<String> {
+    pub(crate) fn find_format_error(&self, answer: &str) -> Option<String> {
         self.question.check(answer).err()
     }
 
@@ -73,7 +73,7 @@ impl Asked {
 
 impl Assignment {
     /// Builds the task panel: a summary, and a row for each problem, goal and question.
-    pub(crate) fn progress(&self) -> TaskProgress {
+    pub(crate) fn to_task_progress(&self) -> TaskProgress {
         let row_without_detail = |text: &str, is_done: bool| ProgressRow {
             is_done,
             text: text.to_owned(),

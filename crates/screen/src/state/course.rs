@@ -92,7 +92,7 @@ impl Tool {
     ];
 
     /// The tools that the core of the course introduces.
-    pub(crate) const OF_CORE: [Self; 6] = [
+    pub(crate) const CORE_TOOLS: [Self; 6] = [
         Self::Write,
         Self::Crash,
         Self::Restart,
@@ -102,14 +102,14 @@ impl Tool {
     ];
 
     /// Returns the tool that a key activates, e.g. `Crash` for `c`.
-    pub(crate) fn of_key(key: char) -> Option<Self> {
+    pub(crate) fn from_key(key: char) -> Option<Self> {
         Self::ALL
             .into_iter()
             .find(|tool| tool.button().key.starts_with(key))
     }
 
     /// Returns the tool that produces this command, and the server that must be selected for it.
-    pub(crate) fn of(command: &Command) -> Option<(Self, Option<NodeId>)> {
+    pub(crate) fn from_command(command: &Command) -> Option<(Self, Option<NodeId>)> {
         match command {
             Command::Propose { to, .. } | Command::ProposeIn { to, .. } => Some((Self::Write, *to)),
             Command::Read { at: server, .. } => Some((Self::Read, *server)),
@@ -135,8 +135,8 @@ impl Tool {
 
     /// Returns why the tool has no effect on a server, with advice if it works on another one, e.g.
     /// `S1 is running already. Select S3 with its digit, or click it.`
-    pub(crate) fn refusal(self, id: NodeId, cluster: &ClusterView) -> Option<String> {
-        let reason = self.obstacle(id, cluster)?;
+    pub(crate) fn explain_refusal_with_advice(self, id: NodeId, cluster: &ClusterView) -> Option<String> {
+        let reason = self.reason_unusable(id, cluster)?;
         if !self.needs_server() {
             return Some(reason);
         }
@@ -145,7 +145,7 @@ impl Tool {
             .nodes
             .iter()
             .map(|node| node.id)
-            .filter(|server| self.obstacle(*server, cluster).is_none())
+            .filter(|server| self.reason_unusable(*server, cluster).is_none())
             .collect();
         Some(match suitable_servers[..] {
             [] => reason,
@@ -155,7 +155,7 @@ impl Tool {
     }
 
     /// Returns why the tool has no effect on a server, e.g. `S2 is down.`, or `None` if it works.
-    pub(crate) fn obstacle(self, id: NodeId, cluster: &ClusterView) -> Option<String> {
+    pub(crate) fn reason_unusable(self, id: NodeId, cluster: &ClusterView) -> Option<String> {
         let is_up = cluster.node(id).is_some_and(NodeView::is_up);
         let membership = cluster.node(id).map(|node| cluster.place_in(id, node));
         let is_leader = cluster.leaders().iter().any(|leader| leader.id == id);
@@ -186,7 +186,7 @@ impl Tool {
     }
 
     /// Returns the command that applies the tool to a server. A write sets `x` to `value`.
-    pub(crate) fn command(self, id: NodeId, value: u64, cluster: &ClusterView) -> Command {
+    pub(crate) fn to_command(self, id: NodeId, value: u64, cluster: &ClusterView) -> Command {
         match self {
             Self::Write => Command::Propose {
                 to: Some(id),
@@ -308,7 +308,7 @@ pub(crate) struct DrillPanel {
 
 impl Panel {
     /// Returns the text of the paragraph that reports a broken guarantee of Raft, if there is one.
-    pub(crate) fn harm(&self) -> Option<&str> {
+    pub(crate) fn harm_paragraph_text(&self) -> Option<&str> {
         self.paragraphs
             .iter()
             .find(|paragraph| paragraph.kind == ParagraphKind::Harm)
@@ -369,7 +369,7 @@ pub enum ParagraphKind {
 
 impl ParagraphKind {
     /// Returns a paragraph of this kind.
-    pub(crate) fn with(self, text: impl Into<String>) -> Paragraph {
+    pub(crate) fn paragraph(self, text: impl Into<String>) -> Paragraph {
         Paragraph {
             kind: self,
             text: text.into(),

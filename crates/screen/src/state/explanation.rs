@@ -116,7 +116,7 @@ pub(crate) fn explain(
     let find_node = |id| {
         cluster
             .node(id)
-            .ok_or_else(|| super::prompt::missing_server(cluster, names, id))
+            .ok_or_else(|| super::prompt::format_missing_server_error(cluster, names, id))
     };
 
     match subject {
@@ -165,21 +165,21 @@ pub(crate) struct MessageArrivalPreview {
 impl MessageArrivalPreview {
     /// Previews how the receiver would handle a message if it arrived now. Returns `None` unless
     /// `subject` is a message whose outcome Figure 2 alone decides.
-    pub(crate) fn of(subject: Explainable, cluster: &ClusterView) -> Option<Self> {
+    pub(crate) fn for_message(subject: Explainable, cluster: &ClusterView) -> Option<Self> {
         let Explainable::Message(id) = subject else {
             return None;
         };
         let envelope = &message::find(cluster, id)?.envelope;
         Some(Self {
             receiver: envelope.to,
-            steps: DrillCase::steps_on_arrival(envelope, cluster)?,
+            steps: DrillCase::predict_steps_on_arrival(envelope, cluster)?,
             has_disabled_rule: cluster.settings.rules.broken().next().is_some(),
         })
     }
 
     /// Formats a heading, e.g. `Figure 2 at S2, if it arrived now:`, and a numbered line for each
     /// step. Each line comes with true if it is the deciding step.
-    pub(crate) fn lines(&self, names: &ServerNames) -> Vec<(String, bool)> {
+    pub(crate) fn format_lines(&self, names: &ServerNames) -> Vec<(String, bool)> {
         let heading = format!("Figure 2 at {}, if it arrived now:", names.of(self.receiver));
         let mut lines = vec![(heading, false)];
 
@@ -206,7 +206,7 @@ fn explain_message(message: &MessageView, names: &ServerNames, past_lines: &[Sto
     let summary = message::says(&envelope.message);
     let description = format!(
         "{} from {} to {}, sent at {} s: {summary}",
-        message::name(&envelope.message),
+        message::display_name(&envelope.message),
         names.of(envelope.from),
         names.of(envelope.to),
         message.sent

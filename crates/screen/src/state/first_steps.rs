@@ -6,10 +6,10 @@ use raft_play_files::lesson::Step;
 use raft_simulator::playground::{ClusterView, Command, NodeView, TimedCommand};
 
 use super::view::Notes;
-use crate::describe::situation::servers;
+use crate::describe::situation::format_server_count;
 
 /// The purpose of Raft, in a sentence.
-pub(crate) const PURPOSE: &str = "Raft keeps the same data on several servers, even if some fail.";
+pub(crate) const RAFT_PURPOSE: &str = "Raft keeps the same data on several servers, even if some fail.";
 
 /// The most commands of a user who still gets hints.
 const COMMANDS_MAX: usize = 8;
@@ -85,7 +85,7 @@ impl FirstSteps {
     }
 
     /// Records that the user has opened an explanation. That only counts while a hint asks for it.
-    pub(crate) fn note_explanation(&mut self) {
+    pub(crate) fn record_explanation_opened(&mut self) {
         if self.furthest_hint == EXPLANATION_HINT {
             self.has_opened_explanation = true;
         }
@@ -93,7 +93,7 @@ impl FirstSteps {
 
     /// Checks the commands since the last call, and returns true if the user has completed the tour
     /// or has left it. Must be called before [`follow`](Self::follow), which advances the hints.
-    pub(crate) fn is_over(
+    pub(crate) fn detect_end_of_tour(
         &mut self,
         cluster: &ClusterView,
         leader: Option<NodeId>,
@@ -140,7 +140,7 @@ fn has_committed_value(node: &NodeView) -> bool {
 fn build_hints(cluster: &ClusterView, leader_to_restart: Option<NodeId>) -> Vec<Step> {
     let election = format!(
         "{}, no leader. The first to time out asks for votes.",
-        servers(cluster.nodes.len())
+        format_server_count(cluster.nodes.len())
     );
     let write = match cluster.leaders().first() {
         Some(leader) => format!(

@@ -30,7 +30,7 @@ impl PaneInput<'_> {
         // Leaders and candidates send requests. Focus on a receiver, which has only a few links.
         let sends_requests = |id: NodeId| {
             let node = self.snapshot.node(id);
-            node.is_some_and(|node| ServerStatus::of(node, self.snapshot).is_active())
+            node.is_some_and(|node| ServerStatus::from_node(node, self.snapshot).is_leader_or_candidate())
         };
         let is_up = |id: NodeId| self.snapshot.node(id).is_some_and(NodeView::is_up);
         let first_sender = group.iter().find(|id| sends_requests(**id));
@@ -69,12 +69,12 @@ impl PaneInput<'_> {
     /// sends requests, because then no link is in use.
     pub(crate) fn focused_servers(&self) -> Vec<NodeId> {
         let cluster = self.snapshot;
-        let sends_requests = |node| ServerStatus::of(node, cluster).is_active();
+        let sends_requests = |node| ServerStatus::from_node(node, cluster).is_leader_or_candidate();
         if cluster.nodes.len() < CROWDED_GROUP_SIZE || !cluster.nodes.iter().any(sends_requests) {
             return Vec::new();
         }
 
-        self.groups()
+        self.partition_groups()
             .iter()
             .filter_map(|group| self.focused_server(&group.servers))
             .collect()
@@ -90,7 +90,7 @@ impl PaneInput<'_> {
 
         let mut hidden = BTreeSet::new();
         let event_servers = self.current_event_servers();
-        for group in self.groups() {
+        for group in self.partition_groups() {
             let focused_server = self.focused_server(&group.servers);
             for message in &self.snapshot.messages {
                 let sender = message.envelope.from;
@@ -101,7 +101,8 @@ impl PaneInput<'_> {
 
                 let involves = |server: &NodeId| *server == sender || *server == receiver;
                 let is_out_of_focus = focused_server.is_some_and(|server| !involves(&server));
-                let is_related_to_event = event_servers.iter().any(involves) && !self.is_dot(message);
+                let is_related_to_event =
+                    event_servers.iter().any(involves) && !self.is_drawn_as_dot(message);
                 if is_out_of_focus || (is_at_outcome && !is_related_to_event) {
                     hidden.insert(message.id);
                 }
@@ -112,7 +113,7 @@ impl PaneInput<'_> {
 
     /// If a term has several leaders, returns the votes that each got from other servers. Empty
     /// unless time is stopped at an outcome.
-    pub(crate) fn votes_for_rivals(&self) -> Vec<CandidateVote> {
+    pub(crate) fn votes_for_rival_leaders(&self) -> Vec<CandidateVote> {
         if !self.is_stopped_at_outcome() {
             return Vec::new();
         }
@@ -144,12 +145,12 @@ impl PaneInput<'_> {
         match self.view.overlay {
             Some(Overlay::Why(_)) => true,
             Some(Overlay::Messages(_)) => false,
-            _ => self.view.pace == Pace::Paused && self.violation().is_some(),
+            _ => self.view.pace == Pace::Paused && self.visible_violation().is_some(),
         }
     }
 
     fn is_selected_or_held(&self, message: &MessageView) -> bool {
-        self.is_chosen(message) || matches!(message.whereabouts, Whereabouts::Held { .. })
+        self.is_message_selected(message) || matches!(message.whereabouts, Whereabouts::Held { .. })
     }
 
     /// Returns the server of the event at which time is stopped. If the event is a decision between

@@ -12,7 +12,7 @@ use crate::cluster::compare::ComparedBranch;
 use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::session::{Playable, Session};
 use crate::cluster::simulated::LostMessage;
-use crate::describe::faults::{FaultLabel, faults};
+use crate::describe::faults::{FaultLabel, label_active_faults};
 use crate::describe::why::RowExplanation;
 
 /// Everything that one frame shows. If a pane needs more data, add a field here.
@@ -21,27 +21,27 @@ pub(crate) struct FrameInput<'a> {
     /// The cluster, its story and the view. Most panes need nothing else.
     pub(crate) pane_input: PaneInput<'a>,
     /// The servers whose disks have custom settings.
-    pub(crate) disks: &'a DiskOverrides,
+    pub(crate) disk_overrides: &'a DiskOverrides,
     /// The latest changes in a custom state machine, and its mistake if one was found.
-    pub(crate) machine: &'a StateMachineFacts,
+    pub(crate) machine_facts: &'a StateMachineFacts,
     /// The messages that were lost recently.
-    pub(crate) lost: &'a [LostMessage],
+    pub(crate) lost_messages: &'a [LostMessage],
     /// Both branches of the last comparison. `None` if the frame has only a `PaneInput`.
-    pub(crate) compared: Option<&'a [ComparedBranch; 2]>,
+    pub(crate) compared_branches: Option<&'a [ComparedBranch; 2]>,
     /// True if the run comes from a failed test of the Go lab.
-    pub(crate) has_failed: bool,
+    pub(crate) is_failed_lab_test: bool,
     /// The slide of a lecture or a lesson. It takes the place of the notes.
     pub(crate) slide: Option<&'a ShownSlide>,
     /// The search in the help or in the list of saves.
     pub(crate) search: Option<&'a SearchSession>,
     /// The steps of Figure 2, if a message is being explained.
-    pub(crate) arrival: Option<&'a MessageArrivalPreview>,
+    pub(crate) arrival_preview: Option<&'a MessageArrivalPreview>,
     /// The chain of causes, if a row of the Story is being explained.
     pub(crate) explanation: Option<&'a RowExplanation>,
     /// True if the user's work is unsaved, because saving fails.
     pub(crate) is_unsaved: bool,
     /// True if the prompt for a save shows the earlier name, which typing replaces.
-    pub(crate) offers_name: bool,
+    pub(crate) offers_previous_name: bool,
 }
 
 impl<'a> FrameInput<'a> {
@@ -52,7 +52,7 @@ impl<'a> FrameInput<'a> {
 
     /// Builds the frame for the session's current moment. The caller adds the state of its activity
     /// and its dialogs.
-    pub(crate) fn of<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
+    pub(crate) fn from_session<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
         let clients = if view.tab == Tab::Clients {
             Some(session.clients())
         } else {
@@ -68,60 +68,60 @@ impl<'a> FrameInput<'a> {
         };
 
         Self {
-            disks: session.own_disks(),
-            machine: session.machine_facts(),
-            lost: session.lost(),
-            compared: Some(session.compared()),
-            has_failed: session.has_failed,
-            ..Self::plain(input)
+            disk_overrides: session.disk_overrides(),
+            machine_facts: session.machine_facts(),
+            lost_messages: session.lost(),
+            compared_branches: Some(session.compared_branches()),
+            is_failed_lab_test: session.has_failed,
+            ..Self::from_pane_input(input)
         }
     }
 
     /// Builds the frame for the moment that the user sees. That is the moment of an explained step
     /// if the session previews one, or else the current moment.
-    pub(crate) fn shown<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
-        let mut frame = Self::of(session, view);
+    pub(crate) fn from_session_with_preview<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
+        let mut frame = Self::from_session(session, view);
         if let Some(moment_preview) = session.moment_preview() {
             frame.pane_input.snapshot = &moment_preview.cluster;
             frame.pane_input.journey = &moment_preview.journey;
-            frame.lost = &moment_preview.lost;
-            frame.disks = &moment_preview.disks;
-            frame.machine = &moment_preview.machine;
+            frame.lost_messages = &moment_preview.lost;
+            frame.disk_overrides = &moment_preview.disks;
+            frame.machine_facts = &moment_preview.machine;
         }
         frame
     }
 
     /// Returns a frame that has only a `PaneInput`.
-    pub(crate) fn plain(input: PaneInput<'a>) -> Self {
+    pub(crate) fn from_pane_input(input: PaneInput<'a>) -> Self {
         static NO_DISK_OVERRIDES: DiskOverrides = DiskOverrides::new();
-        static NO_FACTS: StateMachineFacts = StateMachineFacts::none();
+        static NO_FACTS: StateMachineFacts = StateMachineFacts::empty();
 
         Self {
             pane_input: input,
-            disks: &NO_DISK_OVERRIDES,
-            machine: &NO_FACTS,
-            lost: &[],
-            compared: None,
-            has_failed: false,
+            disk_overrides: &NO_DISK_OVERRIDES,
+            machine_facts: &NO_FACTS,
+            lost_messages: &[],
+            compared_branches: None,
+            is_failed_lab_test: false,
             slide: None,
             search: None,
-            arrival: None,
+            arrival_preview: None,
             explanation: None,
             is_unsaved: false,
-            offers_name: false,
+            offers_previous_name: false,
         }
     }
 
     /// Returns the two states whose difference shows a mistake of the state machine. Returns `None`
     /// unless the violation's banner is visible.
-    pub(crate) fn sides(&self) -> Option<&'a [StateComparisonSide; 2]> {
-        let states = self.machine.sides()?;
-        let is_banner_visible = self.pane_input.violation().is_some();
+    pub(crate) fn diverging_machine_states(&self) -> Option<&'a [StateComparisonSide; 2]> {
+        let states = self.machine_facts.mismatched_states()?;
+        let is_banner_visible = self.pane_input.visible_violation().is_some();
         if is_banner_visible { Some(states) } else { None }
     }
 
     /// Returns a label for each active fault of a link, a disk or a clock.
-    pub(crate) fn faults(&self) -> Vec<FaultLabel> {
-        faults(self.pane_input.snapshot, self.disks)
+    pub(crate) fn active_fault_labels(&self) -> Vec<FaultLabel> {
+        label_active_faults(self.pane_input.snapshot, self.disk_overrides)
     }
 }

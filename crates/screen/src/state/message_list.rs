@@ -156,7 +156,7 @@ impl MessageList {
     }
 
     /// Describes the active filters, e.g. `only S2, no heartbeats`. Empty if everything is listed.
-    pub(crate) fn filter_in_words(&self, names: &ServerNames) -> String {
+    pub(crate) fn describe_filters(&self, names: &ServerNames) -> String {
         let mut parts = Vec::new();
         if let Some(server) = self.server_filter {
             parts.push(format!("only {}", names.of(server)));

@@ -1,7 +1,7 @@
 //! Finds the event at which time is stopped, and the headline and marks that describe it.
 
 use raft_simulator::__private::explain::EventReason;
-use raft_simulator::__private::story::{StyledSentence, of_event, plain};
+use raft_simulator::__private::story::{StyledSentence, line_sentence_variants, plain_part};
 
 use super::view::{Overlay, Pace, PaneInput};
 use crate::cluster::session::Banner;
@@ -37,7 +37,7 @@ impl PaneInput<'_> {
     }
 
     /// Returns the Story row that `Enter` explains, or `None` if `Enter` explains a single event.
-    pub(crate) fn subject(&self) -> Option<usize> {
+    pub(crate) fn row_to_explain(&self) -> Option<usize> {
         let story = self.story;
         if story.filter().is_some() {
             return None;
@@ -48,7 +48,7 @@ impl PaneInput<'_> {
 
         let past_line_count = self.past_line_count();
         if self.view.violation.is_some()
-            && let Some(row) = subject::violation(story, past_line_count)
+            && let Some(row) = subject::find_last_violation_row(story, past_line_count)
         {
             return Some(row);
         }
@@ -57,7 +57,7 @@ impl PaneInput<'_> {
         if is_at_event {
             return None;
         }
-        subject::latest(story, past_line_count)
+        subject::choose_default_row_to_explain(story, past_line_count)
     }
 
     /// Returns the index of the Story line at which time is stopped, if the picture may show it.
@@ -77,7 +77,7 @@ impl PaneInput<'_> {
 
         // The user has not asked for this event. So it replaces the usual headline only if it is a
         // decision at this very moment, and it never replaces a note.
-        let is_decision = self.story.meaning(line).decision.is_some();
+        let is_decision = self.story.line_facts(line).decision.is_some();
         let is_happening_now = self.story[line].at == self.snapshot.now;
         if is_decision && is_happening_now && !self.shows_notes() {
             Some(line)
@@ -87,7 +87,7 @@ impl PaneInput<'_> {
     }
 
     /// Returns the violation that has stopped time, unless the picture shows a step before it.
-    pub(crate) fn violation(&self) -> Option<&Banner> {
+    pub(crate) fn visible_violation(&self) -> Option<&Banner> {
         let banner = self.view.violation.as_ref()?;
 
         // An explanation can show an earlier moment, at which nothing was violated yet.
@@ -114,34 +114,34 @@ impl PaneInput<'_> {
             return None;
         }
 
-        DecisionAnnotations::at(line, self.snapshot, self.story)
+        DecisionAnnotations::from_story_line(line, self.snapshot, self.story)
     }
 
     /// Returns the headline in several lengths, longest first, and at least one. It describes the
     /// decision or event at which time is stopped, or else the cluster's situation.
-    pub(crate) fn headlines(&self) -> Vec<StyledSentence> {
+    pub(crate) fn headline_forms(&self) -> Vec<StyledSentence> {
         if let Some(decision) = self.decision_annotations()
             && !decision.sentences.is_empty()
         {
             return decision
                 .sentences
                 .into_iter()
-                .map(|text| vec![plain(text)])
+                .map(|text| vec![plain_part(text)])
                 .collect();
         }
 
         let Some(line) = self.current_event_line() else {
-            return vec![self.situation()];
+            return vec![self.describe_situation()];
         };
 
-        let facts = self.story.meaning(line);
-        let mut forms = of_event(&self.story[line], facts);
+        let facts = self.story.line_facts(line);
+        let mut forms = line_sentence_variants(&self.story[line], facts);
         if let Some(EventReason::Violation(violation)) = facts.cause.reason.as_deref() {
             // If the longest form does not fit, name the violated property.
-            forms.insert(1, vec![plain(format!("Violated: {}", violation.title))]);
+            forms.insert(1, vec![plain_part(format!("Violated: {}", violation.title))]);
         }
         for form in &mut forms {
-            form.push(plain("."));
+            form.push(plain_part("."));
         }
         forms
     }

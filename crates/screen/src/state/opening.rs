@@ -8,7 +8,7 @@ use raft_play_files::quiz::Plan;
 use raft_play_files::save::SavedRun;
 
 /// The prefix of an included task's name in the list of saves.
-pub(crate) const TASK: &str = "task ";
+pub(crate) const TASK_NAME_PREFIX: &str = "task ";
 
 /// Something that replaces the cluster on the screen.
 #[derive(Clone, Debug)]
@@ -46,22 +46,22 @@ pub(crate) type UrlFragmentParams = Vec<(&'static str, String)>;
 
 impl Opening {
     /// Returns a quiz with its usual number of questions.
-    pub(crate) fn quiz(plan: Plan) -> Self {
+    pub(crate) fn quiz_with_default_length(plan: Plan) -> Self {
         Self::Quiz(Some(plan), raft_play_files::__private::usual_count(plan))
     }
 
     /// Returns the missing rule, if this opens the story of what goes wrong without a rule.
-    pub(crate) fn rule(&self) -> Option<AnyRule> {
+    pub(crate) fn disabled_rule(&self) -> Option<AnyRule> {
         match self {
             Self::Without(rule) => Some(AnyRule::Whole(*rule)),
-            Self::Story(name) => raft_play_files::__private::language::any_rule_named(name).ok(),
+            Self::Story(name) => raft_play_files::__private::language::parse_rule_or_part(name).ok(),
             _ => None,
         }
     }
 
     /// Returns the URL parameters that open the same thing again, e.g. `[("nodes", "3")]`. Empty if
     /// no URL can open it.
-    pub(crate) fn address(&self) -> UrlFragmentParams {
+    pub(crate) fn to_url_params(&self) -> UrlFragmentParams {
         let mut params = Vec::new();
         match self {
             Self::New(node_count, seed) => {
@@ -72,7 +72,7 @@ impl Opening {
                     params.push(("seed", seed.to_string()));
                 }
             }
-            Self::Name(name) => match name.strip_prefix(TASK) {
+            Self::Name(name) => match name.strip_prefix(TASK_NAME_PREFIX) {
                 Some(task_name) => params.push(("task", task_name.to_owned())),
                 None => params.push(("scene", name.clone())),
             },
@@ -103,7 +103,7 @@ impl Opening {
 
     /// Returns the command that resumes the course, a story or a quiz, e.g. `raft-play learn`.
     /// Returns `None` for a cluster, which resumes from its save.
-    pub(crate) fn command_line(&self) -> Option<String> {
+    pub(crate) fn command_line_to_resume(&self) -> Option<String> {
         match self {
             Self::Course(_) => Some("raft-play learn".to_owned()),
             Self::Story(rule_name) => Some(format!("raft-play without {rule_name}")),

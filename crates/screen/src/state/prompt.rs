@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::list_of;
+use raft_simulator::__private::explain::format_server_list;
 use raft_simulator::playground::{ClusterView, Command};
 use tui_input::Input;
 
@@ -77,7 +77,7 @@ pub fn partition(draft: &PartitionDraft) -> Result<Command, String> {
 ///
 /// Returns a message for the user if there is no such link, or if a partition separates the
 /// servers.
-pub(crate) fn toggle_link(
+pub(crate) fn toggle_link_command(
     cluster: &ClusterView,
     names: &ServerNames,
     from: NodeId,
@@ -85,7 +85,7 @@ pub(crate) fn toggle_link(
     one_way: bool,
 ) -> Result<Command, String> {
     if cluster.node(to).is_none() {
-        return Err(missing_server(cluster, names, to));
+        return Err(format_missing_server_error(cluster, names, to));
     }
     if from == to {
         return Err(format!("{} has no link to itself", names.of(from)));
@@ -122,11 +122,11 @@ fn are_partitioned(cluster: &ClusterView, from: NodeId, to: NodeId) -> bool {
 
 /// Returns the error for a server that doesn't exist, e.g.
 /// `There is no S7. The servers are S1 to S5`.
-pub(crate) fn missing_server(cluster: &ClusterView, names: &ServerNames, id: NodeId) -> String {
+pub(crate) fn format_missing_server_error(cluster: &ClusterView, names: &ServerNames, id: NodeId) -> String {
     // Custom names don't form a range, so they are listed. The missing server is given by its
     // number, because its default name could be the custom name of another server.
     if !names.is_empty() {
-        let servers = list_of(names, cluster.nodes.iter().map(|node| &node.id));
+        let servers = format_server_list(names, cluster.nodes.iter().map(|node| &node.id));
         return format!("There is no server {}. The servers are {servers}", id.number());
     }
 
@@ -158,7 +158,7 @@ pub fn filter(dialog: &mut OpenDialog, all_saves: &[OpenRow]) {
 
 /// True if each word of the lowercase `query` occurs in the save's name, title or description.
 fn matches_query(save: &OpenRow, query: &str) -> bool {
-    let description = match save.about() {
+    let description = match save.included_scene_description() {
         Some(about) => format!("{} {}", about.topic, about.shows),
         None => String::new(),
     };
@@ -255,7 +255,7 @@ pub fn choose(selected_row: &mut usize, row_count: usize, direction: Step) {
 /// Inserts pasted text at the cursor, with `↵` between its lines. Inserts nothing if the result
 /// would be too long.
 pub fn paste(input: &mut Input, text: &str) {
-    if !has_room(input, text) {
+    if !has_room_for_paste(input, text) {
         return;
     }
 
@@ -276,7 +276,7 @@ fn to_single_line(text: &str) -> String {
     for character in text.chars() {
         match character {
             // The last three are the vertical tab, and Unicode's line and paragraph separators.
-            '\r' | '\n' | '\u{b}' | '\u{2028}' | '\u{2029}' => line.push(LINE_END),
+            '\r' | '\n' | '\u{b}' | '\u{2028}' | '\u{2029}' => line.push(LINE_BREAK_MARK),
             '\t' => line.push(' '),
             _ if character.is_control() => {}
             _ => line.push(character),
@@ -286,16 +286,17 @@ fn to_single_line(text: &str) -> String {
 }
 
 /// True if `input` and `text` together have at most [`PASTE_LIMIT`] characters.
-pub(crate) fn has_room(input: &Input, text: &str) -> bool {
+pub(crate) fn has_room_for_paste(input: &Input, text: &str) -> bool {
     let mut characters = input.value().chars().chain(text.chars());
     let first_excess_character = characters.nth(PASTE_LIMIT);
     first_excess_character.is_none()
 }
 
 /// Marks a line break in pasted text, because a prompt has only one line.
-pub(crate) const LINE_END: char = '↵';
+pub(crate) const LINE_BREAK_MARK: char = '↵';
 /// The error for pasted text with line breaks, if the prompt or the command takes only one line.
-pub(crate) const SEVERAL_LINES: &str = "This takes one line, but the pasted text has several. Delete each ↵.";
+pub(crate) const SEVERAL_LINES_ERROR: &str =
+    "This takes one line, but the pasted text has several. Delete each ↵.";
 
 /// The maximum length of a line after a paste, in characters. It is enough for the longest typed logs.
 pub(crate) const PASTE_LIMIT: usize = 25_000;

@@ -12,7 +12,7 @@ pub(crate) struct SearchSession {
     /// Says which words were corrected, and which are unknown.
     pub(crate) notice: Option<String>,
     /// The selected result, by index.
-    pub(crate) chosen: usize,
+    pub(crate) selected_index: usize,
     /// True if the search was started from the list of keys, so that `Esc` returns there.
     pub(crate) returns_to_keys: bool,
 }

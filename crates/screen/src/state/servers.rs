@@ -53,13 +53,13 @@ pub(crate) const ONLY_KEY_VALUE: &str =
     "Only raft-play itself has this, because it needs the key-value store";
 
 /// The palette commands that are not available with a custom state machine.
-pub(crate) const KEY_VALUE_WORDS: [&str; 12] = [
+pub(crate) const KEY_VALUE_COMMANDS: [&str; 12] = [
     "answer", "drill", "grade", "hand-in", "learn", "lecture", "logs", "possible", "quiz", "share",
     "student", "without",
 ];
 
 /// True if the action needs the key-value store, and is not available with a custom state machine.
-pub(crate) fn needs_key_value(action: &Action) -> bool {
+pub(crate) fn needs_key_value_store(action: &Action) -> bool {
     matches!(action, Action::Grade | Action::Share(_) | Action::Learn(_))
 }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use raft_consensus::__private::is_plain_figure_2;
 use raft_consensus::types::{Entries, LogIndex, LogPosition, Message, NodeId, Payload, VirtualTime};
 use raft_simulator::__private::detail_with_names;
-use raft_simulator::__private::explain::{ClusterOutlook, StoryEvent, UnsafeStep, list_of};
+use raft_simulator::__private::explain::{ClusterOutlook, StoryEvent, UnsafeStep, format_server_list};
 use raft_simulator::__private::story::{RequestStatus, RowContent, StyledSentence, TrackedRequest};
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
@@ -22,7 +22,9 @@ use crate::cluster::speed::is_routine;
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::describe::card_texts::ServerCardTexts;
 use crate::describe::election::{self, ElectionContention};
-use crate::describe::groups::{CutLink, PartitionGroup, cut_links, groups};
+use crate::describe::groups::{
+    CutLink, PartitionGroup, build_partition_groups, find_cut_links_within_groups,
+};
 use crate::describe::verdict::HiddenFactRemark;
 use crate::describe::why::subject;
 use crate::describe::{content, message, request, server, situation};
@@ -35,7 +37,7 @@ impl<'a> PaneInput<'a> {
 
     /// Returns the groups of the current partition, or of the partition that the user is drafting.
     /// Their voter counts are removed if the course or a question must not show them.
-    pub(crate) fn groups(&self) -> Vec<PartitionGroup> {
+    pub(crate) fn partition_groups(&self) -> Vec<PartitionGroup> {
         let partition = match self.view.draft() {
             Some(draft) => &draft.groups,
             None => &self.snapshot.partition,
@@ -48,15 +50,21 @@ impl<'a> PaneInput<'a> {
             }
             None => !self.view.notes.ask(),
         };
-        let groups = groups(self.snapshot, partition, shows_majority);
+        let groups = build_partition_groups(self.snapshot, partition, shows_majority);
 
         // A question can be about which servers vote, unless all of them do.
         let counts_reveal_answer = !shows_majority && !all_servers_vote;
         if !self.is_word_introduced("majority") || counts_reveal_answer {
-            return groups.into_iter().map(PartitionGroup::uncounted).collect();
+            return groups
+                .into_iter()
+                .map(PartitionGroup::without_voter_count)
+                .collect();
         }
-        if self.is_level() {
-            return groups.into_iter().map(PartitionGroup::plain).collect();
+        if self.is_course_level() {
+            return groups
+                .into_iter()
+                .map(PartitionGroup::without_misleading_count)
+                .collect();
         }
         groups
     }
@@ -76,29 +84,29 @@ impl<'a> PaneInput<'a> {
     /// True if the course has introduced `word`. Always true outside the course.
     fn is_word_introduced(&self, word: &str) -> bool {
         self.view
-            .vocabulary()
+            .course_vocabulary()
             .is_none_or(|vocabulary| vocabulary.has(word))
     }
 
     /// True unless the course has yet to introduce logs.
-    pub(crate) fn has_logs(&self) -> bool {
+    pub(crate) fn shows_logs(&self) -> bool {
         self.is_word_introduced("log")
     }
 
     /// True unless the course has yet to introduce the client.
-    pub(crate) fn has_client(&self) -> bool {
+    pub(crate) fn shows_client(&self) -> bool {
         self.is_word_introduced("client")
     }
 
     /// Returns the links that are cut within a group.
     pub(crate) fn cut_links(&self) -> Vec<CutLink> {
-        cut_links(self.snapshot)
+        find_cut_links_within_groups(self.snapshot)
     }
 
     /// Returns the commit index of a server. Returns `None` if the server is down, or if its commit
     /// index is unknown or must be hidden.
-    pub(crate) fn commit(&self, node: &NodeView) -> Option<LogIndex> {
-        let shows_commits = match self.view.vocabulary() {
+    pub(crate) fn visible_commit_index(&self, node: &NodeView) -> Option<LogIndex> {
+        let shows_commits = match self.view.course_vocabulary() {
             Some(vocabulary) => vocabulary.has("committed"),
             None => !self.view.notes.hide_answer(),
         };
@@ -110,41 +118,41 @@ impl<'a> PaneInput<'a> {
 
     /// True if logs are drawn as on a blackboard, where an entry without a command shows only its
     /// term. That applies to typed logs and to plain Figure 2.
-    pub(crate) fn is_board(&self) -> bool {
+    pub(crate) fn uses_blackboard_notation(&self) -> bool {
         self.story.labels().is_some()
             || self.is_about_logs()
             || is_plain_figure_2(self.snapshot.settings.rules)
     }
 
     /// Returns the last index of the initial logs if an author has typed them, or else 0.
-    pub(crate) fn typed(&self) -> u64 {
+    pub(crate) fn last_typed_log_index(&self) -> u64 {
         // The course draws the logs in its own way.
         if self.view.course.is_some() {
             return 0;
         }
-        self.story.start.map_or(0, |start| start.typed)
+        self.story.initial_facts.map_or(0, |start| start.last_typed_index)
     }
 
     /// True if the run began with typed logs, which makes them the subject of the picture. That
     /// never changes during a run.
     pub(crate) fn is_about_logs(&self) -> bool {
-        self.typed() > 0
+        self.last_typed_log_index() > 0
     }
 
     /// True until time first runs or the user first acts. Going back in time does not make it true
     /// again, because the Story keeps its future.
-    pub(crate) fn is_untouched(&self) -> bool {
+    pub(crate) fn is_run_untouched(&self) -> bool {
         let is_at_start = self
             .story
-            .start
-            .is_some_and(|start| start.at == self.snapshot.now);
+            .initial_facts
+            .is_some_and(|start| start.opened_at == self.snapshot.now);
         let has_history = !self.story.is_empty() || self.journey.past.is_some();
         is_at_start && self.view.pace == Pace::Paused && !has_history
     }
 
     /// Returns how many entries at the start of the logs are not drawn. Typed logs can begin at a
     /// later index, and the entries before their first column are left out.
-    pub(crate) fn unwritten(&self) -> u64 {
+    pub(crate) fn hidden_leading_entry_count(&self) -> u64 {
         let mut hidden_count = self.story.labels().map_or(0, |labels| labels.unwritten);
         if hidden_count == 0 {
             return 0;
@@ -153,7 +161,7 @@ impl<'a> PaneInput<'a> {
         // An entry is drawn if a decision or the user's cursor points at it.
         let decision = self.decision_annotations().unwrap_or_default();
         let cursor_index = self.view.finger().flatten();
-        for index in decision.indices().chain(cursor_index) {
+        for index in decision.annotated_indices().chain(cursor_index) {
             hidden_count = hidden_count.min(index.number().saturating_sub(1));
         }
 
@@ -165,7 +173,7 @@ impl<'a> PaneInput<'a> {
     }
 
     /// Returns the server that the user has selected. Following the leader does not count.
-    pub(crate) fn inspected(&self) -> Option<&'a NodeView> {
+    pub(crate) fn explicitly_selected_server(&self) -> Option<&'a NodeView> {
         match self.view.selection {
             Selection::Node(id) => self.snapshot.node(id),
             Selection::Leader => None,
@@ -175,15 +183,15 @@ impl<'a> PaneInput<'a> {
     /// Returns the detail line of a server's card in several lengths, longest first. It shows the
     /// first of these that applies: a rival leader's voters, the server's activity, its vote, or
     /// its values.
-    pub(crate) fn details(&self, node: &NodeView) -> Vec<String> {
-        if let Some(forms) = self.electors(node) {
+    pub(crate) fn card_detail_forms(&self, node: &NodeView) -> Vec<String> {
+        if let Some(forms) = self.describe_voters_of_rival_leader(node) {
             return forms;
         }
 
-        let activity = server::activity(node, self.snapshot, self.story.names());
+        let activity = server::describe_activity(node, self.snapshot, self.story.names());
         let is_down = node.condition == Condition::Down;
         let is_idle = activity.is_empty() || (is_down && node.failure.is_none());
-        if is_idle && let Some(candidate) = self.shown_vote(node) {
+        if is_idle && let Some(candidate) = self.vote_shown_on_card(node) {
             return self.describe_vote(candidate);
         }
         if !activity.is_empty() {
@@ -191,10 +199,10 @@ impl<'a> PaneInput<'a> {
         }
 
         if self.story.machine_vtable().is_custom_machine() && !is_down {
-            return content::state_or_progress(node);
+            return content::format_custom_state_for_card(node);
         }
         if self.view.shows_values() {
-            return vec![content::values(node)];
+            return vec![content::format_applied_values(node)];
         }
         Vec::new()
     }
@@ -218,95 +226,100 @@ impl<'a> PaneInput<'a> {
     }
 
     /// Returns the candidate that a server has voted for, if the server's card shows that vote.
-    pub(crate) fn shown_vote(&self, node: &NodeView) -> Option<NodeId> {
+    pub(crate) fn vote_shown_on_card(&self, node: &NodeView) -> Option<NodeId> {
         // Once a follower knows its leader, its values are more useful than its vote.
         let knows_leader = matches!(node.role, RoleView::Follower { leader: Some(_) });
         if knows_leader && !node.contents.is_empty() {
             return None;
         }
-        server::deciding_vote(node, self.snapshot)
+        server::find_vote_in_open_election(node, self.snapshot)
     }
 
     /// True if the picture may say what no server knows, such as "x=8 will be lost". It must not
     /// while a question about this cluster is open or still to come, because that could answer it.
-    pub(crate) fn shows_verdicts(&self) -> bool {
+    pub(crate) fn may_reveal_hidden_facts(&self) -> bool {
         let notes = &self.view.notes;
         let has_question_in_later_part = self.story.is_asked_in_later_part && !notes.hidden;
         self.view.course.is_none() && !notes.has_question_left() && !has_question_in_later_part
     }
 
     /// Returns a remark about a server's leadership or membership that the server does not know.
-    pub(crate) fn verdict_on_role(&self, node: &NodeView) -> Option<HiddenFactRemark> {
-        if !self.shows_verdicts() {
+    pub(crate) fn hidden_fact_about_role(&self, node: &NodeView) -> Option<HiddenFactRemark> {
+        if !self.may_reveal_hidden_facts() {
             return None;
         }
 
         let name = || self.story.names().of(node.id);
-        let membership_remark = HiddenFactRemark::of_member(node, self.snapshot, name());
-        let leadership_remark = HiddenFactRemark::of_leader(node, self.snapshot, name());
+        let membership_remark =
+            HiddenFactRemark::for_unnoticed_membership_change(node, self.snapshot, name());
+        let leadership_remark = HiddenFactRemark::for_stale_leader(node, self.snapshot, name());
         leadership_remark.or(membership_remark)
     }
 
     /// Returns remarks about all that a server does not know about itself, most important first.
-    pub(crate) fn verdicts(&self, node: &NodeView) -> Vec<HiddenFactRemark> {
+    pub(crate) fn hidden_facts_about_server(&self, node: &NodeView) -> Vec<HiddenFactRemark> {
         if self.view.course.is_some() {
             return Vec::new();
         }
 
         let name = || self.story.names().of(node.id);
         let remarks = [
-            self.verdict_on_role(node),
-            HiddenFactRemark::of_clock(node, name()),
-            HiddenFactRemark::of_backlog(node, name()),
+            self.hidden_fact_about_role(node),
+            HiddenFactRemark::for_clock_drift(node, name()),
+            HiddenFactRemark::for_frozen_backlog(node, name()),
         ];
         remarks.into_iter().flatten().collect()
     }
 
     /// Returns a remark about a request that its client does not know: that the answer is wrong, or
     /// what has become of a write.
-    pub(crate) fn verdict_on_request(&self, request: &ClientBar) -> Option<HiddenFactRemark> {
-        if let Some(mistake) = self.mistake(request) {
-            return Some(HiddenFactRemark::of_answer(request, mistake));
+    pub(crate) fn hidden_fact_about_request(&self, request: &ClientBar) -> Option<HiddenFactRemark> {
+        if let Some(mistake) = self.wrong_answer_reason(request) {
+            return Some(HiddenFactRemark::for_wrong_answer(request, mistake));
         }
 
-        let status = self.status_of(request)?;
-        HiddenFactRemark::of_write(request, status)
+        let status = self.visible_write_status(request)?;
+        HiddenFactRemark::for_unreported_write_status(request, status)
     }
 
     /// Returns the texts on a server's card. In the course, they use only the introduced words.
-    pub(crate) fn face(&self, node: &NodeView) -> ServerCardTexts {
-        match self.view.vocabulary() {
+    pub(crate) fn server_card_texts(&self, node: &NodeView) -> ServerCardTexts {
+        match self.view.course_vocabulary() {
             Some(vocabulary) => {
-                let activity = self.activity(node, vocabulary);
-                ServerCardTexts::for_learner(node, self.snapshot, vocabulary, activity)
+                let activity = self.describe_activity_for_learner(node, vocabulary);
+                ServerCardTexts::for_course(node, self.snapshot, vocabulary, activity)
             }
-            None => ServerCardTexts::of(node, self.snapshot, self.details(node)),
+            None => ServerCardTexts::new(node, self.snapshot, self.card_detail_forms(node)),
         }
     }
 
     /// Describes what a server is doing, in the vocabulary of the course. If the server is one of
     /// two leaders of a term, names its voters instead.
-    pub(crate) fn activity(&self, node: &NodeView, vocabulary: &IntroducedVocabulary) -> String {
-        if let Some(forms) = self.electors(node)
+    pub(crate) fn describe_activity_for_learner(
+        &self,
+        node: &NodeView,
+        vocabulary: &IntroducedVocabulary,
+    ) -> String {
+        if let Some(forms) = self.describe_voters_of_rival_leader(node)
             && let Some(longest_form) = forms.into_iter().next()
         {
             return longest_form;
         }
-        vocabulary.activity(node, self.snapshot)
+        vocabulary.describe_activity(node, self.snapshot)
     }
 
     /// If a term has two leaders, names the other servers that elected this one, in several
     /// lengths, e.g. `elected by S2`, `by S2` and `✓S2`.
     ///
     /// The servers' current votes would mislead, because a voter remembers only its last vote.
-    pub(crate) fn electors(&self, node: &NodeView) -> Option<Vec<String>> {
+    pub(crate) fn describe_voters_of_rival_leader(&self, node: &NodeView) -> Option<Vec<String>> {
         let voters = self.voters_of_rival_leader(node)?;
         let other_voters: Vec<&NodeId> = voters.iter().filter(|voter| **voter != node.id).collect();
         if other_voters.is_empty() {
             return None;
         }
 
-        let names = list_of(self.story.names(), other_voters.iter().copied());
+        let names = format_server_list(self.story.names(), other_voters.iter().copied());
         Some(vec![
             format!("elected by {names}"),
             format!("by {names}"),
@@ -333,9 +346,9 @@ impl<'a> PaneInput<'a> {
         }
 
         // The Story line that announces the win has the votes.
-        let (_, win_line) = subject::wins_before(self.story, self.past_line_count())
+        let (_, win_line) = subject::election_wins_before(self.story, self.past_line_count())
             .find(|(winner, _)| winner.id == node.id && winner.term == node.term)?;
-        match &self.story.meaning(win_line).event {
+        match &self.story.line_facts(win_line).event {
             StoryEvent::Won { votes, .. } => Some(votes),
             _ => None,
         }
@@ -348,11 +361,11 @@ impl<'a> PaneInput<'a> {
 
     /// Returns the latest client requests that the Story tracks, as of the shown moment.
     fn tracked_requests(&self) -> impl Iterator<Item = &'a TrackedRequest> + use<'a> {
-        self.story.history().requests(self.past_line_count())
+        self.story.history().recent_requests(self.past_line_count())
     }
 
     /// Finds the Story's record of a client's write, by its last attempt. `None` for a read.
-    pub(crate) fn write_of(&self, request: &ClientBar) -> Option<&'a TrackedRequest> {
+    pub(crate) fn find_tracked_write(&self, request: &ClientBar) -> Option<&'a TrackedRequest> {
         let is_read = request.way.is_some();
         if is_read {
             return None;
@@ -365,45 +378,45 @@ impl<'a> PaneInput<'a> {
 
     /// Returns what has become of a client's write. Returns `None` in the course and before a
     /// question, where only the server's answer may reveal that.
-    pub(crate) fn status_of(&self, request: &ClientBar) -> Option<RequestStatus> {
-        if !self.shows_verdicts() {
+    pub(crate) fn visible_write_status(&self, request: &ClientBar) -> Option<RequestStatus> {
+        if !self.may_reveal_hidden_facts() {
             return None;
         }
-        self.write_of(request).map(TrackedRequest::status)
+        self.find_tracked_write(request).map(TrackedRequest::status)
     }
 
     /// Returns what has become of the write whose entry is at `position`. While verdicts are
     /// hidden, a write that is bound to be lost is reported as waiting.
-    pub(crate) fn status_of_entry(&self, position: LogPosition) -> Option<RequestStatus> {
+    pub(crate) fn visible_write_status_of_entry(&self, position: LogPosition) -> Option<RequestStatus> {
         let write = self.tracked_requests().find(|request| {
             let entry = request.entry.as_ref();
             entry.is_some_and(|entry| entry.position == position)
         })?;
 
         match write.status() {
-            RequestStatus::Doomed if !self.shows_verdicts() => Some(RequestStatus::Waits),
+            RequestStatus::Doomed if !self.may_reveal_hidden_facts() => Some(RequestStatus::Pending),
             status => Some(status),
         }
     }
 
     /// Describes the state of the whole cluster in one sentence, for the headline.
-    pub(crate) fn situation(&self) -> StyledSentence {
-        let entry_status = |position| self.status_of_entry(position);
-        situation::situation(self.snapshot, self.story, self.past_line_count(), &entry_status)
+    pub(crate) fn describe_situation(&self) -> StyledSentence {
+        let entry_status = |position| self.visible_write_status_of_entry(position);
+        situation::describe_situation(self.snapshot, self.story, self.past_line_count(), &entry_status)
     }
 
     /// Explains why no leader will be elected by waiting, without a full stop. Returns e.g.
     /// `No server is connected to a majority, so none can win`.
-    pub(crate) fn why_no_winner(&self) -> Option<String> {
+    pub(crate) fn explain_why_no_leader(&self) -> Option<String> {
         let reason = self
             .outlook()
-            .leaderless(self.story.history(), self.past_line_count())?;
-        Some(situation::obstacle(reason, self.story.names()))
+            .explain_missing_leader(self.story.history(), self.past_line_count())?;
+        Some(situation::describe_no_leader_reason(reason, self.story.names()))
     }
 
     /// Returns the server that gets a write while there is no leader: the selected server if it is
     /// up, or else the first one that is. It refuses the write, as it would for a real client.
-    pub(crate) fn receiver_without_leader(&self) -> Option<NodeId> {
+    pub(crate) fn write_target_without_leader(&self) -> Option<NodeId> {
         // This only applies to free play. In a task, the refused write would cost a move.
         let view = self.view;
         let is_free_play =
@@ -423,21 +436,21 @@ impl<'a> PaneInput<'a> {
 
     /// Describes the unsafe step that a disabled rule allowed, and that led to the violation.
     /// Returns `None` if there is no violation, or no specific description of the step.
-    pub(crate) fn unsafe_step(&self) -> Option<String> {
-        let row = subject::violation(self.story, self.past_line_count())?;
-        let RowContent::Violation(violation) = self.story.rows().all()[row].latest() else {
+    pub(crate) fn describe_unsafe_step(&self) -> Option<String> {
+        let row = subject::find_last_violation_row(self.story, self.past_line_count())?;
+        let RowContent::Violation(violation) = self.story.rows().all()[row].latest_content() else {
             return None;
         };
 
         match violation.unsafe_step.as_ref()? {
             UnsafeStep::Other(_) => None,
-            step => Some(step.words(self.story.names())),
+            step => Some(step.describe_step(self.story.names())),
         }
     }
 
     /// Returns why the answer to a request is wrong, e.g. `old` for a stale read. Returns `None` if
     /// the request has no answer, or if the answer is not known to be wrong.
-    pub(crate) fn mistake(&self, request: &ClientBar) -> Option<&'a str> {
+    pub(crate) fn wrong_answer_reason(&self, request: &ClientBar) -> Option<&'a str> {
         let BarEnd::Answered { at: answer_time, .. } = request.end else {
             return None;
         };
@@ -447,7 +460,7 @@ impl<'a> PaneInput<'a> {
             let (_, mistake) = panel
                 .wrong
                 .iter()
-                .find(|(label, _)| *label == request::sent(request))?;
+                .find(|(label, _)| *label == request::describe_request(request))?;
 
             // An earlier request with the same text may have got the right answer.
             let latest_with_same_text = self
@@ -473,7 +486,7 @@ impl<'a> PaneInput<'a> {
     }
 
     /// Returns the detail text of a violation, with the servers' custom names.
-    pub(crate) fn detail_of(&self, violation: &Banner) -> String {
+    pub(crate) fn format_violation_detail(&self, violation: &Banner) -> String {
         let property = Property::ALL
             .iter()
             .find(|property| property.title() == violation.property);
@@ -485,22 +498,22 @@ impl<'a> PaneInput<'a> {
 
     /// Describes how the current violation harms clients, e.g. `A client has got a wrong answer`.
     /// Returns `None` unless a rule is disabled.
-    pub(crate) fn harm(&self) -> Option<&'static str> {
+    pub(crate) fn describe_violation_harm(&self) -> Option<&'static str> {
         let keeps_all_rules = self.snapshot.settings.rules.broken().next().is_none();
         if keeps_all_rules {
             return None;
         }
 
         let violation = self.view.violation.as_ref()?;
-        harm::words(&violation.property)
+        harm::describe_harm_by_title(&violation.property)
     }
 
     /// Returns the visible messages: the selected one first, and heartbeats last.
-    pub(crate) fn messages(&self) -> Vec<&'a MessageView> {
+    pub(crate) fn visible_messages(&self) -> Vec<&'a MessageView> {
         let hidden = self.hidden_messages();
         let mut messages: Vec<&MessageView> = self.snapshot.messages.iter().collect();
-        if let Some(vocabulary) = self.view.vocabulary() {
-            messages.retain(|message| vocabulary.shows(message, self.snapshot));
+        if let Some(vocabulary) = self.view.course_vocabulary() {
+            messages.retain(|message| vocabulary.shows_message(message, self.snapshot));
         }
         messages.retain(|message| !hidden.contains(&message.id));
 
@@ -514,8 +527,8 @@ impl<'a> PaneInput<'a> {
     }
 
     /// Returns the time at which a message starts to move along its link in the picture.
-    pub(crate) fn departure(&self, message: &MessageView) -> VirtualTime {
-        if !self.is_level() {
+    pub(crate) fn drawn_departure_time(&self, message: &MessageView) -> VirtualTime {
+        if !self.is_course_level() {
             return message.sent;
         }
 
@@ -527,7 +540,7 @@ impl<'a> PaneInput<'a> {
     }
 
     /// True if the learner is playing a level of the course.
-    pub(crate) fn is_level(&self) -> bool {
+    pub(crate) fn is_course_level(&self) -> bool {
         self.view
             .course
             .as_ref()
@@ -543,24 +556,24 @@ impl<'a> PaneInput<'a> {
     }
 
     /// True if the message is selected in the message list.
-    pub(crate) fn is_chosen(&self, message: &MessageView) -> bool {
+    pub(crate) fn is_message_selected(&self, message: &MessageView) -> bool {
         self.selected_message() == Some(message.id)
     }
 
     /// Rates how many of these servers ask for votes at once, which decides how many of their
     /// messages get a label.
-    pub(crate) fn contest(&self, servers: &BTreeSet<NodeId>) -> ElectionContention {
+    pub(crate) fn election_contention(&self, servers: &BTreeSet<NodeId>) -> ElectionContention {
         // The texts of the course refer to single messages, so it draws all of them.
         if self.view.course.is_some() {
             return ElectionContention::None;
         }
-        ElectionContention::of(servers, self.snapshot)
+        ElectionContention::from_group(servers, self.snapshot)
     }
 
     /// Returns the messages among these servers that are drawn without a label, to keep an election
     /// readable.
-    pub(crate) fn yielding(&self, servers: &BTreeSet<NodeId>) -> BTreeSet<MessageId> {
-        let has_election = self.snapshot.messages.iter().any(election::is_about_votes);
+    pub(crate) fn unlabelled_messages_in_election(&self, servers: &BTreeSet<NodeId>) -> BTreeSet<MessageId> {
+        let has_election = self.snapshot.messages.iter().any(election::is_election_message);
         if !has_election {
             return BTreeSet::new();
         }
@@ -578,17 +591,21 @@ impl<'a> PaneInput<'a> {
                 continue;
             }
 
-            let wants_label = !self.is_dot(message) || self.is_chosen(message);
+            let wants_label = !self.is_drawn_as_dot(message) || self.is_message_selected(message);
             if wants_label {
                 competitors.push(message);
             }
         }
 
-        election::yielding(&competitors, self.selected_message(), self.contest(servers))
+        election::choose_unlabelled_messages(
+            &competitors,
+            self.selected_message(),
+            self.election_contention(servers),
+        )
     }
 
     /// True if a message is drawn as a dot, without a label.
-    pub(crate) fn is_dot(&self, message: &MessageView) -> bool {
+    pub(crate) fn is_drawn_as_dot(&self, message: &MessageView) -> bool {
         is_routine(message, self.snapshot) && !self.is_highlighted_commit_heartbeat(message)
     }
 
@@ -601,7 +618,7 @@ impl<'a> PaneInput<'a> {
 
         let is_teaching_commits = self
             .view
-            .vocabulary()
+            .course_vocabulary()
             .is_some_and(|vocabulary| vocabulary.has("committed") && !vocabulary.has("partition"));
         if !is_teaching_commits || !is_routine(message, self.snapshot) {
             return false;
@@ -614,23 +631,23 @@ impl<'a> PaneInput<'a> {
     }
 
     /// Returns the short label that says what a message carries, e.g. `x=2`, `vote?` or `1 entry`.
-    pub(crate) fn carried(&self, message: &MessageView) -> String {
-        if let Some(vocabulary) = self.view.vocabulary() {
+    pub(crate) fn message_label(&self, message: &MessageView) -> String {
+        if let Some(vocabulary) = self.view.course_vocabulary() {
             return self.course_message_label(message, vocabulary);
         }
 
         let envelope = &message.envelope;
         if let Message::AppendEntries(request) = &envelope.message
-            && self.is_board()
+            && self.uses_blackboard_notation()
             && is_single_noop(&request.entries)
         {
             return "1 entry".to_owned();
         }
 
-        message::carried(&envelope.message, |index, entry| {
+        message::format_short_label(&envelope.message, |index, entry| {
             match self.snapshot.node(envelope.from) {
-                Some(sender) => content::in_log(&sender.log, index, entry, self.story),
-                None => content::entry(entry, self.story.machine_vtable(), self.story.names()),
+                Some(sender) => content::format_entry_in_log(&sender.log, index, entry, self.story),
+                None => content::format_entry(entry, self.story.machine_vtable(), self.story.names()),
             }
         })
     }
@@ -639,7 +656,10 @@ impl<'a> PaneInput<'a> {
     fn course_message_label(&self, message: &MessageView, vocabulary: &IntroducedVocabulary) -> String {
         let envelope = &message.envelope;
         if matches!(message.whereabouts, Whereabouts::Held { .. }) {
-            return format!("{} stuck", vocabulary.carried(envelope, self.snapshot));
+            return format!(
+                "{} stuck",
+                vocabulary.format_message_label(envelope, self.snapshot)
+            );
         }
         if self.is_highlighted_commit_heartbeat(message) {
             return "committed".to_owned();
@@ -650,7 +670,7 @@ impl<'a> PaneInput<'a> {
         if is_teaching_consistency_check && let Message::AppendEntries(request) = &envelope.message {
             return format!("after t{}", request.previous.term);
         }
-        vocabulary.carried(envelope, self.snapshot)
+        vocabulary.format_message_label(envelope, self.snapshot)
     }
 }
 

@@ -4,7 +4,7 @@ use raft_consensus::Log;
 use raft_consensus::types::{LogIndex, Payload};
 use raft_play_files::__private::slides::{
     ChoiceVerdict, ClusterVisibility, LecturePart, PartHeading, QuestionChoice, TextBlock, TextSpan,
-    TextStyle, blocks_of_note,
+    TextStyle, parse_scene_note,
 };
 use raft_simulator::playground::Command;
 
@@ -31,7 +31,7 @@ pub(crate) struct SlidePosition {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ChosenAnswer {
     /// The slide with the question, before it was played.
-    pub(crate) at: SlidePosition,
+    pub(crate) question_position: SlidePosition,
     /// The choice, by index.
     pub(crate) choice: usize,
 }
@@ -49,10 +49,10 @@ pub(crate) struct LectureSlides<'a> {
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct ShownSlide {
-    pub(crate) at: SlidePosition,
+    pub(crate) position: SlidePosition,
     pub(crate) title: Option<String>,
     /// The title of the whole lecture.
-    pub(crate) lecture: String,
+    pub(crate) lecture_title: String,
     /// The slide's number, from 1, and the total number of slides.
     pub(crate) number: (usize, usize),
     /// The number that the audience sees, and that `--from` and links use: `3.2`, or `3` in a deck.
@@ -62,9 +62,9 @@ pub(crate) struct ShownSlide {
     pub(crate) blocks: Vec<TextBlock>,
     /// The captions of earlier and later slides. The layout leaves room for them, so that the
     /// cluster does not move between slides.
-    pub(crate) neighbours: Vec<Vec<TextBlock>>,
+    pub(crate) neighbour_captions: Vec<Vec<TextBlock>>,
     /// The complete text, if later steps reveal more of it.
-    pub(crate) whole: Option<Vec<TextBlock>>,
+    pub(crate) fully_revealed_blocks: Option<Vec<TextBlock>>,
     pub(crate) visibility: ClusterVisibility,
     /// True if the text is centred: it is only a title or a statement, or it opens the lecture.
     pub(crate) is_cover: bool,
@@ -75,7 +75,7 @@ pub(crate) struct ShownSlide {
     /// True if a client writes while its part is played.
     pub(crate) has_writes: bool,
     /// The number of choices of the open question, or 0 if there is none.
-    pub(crate) choices: usize,
+    pub(crate) open_choice_count: usize,
     /// True if the user has acted on the cluster, or wants to see the playground's controls.
     pub(crate) is_touched: bool,
     /// True if the slide is exported as a picture, which shows no key hints.
@@ -86,7 +86,7 @@ pub(crate) struct ShownSlide {
 
 impl ShownSlide {
     /// True while the slide is presented without any of the playground's controls.
-    pub(crate) const fn is_bare(&self, view: &View) -> bool {
+    pub(crate) const fn is_presented_without_controls(&self, view: &View) -> bool {
         view.presents && !self.is_touched && view.overlay.is_none()
     }
 
@@ -98,7 +98,7 @@ impl ShownSlide {
     /// True while the Story is hidden, because it could answer a question about this cluster. It
     /// reappears when the user acts on the cluster.
     pub(crate) fn hides_story(&self, input: &PaneInput<'_>) -> bool {
-        !self.is_touched && !input.shows_verdicts()
+        !self.is_touched && !input.may_reveal_hidden_facts()
     }
 
     /// True if the slide is about the logs rather than the servers. That is the case unless the
@@ -117,17 +117,17 @@ impl ShownSlide {
 impl LectureSlides<'_> {
     /// Builds the content of the slide at `position`. The student's answer is only shown in the
     /// part in which it was given.
-    pub(crate) fn shown(&self, position: SlidePosition, answer: Option<ChosenAnswer>) -> ShownSlide {
+    pub(crate) fn build_slide(&self, position: SlidePosition, answer: Option<ChosenAnswer>) -> ShownSlide {
         let part = &self.parts[position.scene];
         let slide = &part.slides[position.note];
-        let answer = answer.filter(|answer| answer.at.scene == position.scene);
+        let answer = answer.filter(|answer| answer.question_position.scene == position.scene);
         let blocks = build_slide_blocks(part, position, answer);
 
         let title = match &part.heading {
             Some(heading) if fits_as_title(heading) => Some(heading.text.clone()),
             Some(_) | None => None,
         };
-        let visibility = if position.is_played && slide.plays() {
+        let visibility = if position.is_played && slide.changes_cluster() {
             ClusterVisibility::Shown
         } else {
             slide.visibility
@@ -141,15 +141,15 @@ impl LectureSlides<'_> {
         let is_cover = visibility == ClusterVisibility::Hidden && (blocks.is_empty() || is_brief_statement);
 
         ShownSlide {
-            at: position,
+            position,
             title,
-            lecture: self.title.to_owned(),
+            lecture_title: self.title.to_owned(),
             number: self.slide_number_and_total(position),
             blocks,
-            whole: build_fully_revealed_blocks(part, position),
+            fully_revealed_blocks: build_fully_revealed_blocks(part, position),
             visibility,
             is_cover,
-            is_note: slide.blocks.is_none(),
+            is_note: slide.block_range.is_none(),
             hides_counts: slide.is_authored,
             has_writes: has_client_writes(part),
             ..ShownSlide::default()
@@ -157,12 +157,12 @@ impl LectureSlides<'_> {
     }
 
     /// Returns all texts of a part that can be shown as captions above the cluster.
-    pub(crate) fn captions(&self, scene: usize) -> Vec<Vec<TextBlock>> {
+    pub(crate) fn collect_captions(&self, scene: usize) -> Vec<Vec<TextBlock>> {
         let part = &self.parts[scene];
         let mut texts = Vec::new();
         for (note, slide) in part.slides.iter().enumerate() {
             let is_too_long = slide
-                .blocks
+                .block_range
                 .as_ref()
                 .is_some_and(|blocks| blocks.len() > CAPTION_BLOCK_LIMIT);
             if is_too_long {
@@ -188,7 +188,7 @@ impl LectureSlides<'_> {
 
     /// Returns the choices of the question that a student can answer at `position`. Returns `None`
     /// if the slide was played already, or if the author has marked no choice as right.
-    pub(crate) fn open_choices(&self, position: SlidePosition) -> Option<&[QuestionChoice]> {
+    pub(crate) fn open_question_choices(&self, position: SlidePosition) -> Option<&[QuestionChoice]> {
         let part = &self.parts[position.scene];
         let (_, choices) = find_new_question(part, position.note)?;
 
@@ -262,14 +262,14 @@ fn first_new_block(part: &LecturePart, slide_index: usize) -> usize {
     let previous_blocks = earlier_slides
         .iter()
         .rev()
-        .find_map(|slide| slide.blocks.as_ref());
+        .find_map(|slide| slide.block_range.as_ref());
     previous_blocks.map_or(0, |blocks| blocks.end)
 }
 
 /// Finds the last question that is new on a slide. Returns its index among the part's blocks, and
 /// its choices.
 fn find_new_question(part: &LecturePart, slide_index: usize) -> Option<(usize, &[QuestionChoice])> {
-    let end = part.slides[slide_index].blocks.as_ref()?.end;
+    let end = part.slides[slide_index].block_range.as_ref()?.end;
     for block_index in (first_new_block(part, slide_index)..end).rev() {
         if let TextBlock::Choices(choices) = &part.blocks[block_index] {
             return Some((block_index, choices));
@@ -291,7 +291,7 @@ struct AnsweredQuestion<'a> {
 
 /// Looks up the question that `answer` belongs to.
 fn find_answered_question(part: &LecturePart, answer: ChosenAnswer) -> Option<AnsweredQuestion<'_>> {
-    let slide_index = answer.at.note;
+    let slide_index = answer.question_position.note;
     let (block_index, choices) = find_new_question(part, slide_index)?;
     Some(AnsweredQuestion {
         slide_index,
@@ -310,10 +310,10 @@ fn build_slide_blocks(
     let slide = &part.slides[position.note];
 
     // A scene's note has no blocks. It has a text, and can have a second one for after its run.
-    let Some(block_range) = slide.blocks.clone() else {
+    let Some(block_range) = slide.block_range.clone() else {
         return match &slide.note.then {
-            Some(text_after_run) if position.is_played => blocks_of_note(text_after_run),
-            Some(_) | None => blocks_of_note(&slide.note.show),
+            Some(text_after_run) if position.is_played => parse_scene_note(text_after_run),
+            Some(_) | None => parse_scene_note(&slide.note.show),
         };
     };
 
@@ -336,7 +336,7 @@ fn build_slide_blocks(
     }
 
     // The slide after a question begins with its solution.
-    if let Some(solution) = &slide.solution {
+    if let Some(solution) = &slide.previous_solution {
         let previous_question =
             answered_question.filter(|question| question.slide_index + 1 == position.note);
         prepend_spans(&mut blocks, format_solution(solution, previous_question));
@@ -355,8 +355,8 @@ fn build_slide_blocks(
 /// Builds the text of the part's last slide, if that extends the text of the slide at `position`.
 fn build_fully_revealed_blocks(part: &LecturePart, position: SlidePosition) -> Option<Vec<TextBlock>> {
     let last_slide_index = part.slides.len() - 1;
-    let current_range = part.slides[position.note].blocks.as_ref()?;
-    let last_range = part.slides[last_slide_index].blocks.as_ref()?;
+    let current_range = part.slides[position.note].block_range.as_ref()?;
+    let last_range = part.slides[last_slide_index].block_range.as_ref()?;
 
     let extends_current_text = last_range.start == current_range.start && last_range.end > current_range.end;
     if !extends_current_text {

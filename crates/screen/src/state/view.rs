@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_play_files::__private::slides::{INCLUDED, lecture_title};
+use raft_play_files::__private::slides::{INCLUDED_LESSONS, find_included_lecture_title};
 use raft_play_files::lesson::{self, CommandKind};
 use raft_play_files::save::topic;
 use raft_play_files::save::topic::About;
@@ -303,10 +303,10 @@ impl OpenRow {
     const LECTURE_ORIGIN: &str = "lecture";
 
     /// Returns a row for each Markdown lecture that is included in the program.
-    pub(crate) fn lectures() -> [Self; INCLUDED.len()] {
-        INCLUDED.map(|(name, _)| Self {
+    pub(crate) fn included_lectures() -> [Self; INCLUDED_LESSONS.len()] {
+        INCLUDED_LESSONS.map(|(name, _)| Self {
             name: name.to_owned(),
-            title: lecture_title(name).unwrap_or_default(),
+            title: find_included_lecture_title(name).unwrap_or_default(),
             origin: Self::LECTURE_ORIGIN.to_owned(),
         })
     }
@@ -316,7 +316,7 @@ impl OpenRow {
     }
 
     /// Returns the origin as the user sees it. Programs know a task as `exercise`.
-    pub(crate) fn shown_origin(&self) -> &str {
+    pub(crate) fn origin_label(&self) -> &str {
         if self.origin == "exercise" {
             "task"
         } else {
@@ -325,13 +325,13 @@ impl OpenRow {
     }
 
     /// True if the row is a save of the user, and not something that the program provides.
-    pub(crate) fn is_own(&self) -> bool {
+    pub(crate) fn is_user_save(&self) -> bool {
         let built_in_origins = ["included", "exercise", "upload", Self::LECTURE_ORIGIN];
         !built_in_origins.contains(&self.origin.as_str())
     }
 
     /// Returns the description of an included scene, or `None` for other rows.
-    pub(crate) fn about(&self) -> Option<About> {
+    pub(crate) fn included_scene_description(&self) -> Option<About> {
         if self.origin != "included" {
             return None;
         }
@@ -501,7 +501,7 @@ impl View {
     }
 
     /// Returns the words that the course has introduced. `None` outside of the course.
-    pub(crate) fn vocabulary(&self) -> Option<&IntroducedVocabulary> {
+    pub(crate) fn course_vocabulary(&self) -> Option<&IntroducedVocabulary> {
         self.course.as_ref().map(|panel| &panel.knows)
     }
 

@@ -16,7 +16,7 @@ const DELAY_AFTER_WATCHING: Duration = Duration::from_secs(5);
 /// A delay is at least this many times as long as the last save took.
 const DELAY_PER_COST: u32 = 10;
 /// Time between two checks on a save that is being written.
-pub(crate) const POLL: Duration = Duration::from_millis(50);
+pub(crate) const SAVE_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The part of the screen's state that a save contains. While it stays the same, no save is needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,15 +40,15 @@ pub(crate) struct Autosaver {
     /// The host's history of saves. `None` if the files write `last` and `previous` directly.
     pub(crate) slots: Option<Arc<dyn Slots>>,
     /// The saved version of the current work. The next save replaces it.
-    pub(crate) continues: Option<SaveHash>,
+    pub(crate) continued_version: Option<SaveHash>,
     /// The state at the last save, or when the cluster was opened. `None` after a failure.
-    pub(crate) saved: Option<AutosaveFingerprint>,
+    pub(crate) saved_fingerprint: Option<AutosaveFingerprint>,
     /// The value of `work_done` that the user has saved manually, or has agreed to drop.
-    pub(crate) settled: Option<u64>,
+    pub(crate) settled_work: Option<u64>,
     /// Why the last save failed.
     pub(crate) failure: Option<String>,
     /// The name of the last save. `None` if the run was not worth saving.
-    pub(crate) name: Option<&'static str>,
+    pub(crate) last_save_name: Option<&'static str>,
     /// The time left until the scheduled save.
     countdown: Option<Duration>,
     pending_save: Option<PendingSave>,
@@ -72,9 +72,9 @@ impl Autosaver {
     }
 
     /// Returns the time until a pending save must be checked, or else until the next save is due.
-    pub(crate) fn rests_for(&self) -> Option<Duration> {
+    pub(crate) fn time_until_next_check(&self) -> Option<Duration> {
         if self.pending_save.is_some() {
-            Some(POLL)
+            Some(SAVE_POLL_INTERVAL)
         } else {
             self.countdown
         }
@@ -82,13 +82,13 @@ impl Autosaver {
 
     /// Schedules a save if `current` differs from the saved state. Never delays a scheduled save.
     pub(crate) fn schedule_if_changed(&mut self, current: AutosaveFingerprint) {
-        if self.clock.is_none() || self.saved == Some(current) {
+        if self.clock.is_none() || self.saved_fingerprint == Some(current) {
             return;
         }
 
         // Slow saves happen less often, so that they take only a small share of the time.
         let has_new_work = self
-            .saved
+            .saved_fingerprint
             .is_some_and(|saved| saved.work_done != current.work_done);
         let delay = if has_new_work {
             DELAY_AFTER_WORK.max(self.blocking_cost * DELAY_PER_COST)
@@ -101,7 +101,7 @@ impl Autosaver {
     }
 
     /// Delays the scheduled save, because more work will probably follow.
-    pub(crate) fn postpone(&mut self) {
+    pub(crate) fn postpone_save(&mut self) {
         // Wait for the cooldown after the last save, but for at most `DELAY_AFTER_WORK`. So the save
         // still starts soon after the last call.
         let cooldown_end = self.last_save_ended_at + self.total_cost * DELAY_PER_COST;
@@ -142,7 +142,7 @@ impl Autosaver {
     ) {
         let (sender, receiver) = channel();
         Arc::clone(&slots).spawn(Box::new(move || {
-            let result = slots.keep(&to_save);
+            let result = slots.save_as_last(&to_save);
             let _ = sender.send(result);
         }));
 
@@ -159,7 +159,7 @@ impl Autosaver {
     }
 
     /// Blocks until the pending save, if there is one, has been written.
-    pub(crate) fn wait(&mut self) {
+    pub(crate) fn wait_for_pending_save(&mut self) {
         if let Some(pending) = &self.pending_save {
             let result = pending.receiver.recv().ok();
             self.finish_background_save(result);
@@ -173,8 +173,8 @@ impl Autosaver {
 
         let failure = match result {
             Some(Ok(receipt)) => {
-                self.name = receipt.name;
-                self.continues = receipt.version;
+                self.last_save_name = receipt.name;
+                self.continued_version = receipt.version;
                 None
             }
             Some(Err(reason)) => Some(reason),
@@ -188,7 +188,7 @@ impl Autosaver {
 
         // Forget the saved state after a failure, so that the save is tried again.
         if failure.is_some() {
-            self.saved = None;
+            self.saved_fingerprint = None;
         }
         self.failure = failure;
     }
@@ -196,15 +196,15 @@ impl Autosaver {
     /// Cancels the scheduled save, and treats `current` as saved. Must be called when another cluster
     /// is shown.
     pub(crate) fn reset(&mut self, continued_version: Option<SaveHash>, current: AutosaveFingerprint) {
-        self.continues = continued_version;
-        self.saved = Some(current);
-        self.settled = None;
+        self.continued_version = continued_version;
+        self.saved_fingerprint = Some(current);
+        self.settled_work = None;
         self.countdown = None;
     }
 }
 
 impl Drop for Autosaver {
     fn drop(&mut self) {
-        self.wait();
+        self.wait_for_pending_save();
     }
 }

@@ -15,7 +15,7 @@ use raft_simulator::playground::{HostKind, Program, Settings, WorldOptions};
 
 use super::error::FileError;
 use super::files::OpenedCluster;
-use super::open::{NODES, OpenError};
+use super::open::{DEFAULT_NODE_COUNT, OpenError};
 use super::simulated::Desk;
 use crate::cluster::progress::Watcher;
 use crate::cluster::simulated::NarratedWorld;
@@ -52,7 +52,7 @@ pub fn blank_desk<S>(store: S, host: HostKind) -> Desk<S> {
         task: None,
         student: None,
         begun: Begun::Fresh {
-            nodes: NODES,
+            nodes: DEFAULT_NODE_COUNT,
             seed: 0,
         },
         programs: None,
@@ -62,7 +62,7 @@ pub fn blank_desk<S>(store: S, host: HostKind) -> Desk<S> {
 
 /// Creates a key-value cluster at `start`, for use without a screen.
 pub fn cluster_at(start: &Begun) -> Result<NarratedWorld<KeyValue>, OpenError> {
-    let opened = begin_with(
+    let opened = create_cluster_at_start(
         MachineVtable::key_value(),
         start,
         BTreeMap::new(),
@@ -73,7 +73,7 @@ pub fn cluster_at(start: &Begun) -> Result<NarratedWorld<KeyValue>, OpenError> {
 
 /// Returns the command that runs a cluster from `start` without a screen, e.g.
 /// `raft-play run --nodes 5 --seed 1`.
-pub(crate) fn headless_of(vtable: &MachineVtable, start: &Begun) -> String {
+pub(crate) fn format_headless_command(vtable: &MachineVtable, start: &Begun) -> String {
     format!("{} run {}", vtable.program, format_start_arguments(start))
 }
 
@@ -88,7 +88,7 @@ pub(super) fn format_start_arguments(start: &Begun) -> String {
 }
 
 /// Creates the cluster at `start`. The user's `programs` run as servers, but only in a new cluster.
-pub(crate) fn begin_with<M: Inspect + Default>(
+pub(crate) fn create_cluster_at_start<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     start: &Begun,
     programs: BTreeMap<NodeId, Box<dyn Program>>,
@@ -104,7 +104,7 @@ pub(crate) fn begin_with<M: Inspect + Default>(
                 data_dir: None,
             };
             let world = begin_world(vtable, options, programs)?;
-            Ok(OpenedCluster::bare(NarratedWorld::from_the_start(world)))
+            Ok(OpenedCluster::from_world(NarratedWorld::from_the_start(world)))
         }
         Begun::Shipped(name) => {
             let Some(scene) = save::shipped(name) else {

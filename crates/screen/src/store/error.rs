@@ -99,7 +99,7 @@ pub(crate) enum TaskActionError {
     #[error("A task can't become a lecture. Leave out `.md` to save your work, or type :hand-in")]
     NoLesson,
     #[error("this program does not have its task")]
-    Missing,
+    TaskNotIncluded,
     #[error("This task has no questions")]
     NoQuestions,
     #[error("There is no question {number}. The questions are 1 to {count}")]
@@ -126,7 +126,7 @@ pub(crate) enum TaskActionError {
 )]
 pub(crate) enum UnsupportedError {
     #[error("{ONLY_KEY_VALUE}")]
-    OwnMachine,
+    CustomMachine,
     #[error("a save can't contain your programs. To start again: {restart_command}")]
     SavingPrograms { restart_command: String },
     #[error("A share code can't contain your programs. `:script` saves the commands")]

@@ -27,7 +27,7 @@ use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::export::animation::Shot;
 /// Owns the files of a screen, and lends them as `dyn Files`.
-pub(crate) use crate::released::owner::Owner;
+pub(crate) use crate::released::owner::ScreenFilesOwner;
 use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::opening::Opening;
@@ -43,30 +43,30 @@ impl<W, F: SaveFiles<W> + TaskFiles + ExportFiles<W>> ScreenFiles<W> for F {}
 /// Opens clusters, and saves the user's work. Remembers where the current cluster came from.
 pub(crate) trait SaveFiles<W> {
     /// Returns the state machine that the saves belong to.
-    fn played(&self) -> &'static MachineVtable {
+    fn state_machine_vtable(&self) -> &'static MachineVtable {
         MachineVtable::key_value()
     }
 
     /// Returns the saves that can be opened.
-    fn list(&self) -> Vec<OpenRow> {
+    fn list_saves(&self) -> Vec<OpenRow> {
         Vec::new()
     }
 
     /// Describes a save in a few lines, or says why it can't be read.
-    fn preview(&self, _name: &str) -> Vec<String> {
+    fn preview_save(&self, _name: &str) -> Vec<String> {
         Vec::new()
     }
 
     /// Opens a cluster, which becomes the current one. After a failure, the current one stays.
-    fn open(&mut self, source: ClusterSource) -> Result<OpenedCluster<W>, FileError>;
+    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster<W>, FileError>;
 
     /// Opens a save without making it the current cluster, which is the one that is saved and shared.
-    fn peek(&mut self, name: &str) -> Result<OpenedCluster<W>, FileError> {
+    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster<W>, FileError> {
         Err(UnsupportedError::OpeningOverRealCluster(name.to_owned()).into())
     }
 
     /// Creates the cluster from which `past`, the saved history of the current cluster, is replayed.
-    fn begin_past(&self, _past: &Past) -> Result<W, FileError> {
+    fn create_cluster_at_start_of_past(&self, _past: &Past) -> Result<W, FileError> {
         Err(UnsupportedError::OnlySaves.into())
     }
 
@@ -82,12 +82,12 @@ pub(crate) trait SaveFiles<W> {
     fn update_progress(&mut self, _recording: Recording<'_>, _note: usize) {}
 
     /// Returns the cluster with its attached past, or `None` if it can't be saved.
-    fn current_run(&mut self, _world: &mut W) -> Option<SavedRun> {
+    fn capture_run(&mut self, _world: &mut W) -> Option<SavedRun> {
         None
     }
 
     /// Writes a save that the user has named, and returns its path.
-    fn save(
+    fn write_named_save(
         &mut self,
         world: &mut W,
         pose: Pose,
@@ -96,17 +96,17 @@ pub(crate) trait SaveFiles<W> {
     ) -> Result<PathBuf, FileError>;
 
     /// If `name` opens a save of the user, returns its name and the hash of its current state.
-    fn own_save(&self, _name: &str) -> Option<UserNamedSave> {
+    fn find_user_save(&self, _name: &str) -> Option<UserNamedSave> {
         None
     }
 
     /// True if the current cluster can be saved as `last`.
-    fn saves_last(&self) -> bool {
+    fn can_save_last(&self) -> bool {
         false
     }
 
     /// True if there is a save named `last`.
-    fn has_last(&self) -> bool {
+    fn has_last_save(&self) -> bool {
         false
     }
 
@@ -119,7 +119,7 @@ pub(crate) trait SaveFiles<W> {
     }
 
     /// Returns the message to print when the user quits, e.g. `To continue: raft-play --load last`.
-    fn farewell(&self) -> String;
+    fn farewell_message(&self) -> String;
 
     /// Returns what to open if `name` means an included task, an included lecture, or a file with
     /// typed logs.
@@ -139,74 +139,78 @@ pub(crate) trait SaveFiles<W> {
     }
 
     /// Returns the lecture in this file, or `None` if it is something else.
-    fn lecture(&self, _name: &str) -> Option<Result<Lecture, FileError>> {
+    fn load_lecture(&self, _name: &str) -> Option<Result<Lecture, FileError>> {
         None
     }
 
     /// Returns the text of the lesson with this name, or `None` if the name means something else.
-    fn lesson_text(&self, _name: &str) -> Option<Result<String, FileError>> {
+    fn load_lesson_text(&self, _name: &str) -> Option<Result<String, FileError>> {
         None
     }
 
     /// Compiles the text of a lesson file. By default, the lesson can open only included scenes.
     fn compile_lesson(&self, _name: &str, text: &str) -> CompiledLecture {
-        super::lesson::read_shared(text)
+        super::lesson::compile_shared_lesson(text)
     }
 
     /// If `without --save` wrote the save `name`, returns the rule whose story it tells.
-    fn story_in(&self, _name: &str) -> Option<AnyRule> {
+    fn find_story_rule(&self, _name: &str) -> Option<AnyRule> {
         None
     }
 
     /// Sets the watcher that receives the progress of long operations, and can cancel them.
-    fn watch(&mut self, _watcher: &Watcher) {}
+    fn set_watcher(&mut self, _watcher: &Watcher) {}
 }
 
 /// The task that the user is solving, and the progress in the course.
 pub(crate) trait TaskFiles {
     /// Returns the time at which the current task ends, or `None` without a task.
-    fn ends_at(&self) -> Option<VirtualTime> {
+    fn task_end_time(&self) -> Option<VirtualTime> {
         None
     }
 
     /// Takes the run that must be replayed when the user continues a task. Later calls return `None`.
-    fn take_run(&mut self) -> Option<Repeat> {
+    fn take_run_to_repeat(&mut self) -> Option<Repeat> {
         None
     }
 
     /// Returns the kinds of commands that are permitted, or `None` if all are.
-    fn permitted(&self) -> Option<Vec<CommandKind>> {
+    fn permitted_command_kinds(&self) -> Option<Vec<CommandKind>> {
         None
     }
 
     /// Checks that the current task permits the commands of a typed line, after the user has already
     /// given `used_count` commands.
-    fn permits(&self, _attempt: AttemptedCommands<'_>, _used_count: usize) -> Result<(), FileError> {
+    fn check_commands_permitted(
+        &self,
+        _attempt: AttemptedCommands<'_>,
+        _used_count: usize,
+    ) -> Result<(), FileError> {
         Ok(())
     }
 
     /// Grades the run, and returns the content of the task's panel, or `None` without a task.
-    fn assignment(&mut self, _recording: Recording<'_>) -> Option<Assignment> {
+    fn grade_for_task_panel(&mut self, _recording: Recording<'_>) -> Option<Assignment> {
         None
     }
 
     /// Grades the run, because the user has asked for that.
-    fn grade(&mut self, _recording: Recording<'_>) -> Result<TaskProgress, FileError> {
+    fn grade_run(&mut self, _recording: Recording<'_>) -> Result<TaskProgress, FileError> {
         Err(TaskActionError::NothingToGrade.into())
     }
 
     /// Stores the answer to a question, and returns a confirmation. Questions are numbered from 1.
-    fn answer(&mut self, _question: usize, _text: &str) -> Result<String, FileError> {
+    fn store_answer(&mut self, _question: usize, _text: &str) -> Result<String, FileError> {
         Err(TaskActionError::NothingToAnswer.into())
     }
 
     /// Returns the progress in the course, or `None` if nothing is stored.
-    fn course_progress(&self) -> Option<Result<String, FileError>> {
+    fn load_course_progress(&self) -> Option<Result<String, FileError>> {
         None
     }
 
     /// Stores the progress in the course.
-    fn keep_course_progress(&mut self, _text: &str) -> Result<(), FileError> {
+    fn save_course_progress(&mut self, _text: &str) -> Result<(), FileError> {
         Ok(())
     }
 }
@@ -225,7 +229,7 @@ pub(crate) trait ExportFiles<W> {
     fn share_state(&mut self, world: &mut W) -> Result<String, FileError>;
 
     /// Writes the commands to a script. The solution of a task also records the `state` it has reached.
-    fn script(
+    fn write_script(
         &mut self,
         name: &str,
         recording: Recording<'_>,
@@ -233,12 +237,12 @@ pub(crate) trait ExportFiles<W> {
     ) -> Result<PathBuf, FileError>;
 
     /// Writes a new text file.
-    fn text(&mut self, _name: &str, _text: &str) -> Result<PathBuf, FileError> {
+    fn write_text(&mut self, _name: &str, _text: &str) -> Result<PathBuf, FileError> {
         Err(UnsupportedError::Writing.into())
     }
 
     /// Writes a lesson, and the save that it starts from.
-    fn lesson(
+    fn write_lesson(
         &mut self,
         _name: &str,
         _exported: &ExportedLecture,
@@ -248,10 +252,10 @@ pub(crate) trait ExportFiles<W> {
     }
 
     /// Writes a picture of the screen.
-    fn screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError>;
+    fn write_screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError>;
 
     /// Writes a space-time diagram of the run between two times.
-    fn diagram(
+    fn write_diagram(
         &mut self,
         _name: &str,
         _run: RunToReplay<'_>,
@@ -261,12 +265,17 @@ pub(crate) trait ExportFiles<W> {
     }
 
     /// Records a part of the run as an animated image or a terminal recording.
-    fn animation(&mut self, _name: &str, _run: RunToReplay<'_>, _shot: Shot) -> Result<PathBuf, FileError> {
+    fn write_animation(
+        &mut self,
+        _name: &str,
+        _run: RunToReplay<'_>,
+        _shot: Shot,
+    ) -> Result<PathBuf, FileError> {
         Err(UnsupportedError::Writing.into())
     }
 
     /// Shows the speaker notes of a lecture in another window.
-    fn inform_speaker(&mut self, _notes: &SpeakerNotes) -> Result<(), FileError> {
+    fn send_speaker_notes(&mut self, _notes: &SpeakerNotes) -> Result<(), FileError> {
         Ok(())
     }
 }
@@ -298,7 +307,7 @@ pub(crate) enum ClusterSource {
 
 impl ClusterSource {
     /// Creates a source for a saved state without a past. `labels` are those of its typed logs.
-    pub(crate) fn state(save: Save, labels: Option<LogTableLabels>) -> Self {
+    pub(crate) fn from_state(save: Save, labels: Option<LogTableLabels>) -> Self {
         Self::Run(Box::new(labelled(save.into(), labels)))
     }
 }
@@ -314,7 +323,7 @@ pub(crate) struct OpenedCluster<W> {
 
 impl<W> OpenedCluster<W> {
     /// Returns a cluster without a title or notes.
-    pub(crate) const fn bare(world: W) -> Self {
+    pub(crate) const fn from_world(world: W) -> Self {
         Self {
             world,
             title: None,

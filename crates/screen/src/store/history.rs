@@ -9,7 +9,7 @@
 
 use std::any::Any;
 
-use raft_play_files::__private::{machine_of, parse_run};
+use raft_play_files::__private::{machine_of_run, parse_run};
 use raft_play_files::digest::digest;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::shelf::{LAST, PREVIOUS, SPARE};
@@ -74,7 +74,7 @@ pub(crate) struct SaveHash(u64);
 
 impl SaveHash {
     #[expect(clippy::cast_possible_truncation, reason = "half of the hash is enough")]
-    pub(crate) fn of(text: &str) -> Self {
+    pub(crate) fn from_text(text: &str) -> Self {
         Self(digest(text) as u64)
     }
 }
@@ -129,7 +129,7 @@ impl dyn Slots {
 
     /// Returns the version of the work in an automatic save. Returns `None` if the save has no work,
     /// or if `name` is not that of an automatic save.
-    pub(crate) fn version(&self, name: &str) -> Option<SaveHash> {
+    pub(crate) fn read_work_version(&self, name: &str) -> Option<SaveHash> {
         let is_automatic =
             [LAST, SPARE].contains(&name) || (0..PIECES_MAX).any(|index| history_name(index) == name);
         if !is_automatic {
@@ -152,7 +152,7 @@ impl dyn Slots {
     }
 
     /// Returns the name under which `version` is stored in the history. `last` is not searched.
-    pub(crate) fn find(&self, version: SaveHash) -> Option<String> {
+    pub(crate) fn find_version_in_history(&self, version: SaveHash) -> Option<String> {
         self.existing_history_names().find(|name| {
             let metadata = self.read_metadata(name);
             metadata.is_some_and(|metadata| metadata.work == Some(version))
@@ -163,16 +163,16 @@ impl dyn Slots {
     fn find_last_with_version(&self, version: SaveHash) -> Option<&'static str> {
         [LAST, SPARE]
             .into_iter()
-            .find(|name| self.version(name) == Some(version))
+            .find(|name| self.read_work_version(name) == Some(version))
     }
 
     /// True if `version` is in any automatic save.
-    pub(crate) fn has(&self, version: SaveHash) -> bool {
-        self.find_last_with_version(version).is_some() || self.find(version).is_some()
+    pub(crate) fn has_version(&self, version: SaveHash) -> bool {
+        self.find_last_with_version(version).is_some() || self.find_version_in_history(version).is_some()
     }
 
     /// Returns a row for each automatic save: `last` first, then the history.
-    pub(crate) fn rows(&self) -> Vec<OpenRow> {
+    pub(crate) fn list_open_rows(&self) -> Vec<OpenRow> {
         let mut rows = Vec::new();
         for name in [LAST, SPARE] {
             if self.save_exists(name) {
@@ -209,7 +209,7 @@ impl dyn Slots {
 
     /// Saves a run as `last`. Other work in `last` moves into the history. If saving fails, the
     /// history is as before.
-    pub(crate) fn keep(&self, to_save: &RunToSave) -> Result<SaveReceipt, String> {
+    pub(crate) fn save_as_last(&self, to_save: &RunToSave) -> Result<SaveReceipt, String> {
         let (text, version) = self.serialize_with_metadata(to_save)?;
         let _lock = self.lock();
 
@@ -243,7 +243,9 @@ impl dyn Slots {
         }
 
         // The new save supersedes the version that it continues.
-        let superseded_name = to_save.continued_version.and_then(|version| self.find(version));
+        let superseded_name = to_save
+            .continued_version
+            .and_then(|version| self.find_version_in_history(version));
         if let Some(superseded_name) = &superseded_name {
             self.remove(superseded_name);
         }
@@ -267,7 +269,7 @@ impl dyn Slots {
             .map_err(|error| error.to_string())?;
 
         let metadata = SaveMetadata {
-            work: to_save.is_work.then(|| SaveHash::of(&body)),
+            work: to_save.is_work.then(|| SaveHash::from_text(&body)),
             date: self.date(),
             title: to_save.title.chars().take(TITLE_CHARS).collect(),
             summary: to_save.summary.clone(),
@@ -281,8 +283,8 @@ impl dyn Slots {
 
     /// True if the history also has the version of the work that is in the save `name`.
     fn has_copy_in_history(&self, name: &str) -> bool {
-        self.version(name)
-            .is_some_and(|version| self.find(version).is_some())
+        self.read_work_version(name)
+            .is_some_and(|version| self.find_version_in_history(version).is_some())
     }
 
     /// Returns whether the save `name` has work other than the version that `to_save` continues.
@@ -299,7 +301,7 @@ impl dyn Slots {
         // Parse the whole save even if it has metadata, to find out whether this program can read it.
         let (max_save_bytes, _) = self.limits();
         let text = self.read(name, usize::try_from(max_save_bytes).unwrap_or(usize::MAX))?;
-        let run = parse_run(&text, name, machine_of(&to_save.run)).ok()?;
+        let run = parse_run(&text, name, machine_of_run(&to_save.run)).ok()?;
         if let Some(metadata) = self.read_metadata(name) {
             return Some(metadata.work.is_some());
         }
@@ -310,11 +312,11 @@ impl dyn Slots {
     }
 
     /// Makes a version that is already saved the first one of the history, which is named `previous`.
-    pub(crate) fn promote(&self, version: SaveHash) -> Result<(), String> {
+    pub(crate) fn promote_to_previous(&self, version: SaveHash) -> Result<(), String> {
         let _lock = self.lock();
         self.compact_history();
 
-        let result = match self.find(version) {
+        let result = match self.find_version_in_history(version) {
             Some(name) if name == history_name(0) => return Ok(()),
             Some(name) => {
                 // Park the save behind the history, so that the newer ones can shift into its gap.

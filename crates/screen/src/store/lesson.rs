@@ -4,10 +4,10 @@
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::language::CanonicalLine;
-use raft_play_files::__private::lookup::warning_about_distant_save;
+use raft_play_files::__private::lookup::find_distant_save_warning;
 use raft_play_files::__private::slides::{
     AuthorFinding, CompiledLecture, ExportedLecture, LectureCompileHost, PictureError, SlideContentProblem,
-    included_text,
+    find_included_lesson_text,
 };
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::scalar::neutralised;
@@ -17,7 +17,7 @@ use ratatui::layout::Rect;
 
 use super::error::FileError;
 use super::host::Store;
-use super::lookup::means_included;
+use super::lookup::is_included_name;
 use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
 use crate::draw::notes;
@@ -35,9 +35,9 @@ pub(crate) struct OpenLessonFile {
     pub(crate) origin: LessonOrigin,
     pub(crate) text: String,
     /// True if a student goes through it, without presenter mode and speaker notes.
-    pub(crate) is_alone: bool,
-    /// See [`CompiledLecture::opens_file`].
-    pub(crate) opens_file: Option<usize>,
+    pub(crate) is_self_study: bool,
+    /// See [`CompiledLecture::first_file_opening_line`].
+    pub(crate) first_line_opening_file: Option<usize>,
     /// True if the lesson shows pictures.
     pub(crate) reads_pictures: bool,
 }
@@ -66,12 +66,12 @@ struct LessonCompileEnvironment<'a> {
 }
 
 impl LectureCompileHost for LessonCompileEnvironment<'_> {
-    fn line_of(&self, typed: &str) -> Result<CanonicalLine, String> {
-        palette::line_in(typed, "`raft-play grade --words` lists the commands")
+    fn canonicalize_line(&self, typed: &str) -> Result<CanonicalLine, String> {
+        palette::canonicalize_line_without_scope(typed, "`raft-play grade --words` lists the commands")
     }
 
     /// Checks that `line` is a valid command for the view, such as `speed 2`.
-    fn check_view(&self, line: &str, cluster: &ClusterView) -> Result<(), String> {
+    fn validate_view_command(&self, line: &str, cluster: &ClusterView) -> Result<(), String> {
         const NOT_ALLOWED: &str = "A lecture or a script can't do this. It has the commands for the cluster, `until` and `wait`, \
             and for the view `status`, `fields`, `zoom`, `node` and `speed`";
         const VIEW_COMMANDS: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
@@ -82,24 +82,24 @@ impl LectureCompileHost for LessonCompileEnvironment<'_> {
         }
 
         // Check the arguments by applying the command to a throwaway view.
-        change_view(&mut View::default(), line, cluster)
+        apply_view_command(&mut View::default(), line, cluster)
     }
 
-    fn load(&self, name: &str) -> Result<SavedRun, String> {
+    fn load_save(&self, name: &str) -> Result<SavedRun, String> {
         (self.load_save)(name)
     }
 
-    fn warning_about_save(&self, name: &str) -> Option<String> {
+    fn check_save_location(&self, name: &str) -> Option<String> {
         (self.check_save_location)(name)
     }
 
-    fn picture(&self, path: &Path) -> Result<Vec<u8>, PictureError> {
+    fn read_picture(&self, path: &Path) -> Result<Vec<u8>, PictureError> {
         (self.read_picture)(path)
     }
 }
 
 /// Applies a view command of a lesson, such as `fields` or `node 2`, to `view`.
-pub(crate) fn change_view(view: &mut View, line: &str, cluster: &ClusterView) -> Result<(), String> {
+pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterView) -> Result<(), String> {
     let scope = CommandScope {
         // The lesson compiler has already replaced custom server names with the usual ones.
         names: ServerNames::usual(),
@@ -111,7 +111,7 @@ pub(crate) fn change_view(view: &mut View, line: &str, cluster: &ClusterView) ->
         servers: Servers::Simulated,
     };
 
-    match palette::intent(line, &scope)? {
+    match palette::parse_intent(line, &scope)? {
         PaletteIntent::Action(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
         PaletteIntent::Action(Action::Zoom(pane)) => view.zoom = pane,
         PaletteIntent::Action(Action::Pick(id)) => view.selection = Selection::Node(id),
@@ -131,8 +131,8 @@ pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>>
         return Some(file_text);
     }
 
-    let text = included_text(name)?;
-    let is_hidden_by_save = !means_included(store, name) && store.load(name).is_ok();
+    let text = find_included_lesson_text(name)?;
+    let is_hidden_by_save = !is_included_name(store, name) && store.load(name).is_ok();
     if is_hidden_by_save {
         return None;
     }
@@ -161,7 +161,7 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
 
 /// Calls `callback` with a compile host for the script in the file `name`. That host loads saves
 /// relative to the file's folder, and has no pictures.
-pub fn around_file<T>(
+pub fn with_compile_host<T>(
     store: &impl Store,
     name: &str,
     callback: impl FnOnce(&dyn LectureCompileHost) -> T,
@@ -189,7 +189,7 @@ fn resolve_save_path(store: &impl Store, folder: &Path, save_name: &str) -> Stri
 /// Returns a warning if the save is not in `folder`, and is only found among the recent files.
 fn check_save_location(store: &impl Store, folder: &Path, save_name: &str) -> Option<String> {
     let shelf = store.__private_shelf()?;
-    warning_about_distant_save(shelf, &resolve_save_path(store, folder, save_name))
+    find_distant_save_warning(shelf, &resolve_save_path(store, folder, save_name))
 }
 
 /// Loads the save that a lesson in `folder` calls `save_name`.
@@ -212,16 +212,16 @@ fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Re
 
 /// Compiles the lesson in a share code. It can't open files, because its author must not be able to
 /// read the files of its readers.
-pub fn read_shared(text: &str) -> CompiledLecture {
+pub fn compile_shared_lesson(text: &str) -> CompiledLecture {
     compile_without_files(text, "lesson", &|_| {
         Err("A lecture from a link can open only included scenes".to_owned())
     })
 }
 
 /// Compiles a lesson that was just exported from a run. Fails with its first mistake, if it has any.
-pub fn read_written(exported: &ExportedLecture, name: &str) -> Result<CompiledLecture, String> {
+pub fn compile_exported_lesson(exported: &ExportedLecture, name: &str) -> Result<CompiledLecture, String> {
     // The only save that such a lesson opens is its start, which is not in a file yet.
-    let load_start = |_: &str| match &exported.start {
+    let load_start = |_: &str| match &exported.start_save {
         Some((_, start)) => Ok(start.clone()),
         None => Err(String::new()),
     };
@@ -249,7 +249,7 @@ fn compile_lesson(text: &str, file_name: &str, host: &dyn LectureCompileHost) ->
         .file_stem()
         .unwrap_or_default()
         .to_string_lossy();
-    CompiledLecture::read(text, &title, host)
+    CompiledLecture::compile(text, &title, host)
 }
 
 /// Fails with all mistakes of a lesson, if it has any. Each one is prefixed with the lesson's `name`.
@@ -268,7 +268,7 @@ pub(crate) fn check_for_mistakes(lecture: &CompiledLecture, name: &str) -> Resul
 }
 
 /// Returns a warning for each slide that does not fit on a screen of 80×24.
-pub fn overflows(lecture: &CompiledLecture) -> Vec<AuthorFinding> {
+pub fn find_overflowing_slides(lecture: &CompiledLecture) -> Vec<AuthorFinding> {
     let slides = LectureSlides {
         title: &lecture.title,
         parts: &lecture.parts,
@@ -284,10 +284,10 @@ pub fn overflows(lecture: &CompiledLecture) -> Vec<AuthorFinding> {
             let position = SlidePosition {
                 scene,
                 note,
-                is_played: slide.blocks.is_some(),
+                is_played: slide.block_range.is_some(),
             };
-            if let Some(warning) = describe_slide_overflow(&slides.shown(position, None)) {
-                findings.push(AuthorFinding::of_loss(
+            if let Some(warning) = describe_slide_overflow(&slides.build_slide(position, None)) {
+                findings.push(AuthorFinding::from_content_problem(
                     SlideContentProblem::TooLong,
                     slide.line,
                     warning,
@@ -301,12 +301,12 @@ pub fn overflows(lecture: &CompiledLecture) -> Vec<AuthorFinding> {
 /// Returns a warning, `This slide needs 30 lines, but …`, if a slide does not fit on a screen of 80×24.
 fn describe_slide_overflow(slide: &ShownSlide) -> Option<String> {
     let screen = Rect::new(0, 0, notes::USUAL_COLUMNS, notes::USUAL_ROWS);
-    let layout = SlideLayout::of(slide, slide.visibility, screen);
-    if layout.screenfuls() <= 1 {
+    let layout = SlideLayout::new(slide, slide.visibility, screen);
+    if layout.screenful_count() <= 1 {
         return None;
     }
 
-    let (needed_rows, available_rows) = layout.rows();
+    let (needed_rows, available_rows) = layout.needed_and_available_rows();
     Some(format!(
         "This slide needs {needed_rows} lines, but a screen of 80×24 shows {available_rows}. \
          PgDn shows the rest. To avoid that, split it"
@@ -315,9 +315,9 @@ fn describe_slide_overflow(slide: &ShownSlide) -> Option<String> {
 
 /// Returns a warning, `This text needs 30 lines, but …`, if the note of a scene does not fit on a
 /// screen of 80×24.
-pub fn overflow(text: &str) -> Option<String> {
-    let needed_rows = notes::rows_of(text, notes::USUAL_COLUMNS);
-    let available_rows = notes::ROWS_MAX;
+pub fn describe_note_overflow(text: &str) -> Option<String> {
+    let needed_rows = notes::count_note_rows(text, notes::USUAL_COLUMNS);
+    let available_rows = notes::MAX_ROWS;
     if needed_rows <= available_rows {
         return None;
     }

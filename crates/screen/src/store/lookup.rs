@@ -1,27 +1,27 @@
 //! Resolves `open NAME` for names that are not saves, in the same way as the command line.
 
 use raft_play_files::__private::lookup;
-use raft_play_files::__private::slides::{ParsedCommandScript, included_text};
-use raft_play_files::__private::typed::is_logs;
+use raft_play_files::__private::slides::{ParsedCommandScript, find_included_lesson_text};
+use raft_play_files::__private::typed::is_text_of_typed_logs;
 use raft_play_files::save::text::read_text;
 
 use super::host::Store;
-use super::lesson::around_file;
-use crate::state::opening::{Opening, TASK};
+use super::lesson::with_compile_host;
+use crate::state::opening::{Opening, TASK_NAME_PREFIX};
 
 /// Maximum size of a file with typed logs, in bytes.
 const LOGS_BYTES_MAX: u64 = 1 << 20;
 
 /// True if a name opens an included lecture or task, even if a save in another folder has that name.
-pub(super) fn means_included(store: &impl Store, name: &str) -> bool {
+pub(super) fn is_included_name(store: &impl Store, name: &str) -> bool {
     let shelf = store.__private_shelf();
-    shelf.is_some_and(|shelf| lookup::means_included(shelf, name))
+    shelf.is_some_and(|shelf| lookup::is_included_lecture_or_task(shelf, name))
 }
 
 /// Returns a name that opens the existing save `name`. Appends `.ron` if the bare name would open an
 /// included task or lecture instead.
 pub(super) fn unambiguous_save_name(store: &impl Store, name: String) -> String {
-    if means_included(store, &name) {
+    if is_included_name(store, &name) {
         format!("{name}.ron")
     } else {
         name
@@ -30,20 +30,20 @@ pub(super) fn unambiguous_save_name(store: &impl Store, name: String) -> String 
 
 /// Returns the opening for an included task, an included list of scenes, or a file with typed logs.
 pub(super) fn resolve_name(store: &impl Store, name: &str) -> Option<Opening> {
-    if !means_included(store, name) {
+    if !is_included_name(store, name) {
         return read_typed_logs(store, name);
     }
 
     if lookup::find_included_task(name).is_some() {
         // A name with the task prefix is already resolved.
-        if name.starts_with(TASK) {
+        if name.starts_with(TASK_NAME_PREFIX) {
             return None;
         }
-        return Some(Opening::Name(format!("{TASK}{name}")));
+        return Some(Opening::Name(format!("{TASK_NAME_PREFIX}{name}")));
     }
 
     // An included lesson is opened by its plain name, for a student.
-    if included_text(name).is_some() {
+    if find_included_lesson_text(name).is_some() {
         return None;
     }
     Some(Opening::Lecture(name.to_owned(), (1, 1)))
@@ -55,12 +55,14 @@ fn read_typed_logs(store: &impl Store, name: &str) -> Option<Opening> {
     let typed_path = store.path(name, "");
     let path = store.__private_shelf()?.file_of(typed_path.to_str()?)?;
     let text = read_text(&path, LOGS_BYTES_MAX).ok()?;
-    if !is_logs(&text) {
+    if !is_text_of_typed_logs(&text) {
         return None;
     }
 
     // A script can look like logs: `crash 2` is also the log of a server called `crash`.
-    let is_script = around_file(store, name, |host| ParsedCommandScript::has_command(&text, host));
+    let is_script = with_compile_host(store, name, |host| {
+        ParsedCommandScript::has_cluster_command(&text, host)
+    });
     if is_script || store.load(name).is_ok() {
         return None;
     }

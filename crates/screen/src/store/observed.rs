@@ -23,7 +23,7 @@ pub struct ObservedDesk<S> {
 }
 
 impl<S: Store> SaveFiles<ObservedWorld> for ObservedDesk<S> {
-    fn open(&mut self, source: ClusterSource) -> Result<OpenedCluster<ObservedWorld>, FileError> {
+    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster<ObservedWorld>, FileError> {
         let error = match source {
             ClusterSource::Name(name) => UnsupportedError::OpeningOverRealCluster(name),
             _ => UnsupportedError::SimulatingOverRealCluster,
@@ -32,7 +32,7 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedDesk<S> {
     }
 
     /// Writes everything that was observed so far as a recording.
-    fn save(
+    fn write_named_save(
         &mut self,
         world: &mut ObservedWorld,
         _: Pose,
@@ -56,7 +56,7 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedDesk<S> {
         Ok(PathBuf::new())
     }
 
-    fn farewell(&self) -> String {
+    fn farewell_message(&self) -> String {
         self.farewell.clone()
     }
 }
@@ -72,11 +72,16 @@ impl<S: Store> ExportFiles<ObservedWorld> for ObservedDesk<S> {
         Err(UnsupportedError::SharingRealCluster.into())
     }
 
-    fn script(&mut self, _: &str, _: Recording<'_>, _: Option<Fingerprint>) -> Result<PathBuf, FileError> {
+    fn write_script(
+        &mut self,
+        _: &str,
+        _: Recording<'_>,
+        _: Option<Fingerprint>,
+    ) -> Result<PathBuf, FileError> {
         Err(UnsupportedError::ScriptOfRealCluster.into())
     }
 
-    fn screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
+    fn write_screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
         write_new_export(&mut self.store, name, ExportKind::Picture, screenshot.svg)
     }
 }

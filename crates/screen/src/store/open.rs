@@ -2,9 +2,9 @@
 
 pub(crate) mod lecture;
 
-use raft_play_files::__private::language::any_rule_named;
+use raft_play_files::__private::language::parse_rule_or_part;
 use raft_play_files::__private::slides::unpack_lesson;
-use raft_play_files::__private::typed::{for_screen, labels_of};
+use raft_play_files::__private::typed::{fill_unknown_logs, table_labels_of};
 use raft_play_files::__private::{story_as_course, story_of};
 use raft_play_files::course::{Course, Progress};
 use raft_play_files::lecture::Lecture;
@@ -21,7 +21,7 @@ use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 
 /// Default number of servers.
-pub(crate) const NODES: u64 = 5;
+pub(crate) const DEFAULT_NODE_COUNT: u64 = 5;
 /// The numbers of the first chapter and its first step, or of the first scene and its first note.
 const FIRST_STEP: (usize, usize) = (1, 1);
 
@@ -59,7 +59,7 @@ pub(crate) struct ResolvedOpenRequest<W> {
     /// The request in resolved form: a random seed is filled in, and e.g. the name of a lecture has
     /// become `Opening::Lecture`.
     pub(crate) opening: Opening,
-    pub(crate) purpose: ActivityAfterOpen,
+    pub(crate) activity: ActivityAfterOpen,
 }
 
 /// The activity that follows after a cluster is opened.
@@ -97,8 +97,8 @@ impl LectureClusterOpener for Lecture {
 
         // Fall back to the plain name, because an application's store may not know scene revisions.
         let mut opened = files
-            .open(ClusterSource::Name(self.source_of(scene)))
-            .or_else(|_| files.open(ClusterSource::Name(scene.name.clone())))?;
+            .open_cluster(ClusterSource::Name(self.source_of(scene)))
+            .or_else(|_| files.open_cluster(ClusterSource::Name(scene.name.clone())))?;
 
         opened.world.replace_past(None);
         opened.pose = None;
@@ -117,7 +117,7 @@ impl LectureClusterOpener for Course {
         let chapter = &self.chapters[part];
         let start = chapter.start_after(played_count)?;
 
-        let mut opened = files.open(ClusterSource::state(start, None))?;
+        let mut opened = files.open_cluster(ClusterSource::from_state(start, None))?;
         opened.title.get_or_insert_with(|| chapter.title.clone());
         Ok(opened)
     }
@@ -125,11 +125,11 @@ impl LectureClusterOpener for Course {
 
 impl<W> ResolvedOpenRequest<W> {
     /// Creates the result for a cluster with which the user plays, freely or in a task.
-    pub(crate) const fn plain(opened: OpenedCluster<W>, opening: Opening) -> Self {
+    pub(crate) const fn for_play(opened: OpenedCluster<W>, opening: Opening) -> Self {
         Self {
             opened,
             opening,
-            purpose: ActivityAfterOpen::Play,
+            activity: ActivityAfterOpen::Play,
         }
     }
 }
@@ -137,14 +137,14 @@ impl<W> ResolvedOpenRequest<W> {
 impl<W: Playable> dyn ScreenFiles<W> + '_ {
     /// Opens the cluster that `opening` asks for, and decides which activity follows. After a failure,
     /// the current cluster is still the one that is saved and shared.
-    pub(crate) fn find(&mut self, opening: Opening) -> Result<ResolvedOpenRequest<W>, FileError> {
+    pub(crate) fn open_request(&mut self, opening: Opening) -> Result<ResolvedOpenRequest<W>, FileError> {
         let lesson = self.load_lesson_file(&opening);
 
         // Lessons, tasks, share codes and the course only work with the key-value store.
         let is_plain_cluster =
             lesson.is_none() && matches!(opening, Opening::New(..) | Opening::Name(_) | Opening::Run(_));
-        if self.played().is_custom_machine() && !is_plain_cluster {
-            return Err(UnsupportedError::OwnMachine.into());
+        if self.state_machine_vtable().is_custom_machine() && !is_plain_cluster {
+            return Err(UnsupportedError::CustomMachine.into());
         }
         if let Some(file) = lesson {
             return self.open_lesson(file?, opening);
@@ -152,13 +152,15 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
 
         // Requests for a plain cluster or a task yield its source. All others return early.
         let source = match &opening {
-            &Opening::New(nodes, seed) => return self.open_new_cluster(nodes.unwrap_or(NODES), seed),
+            &Opening::New(nodes, seed) => {
+                return self.open_new_cluster(nodes.unwrap_or(DEFAULT_NODE_COUNT), seed);
+            }
             Opening::Name(name) => {
-                if let Some(lecture) = self.lecture(name) {
-                    return self.find_lecture(lecture?, FIRST_STEP);
+                if let Some(lecture) = self.load_lecture(name) {
+                    return self.open_lecture(lecture?, FIRST_STEP);
                 }
                 if let Some(resolved) = self.resolve_name(name) {
-                    return self.find(resolved);
+                    return self.open_request(resolved);
                 }
                 ClusterSource::Name(name.clone())
             }
@@ -175,35 +177,35 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
                 if let Some(reason) = state.servers.iter().find_map(possible::wrong_alone) {
                     return Err(FileError::Invalid(reason));
                 }
-                ClusterSource::state(for_screen(state).save()?, Some(labels_of(state)))
+                ClusterSource::from_state(fill_unknown_logs(state).save()?, Some(table_labels_of(state)))
             }
             Opening::Lecture(name, first_slide) => {
-                let lecture = match self.lecture(name) {
+                let lecture = match self.load_lecture(name) {
                     Some(lecture_from_file) => lecture_from_file?,
                     None => Lecture::listed(name)?,
                 };
-                return self.find_lecture(lecture, *first_slide);
+                return self.open_lecture(lecture, *first_slide);
             }
             Opening::Course(place) => return self.open_course(place.clone()),
             &Opening::Quiz(plan, question_count) => {
                 let course = plan.unwrap_or(quiz::Plan::new(0)).course(question_count);
                 return self.open_chapter(course, Ok(Progress::default()), FIRST_STEP, opening);
             }
-            Opening::Without(rule) => return self.find(Opening::Story(rule.to_string())),
+            Opening::Without(rule) => return self.open_request(Opening::Story(rule.to_string())),
             Opening::Story(name) => {
-                let rule = any_rule_named(name).map_err(FileError::Invalid)?;
+                let rule = parse_rule_or_part(name).map_err(FileError::Invalid)?;
                 let course = story_as_course(&story_of(rule)).map_err(FileError::Invalid)?;
                 return self.open_chapter(course, Ok(Progress::default()), FIRST_STEP, opening);
             }
         };
-        Ok(ResolvedOpenRequest::plain(self.open(source)?, opening))
+        Ok(ResolvedOpenRequest::for_play(self.open_cluster(source)?, opening))
     }
 
     /// Loads the lesson that `opening` names or contains. Returns `None` if it asks for something else.
     fn load_lesson_file(&self, opening: &Opening) -> Option<Result<OpenLessonFile, FileError>> {
         let (origin, text) = match opening {
             Opening::Name(name) | Opening::Lecture(name, _) => {
-                let text = self.lesson_text(name)?;
+                let text = self.load_lesson_text(name)?;
                 (LessonOrigin::Name(name.clone()), text)
             }
             Opening::Code(code) => {
@@ -218,8 +220,8 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         Some(text.map(|text| OpenLessonFile {
             origin,
             text,
-            is_alone: !is_presented,
-            opens_file: None,
+            is_self_study: !is_presented,
+            first_line_opening_file: None,
             reads_pictures: false,
         }))
     }
@@ -230,12 +232,12 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         nodes: u64,
         seed: Option<u64>,
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
-        let mut opened = self.open(ClusterSource::New { nodes, seed })?;
+        let mut opened = self.open_cluster(ClusterSource::New { nodes, seed })?;
 
         // The URL of the web page must name the seed that was drawn.
         let actual_seed = opened.world.snapshot().seed;
         let opening = Opening::New(Some(nodes), Some(actual_seed));
-        Ok(ResolvedOpenRequest::plain(opened, opening))
+        Ok(ResolvedOpenRequest::for_play(opened, opening))
     }
 
     /// Opens the start of a shared run. Its commands are replayed afterwards.
@@ -245,16 +247,16 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         opening: Opening,
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
         Ok(ResolvedOpenRequest {
-            opened: self.open(ClusterSource::Start(shared.begun))?,
+            opened: self.open_cluster(ClusterSource::Start(shared.begun))?,
             opening,
-            purpose: ActivityAfterOpen::Repeat(Box::new(shared.script)),
+            activity: ActivityAfterOpen::Repeat(Box::new(shared.script)),
         })
     }
 
     /// Opens the course at the chapter or step `place_name`, or else where the user has stopped.
     fn open_course(&mut self, place_name: Option<String>) -> Result<ResolvedOpenRequest<W>, FileError> {
         let course = Course::included();
-        let progress = match self.course_progress() {
+        let progress = match self.load_course_progress() {
             Some(Ok(text)) => Progress::parse(&text),
             Some(Err(error)) => Err(String::from(error)),
             None => Ok(Progress::default()),
@@ -285,7 +287,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         Ok(ResolvedOpenRequest {
             opened: course.open_part_cluster(self, chapter_index, step_index)?,
             opening,
-            purpose: ActivityAfterOpen::Course(Box::new(course), (chapter_index, step_index), progress),
+            activity: ActivityAfterOpen::Course(Box::new(course), (chapter_index, step_index), progress),
         })
     }
 }

@@ -11,7 +11,7 @@ use raft_simulator::playground::{ClusterView, HostKind, World};
 /// `5 nodes · term 3 · S1 leads · at 1.500 s · 2 notes`.
 pub(super) fn format_preview<M: Inspect + Default>(run: SavedRun) -> Vec<String> {
     let names = labels_in(&run)
-        .map(LogTableLabels::shown_names)
+        .map(LogTableLabels::display_names)
         .unwrap_or_default();
     let save = run.save;
     let cluster = match World::<M>::restore(save.image, HostKind::Inline, None) {

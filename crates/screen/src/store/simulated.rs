@@ -20,7 +20,7 @@ use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{HostKind, ProgramSource, TRACE_VERSION};
 
 pub use self::homework::Homework;
-use super::begin::{begin_with, format_start_arguments};
+use super::begin::{create_cluster_at_start, format_start_arguments};
 use super::error::FileError;
 use super::files::OpenedCluster;
 pub use super::host::Store;
@@ -85,7 +85,7 @@ impl<S: Store> Desk<S> {
             }
             _ => BTreeMap::new(),
         };
-        begin_with(self.machine_vtable(), start, programs, host)
+        create_cluster_at_start(self.machine_vtable(), start, programs, host)
     }
 
     /// Returns the command-line options that name the user's programs, or `None` if the current

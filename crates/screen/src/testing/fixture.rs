@@ -36,7 +36,7 @@ pub fn index(number: u64) -> LogIndex {
 }
 
 /// Returns the time `number` microseconds after the start.
-pub fn micros(number: u64) -> VirtualTime {
+pub fn time_from_micros(number: u64) -> VirtualTime {
     VirtualTime::from_nanos(number * 1000)
 }
 
@@ -160,7 +160,14 @@ fn build_cluster(now: VirtualTime, nodes: Vec<NodeView>) -> ClusterView {
 }
 
 /// Adds a message in flight. `permille` is how much of its way it has travelled, in thousandths.
-pub fn send(cluster: &mut ClusterView, from: u64, to: u64, term: u64, message: Message, permille: u64) {
+pub fn add_message_in_flight(
+    cluster: &mut ClusterView,
+    from: u64,
+    to: u64,
+    term: u64,
+    message: Message,
+    permille: u64,
+) {
     let latency_nanos = 13_000_000;
     let sent = cluster
         .now
@@ -206,8 +213,8 @@ fn partition_cluster(cluster: &mut ClusterView, groups: &[&[u64]]) {
 }
 
 /// A cluster that has just started.
-pub fn fresh(count: u64) -> ClusterView {
-    let now = micros(42_000);
+pub fn fresh_cluster(count: u64) -> ClusterView {
+    let now = time_from_micros(42_000);
     let nodes = (1..=count).map(|number| build_follower(number, 0, None, Log::default(), now));
     let mut nodes: Vec<_> = nodes.collect();
     for node in &mut nodes {
@@ -217,8 +224,8 @@ pub fn fresh(count: u64) -> ClusterView {
 }
 
 /// S1 leads, everything is committed, and heartbeats are in flight.
-pub fn stable(count: u64) -> ClusterView {
-    let now = micros(3_400_000);
+pub fn stable_cluster(count: u64) -> ClusterView {
+    let now = time_from_micros(3_400_000);
     let entries = [(1, "-"), (1, "x=1"), (1, "y=2")];
     let mut nodes: Vec<_> = (1..=count)
         .map(|number| build_follower(number, 1, Some(1), build_log(&entries), now))
@@ -228,7 +235,7 @@ pub fn stable(count: u64) -> ClusterView {
 
     let mut cluster = build_cluster(now, nodes);
     for number in 2..=count {
-        send(
+        add_message_in_flight(
             &mut cluster,
             1,
             number,
@@ -241,8 +248,8 @@ pub fn stable(count: u64) -> ClusterView {
 }
 
 /// S2 is a candidate. S4 has granted its vote, and S5's refusal is in flight.
-pub fn election(count: u64) -> ClusterView {
-    let mut cluster = stable(count);
+pub fn cluster_in_election(count: u64) -> ClusterView {
+    let mut cluster = stable_cluster(count);
     cluster.messages.clear();
     for node in &mut cluster.nodes {
         node.role = RoleView::Follower { leader: None };
@@ -261,10 +268,10 @@ pub fn election(count: u64) -> ClusterView {
         origin: raft_consensus::types::ElectionOrigin::Timeout,
         last: LogPosition::new(index(3), Term::new(1)),
     };
-    send(&mut cluster, 2, 1, 2, Message::RequestVote(request), 500);
-    send(&mut cluster, 2, 3, 2, Message::RequestVote(request), 700);
+    add_message_in_flight(&mut cluster, 2, 1, 2, Message::RequestVote(request), 500);
+    add_message_in_flight(&mut cluster, 2, 3, 2, Message::RequestVote(request), 700);
     if count >= 5 {
-        send(
+        add_message_in_flight(
             &mut cluster,
             4,
             2,
@@ -272,7 +279,7 @@ pub fn election(count: u64) -> ClusterView {
             Message::RequestVoteResponse(RequestVoteResponse::Granted),
             300,
         );
-        send(
+        add_message_in_flight(
             &mut cluster,
             5,
             2,
@@ -286,7 +293,7 @@ pub fn election(count: u64) -> ClusterView {
 
 /// Two leaders in a partitioned network: S1 in term 3 with S2, and S3 in term 4 with S4 and S5.
 pub fn minority_leader() -> ClusterView {
-    let now = micros(12_402_000);
+    let now = time_from_micros(12_402_000);
     let old = [(1, "-"), (1, "x=1"), (3, "-"), (3, "x=2"), (3, "x=3")];
     let new = [(1, "-"), (1, "x=1"), (3, "-"), (3, "x=2"), (4, "-"), (4, "x=4")];
     let mut nodes = vec![
@@ -324,11 +331,11 @@ pub fn minority_leader() -> ClusterView {
 
     let mut cluster = build_cluster(now, nodes);
     partition_cluster(&mut cluster, &[&[1, 2], &[3, 4, 5]]);
-    send(&mut cluster, 3, 4, 4, append_entries((5, 4), &[(4, "x=4")]), 400);
-    send(&mut cluster, 3, 5, 4, append_entries((5, 4), &[(4, "x=4")]), 300);
-    send(&mut cluster, 1, 2, 3, append_entries((5, 3), &[]), 500);
+    add_message_in_flight(&mut cluster, 3, 4, 4, append_entries((5, 4), &[(4, "x=4")]), 400);
+    add_message_in_flight(&mut cluster, 3, 5, 4, append_entries((5, 4), &[(4, "x=4")]), 300);
+    add_message_in_flight(&mut cluster, 1, 2, 3, append_entries((5, 3), &[]), 500);
     let through = index(5);
-    send(
+    add_message_in_flight(
         &mut cluster,
         2,
         1,
@@ -344,8 +351,8 @@ pub fn minority_leader() -> ClusterView {
 
 /// One link is cut in both directions and one in a single direction. One server is frozen, and one
 /// has failed.
-pub fn hurt() -> ClusterView {
-    let mut cluster = stable(5);
+pub fn cluster_with_faults() -> ClusterView {
+    let mut cluster = stable_cluster(5);
     cluster
         .cut
         .extend([(id(1), id(3)), (id(3), id(1)), (id(1), id(4))]);
@@ -361,15 +368,15 @@ pub fn hurt() -> ClusterView {
 }
 
 /// A partition into three groups. One of them is a single server.
-pub fn three_groups() -> ClusterView {
-    let mut cluster = stable(7);
+pub fn cluster_in_three_groups() -> ClusterView {
+    let mut cluster = stable_cluster(7);
     partition_cluster(&mut cluster, &[&[1, 2, 3], &[4], &[5, 6, 7]]);
     cluster
 }
 
 /// Logs with many entries, and values that don't fit into a cell.
-pub fn long_logs(length: u64) -> ClusterView {
-    let now = micros(99_000_000);
+pub fn cluster_with_long_logs(length: u64) -> ClusterView {
+    let now = time_from_micros(99_000_000);
     let entry_at = |number: u64| match number % 10 {
         0 => entry(number / 10 + 1, "-"),
         7 => entry(number / 10 + 1, "name=a-value-that-goes-on-and-on"),
@@ -403,14 +410,14 @@ pub fn long_logs(length: u64) -> ClusterView {
 }
 
 /// A cluster with many messages in flight.
-pub fn busy(count: u64, messages: u64) -> ClusterView {
-    let mut cluster = stable(count);
+pub fn busy_cluster(count: u64, messages: u64) -> ClusterView {
+    let mut cluster = stable_cluster(count);
     for number in 0..messages {
         let from = number % count + 1;
         let to = (number * 7 + 1) % count + 1;
         if from != to {
             let message = append_entries((2, 1), &[(1, "y=2")]);
-            send(&mut cluster, from, to, 1, message, number * 131 % 1000);
+            add_message_in_flight(&mut cluster, from, to, 1, message, number * 131 % 1000);
         }
     }
     cluster
@@ -426,7 +433,7 @@ fn build_story_line(
     weight: Weight,
 ) -> StoryLine {
     StoryLine {
-        at: micros(at_millis * 1000),
+        at: time_from_micros(at_millis * 1000),
         ordinal: at_millis,
         node: Some(id(node)),
         short: short.to_owned(),
@@ -458,10 +465,10 @@ pub fn story_line(at_nanos: u64, text: &str) -> StoryLine {
 }
 
 /// An empty story.
-pub static UNTOLD: Story = Story::new();
+pub static EMPTY_STORY: Story = Story::new();
 
 /// The story of [`minority_leader`].
-pub fn story() -> Story {
+pub fn minority_leader_story() -> Story {
     let lines = vec![
         build_story_line(
             312,
@@ -556,7 +563,7 @@ pub fn story() -> Story {
 }
 
 /// A paused view with S3 selected and notes.
-pub fn view() -> View {
+pub fn paused_view() -> View {
     View {
         selection: Selection::Node(id(3)),
         pace: Pace::Paused,
@@ -576,14 +583,14 @@ pub fn view() -> View {
 }
 
 /// A view with a violated safety property.
-pub fn violated() -> View {
+pub fn view_with_violation() -> View {
     View {
         violation: Some(Banner {
             property: "Leader Completeness".to_owned(),
             detail: "S5 leads term 5 without entry 2, which was committed in term 2".to_owned(),
-            at: micros(12_402_000),
+            at: time_from_micros(12_402_000),
         }),
-        ..view()
+        ..paused_view()
     }
 }
 
@@ -596,7 +603,7 @@ fn hint(keys: &str, description: &str, group: KeyGroup) -> KeyHint {
 }
 
 /// Hints for the key bar.
-pub fn bar() -> Vec<KeyHint> {
+pub fn key_bar_hints() -> Vec<KeyHint> {
     vec![
         hint("Space", "run", KeyGroup::Time),
         hint("↓", "next", KeyGroup::Time),
@@ -614,7 +621,7 @@ pub fn bar() -> Vec<KeyHint> {
 }
 
 /// A long list of keys for the help.
-pub fn keys() -> Vec<KeyHint> {
+pub fn help_hints() -> Vec<KeyHint> {
     vec![
         hint("Space", "run, pause", KeyGroup::Time),
         hint("↓ . j", "run to the next line of the story", KeyGroup::Time),
@@ -646,7 +653,7 @@ pub fn keys() -> Vec<KeyHint> {
 }
 
 /// Combines a cluster state, a story and a view into the input for drawing the present moment.
-pub fn scene<'a>(cluster: &'a ClusterView, story: &'a Story, view: &'a View) -> PaneInput<'a> {
+pub fn pane_input<'a>(cluster: &'a ClusterView, story: &'a Story, view: &'a View) -> PaneInput<'a> {
     PaneInput {
         snapshot: cluster,
         story,

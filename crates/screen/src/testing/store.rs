@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use raft_play_files::__private::slides::is_lesson_name;
+use raft_play_files::__private::slides::has_markdown_extension;
 use raft_play_files::save;
 use raft_play_files::save::{BYTES_MAX, Save, SavedRun};
 
@@ -28,12 +28,12 @@ impl MemoryStore {
     }
 
     /// Returns the contents of a file, or `None` if it doesn't exist.
-    pub(crate) fn text(&self, name: &str) -> Option<String> {
+    pub(crate) fn read_file(&self, name: &str) -> Option<String> {
         self.lock_files().get(name).cloned()
     }
 
     /// Creates or overwrites a file.
-    pub(crate) fn put(&self, name: &str, text: &str) {
+    pub(crate) fn write_file(&self, name: &str, text: &str) {
         self.lock_files().insert(name.to_owned(), text.to_owned());
     }
 
@@ -57,7 +57,7 @@ impl Store for MemoryStore {
     }
 
     fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
-        let run = match (self.text(name), save::shipped(name)) {
+        let run = match (self.read_file(name), save::shipped(name)) {
             (Some(text), _) => SavedRun::parse(&text, name),
             (None, Some(scene)) => scene.map(SavedRun::from),
             (None, None) => return Err(format!("there is no save `{name}`")),
@@ -66,14 +66,15 @@ impl Store for MemoryStore {
     }
 
     fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
-        self.text(name).map(|_| self.load_run(name, &Watcher::default()))
+        self.read_file(name)
+            .map(|_| self.load_run(name, &Watcher::default()))
     }
 
     fn __private_lesson(&self, name: &str) -> Option<Result<String, String>> {
-        if !is_lesson_name(name) {
+        if !has_markdown_extension(name) {
             return None;
         }
-        self.text(name).map(Ok)
+        self.read_file(name).map(Ok)
     }
 
     fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
@@ -82,7 +83,7 @@ impl Store for MemoryStore {
             return None;
         }
 
-        let text = self.text(name)?;
+        let text = self.read_file(name)?;
         Some((name.to_owned(), raft_play_files::digest::digest(&text)))
     }
 
@@ -95,7 +96,7 @@ impl Store for MemoryStore {
     }
 
     fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
-        self.put(name, &run.text(BYTES_MAX).unwrap());
+        self.write_file(name, &run.text(BYTES_MAX).unwrap());
         Ok(name.into())
     }
 
@@ -116,11 +117,11 @@ impl Store for MemoryStore {
 
     fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
         let name = path.to_str().unwrap();
-        if overwrite == Overwrite::No && self.text(name).is_some() {
+        if overwrite == Overwrite::No && self.read_file(name).is_some() {
             return Err(Refusal::Exists(path.to_owned()));
         }
 
-        self.put(name, text);
+        self.write_file(name, text);
         Ok(path.to_owned())
     }
 
@@ -139,13 +140,13 @@ impl Slots for MemoryStore {
     }
 
     fn write(&self, name: &str, text: &str) -> Result<(), String> {
-        self.put(name, text);
+        self.write_file(name, text);
         Ok(())
     }
 
     fn rename(&self, from: &str, to: &str) -> Result<(), String> {
         let text = self.lock_files().remove(from).ok_or("no such save")?;
-        self.put(to, &text);
+        self.write_file(to, &text);
         Ok(())
     }
 

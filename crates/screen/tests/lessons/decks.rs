@@ -4,7 +4,7 @@ use std::fs;
 
 use raft_play_files::__private::slides::{ClusterVisibility, SlideContentProblem, TextBlock};
 use raft_play_files::save::Shelf;
-use raft_play_screen::__private::lesson::{read_file, read_shared};
+use raft_play_screen::__private::lesson::{compile_shared_lesson, read_file};
 use raft_play_screen::__private::{blank_desk, handout, slide_html};
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::HostKind;
@@ -86,7 +86,7 @@ fn a_deck_for_reveal_keeps_its_slides() {
         ]
     );
     assert!(
-        compile_lesson(deck).parts[2].slides[0].plays(),
+        compile_lesson(deck).parts[2].slides[0].changes_cluster(),
         "a block among the notes plays"
     );
 }
@@ -135,7 +135,7 @@ fn a_quotation_is_a_speaker_note_unless_the_file_names_another_tool() {
         let text = [before, SLIDES, after].concat();
         assert_eq!(summarize_parts(&text)[0], ": Why? (Answer)", "{text}");
         assert_eq!(finding_lines(&text), remarks, "{text}");
-        assert_eq!(read_shared(&text).parts[0].slides[0].note.show, "Why?");
+        assert_eq!(compile_shared_lesson(&text).parts[0].slides[0].note.show, "Why?");
     }
 
     for (before, after) in [
@@ -237,7 +237,7 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
         lecture
             .findings
             .first()
-            .map(|finding| (finding.loss, finding.text.clone()))
+            .map(|finding| (finding.content_problem, finding.text.clone()))
     };
     let picture = |source: &str| finding(format!("![]({source})")).unwrap().0;
     let save = |name: &str| finding(format!("```raft\nopen {name}\n```\nA")).map(|(_, text)| text);
@@ -270,7 +270,7 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
         );
         assert_eq!(save(&format!("{path}.ron")), None, "{path}");
 
-        let from_link = read_shared(&format!("```raft\nopen {path}.ron\n```\nA"));
+        let from_link = compile_shared_lesson(&format!("```raft\nopen {path}.ron\n```\nA"));
         assert!(
             from_link.findings[0].text.contains("only included scenes"),
             "{path}"

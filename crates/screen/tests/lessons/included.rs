@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use raft_play_files::__private::slides::{included_text, lecture_names};
-use raft_play_screen::__private::lesson::overflows;
+use raft_play_files::__private::slides::{find_included_lesson_text, lecture_names};
+use raft_play_screen::__private::lesson::find_overflowing_slides;
 use raft_play_screen::app::NextTurn;
 use raft_play_screen::state::opening::Opening;
 
@@ -86,9 +86,9 @@ fn each_term_is_explained_before_a_picture_shows_it() {
 #[test]
 fn both_long_lectures_fit_and_have_short_slides_with_notes() {
     for name in ["raft-basics", "raft-in-practice"] {
-        let lecture = compile_lesson(included_text(name).unwrap());
+        let lecture = compile_lesson(find_included_lesson_text(name).unwrap());
         assert_eq!(lecture.findings, []);
-        assert_eq!(overflows(&lecture), []);
+        assert_eq!(find_overflowing_slides(&lecture), []);
 
         for slide in lecture.parts.iter().flat_map(|part| &part.slides) {
             let text = &slide.note.show;

@@ -2,7 +2,7 @@
 
 use raft_play_files::__private::language::{CommandVocabulary, verbs};
 use raft_play_files::__private::slides::pack_lesson;
-use raft_play_screen::__private::lesson::overflows;
+use raft_play_screen::__private::lesson::find_overflowing_slides;
 use raft_play_screen::input::palette;
 use raft_play_screen::state::opening::Opening;
 
@@ -15,7 +15,12 @@ fn list_findings(text: &str) -> Vec<String> {
     let lecture = compile_lesson(text);
 
     let mut messages = Vec::new();
-    for finding in lecture.findings.iter().cloned().chain(overflows(&lecture)) {
+    for finding in lecture
+        .findings
+        .iter()
+        .cloned()
+        .chain(find_overflowing_slides(&lecture))
+    {
         let prefix = if finding.is_mistake { "" } else { "(remark) " };
         messages.push(format!("{prefix}{finding}"));
     }
@@ -126,10 +131,11 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
     }
     assert!(verbs().all(|verb| commands.contains(&(verb.name, verb.name))));
 
-    let file_vocabulary = CommandVocabulary::of_verbs(raft_simulator::__private::MachineVtable::key_value());
+    let file_vocabulary =
+        CommandVocabulary::for_cluster_commands(raft_simulator::__private::MachineVtable::key_value());
     let find = |word| {
         file_vocabulary
-            .find(word)
+            .find_by_name_or_prefix(word)
             .ok()
             .map(|lookup_entry| lookup_entry.name)
     };

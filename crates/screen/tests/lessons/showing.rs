@@ -187,7 +187,7 @@ fn a_student_can_choose_an_answer_and_sees_the_verdict() {
         .assert_shows(&["✓ Right: B) No. Two of five"]);
 
     let mut student = open_as_student(folder.path(), DECK);
-    show_place(&mut student.app, SlideAddress::before((5, 1))).unwrap();
+    show_place(&mut student.app, SlideAddress::unplayed((5, 1))).unwrap();
     student
         .press("b")
         .press("PgDn")
@@ -224,7 +224,7 @@ fn each_slide_has_a_link() {
             );
         }
         assert!(
-            show_place(&mut first.app, SlideAddress::before((9, 1)))
+            show_place(&mut first.app, SlideAddress::unplayed((9, 1)))
                 .unwrap_err()
                 .contains("no scene 9")
         );

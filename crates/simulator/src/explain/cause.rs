@@ -41,7 +41,7 @@ const HARMS: [(Property, &str); 7] = [
 /// Describes the harm of violating a property, e.g. `One term has two leaders`.
 ///
 /// Returns `None` if no client can notice the violation.
-pub fn harm_of(property: Property) -> Option<&'static str> {
+pub fn describe_harm(property: Property) -> Option<&'static str> {
     let (_, harm) = HARMS.iter().find(|(violated, _)| *violated == property)?;
     Some(harm)
 }
@@ -77,7 +77,7 @@ impl StoryLineCause {
     }
 
     /// Returns why an election timer has expired, or `None` if the line is about another event.
-    pub fn timeout(&self) -> Option<&ElectionTimeoutReasons> {
+    pub fn timeout_reasons(&self) -> Option<&ElectionTimeoutReasons> {
         match self.reason.as_deref() {
             Some(EventReason::Timeout(reasons)) => Some(reasons),
             _ => None,
@@ -218,8 +218,8 @@ pub struct ExplainedViolation {
 
 impl ExplainedViolation {
     /// Describes what a client can notice of the violation, e.g. `One term has two leaders`.
-    pub fn harm(&self) -> Option<&'static str> {
-        harm_of(self.property?)
+    pub fn client_visible_harm(&self) -> Option<&'static str> {
+        describe_harm(self.property?)
     }
 }
 

@@ -19,7 +19,7 @@ use self::violations::UnsafeStepTracker;
 use super::line_facts::{RequestContent, StoryEvent};
 use super::memory::NarratorMemory;
 use super::memory::traffic::DeliveryIncident;
-use super::words::forwarding::refusal;
+use super::words::forwarding::format_refusal_reason;
 use crate::explain::cause::{EventReason, StoryLineCause, StoryLineId};
 use crate::explain::faults::{FaultHistory, FaultKind};
 use crate::explain::story::StoryLine;
@@ -67,8 +67,8 @@ impl<'a> CauseContext<'a> {
 
     /// Returns the line of the fault that keeps a follower from answering its leader.
     fn find_fault_silencing_follower(self, leader: NodeId, follower: NodeId) -> Option<StoryLineId> {
-        let outbound_faults = self.faults.blocking(leader, follower);
-        let inbound_faults = self.faults.blocking(follower, leader);
+        let outbound_faults = self.faults.blocking_faults(leader, follower);
+        let inbound_faults = self.faults.blocking_faults(follower, leader);
         if let Some(fault) = outbound_faults.chain(inbound_faults).next() {
             return fault.origin;
         }
@@ -102,7 +102,7 @@ impl<'a> CauseContext<'a> {
 
         let fault_end = self
             .faults
-            .ended_after(fault_start)
+            .faults_ended_after(fault_start)
             .find(|(fault, _)| fault.origin == Some(fault_start))
             .map(|(_, end)| end);
         [Some(fault_start), fault_end]
@@ -185,7 +185,7 @@ pub(super) struct CauseTracker {
 }
 
 impl CauseTracker {
-    pub(super) fn of(cluster: &ClusterView) -> Self {
+    pub(super) fn from_cluster(cluster: &ClusterView) -> Self {
         Self {
             triggers: ElectionTriggers::from_view(cluster),
             ..Self::default()
@@ -193,14 +193,14 @@ impl CauseTracker {
     }
 
     /// True after the first command.
-    pub(super) fn has_begun(&self) -> bool {
+    pub(super) fn has_seen_command(&self) -> bool {
         self.commands.last.is_some()
     }
 
     /// Updates the tracker with a record, and returns the record's cause.
     ///
     /// Must be called for every record in order.
-    pub(super) fn note(
+    pub(super) fn track_and_find_cause(
         &mut self,
         record: &Record,
         line: Option<TraceRecordStoryLine<'_>>,
@@ -362,14 +362,16 @@ impl CauseTracker {
         let ServerName { id: server, names } = name;
 
         match reason {
-            ProposalRefusal::Transferring { .. } => (refusal(names, reason), self.commands.transfer),
+            ProposalRefusal::Transferring { .. } => {
+                (format_refusal_reason(names, reason), self.commands.transfer)
+            }
             ProposalRefusal::NotLeader { leader: None } => {
                 let node = context.memory.node(server);
-                if node.role() == RoleName::Leader
+                if node.role_name() == RoleName::Leader
                     && let Some(members) = &node.members
                 {
                     let text = format!("{name} can't confirm in time that it still leads");
-                    let reach = context.faults.reach(server, members);
+                    let reach = context.faults.find_reachable_voters(server, members);
                     return (text, reach.origins.first().copied());
                 }
 
@@ -381,14 +383,14 @@ impl CauseTracker {
                     "{name} is a follower, and believes that {} leads",
                     names.of(leader)
                 );
-                let mut faults = context.faults.blocking(leader, server);
+                let mut faults = context.faults.blocking_faults(leader, server);
                 (text, faults.find_map(|fault| fault.origin))
             }
             ProposalRefusal::NotAMember => {
                 let text = format!("{name} is no longer a member");
                 (text, self.triggers.removal_line(server))
             }
-            _ => (refusal(names, reason), None),
+            _ => (format_refusal_reason(names, reason), None),
         }
     }
 

@@ -94,11 +94,11 @@ pub enum ConsistencyCheckResult {
 /// Returns the decision that a trace event shows, or `None` if it shows none.
 ///
 /// `memory` must not have been updated with this event yet.
-pub(super) fn of(memory: &NarratorMemory, trace_event: &TraceEvent) -> Option<ServerDecision> {
+pub(super) fn extract_decision(memory: &NarratorMemory, trace_event: &TraceEvent) -> Option<ServerDecision> {
     match trace_event {
         TraceEvent::Node { node, event } => extract_replication_decision(memory, *node, event)
             .or_else(|| extract_vote_or_term_decision(event)),
-        TraceEvent::Delivered { envelope, .. } => of_late_request(memory, envelope),
+        TraceEvent::Delivered { envelope, .. } => extract_late_request_decision(memory, envelope),
         _ => None,
     }
 }
@@ -184,10 +184,10 @@ fn extract_replication_decision(
 
 /// Returns the servers whose copies of an entry a leader counts.
 fn find_counted_holders(memory: &NarratorMemory, leader: NodeId, index: LogIndex) -> BTreeSet<NodeId> {
-    let mut holders = memory.node(leader).holders_of(leader, index);
+    let mut holders = memory.node(leader).find_acknowledged_holders(leader, index);
 
     // Without this rule, the leader counts its copy even before that is on disk.
-    if !memory.keeps(Rule::LeaderCountsFlushedOnly) {
+    if !memory.keeps_rule(Rule::LeaderCountsFlushedOnly) {
         holders.insert(leader);
     }
     holders
@@ -237,7 +237,10 @@ fn extract_vote_or_term_decision(event: &Event) -> Option<ServerDecision> {
 /// Returns the decision about an AppendEntries that ends before the end of the follower's log.
 ///
 /// Such a request changes nothing, so the algorithm has no event for it.
-pub(super) fn of_late_request(memory: &NarratorMemory, envelope: &Envelope) -> Option<ServerDecision> {
+pub(super) fn extract_late_request_decision(
+    memory: &NarratorMemory,
+    envelope: &Envelope,
+) -> Option<ServerDecision> {
     let Message::AppendEntries(request) = &envelope.message else {
         return None;
     };
@@ -248,7 +251,7 @@ pub(super) fn of_late_request(memory: &NarratorMemory, envelope: &Envelope) -> O
     let has_entries_already = stored_entry.is_some_and(|entry| entry.term == request_last.term);
     let has_later_entries = request_last.index < follower.last_index();
     let is_late = envelope.term == follower.term && has_entries_already && has_later_entries;
-    if !is_late || !memory.keeps(Rule::TruncateOnlyOnConflict) || memory.are_disks_unknown {
+    if !is_late || !memory.keeps_rule(Rule::TruncateOnlyOnConflict) || memory.are_disks_unknown {
         return None;
     }
 

@@ -54,9 +54,9 @@ pub struct ServerEffectExtractor {
 
 impl ServerEffectExtractor {
     /// Creates an extractor that starts from the state of a running cluster.
-    pub fn of(cluster: &ClusterView) -> Self {
+    pub fn from_cluster(cluster: &ClusterView) -> Self {
         Self {
-            memory: NarratorMemory::of(cluster),
+            memory: NarratorMemory::from_cluster(cluster),
         }
     }
 
@@ -77,11 +77,11 @@ impl ServerEffectExtractor {
     /// Updates the extractor with a record. Returns the affected server and the effect on it.
     ///
     /// Must be called for every record in order.
-    pub fn note(&mut self, record: &Record) -> Option<(NodeId, ServerEffect)> {
+    pub fn extract_effect(&mut self, record: &Record) -> Option<(NodeId, ServerEffect)> {
         // These two need the memory as it was before the record.
         let effect = self.find_non_election_effect(record);
         let changed_election = self.find_changed_election(&record.what);
-        self.memory.note(record);
+        self.memory.update_from_record(record);
 
         let Some((candidate, term)) = changed_election else {
             return effect;
@@ -104,7 +104,7 @@ impl ServerEffectExtractor {
                 Event::ElectionStarted { term, .. } => return Some((*node, *term)),
                 Event::BecameLeader { tally, .. } => return Some((*node, tally.term)),
                 _ if VoterDecision::from_event(event).is_some() => {
-                    self.memory.node(*node).received.as_ref()?
+                    self.memory.node(*node).last_received.as_ref()?
                 }
                 _ => return None,
             },
@@ -155,11 +155,11 @@ impl ServerEffectExtractor {
     /// down.
     fn find_acknowledging_followers(&self, leader: NodeId, index: LogIndex) -> Option<Vec<NodeId>> {
         let node = self.memory.node(leader);
-        if node.role() != RoleName::Leader {
+        if node.role_name() != RoleName::Leader {
             return None;
         }
 
-        let holders = node.holders_of(leader, index);
+        let holders = node.find_acknowledged_holders(leader, index);
         Some(holders.into_iter().filter(|holder| *holder != leader).collect())
     }
 
@@ -188,7 +188,7 @@ impl ServerEffectExtractor {
                 ..
             } => {
                 let (_, request) = node.received_append_entries()?;
-                let deleted_entries = self.memory.entries(server, from, through);
+                let deleted_entries = self.memory.entries_in_range(server, from, through);
                 Some(ServerEffect::Deleted {
                     leader,
                     entries: deleted_entries
@@ -208,7 +208,7 @@ impl ServerEffectExtractor {
                 from,
                 ..
             } => {
-                let new_term = node.received.as_ref()?.term;
+                let new_term = node.last_received.as_ref()?.term;
                 Some(ServerEffect::SteppedDown(from, new_term))
             }
             _ => None,

@@ -138,7 +138,7 @@ impl ElectionAttempt {
 impl VoteExchange {
     /// Returns why the voter has taken no part: it is in a later term, or the request did not
     /// arrive.
-    pub fn absence(&self) -> Option<UnreachableReason> {
+    pub fn unreachable_reason(&self) -> Option<UnreachableReason> {
         match self.reply {
             Some(VoterDecision::Refused(VoteRefusal::StaleTerm { own: voter_term, .. })) => {
                 Some(UnreachableReason::LaterTerm(voter_term))
@@ -359,7 +359,7 @@ impl ElectionTracker {
             Event::BecameLeader { tally, .. } => self.track_win(server, tally, StoryLineId(record.ordinal)),
             _ => {
                 if let Some(decision) = VoterDecision::from_event(event)
-                    && let Some(request) = &memory.node(server).received
+                    && let Some(request) = &memory.node(server).last_received
                 {
                     self.track_voter_decision(request, decision, record.at);
                 }

@@ -28,7 +28,7 @@ pub(crate) const SLOW_SYNC: Duration = Duration::from_millis(6);
 pub(crate) const USUAL_ROUND_TRIP: Duration = SLOW_MESSAGE.saturating_add(SLOW_SYNC);
 
 /// True if the maximum of `latency` is more than twice the usual maximum.
-pub fn is_delayed(latency: Span, usual_latency: Span) -> bool {
+pub fn is_slower_than_usual(latency: Span, usual_latency: Span) -> bool {
     latency.max() > 2 * usual_latency.max()
 }
 
@@ -104,7 +104,7 @@ impl FaultKind {
     /// True if this fault keeps every message of `from` from having an effect on `to`.
     ///
     /// Only a crash or a freeze blocks a server from itself.
-    pub fn blocks(&self, from: NodeId, to: NodeId) -> bool {
+    pub fn blocks_messages(&self, from: NodeId, to: NodeId) -> bool {
         match self {
             Self::Down(id) | Self::Frozen(id) => *id == from || *id == to,
             _ if from == to => false,
@@ -219,13 +219,16 @@ impl FaultHistory {
     }
 
     /// Returns the active faults, oldest first.
-    pub fn on(&self) -> impl DoubleEndedIterator<Item = &InjectedFault> {
+    pub fn active_faults(&self) -> impl DoubleEndedIterator<Item = &InjectedFault> {
         self.active.iter()
     }
 
     /// Returns the faults that have ended after a line, each with the line of its end, latest
     /// first.
-    pub fn ended_after(&self, line: StoryLineId) -> impl Iterator<Item = (&InjectedFault, StoryLineId)> {
+    pub fn faults_ended_after(
+        &self,
+        line: StoryLineId,
+    ) -> impl Iterator<Item = (&InjectedFault, StoryLineId)> {
         let latest_first = self
             .ended
             .iter()
@@ -235,22 +238,22 @@ impl FaultHistory {
     }
 
     /// Returns the active fault of this kind.
-    pub fn find(&self, kind: &FaultKind) -> Option<&InjectedFault> {
+    pub fn find_active(&self, kind: &FaultKind) -> Option<&InjectedFault> {
         self.active.iter().find(|fault| fault.kind == *kind)
     }
 
     /// Returns the line that began this fault, if it is active.
     pub fn origin_of(&self, kind: &FaultKind) -> Option<StoryLineId> {
-        self.find(kind)?.origin
+        self.find_active(kind)?.origin
     }
 
     /// Returns the fault of this kind, if it is active or has ended after `line`.
     pub(crate) fn find_active_since(&self, line: StoryLineId, kind: &FaultKind) -> Option<&InjectedFault> {
-        if let Some(fault) = self.find(kind) {
+        if let Some(fault) = self.find_active(kind) {
             return Some(fault);
         }
 
-        let mut ended_faults = self.ended_after(line).map(|(fault, _)| fault);
+        let mut ended_faults = self.faults_ended_after(line).map(|(fault, _)| fault);
         ended_faults.find(|fault| fault.kind == *kind)
     }
 
@@ -269,7 +272,7 @@ impl FaultHistory {
     }
 
     /// Returns the faults that stop all messages from one server to another, oldest first.
-    pub fn blocking(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &InjectedFault> {
+    pub fn blocking_faults(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &InjectedFault> {
         // A loss rate for all links stays active when a later one overrides it for this link.
         let is_overridden = move |fault: &InjectedFault| {
             matches!(fault.kind, FaultKind::Loss(..))
@@ -277,7 +280,7 @@ impl FaultHistory {
         };
         self.active
             .iter()
-            .filter(move |fault| fault.kind.blocks(from, to) && !is_overridden(fault))
+            .filter(move |fault| fault.kind.blocks_messages(from, to) && !is_overridden(fault))
     }
 
     /// True if a link is cut or crosses the partition, whether its servers run or not.
@@ -295,25 +298,26 @@ impl FaultHistory {
         match loss {
             Loss::Cut => self.active.iter().find(|fault| {
                 let is_cut_or_partition = matches!(fault.kind, FaultKind::Cut(..) | FaultKind::Partition(_));
-                is_cut_or_partition && fault.kind.blocks(from, to)
+                is_cut_or_partition && fault.kind.blocks_messages(from, to)
             }),
             Loss::Chance => self.find_effective_setting(from, to, |kind| matches!(kind, FaultKind::Loss(..))),
-            Loss::ReceiverDown => self.find(&FaultKind::Down(to)),
-            Loss::NoRoute | Loss::NobodyThere => self.find(&FaultKind::NoAddress(from, to)),
+            Loss::ReceiverDown => self.find_active(&FaultKind::Down(to)),
+            Loss::NoRoute | Loss::NobodyThere => self.find_active(&FaultKind::NoAddress(from, to)),
             Loss::ByHand => None,
         }
     }
 
     /// Finds the latest fault that blocked a direction between two servers, and has ended after the
     /// line `after`. Returns it with the line of its end.
-    pub fn repair(
+    pub fn find_repaired_fault(
         &self,
         server: NodeId,
         peer: NodeId,
         after: StoryLineId,
     ) -> Option<(&InjectedFault, StoryLineId)> {
-        self.ended_after(after)
-            .find(|(fault, _)| fault.kind.blocks(server, peer) || fault.kind.blocks(peer, server))
+        self.faults_ended_after(after).find(|(fault, _)| {
+            fault.kind.blocks_messages(server, peer) || fault.kind.blocks_messages(peer, server)
+        })
     }
 
     /// Returns the range of time that a server's disk takes for a sync.
@@ -378,7 +382,7 @@ impl FaultHistory {
         if let Some(line) = origin {
             self.end_faults(line, |earlier| *earlier != kind && earlier.is_replaced_by(&kind));
         }
-        if self.find(&kind).is_none() {
+        if self.find_active(&kind).is_none() {
             self.active.push(InjectedFault { kind, origin });
         }
     }

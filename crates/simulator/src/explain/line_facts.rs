@@ -54,9 +54,9 @@ pub enum StoryEvent {
         content: RequestContent,
     },
     /// A client of the workload sends a request.
-    OfWorkload(ProposalId),
+    WorkloadRequest(ProposalId),
     /// A step of the request with this ID, or of the latest request if there is no ID.
-    OfRequest(Option<ProposalId>),
+    RequestStep(Option<ProposalId>),
     /// The server asks for votes.
     Campaign {
         /// The term that the server wants to lead.
@@ -65,7 +65,7 @@ pub enum StoryEvent {
         is_pre_vote: bool,
     },
     /// A step of this candidate's election.
-    OfElection(NodeId),
+    ElectionStep(NodeId),
     /// The server votes.
     Vote {
         /// The server that gets the vote.
@@ -92,7 +92,7 @@ pub enum StoryEvent {
     /// A majority has these entries, but they are of an earlier term than the leader's.
     Withheld(LabelledEntryRange),
     /// Another step of the replication of these entries.
-    OfEntries(LabelledEntryRange),
+    ReplicationStep(LabelledEntryRange),
     /// The entries are on the server's disk.
     Saved {
         /// The entries.
@@ -116,7 +116,7 @@ pub enum StoryEvent {
     /// This follower's log lacks entries of the leader, or has conflicting ones.
     Behind(NodeId),
     /// Another step in the repair of this follower's log.
-    OfRepair(NodeId),
+    RepairStep(NodeId),
     /// The server installs a snapshot.
     Installed {
         /// The last entry that the snapshot covers.
@@ -182,7 +182,7 @@ pub struct LabelledLogEntry {
     /// unknown content `entry 7`.
     pub name: String,
     /// True if the entry is known to be a no-op.
-    pub is_empty: bool,
+    pub is_noop: bool,
 }
 
 /// Consecutive entries of a log, as far as the narrator knows them.
@@ -191,12 +191,12 @@ pub struct LabelledEntryRange {
     /// For each term, the index of its first entry and the position of its last entry.
     pub terms: Vec<(LogIndex, LogPosition)>,
     /// All entries of a short range, or the first and the last entry of a long one.
-    pub named: Vec<LabelledLogEntry>,
+    pub labelled_entries: Vec<LabelledLogEntry>,
 }
 
 impl LabelledEntryRange {
     /// Returns the position of the last entry, or `None` if the range is empty.
-    pub fn last(&self) -> Option<LogPosition> {
+    pub fn last_position(&self) -> Option<LogPosition> {
         self.terms.last().map(|(_, last)| *last)
     }
 
@@ -211,7 +211,7 @@ impl LabelledEntryRange {
     }
 
     /// Returns the number of entries.
-    pub fn count(&self) -> u64 {
+    pub fn entry_count(&self) -> u64 {
         self.terms
             .iter()
             .map(|(first_index, last)| last.index.number() - first_index.number() + 1)

@@ -63,7 +63,7 @@ pub(crate) struct NarratorMemory {
 
 impl NarratorMemory {
     /// Creates a memory with the state of a running cluster.
-    pub(super) fn of(cluster: &ClusterView) -> Self {
+    pub(super) fn from_cluster(cluster: &ClusterView) -> Self {
         let nodes = cluster
             .nodes
             .iter()
@@ -87,7 +87,11 @@ impl NarratorMemory {
 
     /// Begins the faults that a run starts with: those in its settings, and those that no
     /// `ClusterView` shows.
-    pub(super) fn assume(&mut self, settings: &Settings, hidden_faults: impl Iterator<Item = FaultKind>) {
+    pub(super) fn add_initial_faults(
+        &mut self,
+        settings: &Settings,
+        hidden_faults: impl Iterator<Item = FaultKind>,
+    ) {
         let faults = Arc::make_mut(&mut self.faults);
         faults.apply_initial_settings(settings);
         for kind in hidden_faults {
@@ -96,7 +100,7 @@ impl NarratorMemory {
     }
 
     /// Remembers the term and the new entries of an observed server, which no record contains.
-    pub(super) fn learn(&mut self, id: NodeId, term: Term, entries: &Entries) {
+    pub(super) fn remember_term_and_entries(&mut self, id: NodeId, term: Term, entries: &Entries) {
         let node = self.node_mut(id);
         node.term = term;
         for (index, entry) in entries.iter() {
@@ -115,7 +119,7 @@ impl NarratorMemory {
     }
 
     /// Returns the known entries of a server's log from `first` through `last`.
-    pub(super) fn entries(
+    pub(super) fn entries_in_range(
         &self,
         id: NodeId,
         first: LogIndex,
@@ -128,7 +132,7 @@ impl NarratorMemory {
     }
 
     /// Returns the term and the role of each known server, as its lifeline in the Story shows them.
-    pub(super) fn lifelines(&self) -> impl Iterator<Item = LifelineServerState> {
+    pub(super) fn lifeline_states(&self) -> impl Iterator<Item = LifelineServerState> {
         self.nodes.iter().map(|(&id, node)| LifelineServerState {
             id,
             term: node.term,
@@ -144,7 +148,7 @@ impl NarratorMemory {
 
     /// Returns the client request in an entry. Returns `None` if the entry is unknown or not from a
     /// client.
-    pub(super) fn request_at(&self, id: NodeId, index: LogIndex) -> Option<&Payload> {
+    pub(super) fn client_request_at(&self, id: NodeId, index: LogIndex) -> Option<&Payload> {
         let payload = &self.entry(id, index)?.payload;
         match payload {
             Payload::Noop | Payload::Configuration(_) | Payload::ClusterTime(_) => None,
@@ -156,18 +160,18 @@ impl NarratorMemory {
     }
 
     /// Returns the configuration that the change of the members at this position has replaced.
-    pub(super) fn replaced_by(&self, change: LogPosition) -> Option<&Configuration> {
+    pub(super) fn configuration_before_change(&self, change: LogPosition) -> Option<&Configuration> {
         self.replaced_configurations.get(&change).map(Arc::as_ref)
     }
 
     /// Returns true if the entry is a time stamp.
-    pub(super) fn is_stamp(&self, id: NodeId, index: LogIndex) -> bool {
+    pub(super) fn is_time_stamp_entry(&self, id: NodeId, index: LogIndex) -> bool {
         let entry = self.entry(id, index);
         entry.is_some_and(|entry| matches!(entry.payload, Payload::ClusterTime(_)))
     }
 
     /// Returns true if the server has just received a time stamp at this index.
-    pub(super) fn is_received_stamp(&self, id: NodeId, index: LogIndex) -> bool {
+    pub(super) fn has_just_received_time_stamp(&self, id: NodeId, index: LogIndex) -> bool {
         let Some((_, request)) = self.node(id).received_append_entries() else {
             return false;
         };
@@ -181,29 +185,29 @@ impl NarratorMemory {
     }
 
     /// Returns the proposal that the server will accept or refuse next.
-    pub(super) fn proposal_for(&self, id: NodeId) -> Option<&Payload> {
+    pub(super) fn next_pending_proposal(&self, id: NodeId) -> Option<&Payload> {
         let position = self.find_pending_proposal_position(id)?;
         let (_, payload) = &self.pending_proposals[position];
         Some(payload)
     }
 
     /// Returns the leader with the highest term, among the servers that are not down.
-    pub(super) fn leader(&self) -> Option<NodeId> {
+    pub(super) fn find_highest_term_leader(&self) -> Option<NodeId> {
         self.nodes
             .iter()
-            .filter(|(_, node)| !node.is_down && node.role() == RoleName::Leader)
+            .filter(|(_, node)| !node.is_down && node.role_name() == RoleName::Leader)
             .max_by_key(|(_, node)| node.term)
             .map(|(id, _)| *id)
     }
 
     /// Returns the servers among `nodes` that a cut link or a partition separates from `from`.
-    pub(super) fn unreachable_from(&self, from: NodeId, nodes: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
+    pub(super) fn filter_cut_off_servers(&self, from: NodeId, nodes: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
         let is_cut = |to: &NodeId| self.faults.is_cut(from, *to);
         nodes.iter().copied().filter(is_cut).collect()
     }
 
     /// Returns the servers among `nodes` that are down.
-    pub(super) fn down_among(&self, nodes: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
+    pub(super) fn filter_down_servers(&self, nodes: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
         let is_down = |id: &NodeId| self.nodes.get(id).is_some_and(|node| node.is_down);
         nodes.iter().copied().filter(is_down).collect()
     }
@@ -253,49 +257,50 @@ impl NarratorMemory {
             return false;
         }
         if envelope.term > receiver.term {
-            return self.keeps(Rule::StepDownOnHigherTerm);
+            return self.keeps_rule(Rule::StepDownOnHigherTerm);
         }
-        envelope.term == receiver.term && receiver.role() != RoleName::Leader
+        envelope.term == receiver.term && receiver.role_name() != RoleName::Leader
     }
 
     /// Returns whether learners become voters automatically when they have caught up.
-    pub(super) fn auto_promote(&self) -> bool {
+    pub(super) fn is_auto_promote_on(&self) -> bool {
         self.auto_promote
     }
 
     /// Returns what restoring a rule changes: the rule itself, or the one part of it that is off.
-    pub(super) fn restored_by(&self, rule: Rule) -> AnyRule {
+    pub(super) fn find_broken_part_of_rule(&self, rule: Rule) -> AnyRule {
         let broken_part = AnyRule::broken_in(self.rules).find(|broken| broken.whole() == rule);
         broken_part.unwrap_or(AnyRule::Whole(rule))
     }
 
     /// Returns true if the rule is on.
-    pub(super) fn keeps(&self, rule: Rule) -> bool {
+    pub(super) fn keeps_rule(&self, rule: Rule) -> bool {
         self.rules.keeps(rule)
     }
 
     /// Returns true if all acknowledged entries are on disk. False if one of the rules that ensure
     /// this is broken.
     pub(super) fn copies_are_durable(&self) -> bool {
-        self.keeps(Rule::PersistEntriesBeforeAcknowledging) && self.keeps(Rule::LeaderCountsFlushedOnly)
+        self.keeps_rule(Rule::PersistEntriesBeforeAcknowledging)
+            && self.keeps_rule(Rule::LeaderCountsFlushedOnly)
     }
 
-    pub(super) fn gossip(&self) -> bool {
+    pub(super) fn is_gossip_on(&self) -> bool {
         self.gossip
     }
 
     /// Returns true if the story already says that this link delivers nothing.
-    pub(super) fn is_told(&self, from: NodeId, to: NodeId) -> bool {
+    pub(super) fn is_dead_link_reported(&self, from: NodeId, to: NodeId) -> bool {
         self.reported_dead_links.contains(&(from, to))
     }
 
     /// Returns true for a heartbeat, and for a response that tells the leader nothing new.
-    pub(super) fn is_idle(&self, envelope: &Envelope) -> bool {
+    pub(super) fn is_routine_message(&self, envelope: &Envelope) -> bool {
         match &envelope.message {
             Message::InstallSnapshot(request) => request.data.is_empty(),
             Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
                 let leader = self.node(envelope.to);
-                let known_holders = leader.holders_of(envelope.to, *through);
+                let known_holders = leader.find_acknowledged_holders(envelope.to, *through);
                 known_holders.contains(&envelope.from)
             }
             message => message.is_periodic(),
@@ -303,7 +308,7 @@ impl NarratorMemory {
     }
 
     /// Updates the memory. Must be called after the record was converted into a line.
-    pub(super) fn note(&mut self, record: &Record) {
+    pub(super) fn update_from_record(&mut self, record: &Record) {
         self.update_faults(record);
         self.update_elections_and_traffic(record);
 
@@ -360,7 +365,7 @@ impl NarratorMemory {
                 ..
             } => {
                 let kind = FaultKind::NoAddress(envelope.from, envelope.to);
-                if self.faults.find(&kind).is_none() {
+                if self.faults.find_active(&kind).is_none() {
                     Arc::make_mut(&mut self.faults).begin_fault(kind, None);
                 }
             }
@@ -370,7 +375,7 @@ impl NarratorMemory {
 
     fn end_fault_if_active(&mut self, kind: &FaultKind, line: StoryLineId) {
         // Most records end no fault, and must not make `Arc::make_mut` copy the shared history.
-        if self.faults.find(kind).is_some() {
+        if self.faults.find_active(kind).is_some() {
             Arc::make_mut(&mut self.faults).end_faults(line, |active| active == kind);
         }
     }
@@ -424,7 +429,7 @@ impl NarratorMemory {
 
     /// Queues a request until a server accepts or refuses it. The receiver defaults to the leader.
     fn queue_proposal(&mut self, receiver: Option<NodeId>, payload: Payload) {
-        let receiver = receiver.or_else(|| self.leader());
+        let receiver = receiver.or_else(|| self.find_highest_term_leader());
         self.pending_proposals.push_back((receiver, payload));
         if self.pending_proposals.len() > PROPOSALS_KEPT {
             self.pending_proposals.pop_front();
@@ -472,7 +477,7 @@ impl NarratorMemory {
             }
             Command::Freeze(node) => self.node_mut(*node).is_frozen = true,
             Command::Thaw(node) => self.node_mut(*node).is_frozen = false,
-            Command::FireTimer(node) => self.node_mut(*node).is_forced = true,
+            Command::FireTimer(node) => self.node_mut(*node).is_timer_forced = true,
 
             // After a command has changed a link, the story reports the next loss on it again.
             Command::Partition(_) | Command::CutOnly(_) | Command::Heal => self.reported_dead_links.clear(),
@@ -523,7 +528,7 @@ impl NarratorMemory {
             term,
             durable: last_index,
             commit: snapshot_index,
-            has_no_vote: node.has_no_vote,
+            is_non_voter: node.is_non_voter,
             members: node.members.take(),
             restarted_at: node.is_down.then_some(now),
             entries,
@@ -564,7 +569,7 @@ impl NarratorMemory {
             Loss::NoRoute | Loss::NobodyThere => true,
             Loss::Cut | Loss::ReceiverDown => {
                 let is_vote_request = envelope.message.kind() == MessageKind::RequestVote;
-                !is_vote_request && !self.is_idle(envelope)
+                !is_vote_request && !self.is_routine_message(envelope)
             }
             Loss::Chance | Loss::ByHand => false,
         };
@@ -591,8 +596,8 @@ impl NarratorMemory {
         if is_sign_of_life {
             receiver.record_contact(envelope, now);
         }
-        receiver.received = Some(envelope.clone());
-        receiver.has_stayed = false;
+        receiver.last_received = Some(envelope.clone());
+        receiver.has_skipped_election = false;
 
         // A forwarded request is the next one that its receiver accepts or refuses.
         if let Message::Forward(forward) = &envelope.message
@@ -605,7 +610,7 @@ impl NarratorMemory {
     /// Forgets a forwarded request that its receiver ignored, because it was a duplicate or came
     /// too late.
     fn forget_ignored_forward(&mut self, id: NodeId) {
-        if let Some(envelope) = &self.node(id).received
+        if let Some(envelope) = &self.node(id).last_received
             && let Message::Forward(forward) = &envelope.message
             && forward.request.payload().is_some()
         {

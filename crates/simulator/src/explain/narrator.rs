@@ -33,7 +33,7 @@ use super::story::Weight;
 use super::story::history::NarratedLine;
 use super::story::{Mark, StoryLine};
 use super::story_events::StoryEventTranslator;
-use super::words::content::{change_of_members, content_of};
+use super::words::content::{format_entry_content, format_membership_change};
 use super::words::line_draft::LineDraft;
 use super::words::{
     self, client, commands, election, event, fault, gossip, manual_delivery, replication, snapshots, tutor,
@@ -51,54 +51,63 @@ pub(crate) struct Wording<'a> {
     pub(super) names: &'a ServerNames,
     pub(super) machine_vtable: &'static MachineVtable,
     /// Describes a command in a few characters.
-    pub(super) command: fn(&[u8]) -> String,
+    pub(super) describe_command: fn(&[u8]) -> String,
     /// Knows which configuration each membership change has replaced.
     memory: &'a NarratorMemory,
     /// True if an entry without a command is named by its index and term. The released output of
     /// `run` calls it a no-op.
-    pub(super) names_terms: bool,
+    pub(super) names_noops_by_position: bool,
     /// True if members, sessions and reads are described in words. The released output of `run`
     /// uses a compact notation instead, such as `{1 2}` and `s4#1`.
-    pub(super) has_words: bool,
+    pub(super) prefers_words_to_notation: bool,
 }
 
 impl<'a> Wording<'a> {
     /// Describes a command that a user has typed, e.g. `x=4` for `set x 4`.
-    pub(super) fn typed(self, typed_command: &str) -> String {
+    pub(super) fn describe_typed_command(self, typed_command: &str) -> String {
         let command = self.machine_vtable.encode_command(typed_command);
-        self.entry(&Payload::Command(command))
+        self.describe_payload(&Payload::Command(command))
     }
 
     /// Describes the content of an entry as a part of a sentence, e.g. `x=4` or `new session`.
-    pub(super) fn entry(self, payload: &Payload) -> String {
-        let format_command = |command: &[u8]| self.machine_vtable.abbreviated((self.command)(command));
-        let description = if self.has_words {
-            content_of(payload, self.names, format_command)
+    pub(super) fn describe_payload(self, payload: &Payload) -> String {
+        let format_command =
+            |command: &[u8]| self.machine_vtable.abbreviated((self.describe_command)(command));
+        let description = if self.prefers_words_to_notation {
+            format_entry_content(payload, self.names, format_command)
         } else {
             payload.brief(format_command)
         };
-        self.label(&description)
+        self.shorten_to_label(&description)
     }
 
     /// Describes a membership change, e.g. `add S3`. The compact notation lists the new members.
-    pub(super) fn change(self, before: Option<&Configuration>, after: &Configuration) -> String {
-        if self.has_words {
-            change_of_members(before, after, self.names)
+    pub(super) fn describe_membership_change(
+        self,
+        before: Option<&Configuration>,
+        after: &Configuration,
+    ) -> String {
+        if self.prefers_words_to_notation {
+            format_membership_change(before, after, self.names)
         } else {
             configuration_with_names(after, self.names)
         }
     }
 
-    /// Like [`change`](Self::change), for the log entry at `position`. Looks up the configuration
+    /// Like [`describe_membership_change`](Self::describe_membership_change), for the log entry at `position`. Looks up the configuration
     /// that the entry has replaced.
-    pub(super) fn change_at(self, position: LogPosition, after: &Configuration) -> String {
-        self.change(self.memory.replaced_by(position), after)
+    pub(super) fn describe_membership_change_at(
+        self,
+        position: LogPosition,
+        after: &Configuration,
+    ) -> String {
+        self.describe_membership_change(self.memory.configuration_before_change(position), after)
     }
 
     /// Formats a session's ID to follow the word "session": `4`, or `s4` in the compact notation.
     /// In a sentence, `s4` would look like a server.
-    pub(super) fn session(self, id: SessionId) -> String {
-        if self.has_words {
+    pub(super) fn format_session_id(self, id: SessionId) -> String {
+        if self.prefers_words_to_notation {
             id.number().to_string()
         } else {
             id.to_string()
@@ -106,16 +115,16 @@ impl<'a> Wording<'a> {
     }
 
     /// Shortens a command or an answer to fit into a sentence. A custom machine gets more room.
-    pub(super) fn label(self, text: &str) -> String {
+    pub(super) fn shorten_to_label(self, text: &str) -> String {
         if self.machine_vtable.is_custom_machine() {
-            words::wide_label(text)
+            words::format_wide_label(text)
         } else {
-            words::label(text)
+            words::format_label(text)
         }
     }
 
     /// Returns the names of a message's sender and receiver.
-    pub(super) fn ends(self, envelope: &Envelope) -> (ServerName<'a>, ServerName<'a>) {
+    pub(super) fn sender_and_receiver_names(self, envelope: &Envelope) -> (ServerName<'a>, ServerName<'a>) {
         (self.names.of(envelope.from), self.names.of(envelope.to))
     }
 }
@@ -135,7 +144,7 @@ pub struct Narrator {
     /// Shared with the facts of all lines.
     names: Arc<ServerNames>,
     memory: NarratorMemory,
-    /// See [`keep_notation`].
+    /// See [`enable_compact_notation`].
     keeps_notation: bool,
     /// Only the Story needs causes, so [`tell`](Self::tell) does not keep them up to date.
     causes: CauseTracker,
@@ -167,14 +176,14 @@ impl Narrator {
     /// repeat that a link delivers nothing.
     pub fn from_here<M: Inspect>(cluster: &ClusterView) -> Self {
         Self {
-            memory: NarratorMemory::of(cluster),
-            causes: CauseTracker::of(cluster),
+            memory: NarratorMemory::from_cluster(cluster),
+            causes: CauseTracker::from_cluster(cluster),
             ..Self::new(M::describe)
         }
     }
 
     /// Sets the state machine whose commands and answers the narrator describes.
-    pub(crate) fn playing(self, vtable: &'static MachineVtable) -> Self {
+    pub(crate) fn with_machine_vtable(self, vtable: &'static MachineVtable) -> Self {
         Self {
             machine_vtable: vtable,
             ..self
@@ -187,19 +196,19 @@ impl Narrator {
 
     /// Adopts a run's settings, and the faults that a `ClusterView` doesn't show. Does nothing if
     /// the run has already had a command.
-    pub(crate) fn knowing_settings(
+    pub(crate) fn with_initial_settings(
         mut self,
         settings: &Settings,
         hidden_faults: impl Iterator<Item = FaultKind>,
     ) -> Self {
-        if !self.causes.has_begun() {
-            self.memory.assume(settings, hidden_faults);
+        if !self.causes.has_seen_command() {
+            self.memory.add_initial_faults(settings, hidden_faults);
         }
         self
     }
 
     /// Sets whether the trace says when servers save. The log of another implementation does not.
-    pub(crate) fn knowing_disks(mut self, are_disks_known: bool) -> Self {
+    pub(crate) fn with_disks_known(mut self, are_disks_known: bool) -> Self {
         self.memory.are_disks_unknown = !are_disks_known;
         self
     }
@@ -207,7 +216,7 @@ impl Narrator {
     /// Tells the narrator what no record contains, because a real server was observed: its term, and
     /// new entries of its log. Must be called before the records that are about them.
     pub fn learn(&mut self, node: NodeId, term: Term, entries: &Entries) {
-        self.memory.learn(node, term, entries);
+        self.memory.remember_term_and_entries(node, term, entries);
     }
 
     /// Converts a record into a line of the story, or returns `None` if the record is not
@@ -215,15 +224,15 @@ impl Narrator {
     /// records.
     pub fn tell(&mut self, record: &Record) -> Option<StoryLine> {
         let draft = self.draft_line(record, self.released_wording());
-        self.memory.note(record);
-        draft.map(|draft| draft.of(record))
+        self.memory.update_from_record(record);
+        draft.map(|draft| draft.into_story_line(record))
     }
 
     /// Describes a command that was given to real servers, and does not expect its effect: they can
     /// refuse the command, and other clients give commands, too.
     pub fn tell_command(&self, record: &Record) -> Option<StoryLine> {
         let draft = self.draft_line(record, self.released_wording())?;
-        Some(draft.of(record))
+        Some(draft.into_story_line(record))
     }
 
     /// Returns the wording of [`tell`](Self::tell), which the released output of `run` must keep.
@@ -231,18 +240,18 @@ impl Narrator {
         Wording {
             names: &self.names,
             machine_vtable: self.machine_vtable,
-            command: self.describe,
+            describe_command: self.describe,
             memory: &self.memory,
-            names_terms: false,
-            has_words: false,
+            names_noops_by_position: false,
+            prefers_words_to_notation: false,
         }
     }
 
     /// Returns the wording of the Story, which prefers words to the compact notation.
     fn story_wording(&self) -> Wording<'_> {
         Wording {
-            names_terms: true,
-            has_words: !self.keeps_notation,
+            names_noops_by_position: true,
+            prefers_words_to_notation: !self.keeps_notation,
             ..self.released_wording()
         }
     }
@@ -256,9 +265,9 @@ impl Narrator {
 
     /// Returns the current state of all servers. Reuses the last allocation if nothing has changed.
     fn refresh_lifelines(&mut self) -> Arc<[LifelineServerState]> {
-        let is_up_to_date = self.memory.lifelines().eq(self.lifelines.iter().copied());
+        let is_up_to_date = self.memory.lifeline_states().eq(self.lifelines.iter().copied());
         if !is_up_to_date {
-            self.lifelines = self.memory.lifelines().collect();
+            self.lifelines = self.memory.lifeline_states().collect();
         }
         Arc::clone(&self.lifelines)
     }
@@ -277,7 +286,10 @@ impl Narrator {
         } = &record.what
         {
             if draft.is_none() {
-                draft = Some(client::decision_sent(self.names.of(*node), answer));
+                draft = Some(client::describe_refusal_or_transfer_answer(
+                    self.names.of(*node),
+                    answer,
+                ));
             }
             let answer =
                 story_events::translate_client_answer(&self.memory, self.story_wording(), *node, answer);
@@ -295,13 +307,13 @@ impl Narrator {
         });
         let cause = self
             .causes
-            .note(record, line_for_causes, &self.memory, &self.names);
+            .track_and_find_cause(record, line_for_causes, &self.memory, &self.names);
 
         // No outcome depends on a detail of manual mode, so the cause tracker doesn't get its line.
         let interpreted = interpreted.or_else(|| self.narrate_manual_step(record));
 
         // Everything above reads the memory before the record, and everything below after it.
-        self.memory.note(record);
+        self.memory.update_from_record(record);
 
         let InterpretedLine {
             mut line,
@@ -314,7 +326,7 @@ impl Narrator {
             decision,
             cause,
             answer: request_answer,
-            ..plain_meaning(self)
+            ..standalone_line_facts(self)
         };
         Some((line, facts))
     }
@@ -328,32 +340,36 @@ impl Narrator {
     ) -> InterpretedLine {
         let request_id = find_request_id(request_ids, record.ordinal);
         InterpretedLine {
-            line: reword_for_story(draft.of(record), record, &self.names),
+            line: reword_for_story(draft.into_story_line(record), record, &self.names),
             event: self
                 .event_translator()
                 .translate_trace_event(&record.what, request_id),
-            decision: decision::of(&self.memory, &record.what),
+            decision: decision::extract_decision(&self.memory, &record.what),
         }
     }
 
     /// Drafts the Story's line for a record, or returns `None` if the record is routine.
     fn draft_story_line(&self, record: &Record) -> Option<LineDraft> {
         let draft = self.draft_line(record, self.story_wording())?;
-        let draft = draft.under_rules(|rule| self.memory.keeps(rule));
+        let draft = draft.adjust_for_disabled_rules(|rule| self.memory.keeps_rule(rule));
 
         if let TraceEvent::Delivered { envelope, .. } = &record.what
-            && decision::of_late_request(&self.memory, envelope).is_some()
+            && decision::extract_late_request_decision(&self.memory, envelope).is_some()
         {
-            return Some(replication::late_request(self.story_wording(), envelope));
+            return Some(replication::describe_late_append(self.story_wording(), envelope));
         }
 
         if let TraceEvent::Node { node, event } = &record.what {
             let server = self.memory.node(*node);
             match event {
                 // A log repair reports each failed check once, and also the check that succeeds.
-                Event::CheckFailed { previous, .. } if server.repeats_refusal(*previous) => return None,
-                Event::Stored { .. } if server.ends_repair() => return Some(draft.shown()),
-                _ if server.refuses_new_stale_leader(event) => return Some(draft.shown()),
+                Event::CheckFailed { previous, .. } if server.is_repeated_heartbeat_refusal(*previous) => {
+                    return None;
+                }
+                Event::Stored { .. } if server.is_last_repair_step_refusal() => {
+                    return Some(draft.promote_to_step());
+                }
+                _ if server.is_first_stale_heartbeat_of_term(event) => return Some(draft.promote_to_step()),
                 _ => {}
             }
         }
@@ -376,11 +392,11 @@ impl Narrator {
         }
 
         let draft = self.draft_line(record, self.story_wording())?;
-        let draft = draft.under_rules(|rule| self.memory.keeps(rule));
+        let draft = draft.adjust_for_disabled_rules(|rule| self.memory.keeps_rule(rule));
         Some(InterpretedLine {
-            line: draft.shown().of(record),
+            line: draft.promote_to_step().into_story_line(record),
             event: StoryEvent::Detail,
-            decision: decision::of(&self.memory, &record.what),
+            decision: decision::extract_decision(&self.memory, &record.what),
         })
     }
 
@@ -390,34 +406,54 @@ impl Narrator {
         let memory = &self.memory;
         let name = |id: &NodeId| wording.names.of(*id);
         match &record.what {
-            TraceEvent::Commanded(command) => commands::commanded(memory, wording, command),
-            TraceEvent::ClientAsked(command) => commands::client_asked(wording, command),
+            TraceEvent::Commanded(command) => commands::describe_command(memory, wording, command),
+            TraceEvent::ClientAsked(command) => commands::describe_simulated_client_request(wording, command),
             TraceEvent::Started {
                 node,
                 term,
                 last,
                 snapshot,
                 torn_bytes,
-            } => Some(fault::started(name(node), *term, *last, *snapshot, *torn_bytes)),
-            TraceEvent::Stopped { node, how } => fault::stopped(memory, wording, name(node), how),
-            TraceEvent::Node { node, event } => event::line(memory, wording, name(node), event),
-            TraceEvent::Routes { node, event } => Some(gossip::event(name(node), event)),
-            TraceEvent::JoinSentOn { seed, leader } => Some(gossip::join_sent_on(name(seed), name(leader))),
+            } => Some(fault::describe_server_start(
+                name(node),
+                *term,
+                *last,
+                *snapshot,
+                *torn_bytes,
+            )),
+            TraceEvent::Stopped { node, how } => {
+                fault::describe_server_stop(memory, wording, name(node), how)
+            }
+            TraceEvent::Node { node, event } => {
+                event::describe_consensus_event(memory, wording, name(node), event)
+            }
+            TraceEvent::Routes { node, event } => Some(gossip::describe_route_event(name(node), event)),
+            TraceEvent::JoinSentOn { seed, leader } => {
+                Some(gossip::describe_join_redirect(name(seed), name(leader)))
+            }
             TraceEvent::TimerFired { node, timer, .. } => match timer {
                 // The line about the start of the election reports this timeout.
                 Timer::Election => None,
-                Timer::Heartbeat => Some(replication::heartbeat_due(name(node))),
+                Timer::Heartbeat => Some(replication::describe_heartbeats_sent(name(node))),
             },
-            TraceEvent::Sent { envelope, .. } => election::asks(memory, wording.names, envelope),
-            TraceEvent::Delivered { envelope, .. } => replication::delivered(memory, wording, envelope),
-            TraceEvent::Handled { envelope, how, .. } => {
-                Some(manual_delivery::handled(wording, record.at, envelope, *how))
+            TraceEvent::Sent { envelope, .. } => {
+                election::describe_vote_requests(memory, wording.names, envelope)
             }
+            TraceEvent::Delivered { envelope, .. } => {
+                replication::describe_delivered_message(memory, wording, envelope)
+            }
+            TraceEvent::Handled { envelope, how, .. } => Some(manual_delivery::describe_message_handling(
+                wording, record.at, envelope, *how,
+            )),
             TraceEvent::Lost { envelope, reason, .. } => {
-                Some(fault::message_lost(memory, wording, envelope, *reason))
+                Some(fault::describe_lost_message(memory, wording, envelope, *reason))
             }
-            TraceEvent::SnapshotBegun { node, index, .. } => Some(snapshots::begun(name(node), *index)),
-            TraceEvent::SnapshotFailed { node, reason } => Some(snapshots::failed(name(node), reason)),
+            TraceEvent::SnapshotBegun { node, index, .. } => {
+                Some(snapshots::describe_snapshot_begun(name(node), *index))
+            }
+            TraceEvent::SnapshotFailed { node, reason } => {
+                Some(snapshots::describe_snapshot_failure(name(node), reason))
+            }
             // The write is reported when it is on disk.
             TraceEvent::WriteBegun { .. } => None,
             // Another implementation's log only reports commits. Our replay does the applying.
@@ -427,7 +463,7 @@ impl Narrator {
                 position,
                 payload,
                 execution,
-            } => Some(client::applied(
+            } => Some(client::describe_applied_entry(
                 memory,
                 wording,
                 name(node),
@@ -436,11 +472,15 @@ impl Narrator {
                 execution,
             )),
             TraceEvent::Answered { node, answer, .. } => {
-                client::answered(memory, wording, name(node), answer)
+                client::describe_client_answer(memory, wording, name(node), answer)
             }
-            TraceEvent::Violated { property, detail } => Some(fault::violated(wording, property, detail)),
-            TraceEvent::Compared { node, difference } => Some(tutor::compared(name(node), difference)),
-            TraceEvent::Printed { node, text } => Some(fault::printed(name(node), text)),
+            TraceEvent::Violated { property, detail } => {
+                Some(fault::describe_violation(wording, property, detail))
+            }
+            TraceEvent::Compared { node, difference } => {
+                Some(tutor::describe_step_difference(name(node), difference))
+            }
+            TraceEvent::Printed { node, text } => Some(fault::describe_program_output(name(node), text)),
         }
     }
 }
@@ -451,18 +491,18 @@ pub fn trace_facts_of(narrator: &Narrator) -> Option<TraceFacts> {
     if narrator.memory.are_disks_unknown {
         return None;
     }
-    Some(TraceFacts::of(&narrator.memory))
+    Some(TraceFacts::from_memory(&narrator.memory))
 }
 
 /// Makes a narrator use these names for the servers.
-pub fn with_names(narrator: Narrator, names: ServerNames) -> Narrator {
+pub fn with_server_names(narrator: Narrator, names: ServerNames) -> Narrator {
     let names = Arc::new(names);
     Narrator { names, ..narrator }
 }
 
 /// Makes the Story write members and sessions in the compact notation that `run` prints for a
 /// recording, such as `{1 2}` and `s4#1`.
-pub const fn keep_notation(narrator: &mut Narrator) {
+pub const fn enable_compact_notation(narrator: &mut Narrator) {
     narrator.keeps_notation = true;
 }
 
@@ -470,7 +510,7 @@ pub const fn keep_notation(narrator: &mut Narrator) {
 ///
 /// `request_ids` pairs the ordinal of each request's record with the request's ID. It must be
 /// sorted by ordinal.
-pub fn tell_with_meanings(
+pub fn narrate_records_with_facts(
     narrator: &mut Narrator,
     records: &[Record],
     request_ids: &[(u64, ProposalId)],
@@ -493,7 +533,7 @@ pub fn tell_with_meanings(
 
     // The commands in the log of another implementation come from its tester, not from the user.
     if narrator.memory.are_disks_unknown {
-        credit_to_script(&mut lines);
+        attribute_commands_to_script(&mut lines);
     }
     lines
 }
@@ -522,7 +562,7 @@ fn reword_for_story(mut line: StoryLine, record: &Record, names: &ServerNames) -
         TraceEvent::Commanded(Command::Join) => replace_in_line(&mut line, ". It joins", ""),
         // The usual short form would end before it says what happens to the messages.
         TraceEvent::Commanded(Command::Link { .. }) => {
-            line.short = words::fit(line.long.replace("of messages ", ""), words::SHORT_WIDTH);
+            line.short = words::truncate_to_width(line.long.replace("of messages ", ""), words::SHORT_WIDTH);
         }
         // The check counts one vote per voter and term, but the leader has counted all that it got.
         TraceEvent::Violated { property, .. } if property == Property::ElectedByMajority.name() => {
@@ -532,7 +572,7 @@ fn reword_for_story(mut line: StoryLine, record: &Record, names: &ServerNames) -
             node,
             how: Stop::Failed { reason },
         } => {
-            let cause = readable(without_log_file(reason).as_bytes());
+            let cause = readable(strip_log_file_name(reason).as_bytes());
             line.short = format!("{} fails: {cause}", names.of(*node));
         }
         _ => {}
@@ -562,17 +602,17 @@ fn append_command_side_effects(
     };
 
     // Keep the line of a repair from promising too much.
-    if let Some(remaining_fault) = faults.left_by(command) {
+    if let Some(remaining_fault) = faults.describe_remaining_fault(command) {
         line.short = format!("{}; {remaining_fault}", line.short);
         line.long = format!("{}, but {remaining_fault}", line.long);
     }
 
     // Mention the other settings that the command replaces or switches on.
     let line_id = StoryLineId(line.ordinal);
-    let servers_with_replaced_setting = faults.replaced_disks(line_id);
+    let servers_with_replaced_setting = faults.find_replaced_disk_settings(line_id);
     let side_effect = match command {
         Command::Disk { node: None, .. } if !servers_with_replaced_setting.is_empty() => {
-            let servers = words::list_of(names, &servers_with_replaced_setting);
+            let servers = words::format_server_list(names, &servers_with_replaced_setting);
             format!("replaces the setting of {servers}")
         }
         Command::Link {
@@ -586,7 +626,7 @@ fn append_command_side_effects(
 
 /// Strips the log file's name from a disk error, e.g. `wal/1.log: disk full` becomes `disk full`.
 /// In a narrow place, the name would hide the cause.
-pub fn without_log_file(error: &str) -> &str {
+pub fn strip_log_file_name(error: &str) -> &str {
     match error.split_once(".log: ") {
         Some((_, cause)) => cause,
         None => error,
@@ -595,7 +635,7 @@ pub fn without_log_file(error: &str) -> &str {
 
 /// Marks the commands among `lines` as those of a script, e.g. `script: heal the network` instead
 /// of `you heal the network`. The Story says "you" only for what the user did.
-pub fn credit_to_script(lines: &mut [NarratedLine]) {
+pub fn attribute_commands_to_script(lines: &mut [NarratedLine]) {
     for (line, facts) in lines {
         let is_command = matches!(facts.event, StoryEvent::Action(_) | StoryEvent::Request { .. });
         if !is_command {
@@ -612,12 +652,12 @@ pub fn credit_to_script(lines: &mut [NarratedLine]) {
 }
 
 /// Like [`Narrator::tell_command`], but also returns the facts of the line.
-pub fn tell_command_with_meaning(narrator: &mut Narrator, record: &Record) -> Option<NarratedLine> {
+pub fn narrate_command_with_facts(narrator: &mut Narrator, record: &Record) -> Option<NarratedLine> {
     let facts = LineFacts {
         event: narrator
             .event_translator()
             .translate_trace_event(&record.what, None),
-        ..plain_meaning(narrator)
+        ..standalone_line_facts(narrator)
     };
     let line = narrator.tell_command(record)?;
     Some((line, facts))
@@ -625,7 +665,7 @@ pub fn tell_command_with_meaning(narrator: &mut Narrator, record: &Record) -> Op
 
 /// Returns the facts for a line that is not part of a larger outcome. They contain only the current
 /// servers, faults and names.
-pub fn plain_meaning(narrator: &mut Narrator) -> LineFacts {
+pub fn standalone_line_facts(narrator: &mut Narrator) -> LineFacts {
     LineFacts {
         lifelines: narrator.refresh_lifelines(),
         event: StoryEvent::default(),

@@ -33,10 +33,10 @@ pub struct TraceFacts {
 }
 
 impl TraceFacts {
-    pub(super) fn of(memory: &NarratorMemory) -> Self {
+    pub(super) fn from_memory(memory: &NarratorMemory) -> Self {
         let mut contact_times = BTreeMap::new();
         let mut restart_times = BTreeMap::new();
-        for server in memory.lifelines() {
+        for server in memory.lifeline_states() {
             let node = memory.node(server.id);
             if let Some(time) = node.last_contact_time(server.id) {
                 contact_times.insert(server.id, time);
@@ -113,7 +113,7 @@ impl<'a> ClusterOutlook<'a> {
 
     /// Creates an outlook without trace facts. It knows neither lost messages nor the speeds of
     /// single disks.
-    pub const fn of(cluster: &'a ClusterView) -> Self {
+    pub const fn from_cluster(cluster: &'a ClusterView) -> Self {
         Self::new(cluster, None)
     }
 
@@ -144,7 +144,7 @@ impl<'a> ClusterOutlook<'a> {
     /// off.
     ///
     /// If the server's configuration is unknown, all servers vote.
-    pub fn members(&self, node: &'a NodeView) -> Cow<'a, Configuration> {
+    pub fn effective_configuration(&self, node: &'a NodeView) -> Cow<'a, Configuration> {
         let all_servers = self.cluster.nodes.iter().map(|server| server.id);
         let mut members = match self.cluster.configuration_of(node) {
             Some(configuration) => Cow::Borrowed(configuration),
@@ -162,21 +162,22 @@ impl<'a> ClusterOutlook<'a> {
     }
 
     /// Returns the voters with which a server can exchange messages.
-    pub fn reach(&self, node: &'a NodeView) -> ReachableVoters {
-        self.faults().reach(node.id, &self.members(node))
+    pub fn find_reachable_voters(&self, node: &'a NodeView) -> ReachableVoters {
+        self.faults()
+            .find_reachable_voters(node.id, &self.effective_configuration(node))
     }
 
     /// Returns all servers with which a server can exchange messages, voters or not.
-    pub fn group(&self, id: NodeId) -> Vec<&'a NodeView> {
+    pub fn find_connected_servers(&self, id: NodeId) -> Vec<&'a NodeView> {
         self.cluster
             .nodes
             .iter()
-            .filter(|other| self.faults().connects(id, other.id))
+            .filter(|other| self.faults().are_connected(id, other.id))
             .collect()
     }
 
     /// Returns why `receiver` accepts no message from `sender`, or `None` if it can accept one.
-    pub fn absence(&self, receiver: NodeId, sender: NodeId) -> Option<UnreachableReason> {
+    pub fn unreachable_reason(&self, receiver: NodeId, sender: NodeId) -> Option<UnreachableReason> {
         let receiver_node = self.cluster.node(receiver)?;
         let sender_term = self.cluster.node(sender)?.term;
 
@@ -192,8 +193,8 @@ impl<'a> ClusterOutlook<'a> {
     }
 
     fn can_reach_majority(&self, node: &'a NodeView) -> bool {
-        let members = self.members(node);
-        has_majority(&members, |voter| self.faults().connects(node.id, voter))
+        let members = self.effective_configuration(node);
+        has_majority(&members, |voter| self.faults().are_connected(node.id, voter))
     }
 
     /// True if a server would not enter this higher term, because the rule for that is off.
@@ -202,11 +203,11 @@ impl<'a> ClusterOutlook<'a> {
     }
 
     /// Returns the voters that would confirm a leadership for a read (§8).
-    pub fn confirming(&self, leader: &'a NodeView) -> BTreeSet<NodeId> {
+    pub fn find_voters_confirming_leader(&self, leader: &'a NodeView) -> BTreeSet<NodeId> {
         let accepts_term =
             |voter: &NodeView| voter.term <= leader.term && !self.would_ignore_term(voter, leader.term);
 
-        let mut voters = self.reach(leader).reached;
+        let mut voters = self.find_reachable_voters(leader).reached;
         voters.retain(|id| self.cluster.node(*id).is_some_and(accepts_term));
         voters
     }

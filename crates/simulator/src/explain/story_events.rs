@@ -17,8 +17,8 @@ use super::line_facts::{
 };
 use super::memory::NarratorMemory;
 use super::narrator::Wording;
-use super::words::naming::{NAMED_MAX, answer_for, named_entry};
-use super::words::{label, last_label};
+use super::words::naming::{NAMED_MAX, format_answer_to_entry, label_log_entry};
+use super::words::{format_label, format_trailing_label};
 use crate::playground::{Command, Handling, Loss, Stop, TraceEvent};
 
 /// Derives the [`StoryEvent`] of a record from the record and the narrator's memory.
@@ -44,7 +44,7 @@ impl StoryEventTranslator<'_> {
                 None => StoryEvent::Action(command.clone()),
             },
             TraceEvent::ClientAsked(_) => match request_id {
-                Some(id) => StoryEvent::OfWorkload(id),
+                Some(id) => StoryEvent::WorkloadRequest(id),
                 // A foreign log says that a client has asked, but not what it was told.
                 None => StoryEvent::Detail,
             },
@@ -79,9 +79,9 @@ impl StoryEventTranslator<'_> {
             }),
 
             TraceEvent::Applied { node, position, .. } => {
-                StoryEvent::OfEntries(self.label_log_range(*node, position.index, position.index))
+                StoryEvent::ReplicationStep(self.label_log_range(*node, position.index, position.index))
             }
-            TraceEvent::Answered { proposal, .. } => StoryEvent::OfRequest(Some(*proposal)),
+            TraceEvent::Answered { proposal, .. } => StoryEvent::RequestStep(Some(*proposal)),
             TraceEvent::Routes { .. }
             | TraceEvent::JoinSentOn { .. }
             | TraceEvent::TimerFired { .. }
@@ -98,9 +98,11 @@ impl StoryEventTranslator<'_> {
     fn to_request_content(&self, command: &Command) -> RequestContent {
         let name = |id: &NodeId| self.wording.names.of(*id);
         match command {
-            Command::Propose { command, .. } => RequestContent::Write(self.wording.typed(command)),
+            Command::Propose { command, .. } => {
+                RequestContent::Write(self.wording.describe_typed_command(command))
+            }
             Command::Read { query, way, .. } => {
-                RequestContent::Read(label(&readable(query.as_bytes())), *way)
+                RequestContent::Read(format_label(&readable(query.as_bytes())), *way)
             }
             Command::Via { command, .. } => self.to_request_content(command),
             Command::Join | Command::JoinVia(_) => {
@@ -119,9 +121,11 @@ impl StoryEventTranslator<'_> {
             Command::CloseSession { session, .. } => {
                 RequestContent::Other(format!("The end of session {}", session.number()))
             }
-            Command::ProposeIn { command, .. } => RequestContent::InSession(self.wording.typed(command)),
+            Command::ProposeIn { command, .. } => {
+                RequestContent::InSession(self.wording.describe_typed_command(command))
+            }
             Command::Retry { .. } => match self.memory.last_proposed() {
-                Some(payload) => RequestContent::Retry(self.wording.entry(payload)),
+                Some(payload) => RequestContent::Retry(self.wording.describe_payload(payload)),
                 None => RequestContent::Retry("the last command".to_owned()),
             },
             _ => RequestContent::Other("The request".to_owned()),
@@ -133,21 +137,21 @@ impl StoryEventTranslator<'_> {
         let Envelope { from, to, .. } = *envelope;
         match &envelope.message {
             Message::AppendEntries(request) => {
-                StoryEvent::OfEntries(self.label_entries(request.entries.iter()))
+                StoryEvent::ReplicationStep(self.label_entries(request.entries.iter()))
             }
             Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-                StoryEvent::OfEntries(self.label_log_range(from, *through, *through))
+                StoryEvent::ReplicationStep(self.label_log_range(from, *through, *through))
             }
             Message::AppendEntriesResponse(_) | Message::InstallSnapshotResponse(_) => {
-                StoryEvent::OfRepair(from)
+                StoryEvent::RepairStep(from)
             }
-            Message::InstallSnapshot(_) => StoryEvent::OfRepair(to),
-            Message::RequestVote(_) | Message::RequestPreVote(_) => StoryEvent::OfElection(from),
+            Message::InstallSnapshot(_) => StoryEvent::RepairStep(to),
+            Message::RequestVote(_) | Message::RequestPreVote(_) => StoryEvent::ElectionStep(from),
             Message::RequestVoteResponse(_) | Message::RequestPreVoteResponse(_) => {
-                StoryEvent::OfElection(to)
+                StoryEvent::ElectionStep(to)
             }
-            Message::Forward(forward) => StoryEvent::OfRequest(Some(forward.id)),
-            Message::ForwardResponse(response) => StoryEvent::OfRequest(Some(response.id)),
+            Message::Forward(forward) => StoryEvent::RequestStep(Some(forward.id)),
+            Message::ForwardResponse(response) => StoryEvent::RequestStep(Some(response.id)),
             _ => StoryEvent::Detail,
         }
     }
@@ -174,12 +178,12 @@ impl StoryEventTranslator<'_> {
             },
             Event::VoteRefused { candidate, .. }
             | Event::PreVoteGranted { candidate, .. }
-            | Event::PreVoteRefused { candidate, .. } => StoryEvent::OfElection(*candidate),
+            | Event::PreVoteRefused { candidate, .. } => StoryEvent::ElectionStep(*candidate),
             Event::AdoptedTerm {
                 from,
                 kind: MessageKind::RequestVote,
                 ..
-            } => StoryEvent::OfElection(*from),
+            } => StoryEvent::ElectionStep(*from),
             Event::AdoptedTerm {
                 role: RoleName::Leader,
                 ..
@@ -192,7 +196,7 @@ impl StoryEventTranslator<'_> {
             | Event::RecognisedLeader { .. }
             | Event::OwnVoteCounted { .. }
             | Event::VoteCounted { .. }
-            | Event::PreVoteCounted { .. } => StoryEvent::OfElection(server),
+            | Event::PreVoteCounted { .. } => StoryEvent::ElectionStep(server),
 
             // Appending, saving and committing entries.
             Event::Proposed { index, proposal } => match proposal {
@@ -212,7 +216,7 @@ impl StoryEventTranslator<'_> {
                     ChangeCause::Proposal(id) => AppendPurpose::Members(Some(*id)),
                     ChangeCause::LeaveJoint | ChangeCause::CaughtUp(_) => AppendPurpose::Members(None),
                 };
-                let name = self.wording.change(Some(before), after);
+                let name = self.wording.describe_membership_change(Some(before), after);
                 StoryEvent::Appended {
                     entry: self.label_new_entry(server, *index, name),
                     purpose,
@@ -221,7 +225,9 @@ impl StoryEventTranslator<'_> {
             }
             Event::Flushed { through, .. } => StoryEvent::Saved {
                 entries: self.label_log_range(server, node.durable.next(), *through),
-                snapshot: node.installing.filter(|snapshot_last| snapshot_last <= through),
+                snapshot: node
+                    .installing_snapshot
+                    .filter(|snapshot_last| snapshot_last <= through),
                 is_caught_up: self.is_caught_up(server, *through),
             },
             Event::Truncated { from, through, .. } => {
@@ -237,10 +243,10 @@ impl StoryEventTranslator<'_> {
             // Log repairs and snapshots.
             Event::CheckFailed { .. } | Event::PieceReceived { .. } => StoryEvent::Behind(server),
             Event::SnapshotNeeded { follower, .. } => StoryEvent::Behind(*follower),
-            Event::SnapshotNotNeeded { .. } | Event::Stored { .. } => StoryEvent::OfRepair(server),
+            Event::SnapshotNotNeeded { .. } | Event::Stored { .. } => StoryEvent::RepairStep(server),
             Event::Backed { follower, .. }
             | Event::SnapshotProgressed { follower, .. }
-            | Event::SnapshotResumed { follower, .. } => StoryEvent::OfRepair(*follower),
+            | Event::SnapshotResumed { follower, .. } => StoryEvent::RepairStep(*follower),
             Event::SnapshotInstalled { last, kept, .. } => StoryEvent::Installed {
                 last: last.index,
                 keeps_rest: kept.is_some(),
@@ -251,7 +257,7 @@ impl StoryEventTranslator<'_> {
             Event::ProposalRefused { proposal: id, .. }
             | Event::PassedOn { id, .. }
             | Event::AnswerCame { id, .. }
-            | Event::AnswerLost { id, .. } => StoryEvent::OfRequest(Some(*id)),
+            | Event::AnswerLost { id, .. } => StoryEvent::RequestStep(Some(*id)),
             Event::ReadWaits { .. }
             | Event::RoundConfirmed { .. }
             | Event::ReadConfirmed { .. }
@@ -264,7 +270,7 @@ impl StoryEventTranslator<'_> {
             | Event::ConfigurationChanged { .. }
             | Event::TransferStarted { .. }
             | Event::TransferAsked { .. }
-            | Event::TransferRefused { .. } => StoryEvent::OfRequest(None),
+            | Event::TransferRefused { .. } => StoryEvent::RequestStep(None),
 
             Event::Stayed { .. }
             | Event::CaughtUp { .. }
@@ -279,7 +285,7 @@ impl StoryEventTranslator<'_> {
     fn translate_appended_noop(&self, leader: NodeId, index: LogIndex, purpose: AppendPurpose) -> StoryEvent {
         let node = self.memory.node(leader);
         StoryEvent::Appended {
-            entry: named_entry(self.wording, index, &Entry::noop(node.term)),
+            entry: label_log_entry(self.wording, index, &Entry::noop(node.term)),
             purpose,
             members: node.members.clone(),
         }
@@ -289,10 +295,10 @@ impl StoryEventTranslator<'_> {
     fn translate_appended_request(&self, leader: NodeId, index: LogIndex, id: ProposalId) -> StoryEvent {
         // The entry itself is known only if a real server was observed. Otherwise, its content is
         // taken from the proposal that was sent to the leader.
-        let observed_payload = self.memory.request_at(leader, index);
-        let payload = observed_payload.or_else(|| self.memory.proposal_for(leader));
+        let observed_payload = self.memory.client_request_at(leader, index);
+        let payload = observed_payload.or_else(|| self.memory.next_pending_proposal(leader));
         let name = match payload {
-            Some(payload) => self.wording.entry(payload),
+            Some(payload) => self.wording.describe_payload(payload),
             None => format!("entry {index}"),
         };
 
@@ -308,7 +314,7 @@ impl StoryEventTranslator<'_> {
         LabelledLogEntry {
             position: LogPosition::new(index, self.memory.node(leader).term),
             name,
-            is_empty: false,
+            is_noop: false,
         }
     }
 
@@ -319,7 +325,7 @@ impl StoryEventTranslator<'_> {
         let term = memory.node(server).term;
         let last_entry = memory.entry(server, last_saved);
         let has_entry_of_current_term = last_entry.is_none_or(|entry| entry.term == term);
-        let Some(leader) = memory.leader() else {
+        let Some(leader) = memory.find_highest_term_leader() else {
             return has_entry_of_current_term;
         };
 
@@ -340,7 +346,7 @@ impl StoryEventTranslator<'_> {
 
     /// Labels the entries `first..=last` of a server's log, as far as the narrator remembers them.
     fn label_log_range(&self, server: NodeId, first: LogIndex, last: LogIndex) -> LabelledEntryRange {
-        self.label_entries(self.memory.entries(server, first, last))
+        self.label_entries(self.memory.entries_in_range(server, first, last))
     }
 
     /// Summarizes consecutive entries: the index range of each term, and labels for a few entries.
@@ -355,7 +361,7 @@ impl StoryEventTranslator<'_> {
         });
 
         // Label all entries of a short range, but only the first and the last of a long one.
-        let label = |&(index, entry): &(LogIndex, &Entry)| named_entry(self.wording, index, entry);
+        let label = |&(index, entry): &(LogIndex, &Entry)| label_log_entry(self.wording, index, entry);
         let labelled_entries = match &entries[..] {
             [first, .., last] if entries.len() > NAMED_MAX => vec![label(first), label(last)],
             _ => entries.iter().map(label).collect(),
@@ -363,7 +369,7 @@ impl StoryEventTranslator<'_> {
 
         LabelledEntryRange {
             terms: terms.collect(),
-            named: labelled_entries,
+            labelled_entries,
         }
     }
 }
@@ -377,11 +383,11 @@ pub(super) fn translate_client_answer(
 ) -> RequestAnswer {
     match answer {
         ClientAnswer::Done { index, answer } => {
-            let text = answer_for(wording, memory.entry(server, *index), answer);
-            RequestAnswer::Done(last_label(&text))
+            let text = format_answer_to_entry(wording, memory.entry(server, *index), answer);
+            RequestAnswer::Done(format_trailing_label(&text))
         }
         ClientAnswer::Read { answer, .. } => {
-            RequestAnswer::Done(last_label(&wording.machine_vtable.answer_text(answer)))
+            RequestAnswer::Done(format_trailing_label(&wording.machine_vtable.answer_text(answer)))
         }
         ClientAnswer::SessionOpened(session) => RequestAnswer::Done(format!("number {}", session.number())),
         ClientAnswer::Joined(node) => RequestAnswer::Done(wording.names.of(*node).to_string()),

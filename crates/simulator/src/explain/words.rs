@@ -49,7 +49,7 @@ const SERVER_LIST_WIDTH: usize = 17;
 const MAX_SERVERS_WITHOUT_RANGES: usize = 5;
 
 /// Returns an upper bound for the number of terminal columns that `text` occupies.
-pub(crate) fn columns(text: &str) -> usize {
+pub(crate) fn max_display_width(text: &str) -> usize {
     text.chars().map(max_char_width).sum()
 }
 
@@ -63,8 +63,8 @@ fn max_char_width(character: char) -> usize {
 }
 
 /// Truncates `text` to `width` columns. Truncated text ends with `…`.
-pub(super) fn fit(text: String, width: usize) -> String {
-    if columns(&text) <= width {
+pub(super) fn truncate_to_width(text: String, width: usize) -> String {
+    if max_display_width(&text) <= width {
         return text;
     }
 
@@ -85,27 +85,27 @@ pub(super) fn fit(text: String, width: usize) -> String {
 }
 
 /// Makes external text, such as a command, printable and short enough to quote within a sentence.
-pub(super) fn label(text: &str) -> String {
-    fit(readable(text.as_bytes()), LABEL_WIDTH)
+pub(super) fn format_label(text: &str) -> String {
+    truncate_to_width(readable(text.as_bytes()), LABEL_WIDTH)
 }
 
-/// Like [`label`], but with more room, for the commands and answers of a custom state machine.
-pub(super) fn wide_label(text: &str) -> String {
-    fit(readable(text.as_bytes()), WIDE_LABEL_WIDTH)
+/// Like [`format_label`], but with more room, for the commands and answers of a custom state machine.
+pub(super) fn format_wide_label(text: &str) -> String {
+    truncate_to_width(readable(text.as_bytes()), WIDE_LABEL_WIDTH)
 }
 
-/// Like [`label`], but for the end of a long form, where a long text can't hide other words.
-pub(super) fn last_label(text: &str) -> String {
-    fit(readable(text.as_bytes()), TRAILING_LABEL_WIDTH)
+/// Like [`format_label`], but for the end of a long form, where a long text can't hide other words.
+pub(super) fn format_trailing_label(text: &str) -> String {
+    truncate_to_width(readable(text.as_bytes()), TRAILING_LABEL_WIDTH)
 }
 
 /// Lists servers: `S1 S2 S5`. Longer lists contain ranges: `S1–S4 S6`.
 pub fn node_names<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
-    list_of(ServerNames::usual(), nodes)
+    format_server_list(ServerNames::usual(), nodes)
 }
 
 /// Like [`node_names`], but with the given server names. A custom name is never part of a range.
-pub fn list_of<'a>(names: &ServerNames, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
+pub fn format_server_list<'a>(names: &ServerNames, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
     let nodes: Vec<NodeId> = nodes.into_iter().copied().collect();
     if nodes.len() <= MAX_SERVERS_WITHOUT_RANGES {
         return join_with_spaces(nodes.iter().map(|id| names.of(*id).to_string()));
@@ -128,8 +128,8 @@ pub(super) fn format_servers_or_count<'a>(
 
     // Measure the default names, so that long custom names don't turn the list into a mere count.
     let default_list = node_names(nodes.iter().copied());
-    if columns(&default_list) <= SERVER_LIST_WIDTH {
-        list_of(names, nodes)
+    if max_display_width(&default_list) <= SERVER_LIST_WIDTH {
+        format_server_list(names, nodes)
     } else {
         format!("{} nodes", nodes.len())
     }
@@ -268,9 +268,12 @@ mod tests {
 
     #[test]
     fn truncates_wide_text_with_an_ellipsis() {
-        assert_eq!(fit("S3 leads".to_owned(), 8), "S3 leads");
-        assert_eq!(fit("S3 leads".to_owned(), 4), "S3…");
-        assert_eq!(fit("日本語".to_owned(), 5), "日本…");
-        assert_eq!(columns(&fit("日本語日本語".to_owned(), 6)), 5);
+        assert_eq!(truncate_to_width("S3 leads".to_owned(), 8), "S3 leads");
+        assert_eq!(truncate_to_width("S3 leads".to_owned(), 4), "S3…");
+        assert_eq!(truncate_to_width("日本語".to_owned(), 5), "日本…");
+        assert_eq!(
+            max_display_width(&truncate_to_width("日本語日本語".to_owned(), 6)),
+            5
+        );
     }
 }

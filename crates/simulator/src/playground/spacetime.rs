@@ -16,7 +16,9 @@ use super::machine_vtable::MachineVtable;
 use super::names::ServerNames;
 use super::record::{Record, TraceEvent};
 use crate::explain::line_facts::{LifelineRole, LifelineServerState};
-use crate::explain::narrator::{Narrator, plain_meaning, tell_with_meanings, with_names};
+use crate::explain::narrator::{
+    Narrator, narrate_records_with_facts, standalone_line_facts, with_server_names,
+};
 use crate::explain::story::history::NarratedLine;
 use crate::explain::story::rows::StoryRows;
 
@@ -105,12 +107,12 @@ impl Spacetime {
             lanes: BTreeMap::new(),
             messages: messages.collect(),
             arrows: Vec::new(),
-            rows: StoryRows::without_past(),
+            rows: StoryRows::without_history(),
             acknowledged: BTreeMap::new(),
             full_at: None,
         };
 
-        let start = plain_meaning(&mut diagram.narrator);
+        let start = standalone_line_facts(&mut diagram.narrator);
         diagram.extend_lanes(cluster.now, &start.lifelines);
         diagram
     }
@@ -124,7 +126,7 @@ impl Spacetime {
     /// Adds the next record. Every record must be added, in order.
     pub fn note(&mut self, record: &Record) {
         let records = std::slice::from_ref(record);
-        let lines = tell_with_meanings(&mut self.narrator, records, &[]);
+        let lines = narrate_records_with_facts(&mut self.narrator, records, &[]);
         add_to_diagram(self, records, &lines);
     }
 
@@ -262,8 +264,8 @@ pub fn new_diagram<M: Inspect>(
     vtable: &'static MachineVtable,
     names: ServerNames,
 ) -> Spacetime {
-    let narrator = Narrator::from_here::<M>(cluster).playing(vtable);
-    Spacetime::with_narrator(with_names(narrator, names), cluster, from, to)
+    let narrator = Narrator::from_here::<M>(cluster).with_machine_vtable(vtable);
+    Spacetime::with_narrator(with_server_names(narrator, names), cluster, from, to)
 }
 
 /// Adds the next records to a diagram, with their lines in the Story. Unlike [`Spacetime::note`], the caller
@@ -284,11 +286,11 @@ pub fn add_to_diagram(diagram: &mut Spacetime, records: &[Record], lines: &[Narr
     let end = diagram.to;
     for (line, facts) in lines.iter().take_while(|(line, _)| line.at <= end) {
         diagram.extend_lanes(line.at, &facts.lifelines);
-        diagram.rows.add(line, facts);
+        diagram.rows.add_line(line, facts);
         // Discard the rows from before the diagram begins. An outcome that is still open at the left edge
         // then gets a row of its own.
         if line.at < diagram.from {
-            diagram.rows.close();
+            diagram.rows.close_all();
             diagram.rows.take_closed();
         }
     }

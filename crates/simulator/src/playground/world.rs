@@ -148,9 +148,9 @@ pub fn narrator_for<M>(world: &World<M>, narrator: super::Narrator) -> super::Na
     let link_faults = cut_links.map(|(&(from, to), _)| FaultKind::Cut(from, to));
 
     narrator
-        .playing(world.machine_vtable)
-        .knowing_settings(&world.settings, disk_faults.chain(link_faults))
-        .knowing_disks(world.replay.is_none())
+        .with_machine_vtable(world.machine_vtable)
+        .with_initial_settings(&world.settings, disk_faults.chain(link_faults))
+        .with_disks_known(world.replay.is_none())
 }
 
 /// Returns the earlier violations, and those that last stopped time. One event can cause several.

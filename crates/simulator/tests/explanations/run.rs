@@ -8,7 +8,9 @@ use raft_consensus::__private::with_plain_figure_2;
 use raft_consensus::types::{Configuration, NodeId, VirtualTime};
 use raft_consensus::{Event, ReadWay, Rule};
 use raft_server::machine::{Inspect as _, KeyValue};
-use raft_simulator::__private::explain::{ClusterOutlook, StoryLineId, tell_with_meanings, trace_facts_of};
+use raft_simulator::__private::explain::{
+    ClusterOutlook, StoryLineId, narrate_records_with_facts, trace_facts_of,
+};
 use raft_simulator::__private::story::{RequestStatus, StoryHistory, TrackedRequest};
 use raft_simulator::__private::{ServerNames, narrator_for, request_ids};
 use raft_simulator::fuzz::Random;
@@ -111,7 +113,7 @@ impl Run {
 
     fn read(&mut self) {
         let (requests, records) = (request_ids(&self.world), self.world.drain_records());
-        for told in tell_with_meanings(&mut self.narrator, &records, &requests) {
+        for told in narrate_records_with_facts(&mut self.narrator, &records, &requests) {
             self.story.push(told);
         }
 
@@ -179,7 +181,7 @@ impl Run {
 
     /// Returns the latest state of each request.
     pub fn requests(&self) -> Vec<&TrackedRequest> {
-        let mut requests: Vec<_> = self.story.requests(self.story.lines().len()).collect();
+        let mut requests: Vec<_> = self.story.recent_requests(self.story.lines().len()).collect();
         requests.sort_by_key(|request| request.id);
         requests.dedup_by_key(|request| request.id);
         requests
@@ -192,16 +194,22 @@ impl Run {
         let waiting = self
             .requests()
             .into_iter()
-            .filter(|own| own.status() == RequestStatus::Waits);
-        let waits = waiting.filter_map(|own| outlook.wait(own));
-        let waits = waits.map(|own| format!("{} {:?}", own.kind.words(ServerNames::usual()), own.causes));
+            .filter(|own| own.status() == RequestStatus::Pending);
+        let waits = waiting.filter_map(|own| outlook.explain_waiting_request(own));
+        let waits = waits.map(|own| {
+            format!(
+                "{} {:?}",
+                own.kind.format_reason(ServerNames::usual()),
+                own.causes
+            )
+        });
 
         let timeouts = self
             .story
             .line_facts()
             .iter()
             .rev()
-            .filter_map(|own| own.cause.timeout());
+            .filter_map(|own| own.cause.timeout_reasons());
         waits
             .chain(timeouts.take(5).map(|own| format!("{own:?}")))
             .collect()

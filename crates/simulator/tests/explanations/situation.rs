@@ -80,7 +80,7 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         outlook, seen, run, ..
     } = frame;
     let leaders = seen.leaders();
-    let situation = outlook.situation(&run.story, run.story.lines().len());
+    let situation = outlook.assess_leadership(&run.story, run.story.lines().len());
 
     let is_true = match &situation {
         LeadershipSituation::NoLeader(reason) => {
@@ -111,7 +111,7 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
     court.judge("situation", &situation, (), is_true);
 
     for leader in leaders.into_iter().filter(|leader| leader.is_up()) {
-        if outlook.is_stalled(leader) {
+        if outlook.is_leader_stalled(leader) {
             court.judge(
                 "stalled",
                 (),
@@ -120,7 +120,7 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
             );
         }
 
-        let confirming = outlook.confirming(leader);
+        let confirming = outlook.find_voters_confirming_leader(leader);
         if !is_quorum(leader.log.configuration(), |id| confirming.contains(&id)) {
             court.judge("no read", (), leader.id, !confirms_read(frame, leader));
         }
@@ -155,7 +155,7 @@ fn is_leaderless(frame: &Frame<'_>, reason: NoLeaderReason) -> bool {
                 .story
                 .line_facts()
                 .iter()
-                .filter_map(|own| own.cause.timeout());
+                .filter_map(|own| own.cause.timeout_reasons());
             timeouts.any(|own| own.failure == Some(failure)) && chances.all(|own| own != Feasibility::Yes)
         }
     }

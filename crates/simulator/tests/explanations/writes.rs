@@ -78,9 +78,9 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         .run
         .requests()
         .into_iter()
-        .filter(|own| own.status() == RequestStatus::Waits)
+        .filter(|own| own.status() == RequestStatus::Pending)
     {
-        let wait = frame.outlook.wait(request);
+        let wait = frame.outlook.explain_waiting_request(request);
         if matches!(request.content, RequestContent::Write(_)) && frame.seen.now.since(request.at) > ms(100) {
             court.count("stuck writes");
             if wait
@@ -111,13 +111,14 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         .all()
         .iter()
         .filter(|row| row.is_open_after(story.lines().len()));
-    for row in open.filter(|row| matches!(row.latest(), RowContent::Request(_))) {
-        let request = &row.latest().requests()[0];
+    for row in open.filter(|row| matches!(row.latest_content(), RowContent::Request(_))) {
+        let request = &row.latest_content().requests()[0];
 
         // Once the row is closed, it has this reason.
-        if request.status() == RequestStatus::Waits
-            && story.line_facts()[row.first].faults.as_ref() == frame.outlook.faults()
-            && let Some(wait) = WaitReason::at_line(request, &story.line_facts()[row.first])
+        if request.status() == RequestStatus::Pending
+            && story.line_facts()[row.first_line_index].faults.as_ref() == frame.outlook.faults()
+            && let Some(wait) =
+                WaitReason::find_at_past_line(request, &story.line_facts()[row.first_line_index])
         {
             court.judge(
                 "past wait",
@@ -145,7 +146,7 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
 }
 
 fn judge_commit(frame: &Frame<'_>, node: &NodeView, court: &mut Court) {
-    let (claim, index) = (frame.outlook.commit(node), node.commit.next());
+    let (claim, index) = (frame.outlook.next_commit_status(node), node.commit.next());
     let is_same = |id: &NodeId| frame.node(*id).log.term_at(index) == node.log.term_at(index);
     let is_true = match &claim {
         NextCommitStatus::Complete => node.commit >= node.log.last_index(),
@@ -349,9 +350,10 @@ pub fn loses(command: &Command, envelope: &Envelope, loss: Loss) -> bool {
 pub fn judge_losses(run: &mut Run, court: &mut Court) {
     let is_gone = |own: &&TrackedRequest| match own.status() {
         RequestStatus::Doomed | RequestStatus::Lost | RequestStatus::Refused => true,
-        RequestStatus::Waits | RequestStatus::Unanswered | RequestStatus::Done | RequestStatus::Committed => {
-            false
-        }
+        RequestStatus::Pending
+        | RequestStatus::Unanswered
+        | RequestStatus::Done
+        | RequestStatus::Committed => false,
     };
     let gone: Vec<TrackedRequest> = run.requests().into_iter().filter(is_gone).cloned().collect();
     if gone.is_empty() || run.has_given(|own| matches!(own, Command::Break(_))) {

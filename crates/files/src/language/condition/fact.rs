@@ -13,7 +13,7 @@ use raft_simulator::check::Property;
 use raft_simulator::playground::Condition as NodeCondition;
 
 use crate::language::command_kind::CommandKind;
-use crate::language::{number_of_node, server_number};
+use crate::language::{parse_node_id, parse_server_word};
 
 /// A fact, or its negation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -160,10 +160,10 @@ pub(super) fn parse_fact(text: &str) -> Option<Fact> {
         }
         [count, "leaders"] | [count @ "1", "leader"] => Fact::Leaders(count.parse().ok()?),
         ["no", "leader", ref qualifiers @ ..] => parse_no_leader_fact(qualifiers)?,
-        [id, "leads"] => Fact::Leads(parse_node_id(id)?, None),
-        [id, "leads", "term", term] => Fact::Leads(parse_node_id(id)?, Some(parse_term(term)?)),
+        [id, "leads"] => Fact::Leads(parse_fixed_server(id)?, None),
+        [id, "leads", "term", term] => Fact::Leads(parse_fixed_server(id)?, Some(parse_term(term)?)),
         ["term", term] => Fact::Reached(parse_term(term)?),
-        ["term", term, "at", id] => Fact::ReachedAt(parse_term(term)?, parse_node_id(id)?),
+        ["term", term, "at", id] => Fact::ReachedAt(parse_term(term)?, parse_fixed_server(id)?),
         ["a", "leader", "before", "term", term] => Fact::LeaderBefore(parse_term(term)?),
         [count, "candidates"] => Fact::Candidates(count.parse().ok()?),
         ["time", count, unit] => Fact::Time(parse_duration(count, unit)?),
@@ -171,16 +171,18 @@ pub(super) fn parse_fact(text: &str) -> Option<Fact> {
         ["the", "leader", "is", condition] | ["leader", "is", condition] => {
             Fact::LeaderIs(parse_node_condition(condition)?)
         }
-        [id, "is", condition] => Fact::Is(parse_node_id(id)?, parse_node_condition(condition)?),
-        ["commit", index, "at", id] => Fact::Commit(LogIndex::new(index.parse().ok()?), parse_node_id(id)?),
+        [id, "is", condition] => Fact::Is(parse_fixed_server(id)?, parse_node_condition(condition)?),
+        ["commit", index, "at", id] => {
+            Fact::Commit(LogIndex::new(index.parse().ok()?), parse_fixed_server(id)?)
+        }
         [key, "is", value, "at", id] => Fact::Value {
             key: key.to_owned(),
             value: value.to_owned(),
-            node: parse_node_id(id)?,
+            node: parse_fixed_server(id)?,
         },
-        ["snapshot", "at", id] => Fact::Snapshot(parse_node_id(id)?),
+        ["snapshot", "at", id] => Fact::Snapshot(parse_fixed_server(id)?),
         ["voters", ids] => {
-            let ids = ids.split(',').map(number_of_node);
+            let ids = ids.split(',').map(parse_node_id);
             Fact::Voters(ids.collect::<Option<_>>()?)
         }
         ["you", command_kind] => Fact::You(command_kind.parse().ok()?),
@@ -245,7 +247,7 @@ fn parse_entry_fact(text: &str) -> Option<Fact> {
         (command, EntryPlace::Nowhere)
     } else {
         let (command, id) = text.rsplit_once(" at ")?;
-        (command, EntryPlace::At(parse_node_id(id)?))
+        (command, EntryPlace::At(parse_fixed_server(id)?))
     };
 
     // In `x=1 is committed`, the `is` is not part of the command.
@@ -261,8 +263,8 @@ fn is_value_fact(text: &str) -> bool {
 
 /// Parses a server, e.g. `S2`, `2` or `node2`. Rejects the number 0, which commands use to mean the
 /// leader.
-pub(super) fn parse_node_id(text: &str) -> Option<NodeId> {
-    server_number(text).filter(|id| *id != NodeId::LEADER)
+pub(super) fn parse_fixed_server(text: &str) -> Option<NodeId> {
+    parse_server_word(text).filter(|id| *id != NodeId::LEADER)
 }
 
 /// Parses a duration of up to one day, e.g. `2` with the unit `s`, or `500` with `ms`.

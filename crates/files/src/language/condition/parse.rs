@@ -6,7 +6,7 @@ use raft_consensus::types::{LogIndex, NodeId};
 use raft_play_syntax::nearest::nearest;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::fact::{parse_duration, parse_fact, parse_node_id, split_words};
+use super::fact::{parse_duration, parse_fact, parse_fixed_server, split_words};
 use super::predicate::ClusterPredicate;
 use super::{Claim, ClaimTense, Condition, ConditionTiming, EntryPlace, Fact, PredicateClaim, servers};
 use crate::language::ServerNameResolver;
@@ -85,18 +85,22 @@ pub(crate) enum WrittenCondition {
 
 impl WrittenCondition {
     /// Returns the condition, or `None` if it uses custom server names.
-    pub(crate) fn usual(&self) -> Option<Condition> {
-        self.named(ServerNameResolver::usual()).ok()
+    pub(crate) fn resolve_with_usual_names(&self) -> Option<Condition> {
+        self.resolve_with_names(ServerNameResolver::without_custom_names())
+            .ok()
     }
 
     /// Returns the condition, with its server names resolved by `names`.
-    pub(crate) fn named(&self, names: ServerNameResolver<'_>) -> Result<Condition, ConditionError> {
+    pub(crate) fn resolve_with_names(
+        &self,
+        names: ServerNameResolver<'_>,
+    ) -> Result<Condition, ConditionError> {
         match self {
             Self::Usual(condition) => Ok(condition.clone()),
             Self::Text(text) => {
                 let find_server = |word: &str| {
-                    let is_usual_name = parse_node_id(word).is_some();
-                    names.find(word, is_usual_name)
+                    let is_usual_name = parse_fixed_server(word).is_some();
+                    names.find_by_custom_name(word, is_usual_name)
                 };
                 Condition::parse_with_custom_names(text, EntryNumberMeaning::IndicesOrCommands, find_server)
             }
@@ -135,7 +139,7 @@ impl FromStr for Condition {
 impl Condition {
     /// Parses the text after a typed `until`, e.g. `Bob leads and logs match`. `find_server` looks
     /// up a custom server name.
-    pub(crate) fn typed(
+    pub(crate) fn parse_typed(
         text: &str,
         find_server: impl Fn(&str) -> Option<NodeId>,
     ) -> Result<Self, ConditionError> {
@@ -152,7 +156,7 @@ impl Condition {
         let mut first_unknown_name = None;
         let renamed_text = servers::rename_servers(text, |name| {
             let server = find_server(name);
-            if server.is_none() && parse_node_id(name).is_none() {
+            if server.is_none() && parse_fixed_server(name).is_none() {
                 first_unknown_name.get_or_insert_with(|| name.to_owned());
             }
             server.map(|id| id.to_string())
@@ -310,7 +314,7 @@ fn split_off_timing(text: &str) -> (&str, Option<ConditionTiming>) {
 fn parse_timing(text: &str) -> Option<ConditionTiming> {
     match split_words(text)[..] {
         ["for", count, unit] => parse_duration(count, unit).map(ConditionTiming::Lasting),
-        ["when", id, "deposes", "the", "leader"] => parse_node_id(id).map(ConditionTiming::DeposedBy),
+        ["when", id, "deposes", "the", "leader"] => parse_fixed_server(id).map(ConditionTiming::DeposedBy),
         _ => None,
     }
 }

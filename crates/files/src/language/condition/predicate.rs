@@ -6,8 +6,8 @@ use std::fmt;
 use raft_consensus::types::{LogIndex, Message, NodeId, Term};
 use raft_simulator::playground::{ClusterView, Condition, MessageId, NodeView, RoleView, Whereabouts};
 
-use super::fact::parse_node_id;
-use super::has_entry;
+use super::fact::parse_fixed_server;
+use super::has_command_in_log;
 
 /// Words that the parser ignores.
 const FILLER_WORDS: [&str; 6] = ["a", "an", "the", "all", "its", "is"];
@@ -85,12 +85,12 @@ impl ClusterPredicate {
             ["logs", "match" | "agree" | "converge"] => Self::LogsMatch,
             ["entry" | "index", index, "committed"] => Self::IndexCommitted(parse_index(index)?),
             ["entry" | "index", index, "at", id] => {
-                Self::StoresIndex(parse_node_id(id)?, parse_index(index)?)
+                Self::StoresIndex(parse_fixed_server(id)?, parse_index(index)?)
             }
             ["entry", _, .., "everywhere"] | [_, "everywhere"] => {
                 Self::EntryEverywhere(parse_command_before_everywhere(text)?)
             }
-            [id, ref rest @ ..] => Self::parse_server_claim(parse_node_id(id)?, rest)?,
+            [id, ref rest @ ..] => Self::parse_server_claim(parse_fixed_server(id)?, rest)?,
             [] => return None,
         })
     }
@@ -104,15 +104,15 @@ impl ClusterPredicate {
             ["has", count, "vote" | "votes"] => Self::HasVotes(id, count.parse().ok()?),
             ["votes"] => Self::Answers(id, ExpectedRpcAnswer::Vote(None)),
             ["votes", "for", candidate] => {
-                Self::Answers(id, ExpectedRpcAnswer::Vote(Some(parse_node_id(candidate)?)))
+                Self::Answers(id, ExpectedRpcAnswer::Vote(Some(parse_fixed_server(candidate)?)))
             }
             ["refuses" | "rejects" | "denies"] | ["refuses" | "rejects" | "denies", "vote"] => {
                 Self::Answers(id, ExpectedRpcAnswer::Refusal)
             }
-            ["sends", "to", recipient] => Self::MessageInFlight(id, parse_node_id(recipient)?),
+            ["sends", "to", recipient] => Self::MessageInFlight(id, parse_fixed_server(recipient)?),
             ["accepts"] => Self::Answers(id, ExpectedRpcAnswer::Acceptance),
             ["matches", "leader"] | ["catches" | "caught", "up"] => Self::LogMatches(id, None),
-            ["matches", other] => Self::LogMatches(id, Some(parse_node_id(other)?)),
+            ["matches", other] => Self::LogMatches(id, Some(parse_fixed_server(other)?)),
             _ => return None,
         })
     }
@@ -194,7 +194,7 @@ impl ClusterPredicate {
                     .is_some_and(|leader| leader.commit == leader.log.last_index())
             }
             Self::EntryEverywhere(ref command) => {
-                running_nodes(cluster).all(|node| is_log_durable(node) && has_entry(node, command))
+                running_nodes(cluster).all(|node| is_log_durable(node) && has_command_in_log(node, command))
             }
             Self::MessageInFlight(from, to) => cluster.messages.iter().any(|message| {
                 let is_on_link = message.envelope.from == from && message.envelope.to == to;

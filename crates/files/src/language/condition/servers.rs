@@ -4,28 +4,28 @@
 use raft_simulator::__private::ServerNames;
 
 use super::Condition;
-use crate::language::{number_of_node, server_number};
+use crate::language::{parse_node_id, parse_server_word};
 
 /// The words that can follow a server at the start of a claim.
 const WORDS_AFTER_SERVER: &str = "accepts becomes candidate catches caught denies elected follower has is leader \
                                   leads matches refuses rejects sends steps times votes wins";
 
 /// Formats a condition with custom server names. Returns e.g. `Bob leads` for `S2 leads`.
-pub fn condition_with_names(condition: &Condition, names: &ServerNames) -> String {
+pub fn format_condition_with_names(condition: &Condition, names: &ServerNames) -> String {
     rename_servers(&condition.to_string(), |word| {
         if names.is_empty() {
             return None;
         }
-        let id = number_of_node(word)?;
+        let id = parse_node_id(word)?;
         Some(names.of(id).to_string())
     })
 }
 
 /// Joins each two-word server name into one word: `node 2 leads` becomes `node2 leads`.
 pub(super) fn join_two_word_server_names(text: &str) -> String {
-    // `server_number` accepts `node#2`. A single letter such as `n` doesn't count as a noun.
+    // `parse_server_word` accepts `node#2`. A single letter such as `n` doesn't count as a noun.
     let is_server_name =
-        |noun: &str, number: &str| noun.len() > 1 && server_number(&format!("{noun}#{number}")).is_some();
+        |noun: &str, number: &str| noun.len() > 1 && parse_server_word(&format!("{noun}#{number}")).is_some();
 
     let mut words: Vec<String> = Vec::new();
     for word in text.split_whitespace() {

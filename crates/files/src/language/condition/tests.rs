@@ -85,7 +85,7 @@ fn synonyms_are_formatted_in_canonical_form() {
 
 #[test]
 fn entry_number_in_typed_condition_is_parsed_as_index() {
-    let condition = Condition::typed("entry 3 at S2 or not entry 3 is committed", |_| None).unwrap();
+    let condition = Condition::parse_typed("entry 3 at S2 or not entry 3 is committed", |_| None).unwrap();
     assert_eq!(condition.to_string(), "index 3 at S2 or not index 3 committed");
 }
 
@@ -124,7 +124,7 @@ fn parse_error_quotes_the_invalid_claim_and_gives_advice() {
         ("(a leader or term 2) and S1 is up", "can't have brackets"),
         ("it works", "Examples:"),
     ] {
-        let error = Condition::typed(text, find_bob).unwrap_err().to_string();
+        let error = Condition::parse_typed(text, find_bob).unwrap_err().to_string();
         assert!(error.contains(advice), "{error}");
     }
 }

@@ -97,7 +97,7 @@ impl Watch {
 
     /// Sets the latest leader so far. The watch can't find a leader that stopped before it began.
     #[must_use]
-    pub(crate) fn led_by(self, leader: Option<(Term, NodeId)>) -> Self {
+    pub(crate) fn with_latest_leader(self, leader: Option<(Term, NodeId)>) -> Self {
         Self { leader, ..self }
     }
 
@@ -106,7 +106,7 @@ impl Watch {
     /// `commands` are the commands since the watch began. A fact with a duration must be true at
     /// each call during that duration.
     pub fn is_met(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
-        self.leader = latest_leader(cluster).max(self.leader);
+        self.leader = find_latest_leader(cluster).max(self.leader);
         let are_claims_met = self.evaluate_claims(cluster, commands);
 
         if !are_claims_met {
@@ -182,7 +182,7 @@ impl Watch {
         state.candidates_by_term = state.candidates_by_term.split_off(&leader_term.next());
 
         let was_still_leading = state.was_still_leading;
-        state.was_still_leading = latest_leader(cluster) == self.leader;
+        state.was_still_leading = find_latest_leader(cluster) == self.leader;
         if !was_still_leading {
             return None;
         }
@@ -252,7 +252,12 @@ impl ConditionEvalContext<'_> {
             return None;
         }
 
-        if self.cluster.nodes.iter().any(|node| has_entry(node, command)) {
+        if self
+            .cluster
+            .nodes
+            .iter()
+            .any(|node| has_command_in_log(node, command))
+        {
             history.is_number_a_command = true;
             return None;
         }
@@ -268,7 +273,7 @@ impl ConditionEvalContext<'_> {
 }
 
 /// Returns the term and the ID of the leader with the highest term.
-pub(crate) fn latest_leader(cluster: &ClusterView) -> Option<(Term, NodeId)> {
+pub(crate) fn find_latest_leader(cluster: &ClusterView) -> Option<(Term, NodeId)> {
     let leaders = cluster.leaders();
     leaders.first().map(|leader| (leader.term, leader.id))
 }
@@ -294,11 +299,11 @@ fn is_fact_true(fact: &Fact, cluster: &ClusterView, commands: &[TimedCommand]) -
                 |node: &NodeView| find_command_indices(node, command).any(|index| index <= node.commit);
             cluster.nodes.iter().any(has_committed)
         }
-        Fact::Entry(command, EntryPlace::At(id)) => {
-            cluster.node(*id).is_some_and(|node| has_entry(node, command))
-        }
+        Fact::Entry(command, EntryPlace::At(id)) => cluster
+            .node(*id)
+            .is_some_and(|node| has_command_in_log(node, command)),
         Fact::Entry(command, EntryPlace::Nowhere) => {
-            !cluster.nodes.iter().any(|node| has_entry(node, command))
+            !cluster.nodes.iter().any(|node| has_command_in_log(node, command))
         }
         Fact::Commit(index, id) => cluster
             .node(*id)
@@ -344,7 +349,7 @@ fn has_candidates_in_one_term(cluster: &ClusterView, min_count: usize) -> bool {
 }
 
 /// True if a node's log contains a command.
-pub(crate) fn has_entry(node: &NodeView, command: &str) -> bool {
+pub(crate) fn has_command_in_log(node: &NodeView, command: &str) -> bool {
     find_command_indices(node, command).next().is_some()
 }
 

@@ -1,7 +1,7 @@
 use raft_simulator::playground::Command;
 
 use super::*;
-use crate::language::{ParseContext, WaitCommand, commands_of};
+use crate::language::{ParseContext, WaitCommand, parse_cluster_commands};
 use crate::rehearsal::Rehearsal;
 use crate::save;
 
@@ -17,18 +17,20 @@ fn to_server_names(names: [&str; 3]) -> ServerNames {
 /// Creates a cluster of three servers. It parses lines as commands from a file.
 fn new_cluster(names: ServerNames) -> Rehearsal {
     let save = save::parse("(nodes: 3)", "new").unwrap();
-    Rehearsal::of(&save).unwrap().named(names)
+    Rehearsal::from_save(&save).unwrap().with_server_names(names)
 }
 
 fn parse_with_default_names(line: &str) -> Vec<Command> {
-    new_cluster(ServerNames::default()).read(line).unwrap()
+    new_cluster(ServerNames::default())
+        .parse_command_line(line)
+        .unwrap()
 }
 
 fn parse_on_screen(custom_names: [&str; 3], line: &str) -> Result<Vec<Command>, String> {
     let custom_names = to_server_names(custom_names);
-    let names = ServerNameResolver::on_screen(&custom_names);
+    let names = ServerNameResolver::for_screen(&custom_names);
     new_cluster(ServerNames::default())
-        .with_cluster(|context| commands_of(line, &ParseContext { names, ..*context }))
+        .with_parse_context(|context| parse_cluster_commands(line, &ParseContext { names, ..*context }))
 }
 
 #[test]
@@ -67,7 +69,7 @@ fn resolves_each_form_of_a_custom_name_but_leaves_free_text_unchanged() {
     ] {
         let expected = parse_with_default_names(equivalent_line);
         let mut cluster = new_cluster(to_server_names(custom_names));
-        assert_eq!(cluster.read(line), Ok(expected.clone()), "{line}");
+        assert_eq!(cluster.parse_command_line(line), Ok(expected.clone()), "{line}");
         assert_eq!(parse_on_screen(custom_names, line), Ok(expected), "{line}");
     }
 }
@@ -79,7 +81,10 @@ fn numeric_names_keep_their_released_meaning_in_files_and_on_the_screen() {
         ("elect S1", "elect 1", "elect 2"),
     ] {
         let mut cluster = new_cluster(to_server_names(NUMBERS));
-        assert_eq!(cluster.read(line), Ok(parse_with_default_names(meaning_in_file)));
+        assert_eq!(
+            cluster.parse_command_line(line),
+            Ok(parse_with_default_names(meaning_in_file))
+        );
         assert_eq!(
             parse_on_screen(NUMBERS, line),
             Ok(parse_with_default_names(meaning_on_screen))
@@ -110,9 +115,9 @@ fn error_messages_use_custom_names() {
 fn conditions_resolve_custom_names_only_where_a_server_is_expected() {
     // Also checks that the condition can be formatted as a line again.
     let parse_until = |names: ServerNames, text: &str| {
-        new_cluster(names).with_cluster(|context| {
-            let wait = WaitCommand::until(text, context).expect(text);
-            assert!(wait.spelled(context).is_some(), "{text}");
+        new_cluster(names).with_parse_context(|context| {
+            let wait = WaitCommand::parse_until(text, context).expect(text);
+            assert!(wait.to_command_line(context).is_some(), "{text}");
             wait
         })
     };
@@ -156,13 +161,17 @@ fn formatted_commands_use_custom_names_and_parse_back() {
         let mut cluster = new_cluster(to_server_names(custom_names));
         for line in lines {
             let commands = parse_with_default_names(line);
-            let formatted_line = cluster.spell(&commands[0]);
-            assert_eq!(cluster.read(&formatted_line), Ok(commands), "{formatted_line}");
+            let formatted_line = cluster.format_command_line(&commands[0]);
+            assert_eq!(
+                cluster.parse_command_line(&formatted_line),
+                Ok(commands),
+                "{formatted_line}"
+            );
         }
     }
 
     // The receiver is renamed, but the `S1` in the value is not.
     let commands = parse_with_default_names("write 2 x=S1");
     let mut cluster = new_cluster(to_server_names(PEOPLE));
-    assert_eq!(cluster.spell(&commands[0]), "write Bob x=S1");
+    assert_eq!(cluster.format_command_line(&commands[0]), "write Bob x=S1");
 }

@@ -64,7 +64,7 @@ pub(super) fn normalize_partition_groups(
 
     let mut listed_servers = BTreeSet::new();
     for group in &groups {
-        listed_servers.extend(context.nodes(group)?);
+        listed_servers.extend(context.parse_node_list(group)?);
     }
     let unlisted_servers: Vec<NodeId> = all_servers
         .into_iter()
@@ -83,7 +83,7 @@ pub(super) fn normalize_partition_groups(
     if is_sentence && let Some(unlisted) = unlisted_servers.first() {
         return Err(format!(
             "{} is in no group. Name all servers, or cut one link, as in `cut 1-2`",
-            context.name(*unlisted)
+            context.display_name(*unlisted)
         ));
     }
     Ok(groups.join("|"))
@@ -126,7 +126,7 @@ fn format_ambiguous_pair_error(first: &ArgumentWord, second: &ArgumentWord) -> S
 /// Formats groups as the argument of `partition`, e.g. `1,2|3,4,5`.
 fn format_groups(groups: &[Vec<NodeId>], context: &ParseContext<'_>) -> String {
     let format_group = |group: &Vec<NodeId>| {
-        let servers: Vec<String> = group.iter().map(|id| context.argument(*id)).collect();
+        let servers: Vec<String> = group.iter().map(|id| context.format_node_argument(*id)).collect();
         servers.join(",")
     };
     groups.iter().map(format_group).collect::<Vec<_>>().join("|")
@@ -155,7 +155,7 @@ pub(super) fn normalize_isolate_command(
     }
 
     // Move the server out of its current group into a new one.
-    let isolated_id = context.node_or_selected(&server)?;
+    let isolated_id = context.parse_node_or_selected(&server)?;
     let mut groups = vec![vec![isolated_id]];
     for group in &context.cluster.partition {
         let remaining: Vec<NodeId> = group.iter().copied().filter(|id| *id != isolated_id).collect();
@@ -185,8 +185,8 @@ pub(super) fn normalize_heal_command(
         _ => normalize_link(words),
     };
     // The name of a server can contain a dash, and so look like a link.
-    let endpoints = match context.link(&link) {
-        Ok(endpoints) if !context.names_node(&link) => endpoints,
+    let endpoints = match context.parse_link(&link) {
+        Ok(endpoints) if !context.is_node_name(&link) => endpoints,
         Ok(_) | Err(_) => return Ok(("heal", normalize_servers(words))),
     };
 
@@ -195,8 +195,8 @@ pub(super) fn normalize_heal_command(
     if context.cluster.partition.iter().any(separates_endpoints) {
         return Err(format!(
             "A partition separates {} and {}. `heal` ends it",
-            context.name(endpoints.from),
-            context.name(endpoints.to)
+            context.display_name(endpoints.from),
+            context.display_name(endpoints.to)
         ));
     }
     Ok(("restore", link))

@@ -3,7 +3,7 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{NodeView, Place, RoleView};
 
-use crate::language::arguments::{LEADER, ParseContext, number_of_node, server_number};
+use crate::language::arguments::{LEADER, ParseContext, parse_node_id, parse_server_word};
 use crate::language::command_kind::CommandKind;
 
 /// Punctuation that forms a separate word. Longer symbols come first, so the longest one matches.
@@ -144,7 +144,7 @@ fn first_token_len(text: &str, context: &ParseContext<'_>) -> usize {
     // The brackets of a custom name such as `(a)` are part of the name.
     if text.starts_with('(')
         && let Some(closing) = text.find(')')
-        && context.node_called(&text[..=closing]).is_some()
+        && context.find_node_by_custom_name(&text[..=closing]).is_some()
     {
         return closing + 1;
     }
@@ -169,12 +169,12 @@ fn first_token_len(text: &str, context: &ParseContext<'_>) -> usize {
 /// all arrows `>` or `-`.
 fn classify_token(token: &str, context: &ParseContext<'_>) -> Result<ArgumentWord, String> {
     let token = token.trim_matches(['"', '\'']);
-    if context.names_node(token) {
+    if context.is_node_name(token) {
         return Ok(ArgumentWord::new_server(token.to_owned()));
     }
 
     // `n2`, `node2` or `#2`.
-    if let Some(id) = server_number(token) {
+    if let Some(id) = parse_server_word(token) {
         let mut word = resolve_server_number(id.number(), context)?;
         // `#17` can also be a message, so it must not become `S17`.
         if token.starts_with('#') {
@@ -187,8 +187,8 @@ fn classify_token(token: &str, context: &ParseContext<'_>) -> Result<ArgumentWor
     let has_canonical_start = token.starts_with(|first: char| first.is_ascii_digit() || "Ss".contains(first));
     if !has_canonical_start
         && let Some((from, to)) = token.split_once('-')
-        && let Some(from) = server_number(from)
-        && let Some(to) = server_number(to)
+        && let Some(from) = parse_server_word(from)
+        && let Some(to) = parse_server_word(to)
     {
         let from = resolve_server_number(from.number(), context)?;
         let to = resolve_server_number(to.number(), context)?;
@@ -203,7 +203,9 @@ fn classify_token(token: &str, context: &ParseContext<'_>) -> Result<ArgumentWor
         "->" | "=>" | "→" => ArgumentWord::new_plain(">"),
         "<->" | "<>" | "↔" | "--" => ArgumentWord::new_plain("-"),
         // A link such as `Ann-Bob` can contain custom names, so its case is preserved.
-        _ if token.contains('-') && !context.names.shown().is_empty() => ArgumentWord::new_plain(token),
+        _ if token.contains('-') && !context.names.display_names().is_empty() => {
+            ArgumentWord::new_plain(token)
+        }
         lowercase => ArgumentWord::new_plain(lowercase),
     })
 }
@@ -224,11 +226,11 @@ fn resolve_server_after_noun(
 fn resolve_server_number(number: u64, context: &ParseContext<'_>) -> Result<ArgumentWord, String> {
     let number_in_name = |name: &str| {
         let digits = name.trim_start_matches(|character: char| !character.is_ascii_digit());
-        number_of_node(digits)
+        parse_node_id(digits)
     };
 
     // Unless custom names contain numbers, the number is the server's ID.
-    let names = context.names.shown();
+    let names = context.names.display_names();
     let has_numbered_names = names
         .custom_names()
         .any(|(_, name)| number_in_name(name).is_some());
@@ -241,11 +243,14 @@ fn resolve_server_number(number: u64, context: &ParseContext<'_>) -> Result<Argu
 
     let ids = context.cluster.nodes.iter().map(|node| node.id);
     let matching_ids: Vec<NodeId> = ids
-        .filter(|id| number_in_name(&context.name(*id)) == Some(NodeId::new(number)))
+        .filter(|id| number_in_name(&context.display_name(*id)) == Some(NodeId::new(number)))
         .collect();
     match matching_ids[..] {
-        [id] => Ok(ArgumentWord::new_server(context.argument(id))),
-        _ => Err(format!("Name server {number} as {}", context.examples())),
+        [id] => Ok(ArgumentWord::new_server(context.format_node_argument(id))),
+        _ => Err(format!(
+            "Name server {number} as {}",
+            context.format_node_name_examples()
+        )),
     }
 }
 
@@ -298,7 +303,7 @@ fn push_followers(
         let is_listed = |id| {
             words
                 .iter()
-                .any(|word| word.is_server && context.node(&word.text) == Ok(id))
+                .any(|word| word.is_server && context.parse_node(&word.text) == Ok(id))
         };
         followers.retain(|id| !is_listed(*id));
     }
@@ -310,7 +315,7 @@ fn push_followers(
     if followers.is_empty() || followers.len() < count {
         return Err(format!(
             "Too few followers are running. Name a server: {}",
-            context.examples()
+            context.format_node_name_examples()
         ));
     }
 
@@ -320,7 +325,7 @@ fn push_followers(
         words.pop_if(|word| word.is_one_of("a"));
     }
     for id in &followers[..count] {
-        words.push(ArgumentWord::new_server(context.argument(*id)));
+        words.push(ArgumentWord::new_server(context.format_node_argument(*id)));
     }
     Ok(())
 }

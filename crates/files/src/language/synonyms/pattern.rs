@@ -3,7 +3,7 @@
 use raft_play_syntax::__private::is_same_name;
 use raft_simulator::__private::MachineVtable;
 
-use crate::language::arguments::{LEADER, number_of_node, server_number};
+use crate::language::arguments::{LEADER, parse_node_id, parse_server_word};
 
 /// The commands that `set` can precede.
 const SETTINGS: &str =
@@ -69,7 +69,7 @@ pub(super) const fn store_synonym(pattern: &'static str, template: &'static str)
 }
 
 /// Creates a phrase that has several meanings or none. It runs no command, and shows `advice`.
-pub const fn unclear(pattern: &'static str, advice: &'static str) -> CommandSynonym {
+pub const fn unclear_phrase(pattern: &'static str, advice: &'static str) -> CommandSynonym {
     CommandSynonym {
         pattern,
         target: SynonymTarget::Unclear(advice),
@@ -90,7 +90,7 @@ impl CommandSynonym {
     }
 
     /// Returns the name of the command that the synonym stands for, or `None` if it is unclear.
-    pub fn command(&self) -> Option<&'static str> {
+    pub fn command_name(&self) -> Option<&'static str> {
         match self.target {
             SynonymTarget::Line(template) => template.split(' ').next(),
             SynonymTarget::Unclear(_) => None,
@@ -200,18 +200,20 @@ fn matches_placeholder(placeholder: &str, words: &[&str]) -> bool {
         ("ASSIGNMENT", [word]) => is_complete_word(word) && word.find('=').is_some_and(|index| index > 0),
 
         // Servers and links. `NAMED` is a server that is not given as a bare number.
-        ("SERVER" | "RECEIVER", [word]) => server_number(word).is_some() || word.eq_ignore_ascii_case(LEADER),
+        ("SERVER" | "RECEIVER", [word]) => {
+            parse_server_word(word).is_some() || word.eq_ignore_ascii_case(LEADER)
+        }
         ("SERVER" | "RECEIVER", [noun, number]) => {
-            is_in_list("node server", noun) && server_number(number).is_some()
+            is_in_list("node server", noun) && parse_server_word(number).is_some()
         }
         ("NAMED", _) => matches_placeholder("SERVER", words) && !matches_placeholder("NUMBER", words),
-        ("ID", [word]) => server_number(word).is_some(),
+        ("ID", [word]) => parse_server_word(word).is_some(),
         ("LINK", [word]) => {
             let is_one_way = word.contains(['>', '→']);
             is_one_way
                 || word
                     .split_once('-')
-                    .is_some_and(|(from, _)| server_number(from).is_some())
+                    .is_some_and(|(from, _)| parse_server_word(from).is_some())
         }
 
         // Amounts and settings.
@@ -257,8 +259,8 @@ fn format_capture(placeholder: &str, words: &[&str]) -> String {
 
         // In front of a request's payload, the parser accepts `2` and `S2`, but not `n2` or
         // `node 2`. Convert those forms.
-        ("RECEIVER", [word]) if number_of_node(word).is_some() => (*word).to_owned(),
-        ("RECEIVER", [.., last_word]) => match server_number(last_word) {
+        ("RECEIVER", [word]) if parse_node_id(word).is_some() => (*word).to_owned(),
+        ("RECEIVER", [.., last_word]) => match parse_server_word(last_word) {
             Some(id) => id.to_string(),
             None => LEADER.to_owned(),
         },

@@ -2,7 +2,7 @@
 //! so its title and the other rows decide.
 
 use super::label::{self, LogRowLabel};
-use super::names::number_in;
+use super::names::parse_number_in_name;
 use super::pieces::is_number;
 use super::row::{LogRowLimits, TypedLogRow};
 use super::{ENTRIES_MAX, LogNotationAmbiguity, TypedLogsError};
@@ -183,7 +183,7 @@ impl CountingRow {
         other_rows: &[TypedLogRow],
         is_pasted: bool,
     ) -> Result<IndexRowInterpretation, TypedLogsError> {
-        let are_others_named = other_rows.iter().all(|row| row.name.is_some() || row.leads);
+        let are_others_named = other_rows.iter().all(|row| row.name.is_some() || row.is_leader);
         if are_others_named
             && let Some(interpretation) = self.interpret_above_named_rows(other_rows, is_pasted)
         {
@@ -203,7 +203,7 @@ impl CountingRow {
         is_pasted: bool,
     ) -> Option<IndexRowInterpretation> {
         // If the names begin at `S2`, this row is the log of S1.
-        let is_first_server_missing = row_names(named_rows).all(|name| number_in(name) > Some(1));
+        let is_first_server_missing = row_names(named_rows).all(|name| parse_number_in_name(name) > Some(1));
         if is_first_server_missing {
             return Some(IndexRowInterpretation::Log);
         }
@@ -298,7 +298,7 @@ fn row_names(rows: &[TypedLogRow]) -> impl Iterator<Item = &str> {
 
 /// True if each name is like `S2` or `node2`. Rows without a name are ignored.
 fn are_all_names_numbered(rows: &[TypedLogRow]) -> bool {
-    row_names(rows).all(|name| number_in(name).is_some())
+    row_names(rows).all(|name| parse_number_in_name(name).is_some())
 }
 
 /// True for a name such as `Ada`, but not for `S1`, `(a)` or `Leader`.

@@ -6,23 +6,23 @@ use raft_simulator::__private::ServerNames;
 use super::LogTableLabels;
 use super::label::is_attribute;
 use super::pieces::is_number;
-use crate::language::{LEADER, number_of_node};
+use crate::language::{LEADER, parse_node_id};
 
 impl LogTableLabels {
     /// True if a custom name, such as `S1`, `1` or `leader`, is also a usual way to name a server.
-    pub(crate) fn hide_usual_names(&self) -> bool {
+    pub(crate) fn shadows_usual_names(&self) -> bool {
         let mut custom_names = self.names.custom_names();
-        custom_names.any(|(_, name)| name == LEADER || number_of_node(name).is_some())
+        custom_names.any(|(_, name)| name == LEADER || parse_node_id(name).is_some())
     }
 
     /// Returns the server names to display in the texts and pictures of a run.
-    pub fn shown_names(&self) -> ServerNames {
-        shown_names(&self.names)
+    pub fn display_names(&self) -> ServerNames {
+        to_display_names(&self.names)
     }
 }
 
 /// Converts the names that a user typed into names that are unambiguous in the texts of a run.
-pub(crate) fn shown_names(typed_names: &ServerNames) -> ServerNames {
+pub(crate) fn to_display_names(typed_names: &ServerNames) -> ServerNames {
     let display_names: Vec<String> = typed_names
         .all()
         .map(|(id, name)| to_display_name(id, name))
@@ -50,6 +50,6 @@ fn to_display_name(id: NodeId, typed_name: &str) -> String {
 }
 
 /// Parses the number in a server name: 2 for `S2`, `node2` and `2`.
-pub(crate) fn number_in(name: &str) -> Option<u64> {
+pub(crate) fn parse_number_in_name(name: &str) -> Option<u64> {
     name.trim_start_matches(char::is_alphabetic).parse().ok()
 }

@@ -16,7 +16,7 @@ pub(crate) struct TypedLogRow {
     pub(crate) term: Option<u64>,
     /// The commit index, e.g. from `c2`.
     pub(crate) commit: Option<u64>,
-    pub(crate) leads: bool,
+    pub(crate) is_leader: bool,
     pub(crate) is_down: bool,
     /// True if the log is `?`.
     pub(crate) is_unknown: bool,
@@ -117,7 +117,7 @@ impl TypedLogRow {
         parser.parse_words(&label.attributes.join(" "))?;
 
         let row = parser.row;
-        if row.leads && row.is_down {
+        if row.is_leader && row.is_down {
             return Err(LogRowParseError::CrashedLeader);
         }
         Ok(row)
@@ -125,7 +125,7 @@ impl TypedLogRow {
 
     /// Returns the term and the index of the last entry, or zeros for an empty log. The more
     /// up-to-date log has the greater pair (§5.4.1).
-    pub(crate) fn last(&self) -> (u64, usize) {
+    pub(crate) fn last_term_and_index(&self) -> (u64, usize) {
         (self.last_term(), self.entries.len())
     }
 
@@ -218,7 +218,7 @@ impl LogRowParser {
                 self.has_log_ended = true;
             }
             ServerAttributeToken::Down => self.row.is_down = true,
-            ServerAttributeToken::Leader => self.row.leads = true,
+            ServerAttributeToken::Leader => self.row.is_leader = true,
             ServerAttributeToken::Follower | ServerAttributeToken::Filler => {}
             ServerAttributeToken::Term(digits) => {
                 // The current term appears once, after the log.

@@ -39,7 +39,7 @@ fn format_row(label: String, row: &TypedLogRow) -> String {
     if let Some(commit) = row.commit {
         words.push(format!("c{commit}"));
     }
-    if row.leads {
+    if row.is_leader {
         words.push("leader".to_owned());
     }
     words.join(" ")
@@ -146,7 +146,7 @@ fn entries_can_have_indices() {
         ] {
             assert_eq!(parse_and_format(&text), expected, "{text}");
         }
-        assert_eq!(terms_of_log(&format!("{first} {second}")), Some(vec![1, 1]));
+        assert_eq!(parse_log_terms(&format!("{first} {second}")), Some(vec![1, 1]));
     }
 
     for (text, expected) in [
@@ -292,7 +292,7 @@ fn names_on_the_screen_are_no_wider_than_the_usual_ones() {
         let names: ServerNames = names.split(' ').map(|name| Some(name.to_owned())).collect();
         let labels = super::LogTableLabels { names, unwritten: 0 };
         assert_eq!(
-            labels.shown_names().shortened().replace_usual_names("S1 S2 S3"),
+            labels.display_names().shortened().replace_usual_names("S1 S2 S3"),
             expected
         );
     }

@@ -1,7 +1,7 @@
 //! Formats the commands of a run as typed lines, without replaying the run.
 //!
 //! These lines are only displayed, and are never executed. A file that must reproduce the run uses
-//! [`spelling_of`](super::spelling_of), which verifies each line against the cluster.
+//! [`unparse_command`](super::unparse_command), which verifies each line against the cluster.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use super::{
     format_server_command, format_server_list, list_link_candidates,
 };
 use crate::language::command_kind::CommandKind;
-use crate::language::{ServerNameResolver, StoredCommand, command_in, verb_called};
+use crate::language::{ServerNameResolver, StoredCommand, find_verb_by_name, split_command_and_arguments};
 
 /// Formats the commands of one run, in the order in which they ran.
 ///
@@ -33,11 +33,11 @@ pub(crate) struct RunCommandFormatter {
 
 /// Returns the verb that a user would type for this command in the cluster's current state, e.g.
 /// `loss` for a [`Command::Link`] that changes the loss rate.
-pub fn verb_of(command: &Command, cluster: &ClusterView) -> &'static str {
+pub fn find_verb_for_command(command: &Command, cluster: &ClusterView) -> &'static str {
     let mut formatter =
         RunCommandFormatter::new(ServerNames::usual(), 0).with_common_link(cluster.settings.link);
     formatter.link_overrides.clone_from(&cluster.links);
-    formatter.verb(command)
+    formatter.find_verb_name(command)
 }
 
 impl RunCommandFormatter {
@@ -48,7 +48,7 @@ impl RunCommandFormatter {
             // Write servers as plain numbers: `crash 3` instead of `crash S3`.
             (1..=NODES_MAX).map(|number| Some(number.to_string())).collect()
         } else {
-            ServerNameResolver::on_screen(typed_names).names_for_commands()
+            ServerNameResolver::for_screen(typed_names).names_for_commands()
         };
 
         Self {
@@ -66,7 +66,7 @@ impl RunCommandFormatter {
     }
 
     /// Copies the common and the individual link settings from the initial state of the run.
-    pub(crate) fn with_links_of(mut self, start: &WorldImage) -> Self {
+    pub(crate) fn with_initial_links(mut self, start: &WorldImage) -> Self {
         self.link_overrides = start
             .links
             .iter()
@@ -76,7 +76,7 @@ impl RunCommandFormatter {
     }
 
     /// Updates the tracked link settings to their state after `command`.
-    pub(crate) fn pass(&mut self, command: &Command) {
+    pub(crate) fn track_link_settings(&mut self, command: &Command) {
         let Command::Link { from, to, settings } = *command else {
             return;
         };
@@ -95,18 +95,18 @@ impl RunCommandFormatter {
     }
 
     /// Returns the main name of the verb that a user would type for a command, e.g. `propose`.
-    pub(crate) fn verb(&self, command: &Command) -> &'static str {
+    pub(crate) fn find_verb_name(&self, command: &Command) -> &'static str {
         let line = self.format_command(command);
-        let (first_word, _) = command_in(&line);
-        match verb_called(first_word) {
+        let (first_word, _) = split_command_and_arguments(&line);
+        match find_verb_by_name(first_word) {
             Some(verb) => verb.name,
-            None => CommandKind::of(command).verb(),
+            None => CommandKind::of(command).typical_verb(),
         }
     }
 
     /// Formats commands that came from one typed line, e.g. as `crash 2,3` or `heal all`. Commands
     /// without such a short form are joined with semicolons.
-    pub(crate) fn line(&self, commands: &[&Command]) -> String {
+    pub(crate) fn format_line(&self, commands: &[&Command]) -> String {
         if let [command] = commands {
             return self.format_command(command);
         }
@@ -144,13 +144,17 @@ impl RunCommandFormatter {
         ))
     }
 
-    /// Like [`line`](Self::line), but names the receiver of a write: `write x=1  # at server 2`.
-    pub(crate) fn line_with_receiver(&self, commands: &[&Command]) -> String {
+    /// Like [`format_line`](Self::format_line), but names the receiver of a write: `write x=1  # at server 2`.
+    pub(crate) fn format_line_with_receiver(&self, commands: &[&Command]) -> String {
         match commands {
             [Command::Propose { to: Some(to), .. }] => {
-                format!("{}  # at server {}", self.line(commands), self.names.of(*to))
+                format!(
+                    "{}  # at server {}",
+                    self.format_line(commands),
+                    self.names.of(*to)
+                )
             }
-            _ => self.line(commands),
+            _ => self.format_line(commands),
         }
     }
 
@@ -168,7 +172,7 @@ impl RunCommandFormatter {
                 } else if let Some(line) = self.format_with_default_names(command) {
                     self.names.replace_usual_names(&line)
                 } else {
-                    StoredCommand::from(command.clone()).text()
+                    StoredCommand::from(command.clone()).to_text()
                 }
             }
         }

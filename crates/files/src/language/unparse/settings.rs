@@ -2,7 +2,7 @@
 
 use raft_consensus::__private::is_plain_figure_2;
 use raft_consensus::Limits;
-use raft_simulator::__private::explain::is_delayed;
+use raft_simulator::__private::explain::is_slower_than_usual;
 use raft_simulator::playground::{Command, Settings, Span, Switch};
 
 use super::{format_cluster_command, format_millis_range, format_workload};
@@ -10,7 +10,7 @@ use crate::language::ParseContext;
 
 /// Returns a line for each setting that differs from its default, e.g. `prevote on` or
 /// `heartbeat 40`. Faults and broken rules are left out, because they are listed separately.
-pub fn spell_changed_settings(context: &ParseContext<'_>) -> Vec<String> {
+pub fn format_changed_settings(context: &ParseContext<'_>) -> Vec<String> {
     let settings = &context.cluster.settings;
     let defaults = Settings::default();
     let names = context.names.names_for_commands();
@@ -98,7 +98,7 @@ fn format_changed_latencies(context: &ParseContext<'_>, defaults: &Settings) -> 
 
     // `inherited` is the latency that would apply without this setting.
     let mut push_if_changed = |prefix: &str, latency: Span, inherited: Span, default: Span| {
-        let is_fault = is_delayed(latency, default);
+        let is_fault = is_slower_than_usual(latency, default);
         if latency != inherited && !is_fault {
             lines.push(format!("{prefix} {}", format_millis_range(latency)));
         }

@@ -2,7 +2,7 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::arguments::optional;
+use super::super::arguments::optional_argument;
 use super::super::client::{
     parse_close_session, parse_open_session, parse_propose, parse_propose_in, parse_read, parse_workload,
 };
@@ -20,7 +20,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     )
     .with_syntax("propose [N] TEXT")
     .with_aliases(&["write"])
-    .like(ArgumentForm::Text, "propose x=7"),
+    .with_form_and_example(ArgumentForm::Text, "propose x=7"),
     verb(
         "workload",
         "workload RATE",
@@ -29,7 +29,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_workload,
     )
     .with_syntax("workload RATE|off")
-    .like(ArgumentForm::Words, "workload 5"),
+    .with_form_and_example(ArgumentForm::Words, "workload 5"),
     verb(
         "open-session",
         "open-session",
@@ -48,7 +48,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     )
     .with_syntax("propose-in SESSION [N] TEXT")
     .with_aliases(&["in"])
-    .like(ArgumentForm::Text, "propose-in 4 x=1"),
+    .with_form_and_example(ArgumentForm::Text, "propose-in 4 x=1"),
     verb(
         "close-session",
         "close-session SESSION",
@@ -58,22 +58,22 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     )
     .with_syntax("close-session SESSION [N]")
     .with_aliases(&["close"])
-    .like(ArgumentForm::Words, "close-session 4"),
+    .with_form_and_example(ArgumentForm::Words, "close-session 4"),
     verb(
         "retry",
         "retry",
         "send the last write again",
         CommandKind::Retry,
         |text, context| {
-            let to = match optional(text) {
-                Some(receiver) => Some(context.node(receiver)?),
+            let to = match optional_argument(text) {
+                Some(receiver) => Some(context.parse_node(receiver)?),
                 None => None,
             };
             Ok(Command::Retry { to })
         },
     )
     .with_syntax("retry [N]")
-    .like(ArgumentForm::Servers, "retry"),
+    .with_form_and_example(ArgumentForm::Servers, "retry"),
     verb(
         "read",
         "read KEY",
@@ -82,5 +82,5 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_read,
     )
     .with_syntax("read [N] KEY [by log|index|lease]")
-    .like(ArgumentForm::Text, "read x"),
+    .with_form_and_example(ArgumentForm::Text, "read x"),
 ];

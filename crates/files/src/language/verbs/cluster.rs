@@ -2,10 +2,10 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::arguments::{count, parse_election_timeout_range, required};
+use super::super::arguments::{parse_count, parse_election_timeout_range, require_argument};
 use super::super::cluster::{
     parse_break_rule, parse_compact, parse_keep_rule, parse_node_command_with_via, parse_promote,
-    parse_reconfigure, switch,
+    parse_reconfigure, parse_switch,
 };
 use super::super::node::{parse_node_command, parse_snapshot};
 use super::super::normalize::ArgumentForm;
@@ -29,29 +29,29 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         },
     )
     .with_aliases(&["timeout"])
-    .like(ArgumentForm::Amount, "election-timeout 200..400"),
+    .with_form_and_example(ArgumentForm::Amount, "election-timeout 200..400"),
     verb(
         "heartbeat",
         "heartbeat TIME",
         "set the milliseconds between two heartbeats",
         CommandKind::Set,
         |text, _| {
-            let every_ms = u64::from(count(text.trim_end_matches("ms"), HEARTBEAT_LIMIT_MS)?);
+            let every_ms = u64::from(parse_count(text.trim_end_matches("ms"), HEARTBEAT_LIMIT_MS)?);
             Ok(Command::Heartbeat { every_ms })
         },
     )
-    .like(ArgumentForm::Amount, "heartbeat 40"),
+    .with_form_and_example(ArgumentForm::Amount, "heartbeat 40"),
     verb(
         "batch",
         "batch COUNT",
         "limit the number of entries in a message",
         CommandKind::Set,
         |text, _| {
-            let entries = count(text, BATCH_LIMIT)?;
+            let entries = parse_count(text, BATCH_LIMIT)?;
             Ok(Command::Batch { entries })
         },
     )
-    .like(ArgumentForm::Words, "batch 1"),
+    .with_form_and_example(ArgumentForm::Words, "batch 1"),
     verb(
         "transfer",
         "transfer NODE",
@@ -60,28 +60,28 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_node_command_with_via(text, context, Command::Transfer),
     )
     .with_syntax("transfer N [via N]")
-    .like(ArgumentForm::Servers, "transfer 2"),
+    .with_form_and_example(ArgumentForm::Servers, "transfer 2"),
     verb(
         "lease",
         "lease SWITCH",
         "let leaders answer reads by lease",
         CommandKind::Protect,
-        |text, _| Ok(Command::Lease(switch(text)?)),
+        |text, _| Ok(Command::Lease(parse_switch(text)?)),
     )
     .with_syntax("lease on|off")
-    .like(ArgumentForm::Switch, "lease on"),
+    .with_form_and_example(ArgumentForm::Switch, "lease on"),
     verb(
         "uncommitted-limit",
         "uncommitted-limit BYTES",
         "limit the size of a leader's uncommitted entries",
         CommandKind::Set,
         |text, _| {
-            let bytes = u64::from(count(text, u32::MAX)?);
+            let bytes = u64::from(parse_count(text, u32::MAX)?);
             Ok(Command::UncommittedLimit { bytes })
         },
     )
     .with_aliases(&["limit"])
-    .like(ArgumentForm::Words, "uncommitted-limit 4096"),
+    .with_form_and_example(ArgumentForm::Words, "uncommitted-limit 4096"),
     multi_command_verb(
         "snapshot",
         "snapshot NODE",
@@ -90,7 +90,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_snapshot,
     )
     .with_syntax("snapshot NODES|all")
-    .like(ArgumentForm::Servers, "snapshot 2"),
+    .with_form_and_example(ArgumentForm::Servers, "snapshot 2"),
     verb(
         "compact",
         "compact ENTRIES",
@@ -99,19 +99,19 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_compact,
     )
     .with_syntax("compact COUNT|off [bytes] [keep COUNT]")
-    .like(ArgumentForm::Words, "compact 8"),
+    .with_form_and_example(ArgumentForm::Words, "compact 8"),
     verb(
         "chunk",
         "chunk BYTES",
         "limit the bytes of a snapshot in one message",
         CommandKind::Set,
         |text, _| {
-            let bytes = u64::from(count(text, u32::MAX)?);
+            let bytes = u64::from(parse_count(text, u32::MAX)?);
             Ok(Command::Chunk { bytes })
         },
     )
     .with_aliases(&["piece"])
-    .like(ArgumentForm::Words, "chunk 32"),
+    .with_form_and_example(ArgumentForm::Words, "chunk 32"),
     verb(
         "join",
         "join",
@@ -121,12 +121,12 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
             "" => Ok(Command::Join),
             arguments => {
                 let contact = arguments.strip_prefix("via ").unwrap_or(arguments);
-                Ok(Command::JoinVia(context.node(contact.trim())?))
+                Ok(Command::JoinVia(context.parse_node(contact.trim())?))
             }
         },
     )
     .with_syntax("join [via N]")
-    .like(ArgumentForm::Newcomer, "join"),
+    .with_form_and_example(ArgumentForm::JoiningServer, "join"),
     verb(
         "promote",
         "promote NODE",
@@ -135,7 +135,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_promote,
     )
     .with_syntax("promote N [force] [via N]")
-    .like(ArgumentForm::Servers, "promote 2"),
+    .with_form_and_example(ArgumentForm::Servers, "promote 2"),
     verb(
         "demote",
         "demote NODE",
@@ -144,7 +144,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_node_command_with_via(text, context, Command::Demote),
     )
     .with_syntax("demote N [via N]")
-    .like(ArgumentForm::Servers, "demote 2"),
+    .with_form_and_example(ArgumentForm::Servers, "demote 2"),
     verb(
         "remove",
         "remove NODE",
@@ -153,7 +153,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_node_command_with_via(text, context, Command::Remove),
     )
     .with_syntax("remove N [via N]")
-    .like(ArgumentForm::Servers, "remove 2"),
+    .with_form_and_example(ArgumentForm::Servers, "remove 2"),
     verb(
         "reconfigure",
         "reconfigure NODES",
@@ -163,52 +163,52 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     )
     .with_syntax("reconfigure VOTERS [+ LEARNERS] [force] [via N]")
     .with_aliases(&["voters"])
-    .like(ArgumentForm::Servers, "reconfigure 1,2,3"),
+    .with_form_and_example(ArgumentForm::Servers, "reconfigure 1,2,3"),
     verb(
         "autopromote",
         "autopromote SWITCH",
         "promote learners once they have caught up",
         CommandKind::Set,
-        |text, _| Ok(Command::AutoPromote(switch(text)?)),
+        |text, _| Ok(Command::AutoPromote(parse_switch(text)?)),
     )
     .with_syntax("autopromote on|off")
-    .like(ArgumentForm::Switch, "autopromote on"),
+    .with_form_and_example(ArgumentForm::Switch, "autopromote on"),
     verb(
         "reroute",
         "reroute SWITCH",
         "let followers forward requests to the leader",
         CommandKind::Set,
-        |text, _| Ok(Command::Reroute(switch(text)?)),
+        |text, _| Ok(Command::Reroute(parse_switch(text)?)),
     )
     .with_syntax("reroute on|off")
-    .like(ArgumentForm::Switch, "reroute on"),
+    .with_form_and_example(ArgumentForm::Switch, "reroute on"),
     verb(
         "gossip",
         "gossip SWITCH",
         "let servers exchange their addresses",
         CommandKind::Set,
-        |text, _| Ok(Command::Gossip(switch(text)?)),
+        |text, _| Ok(Command::Gossip(parse_switch(text)?)),
     )
     .with_syntax("gossip on|off")
-    .like(ArgumentForm::Switch, "gossip on"),
+    .with_form_and_example(ArgumentForm::Switch, "gossip on"),
     verb(
         "lose-route",
         "lose-route NODE of NODE",
         "make a server forget the address of another one",
         CommandKind::Cut,
         |text, context| {
-            let (server, peer) = required(text)?
+            let (server, peer) = require_argument(text)?
                 .split_once(" of ")
                 .ok_or("Name both servers, as in 2 of 5: S2 forgets S5's address")?;
             Ok(Command::LoseRoute {
-                at: context.node(server.trim())?,
-                of: context.node(peer.trim())?,
+                at: context.parse_node(server.trim())?,
+                of: context.parse_node(peer.trim())?,
             })
         },
     )
     .with_syntax("lose-route N of N")
     .with_aliases(&["forget"])
-    .like(ArgumentForm::Words, "lose-route 2 of 5"),
+    .with_form_and_example(ArgumentForm::Words, "lose-route 2 of 5"),
     verb(
         "readdress",
         "readdress NODE",
@@ -218,25 +218,25 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     )
     .with_syntax("readdress N")
     .with_aliases(&["move"])
-    .like(ArgumentForm::Servers, "readdress 2"),
+    .with_form_and_example(ArgumentForm::Servers, "readdress 2"),
     verb(
         "prevote",
         "prevote SWITCH",
         "let servers ask before they start an election",
         CommandKind::Protect,
-        |text, _| Ok(Command::PreVote(switch(text)?)),
+        |text, _| Ok(Command::PreVote(parse_switch(text)?)),
     )
     .with_syntax("prevote on|off")
-    .like(ArgumentForm::Switch, "prevote on"),
+    .with_form_and_example(ArgumentForm::Switch, "prevote on"),
     verb(
         "checkquorum",
         "checkquorum SWITCH",
         "make a leader without a majority step down",
         CommandKind::Protect,
-        |text, _| Ok(Command::CheckQuorum(switch(text)?)),
+        |text, _| Ok(Command::CheckQuorum(parse_switch(text)?)),
     )
     .with_syntax("checkquorum on|off")
-    .like(ArgumentForm::Switch, "checkquorum on"),
+    .with_form_and_example(ArgumentForm::Switch, "checkquorum on"),
     verb(
         "break",
         "break RULE",
@@ -244,7 +244,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Break,
         parse_break_rule,
     )
-    .like(ArgumentForm::Rule, "break one-vote-per-term"),
+    .with_form_and_example(ArgumentForm::Rule, "break one-vote-per-term"),
     verb(
         "keep",
         "keep RULE",
@@ -252,5 +252,5 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Keep,
         parse_keep_rule,
     )
-    .like(ArgumentForm::Rule, "keep one-vote-per-term"),
+    .with_form_and_example(ArgumentForm::Rule, "keep one-vote-per-term"),
 ];

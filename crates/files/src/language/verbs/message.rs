@@ -2,7 +2,7 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::cluster::switch;
+use super::super::cluster::parse_switch;
 use super::super::message::parse_message_command;
 use super::super::node::parse_node_command;
 use super::super::normalize::ArgumentForm;
@@ -18,7 +18,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_message_command(text, context, Command::Drop),
     )
     .with_syntax("drop ID|LINK")
-    .like(ArgumentForm::Link, "drop leader>2"),
+    .with_form_and_example(ArgumentForm::Link, "drop leader>2"),
     verb(
         "hold",
         "hold ID",
@@ -27,7 +27,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_message_command(text, context, Command::Hold),
     )
     .with_syntax("hold ID|LINK")
-    .like(ArgumentForm::Link, "hold leader>2"),
+    .with_form_and_example(ArgumentForm::Link, "hold leader>2"),
     verb(
         "release",
         "release ID",
@@ -36,7 +36,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_message_command(text, context, Command::Release),
     )
     .with_syntax("release ID|LINK")
-    .like(ArgumentForm::Link, "release leader>2"),
+    .with_form_and_example(ArgumentForm::Link, "release leader>2"),
     verb(
         "deliver",
         "deliver ID",
@@ -45,7 +45,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_message_command(text, context, Command::Deliver),
     )
     .with_syntax("deliver ID|LINK")
-    .like(ArgumentForm::Link, "deliver leader>2"),
+    .with_form_and_example(ArgumentForm::Link, "deliver leader>2"),
     verb(
         "duplicate",
         "duplicate ID",
@@ -54,16 +54,16 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_message_command(text, context, Command::Duplicate),
     )
     .with_syntax("duplicate ID|LINK")
-    .like(ArgumentForm::Link, "duplicate leader>2"),
+    .with_form_and_example(ArgumentForm::Link, "duplicate leader>2"),
     verb(
         "manual",
         "manual SWITCH",
         "choose each event yourself",
         CommandKind::Set,
-        |text, _| Ok(Command::Manual(switch(text)?)),
+        |text, _| Ok(Command::Manual(parse_switch(text)?)),
     )
     .with_syntax("manual on|off")
-    .like(ArgumentForm::Switch, "manual on"),
+    .with_form_and_example(ArgumentForm::Switch, "manual on"),
     verb(
         "finish-write",
         "finish-write N",
@@ -72,7 +72,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_node_command(text, context, Command::FinishWrite),
     )
     .with_aliases(&["write-done"])
-    .like(ArgumentForm::Servers, "finish-write 2"),
+    .with_form_and_example(ArgumentForm::Servers, "finish-write 2"),
     verb(
         "finish-snapshot",
         "finish-snapshot N",
@@ -81,7 +81,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_node_command(text, context, Command::FinishSnapshot),
     )
     .with_aliases(&["snapshot-done"])
-    .like(ArgumentForm::Servers, "finish-snapshot 2"),
+    .with_form_and_example(ArgumentForm::Servers, "finish-snapshot 2"),
     verb(
         "gossip-now",
         "gossip-now N",
@@ -89,5 +89,5 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Time,
         |text, context| parse_node_command(text, context, Command::GossipNow),
     )
-    .like(ArgumentForm::Servers, "gossip-now 2"),
+    .with_form_and_example(ArgumentForm::Servers, "gossip-now 2"),
 ];

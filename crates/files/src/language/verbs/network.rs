@@ -2,7 +2,7 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::arguments::{parse_millis_range, parse_percent_as_ppm, required};
+use super::super::arguments::{parse_millis_range, parse_percent_as_ppm, require_argument};
 use super::super::network::{parse_cut, parse_heal, parse_isolate, parse_link_setting, parse_restore};
 use super::super::normalize::ArgumentForm;
 use super::super::shape::parse_shape;
@@ -16,12 +16,12 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "split the network into groups of servers",
         CommandKind::Partition,
         |text, context| {
-            let groups = context.parse_partition_groups(required(text)?)?;
+            let groups = context.parse_partition_groups(require_argument(text)?)?;
             Ok(Command::Partition(groups))
         },
     )
     .with_aliases(&["part"])
-    .like(ArgumentForm::Groups, "partition 1,2|3,4,5"),
+    .with_form_and_example(ArgumentForm::Groups, "partition 1,2|3,4,5"),
     verb(
         "isolate",
         "isolate N",
@@ -29,7 +29,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Partition,
         parse_isolate,
     )
-    .like(ArgumentForm::Isolated, "isolate leader"),
+    .with_form_and_example(ArgumentForm::IsolateTarget, "isolate leader"),
     verb(
         "cut",
         "cut LINK",
@@ -37,7 +37,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Cut,
         parse_cut,
     )
-    .like(ArgumentForm::Link, "cut 1-2"),
+    .with_form_and_example(ArgumentForm::Link, "cut 1-2"),
     verb(
         "restore",
         "restore LINK",
@@ -46,7 +46,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_restore,
     )
     .with_aliases(&["mend"])
-    .like(ArgumentForm::Link, "restore 1-2"),
+    .with_form_and_example(ArgumentForm::Link, "restore 1-2"),
     verb(
         "shape",
         "shape FORM",
@@ -55,7 +55,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_shape,
     )
     .with_syntax("shape ring|star|bridge|one-way|minority|flaky [N]")
-    .like(ArgumentForm::Words, "shape ring"),
+    .with_form_and_example(ArgumentForm::Words, "shape ring"),
     multi_command_verb(
         "heal",
         "heal",
@@ -64,7 +64,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_heal,
     )
     .with_syntax("heal [all]")
-    .like(ArgumentForm::Healed, "heal"),
+    .with_form_and_example(ArgumentForm::HealTarget, "heal"),
     multi_command_verb(
         "loss",
         "loss SHARE",
@@ -78,7 +78,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         },
     )
     .with_syntax("loss [LINK] SHARE")
-    .like(ArgumentForm::Amount, "loss 30%"),
+    .with_form_and_example(ArgumentForm::Amount, "loss 30%"),
     multi_command_verb(
         "duplication",
         "duplication SHARE",
@@ -92,7 +92,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         },
     )
     .with_syntax("duplication [LINK] SHARE")
-    .like(ArgumentForm::Amount, "duplication 5%"),
+    .with_form_and_example(ArgumentForm::Amount, "duplication 5%"),
     multi_command_verb(
         "reordering",
         "reordering SHARE",
@@ -106,7 +106,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         },
     )
     .with_syntax("reordering [LINK] SHARE")
-    .like(ArgumentForm::Amount, "reordering 10%"),
+    .with_form_and_example(ArgumentForm::Amount, "reordering 10%"),
     multi_command_verb(
         "straggling",
         "straggling SHARE",
@@ -120,7 +120,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         },
     )
     .with_syntax("straggling [LINK] SHARE")
-    .like(ArgumentForm::Amount, "straggling 2%"),
+    .with_form_and_example(ArgumentForm::Amount, "straggling 2%"),
     multi_command_verb(
         "latency",
         "latency SPAN",
@@ -134,5 +134,5 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         },
     )
     .with_syntax("latency [LINK] SPAN")
-    .like(ArgumentForm::Amount, "latency 20..30"),
+    .with_form_and_example(ArgumentForm::Amount, "latency 20..30"),
 ];

@@ -2,7 +2,7 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::arguments::bare;
+use super::super::arguments::reject_arguments;
 use super::super::node::{
     is_alive, is_frozen, is_up, parse_disk, parse_drift, parse_elect, parse_node_command,
     parse_node_list_command, parse_restart,
@@ -21,7 +21,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     )
     .with_syntax("crash NODES|all")
     .with_aliases(&["stop", "kill"])
-    .like(ArgumentForm::Servers, "crash 2"),
+    .with_form_and_example(ArgumentForm::Servers, "crash 2"),
     multi_command_verb(
         "cut-power",
         "cut-power N",
@@ -31,7 +31,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     )
     .with_syntax("cut-power NODES|all")
     .with_aliases(&["power-cut"])
-    .like(ArgumentForm::Servers, "cut-power 2"),
+    .with_form_and_example(ArgumentForm::Servers, "cut-power 2"),
     verb(
         "tear",
         "tear N",
@@ -39,7 +39,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Crash,
         |text, context| parse_node_command(text, context, Command::Tear),
     )
-    .like(ArgumentForm::Servers, "tear 2"),
+    .with_form_and_example(ArgumentForm::Servers, "tear 2"),
     multi_command_verb(
         "freeze",
         "freeze N",
@@ -48,7 +48,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_node_list_command(text, context, is_up, |node| Command::Freeze(node.id)),
     )
     .with_syntax("freeze NODES|all")
-    .like(ArgumentForm::Servers, "freeze 2"),
+    .with_form_and_example(ArgumentForm::Servers, "freeze 2"),
     multi_command_verb(
         "restart",
         "restart N",
@@ -58,7 +58,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     )
     .with_syntax("restart NODES|all")
     .with_aliases(&["start", "bring-back"])
-    .like(ArgumentForm::Servers, "restart 2"),
+    .with_form_and_example(ArgumentForm::Servers, "restart 2"),
     multi_command_verb(
         "thaw",
         "thaw N",
@@ -67,7 +67,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         |text, context| parse_node_list_command(text, context, is_frozen, |node| Command::Thaw(node.id)),
     )
     .with_syntax("thaw NODES|all")
-    .like(ArgumentForm::Servers, "thaw 2"),
+    .with_form_and_example(ArgumentForm::Servers, "thaw 2"),
     multi_command_verb(
         "fire-timer",
         "fire-timer N",
@@ -77,7 +77,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
     )
     .with_syntax("fire-timer NODES|all")
     .with_aliases(&["fire"])
-    .like(ArgumentForm::Servers, "fire-timer 2"),
+    .with_form_and_example(ArgumentForm::Servers, "fire-timer 2"),
     verb(
         "elect",
         "elect N",
@@ -86,23 +86,23 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_elect,
     )
     .with_aliases(&["campaign"])
-    .like(ArgumentForm::Servers, "elect 2"),
+    .with_form_and_example(ArgumentForm::Servers, "elect 2"),
     verb(
         "tie-timers",
         "tie-timers",
         "make all or some election timers expire together",
         CommandKind::Time,
-        |text, context| Ok(Command::TieTimers(context.nodes(text)?)),
+        |text, context| Ok(Command::TieTimers(context.parse_node_list(text)?)),
     )
     .with_syntax("tie-timers [NODES]")
     .with_aliases(&["tie"])
-    .like(ArgumentForm::Servers, "tie-timers 1,2"),
+    .with_form_and_example(ArgumentForm::Servers, "tie-timers 1,2"),
     verb(
         "spread-timers",
         "spread-timers",
         "space the election timers evenly",
         CommandKind::Time,
-        |text, _| bare(text, Command::SpreadTimers),
+        |text, _| reject_arguments(text, Command::SpreadTimers),
     )
     .with_aliases(&["spread"]),
     verb(
@@ -113,7 +113,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_disk,
     )
     .with_syntax("disk [N] SPAN|fails|full|repaired")
-    .like(ArgumentForm::Words, "disk 2 50..80"),
+    .with_form_and_example(ArgumentForm::Words, "disk 2 50..80"),
     verb(
         "drift",
         "drift N SHARE",
@@ -122,5 +122,5 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_drift,
     )
     .with_syntax("drift N [-]SHARE")
-    .like(ArgumentForm::Amount, "drift 2 30%"),
+    .with_form_and_example(ArgumentForm::Amount, "drift 2 30%"),
 ];

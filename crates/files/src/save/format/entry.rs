@@ -97,7 +97,7 @@ impl EntryFields {
             .map(|command| Payload::SessionCommand(command.into()));
         let cluster_time = self
             .time
-            .map(|time| Payload::ClusterTime(ClusterTime::from_nanos(time.instant().nanos())));
+            .map(|time| Payload::ClusterTime(ClusterTime::from_nanos(time.to_virtual_time().nanos())));
 
         let payload_fields = [
             open_session.map(PayloadFile::Other),
@@ -136,11 +136,13 @@ impl Serialize for EntryFile {
                     return (self.term, TextOrBytes(command.clone())).serialize(serializer);
                 }
                 Payload::Configuration(configuration) => fields.members = Some((&**configuration).into()),
-                Payload::OpenSession { timeout } => fields.open_session = Some(Seconds::of(*timeout)),
+                Payload::OpenSession { timeout } => {
+                    fields.open_session = Some(Seconds::from_duration(*timeout))
+                }
                 Payload::CloseSession(session) => fields.close_session = Some(*session),
                 Payload::SessionCommand(command) => fields.guarded = Some(command.into()),
                 Payload::ClusterTime(time) => {
-                    fields.time = Some(Seconds::at(VirtualTime::from_nanos(time.nanos())));
+                    fields.time = Some(Seconds::from_time(VirtualTime::from_nanos(time.nanos())));
                 }
             },
         }

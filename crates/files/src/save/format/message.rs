@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{ConfigurationFile, ENTRIES_MAX, EntryFile, LIST_LENGTH_MAX};
 use crate::save::from_file::{SaveProblem, build_configuration, build_entries, ensure};
-use crate::save::scalar::{List, Seconds, TextOrBytes, is_default, plain};
+use crate::save::scalar::{List, Seconds, TextOrBytes, is_default, serialize_without_some};
 
 /// A message in flight, with its sender, receiver and timing.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -27,16 +27,28 @@ pub(in crate::save) struct MessageFile {
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) term: Option<Term>,
     /// Time of sending. By default now.
-    #[serde(default, skip_serializing_if = "is_default", serialize_with = "plain")]
+    #[serde(
+        default,
+        skip_serializing_if = "is_default",
+        serialize_with = "serialize_without_some"
+    )]
     pub(in crate::save) sent: Option<Seconds>,
     /// Time of arrival. By default the earliest possible one.
-    #[serde(default, skip_serializing_if = "is_default", serialize_with = "plain")]
+    #[serde(
+        default,
+        skip_serializing_if = "is_default",
+        serialize_with = "serialize_without_some"
+    )]
     pub(in crate::save) due: Option<Seconds>,
     /// Order among the events of that time. By default last.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) order: Option<u64>,
     /// Time at which the message was put on hold. A held message is not scheduled.
-    #[serde(default, skip_serializing_if = "is_default", serialize_with = "plain")]
+    #[serde(
+        default,
+        skip_serializing_if = "is_default",
+        serialize_with = "serialize_without_some"
+    )]
     pub(in crate::save) held: Option<Seconds>,
     /// The sender's cluster ID, if it is not the simulated cluster's.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -51,7 +63,7 @@ pub(in crate::save) struct MessageFile {
 pub(in crate::save) enum MessageContentFile {
     #[serde(alias = "RequestVote")]
     VoteRequest {
-        #[serde(default, serialize_with = "plain")]
+        #[serde(default, serialize_with = "serialize_without_some")]
         last: Option<LogPosition>,
         #[serde(default, skip_serializing, rename = "lastLogIndex")]
         last_index: Option<LogIndex>,
@@ -76,7 +88,7 @@ pub(in crate::save) enum MessageContentFile {
     },
     #[serde(alias = "AppendEntries")]
     Append {
-        #[serde(default, serialize_with = "plain")]
+        #[serde(default, serialize_with = "serialize_without_some")]
         previous: Option<LogPosition>,
         #[serde(default, skip_serializing, rename = "prevLogIndex")]
         previous_index: Option<LogIndex>,

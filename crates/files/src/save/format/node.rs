@@ -21,7 +21,7 @@ use super::{
     MessageContentFile, NODES_MAX, SnapshotFile,
 };
 use crate::language::typed_logs::{LogNotationAmbiguity, LogTableLabels, TypedLogs};
-use crate::save::scalar::{List, Seconds, is_default, plain};
+use crate::save::scalar::{List, Seconds, is_default, serialize_without_some};
 
 /// The number of new nodes, a list of nodes, or their logs as a text.
 #[derive(Clone, Debug, PartialEq)]
@@ -29,7 +29,7 @@ pub(in crate::save) enum NodesFile {
     /// A number of new nodes, e.g. `5`.
     Count(u64),
     /// The state of each node, e.g. `[(role: Leader, log: [1]), (term: 1)]`.
-    Each(List<NodeFile, NODES_MAX>),
+    Listed(List<NodeFile, NODES_MAX>),
     /// Logs in typed notation, e.g. `"1 1 2 / 1"`. The program reads this form but never writes it.
     Typed(TypedLogs),
 }
@@ -39,7 +39,7 @@ impl NodesFile {
     pub(in crate::save) fn labels(&self) -> Option<LogTableLabels> {
         match self {
             Self::Typed(logs) => Some(logs.labels.clone()),
-            Self::Count(_) | Self::Each(_) => None,
+            Self::Count(_) | Self::Listed(_) => None,
         }
     }
 }
@@ -54,7 +54,7 @@ impl Serialize for NodesFile {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
             Self::Count(count) => count.serialize(serializer),
-            Self::Each(nodes) => nodes.serialize(serializer),
+            Self::Listed(nodes) => nodes.serialize(serializer),
             Self::Typed(_) => unreachable!("the program writes a list of nodes"),
         }
     }
@@ -103,7 +103,7 @@ impl<'de> Visitor<'de> for NodesVisitor {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, sequence: A) -> Result<NodesFile, A::Error> {
-        Deserialize::deserialize(SeqAccessDeserializer::new(sequence)).map(NodesFile::Each)
+        Deserialize::deserialize(SeqAccessDeserializer::new(sequence)).map(NodesFile::Listed)
     }
 }
 
@@ -214,10 +214,10 @@ pub(in crate::save) struct NodeFile {
     pub(in crate::save) durable: Option<LogIndex>,
     /// Time at which the timer expires: a leader's heartbeat timer, or any other node's election
     /// timer. By default the timer starts now.
-    #[serde(skip_serializing_if = "is_default", serialize_with = "plain")]
+    #[serde(skip_serializing_if = "is_default", serialize_with = "serialize_without_some")]
     pub(in crate::save) timer: Option<Seconds>,
     /// Full duration of the timer. By default the remaining time.
-    #[serde(skip_serializing_if = "is_default", serialize_with = "plain")]
+    #[serde(skip_serializing_if = "is_default", serialize_with = "serialize_without_some")]
     pub(in crate::save) timer_set_for: Option<Seconds>,
     /// Order of the timer among events at the same time.
     #[serde(skip_serializing_if = "is_default")]
@@ -273,7 +273,7 @@ pub(in crate::save) struct NodeFile {
 impl NodeFile {
     /// The fields that people write by hand (see `docs/reference/scene.md`). The program writes the
     /// others.
-    pub(in crate::save) const WRITTEN_BY_HAND: &[&str] = &[
+    pub(in crate::save) const HAND_WRITTEN_FIELDS: &[&str] = &[
         "role", "term", "vote", "leader", "log", "commit", "timer", "state", "snapshot",
     ];
 }

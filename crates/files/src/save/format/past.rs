@@ -7,13 +7,14 @@ use raft_simulator::playground::{Moment, TimedCommand};
 use ron::value::RawValue;
 use serde::{Deserialize, Serialize};
 
-use super::super::joined::fits;
+use super::super::joined::can_join_previous_command;
 use super::super::past::{Begun, Past, PastBranch, Pose, Position};
 use super::super::scalar::{List, Seconds, is_default, neutralised};
 use super::super::script::ScriptLineFile;
 use super::super::to_file::required_save_version;
 use super::super::{
-    Fingerprint, PAST_VERSION, POSE_VERSION, SAVE_VERSION, SCENES, SaveError, bare_text, file_of, save_of,
+    Fingerprint, PAST_VERSION, POSE_VERSION, SAVE_VERSION, SCENES, SaveError, parse_save_file,
+    render_without_comments, validate_and_build_save,
 };
 use super::LIST_LENGTH_MAX;
 
@@ -84,7 +85,7 @@ impl From<Position> for PositionFile {
     fn from(Position { branch, moment }: Position) -> Self {
         Self {
             branch,
-            at: Seconds::at(moment.at),
+            at: Seconds::from_time(moment.at),
             after: moment.after,
             commands: moment.commands,
         }
@@ -96,7 +97,7 @@ impl PositionFile {
     fn to_position(self, branches: &[PastBranch]) -> Result<Position, String> {
         let branch = self.branch;
         let moment = Moment {
-            at: self.at.instant(),
+            at: self.at.to_virtual_time(),
             after: self.after,
             commands: self.commands,
         };
@@ -128,7 +129,7 @@ impl BranchFile {
                 .cloned()
                 .map(ScriptLineFile::from)
                 .collect(),
-            until: Seconds::at(branch.end.at),
+            until: Seconds::from_time(branch.end.at),
             after: branch.end.after,
             reached: branch.reached,
         }
@@ -146,7 +147,7 @@ impl BranchFile {
         let commands: Vec<TimedCommand> = self.commands.into_iter().map(TimedCommand::from).collect();
         let commands_before_fork = fork_point.map_or(0, |position| position.moment.commands);
         let end = Moment {
-            at: self.until.instant(),
+            at: self.until.to_virtual_time(),
             after: self.after,
             commands: commands_before_fork + commands.len(),
         };
@@ -174,7 +175,7 @@ impl StartFile {
                 }
             }
             Some(Begun::Save(save)) => {
-                let text = bare_text(save, u64::MAX, vtable)?;
+                let text = render_without_comments(save, u64::MAX, vtable)?;
                 let state = RawValue::from_boxed_ron(text.into())
                     .map_err(|error| SaveError::Unsavable(error.to_string()))?;
                 Self::Save {
@@ -196,8 +197,8 @@ impl StartFile {
             Self::Save { state } => {
                 let text = state.get_ron();
                 let name_in_errors = "its start";
-                let file = file_of(text, name_in_errors)?;
-                let save = save_of(file, text, name_in_errors, vtable)?;
+                let file = parse_save_file(text, name_in_errors)?;
+                let save = validate_and_build_save(file, text, name_in_errors, vtable)?;
                 Some(Begun::Save(Box::new(save)))
             }
         })
@@ -207,7 +208,11 @@ impl StartFile {
 impl PastFile {
     /// Converts a run's past and the screen's pose. Fails if the run started from a save that
     /// exceeds the format's limits.
-    pub(in crate::save) fn of(past: &Past, pose: &Pose, vtable: &MachineVtable) -> Result<Self, SaveError> {
+    pub(in crate::save) fn from_past(
+        past: &Past,
+        pose: &Pose,
+        vtable: &MachineVtable,
+    ) -> Result<Self, SaveError> {
         let start = StartFile::from_start(past.start.as_ref(), vtable)?;
 
         let is_showing_end = Some(past.shown) == end_of_last_branch(&past.branches);
@@ -227,7 +232,7 @@ impl PastFile {
             .joined
             .iter()
             .copied()
-            .filter(|command| fits(*command, past))
+            .filter(|command| can_join_previous_command(*command, past))
             .collect();
 
         Ok(Self {
@@ -246,7 +251,7 @@ impl PastFile {
 
     /// Returns the lowest format version that can express this past. `self` must have been created
     /// from `past`.
-    pub(in crate::save) fn version(&self, past: &Past) -> u64 {
+    pub(in crate::save) fn required_format_version(&self, past: &Past) -> u64 {
         let version = if !self.joined.is_empty() {
             SAVE_VERSION
         } else if self.running || !self.redo.is_empty() {
@@ -298,7 +303,10 @@ impl PastFile {
         };
 
         let joined: BTreeSet<(usize, usize)> = self.joined.into_iter().collect();
-        if let Some(command) = joined.iter().find(|command| !fits(**command, &past)) {
+        if let Some(command) = joined
+            .iter()
+            .find(|command| !can_join_previous_command(**command, &past))
+        {
             return Err(format!(
                 "`joined` has {command:?}, which is no command that continues a line"
             ));

@@ -68,7 +68,7 @@ impl MessageRestoreContext<'_> {
         let link_override = self.image.links.get(&(from, to)).and_then(|link| link.settings);
         let link_settings = link_override.unwrap_or(self.image.settings.link);
         let earliest_arrival = now.after(link_settings.latency.min());
-        let due = file.due.map_or(earliest_arrival, Seconds::instant);
+        let due = file.due.map_or(earliest_arrival, Seconds::to_virtual_time);
 
         // A message that is held, or that waits for a frozen node, has no delivery event. So it has
         // no order, and its arrival time may be in the past.
@@ -88,11 +88,11 @@ impl MessageRestoreContext<'_> {
                 term,
                 message: file.says.into_message(term)?,
             },
-            sent: file.sent.map_or(now, Seconds::instant),
+            sent: file.sent.map_or(now, Seconds::to_virtual_time),
             cluster: file.cluster.unwrap_or(CLUSTER),
             due,
             order,
-            held: file.held.map(Seconds::instant),
+            held: file.held.map(Seconds::to_virtual_time),
         })
     }
 }

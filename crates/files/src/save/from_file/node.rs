@@ -52,10 +52,10 @@ pub(super) fn typed_logs_to_node_files(logs: &TypedLogs) -> Vec<NodeFile> {
 fn latest_term_with_leader(logs: &TypedLogs) -> u64 {
     let mut latest_term = 0;
     for row in &logs.rows {
-        let (last_entry_term, _) = row.last();
+        let (last_entry_term, _) = row.last_term_and_index();
         latest_term = latest_term.max(last_entry_term);
 
-        if row.leads
+        if row.is_leader
             && let Some(leader_term) = row.term
         {
             latest_term = latest_term.max(leader_term);
@@ -70,7 +70,7 @@ fn typed_row_to_node_file(row: &TypedLogRow, default_term: u64) -> NodeFile {
     } else {
         Condition::Up
     };
-    let role = if row.leads {
+    let role = if row.is_leader {
         RoleName::Leader
     } else {
         RoleName::Follower

@@ -328,7 +328,9 @@ impl NodeProcessImageBuilder<'_> {
         let default_duration = self
             .image
             .timer_duration(timer, self.id, self.persistent.metadata.term);
-        let deadline = file.timer.map_or(now.after(default_duration), Seconds::instant);
+        let deadline = file
+            .timer
+            .map_or(now.after(default_duration), Seconds::to_virtual_time);
         ensure_not_in_past("its timer runs out", deadline, now)?;
 
         // A timer without `timer_set_for` may be hand-written, so its unit is checked.
@@ -365,7 +367,7 @@ impl NodeProcessImageBuilder<'_> {
             format!(
                 "its timer expires in {0} s. If you mean {0} ms, write `timer: {1}`",
                 remaining.as_secs_f64(),
-                seconds::text(self.image.now.after(read_as_milliseconds)),
+                seconds::format_seconds(self.image.now.after(read_as_milliseconds)),
             ),
         )
     }

@@ -5,11 +5,11 @@ use std::path::Path;
 
 use super::super::script::Script;
 use super::super::text::read_text;
-use super::super::{BYTES_MAX, SaveError, head_of};
+use super::super::{BYTES_MAX, SaveError, parse_save_header};
 
 /// Reads the solution from `last-task.ron`, next to the automatic save at `save_path`. Returns
 /// `None` if there is no such file, or if the save is not of version 1.
-pub(in crate::save) fn solution_beside(
+pub(in crate::save) fn read_version_1_solution(
     save_path: &Path,
     save_text: &str,
 ) -> Result<Option<Script>, SaveError> {
@@ -19,7 +19,7 @@ pub(in crate::save) fn solution_beside(
     }
 
     // Later releases overwrite `last` without deleting the solution file, which is then stale.
-    let header = head_of(save_text, "last")?;
+    let header = parse_save_header(save_text, "last")?;
     if header.version != Some(1) {
         return Ok(None);
     }

@@ -8,7 +8,9 @@
 use std::collections::BTreeMap;
 
 use super::super::seconds;
-use super::value::{RonFields, map_and_join_elements, split, split_tuple, without_comments};
+use super::value::{
+    RonFields, map_and_join_elements, split_name_and_elements, split_tuple, strip_ron_comments,
+};
 
 /// The names of a link's message counters, in version 1 and in version 2.
 const MESSAGE_KINDS: [(&str, &str); 14] = [
@@ -34,8 +36,8 @@ const NANOS_PER_SECOND: i128 = 1_000_000_000;
 const PARTS_PER_MILLION: i128 = 1_000_000;
 
 /// Rewrites the text of a version 1 save as version 2.
-pub(in crate::save) fn migrate(text: &str) -> Option<String> {
-    RonFields::rewrite(without_comments(text).trim(), |save| {
+pub(in crate::save) fn migrate_to_version_2(text: &str) -> Option<String> {
+    RonFields::rewrite(strip_ron_comments(text).trim(), |save| {
         let mut migration = SaveV1ToV2Migration {
             now: save.get("now").unwrap_or("0").to_owned(),
             last_generated_order: GENERATED_ORDER_BASE,
@@ -99,7 +101,7 @@ impl SaveV1ToV2Migration {
     /// Migrates a message's content. Only forwarded requests, their replies and gossip changed.
     fn migrate_message(&mut self, message: &mut RonFields) -> Option<()> {
         message.map_value("says", |content| {
-            let (variant, arguments) = split(content);
+            let (variant, arguments) = split_name_and_elements(content);
             match variant {
                 "Forward" => RonFields::rewrite(content, |forward| self.migrate_forward_message(forward)),
                 "ForwardReply" => RonFields::rewrite(content, |reply| {
@@ -234,7 +236,7 @@ impl SaveV1ToV2Migration {
         }
 
         // The n-th sync belongs to the n-th pending write.
-        let (_, syncs) = split(sync_list.as_deref().unwrap_or("[]"));
+        let (_, syncs) = split_name_and_elements(sync_list.as_deref().unwrap_or("[]"));
         let mut remaining_syncs = syncs.into_iter();
         node.map_elements("writes", |write| {
             let sync = remaining_syncs.next()?;
@@ -282,7 +284,7 @@ fn migrate_backlog(node: &mut RonFields) -> Option<()> {
     let timer_kind = if is_leader { "Heartbeat" } else { "Election" };
 
     node.map_elements("backlog", |event| {
-        let (variant, _) = split(event);
+        let (variant, _) = split_name_and_elements(event);
         match variant {
             "Timer" => Some(format!("Timer({timer_kind})")),
             "Proposal" => {
@@ -489,7 +491,7 @@ fn message_counter_to_map_entry(field: &str) -> Option<String> {
 
 /// Migrates a client request, e.g. `Propose("y=2")` to `Propose(b"y=2")`.
 fn migrate_client_request(request: &str) -> Option<String> {
-    let (variant, arguments) = split(request);
+    let (variant, arguments) = split_name_and_elements(request);
     match variant {
         "Propose" => {
             let command = to_byte_string(arguments.first()?)?;

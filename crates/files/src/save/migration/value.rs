@@ -4,10 +4,10 @@ use std::fmt;
 
 use raft_play_syntax::{past, skip_blank};
 
-use super::super::locate::parts;
+use super::super::locate::split_at_top_level_commas;
 
 /// Replaces each comment in a RON text with a space. String literals are left untouched.
-pub(in crate::save) fn without_comments(text: &str) -> String {
+pub(in crate::save) fn strip_ron_comments(text: &str) -> String {
     let mut output = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(first_char) = rest.chars().next() {
@@ -26,7 +26,7 @@ pub(in crate::save) fn without_comments(text: &str) -> String {
 ///
 /// For example, `Proposal(7, [1, 2])` has the name `Proposal` and the elements `7` and `[1, 2]`.
 /// A value without brackets is returned as the name.
-pub(in crate::save) fn split(value: &str) -> (&str, Vec<&str>) {
+pub(in crate::save) fn split_name_and_elements(value: &str) -> (&str, Vec<&str>) {
     let opening_bracket = value.find(['(', '[']);
     let closing_bracket = value.rfind([')', ']']);
     let (Some(open), Some(close)) = (opening_bracket, closing_bracket) else {
@@ -34,7 +34,7 @@ pub(in crate::save) fn split(value: &str) -> (&str, Vec<&str>) {
     };
 
     let name = value[..open].trim();
-    let element_ranges = parts(value, open + 1..close);
+    let element_ranges = split_at_top_level_commas(value, open + 1..close);
     let elements = element_ranges
         .into_iter()
         .map(|range| value[range].trim())
@@ -44,7 +44,7 @@ pub(in crate::save) fn split(value: &str) -> (&str, Vec<&str>) {
 
 /// Returns the elements of a tuple such as `(3, 1)`, or `None` unless there are exactly `N`.
 pub(super) fn split_tuple<const N: usize>(value: &str) -> Option<[&str; N]> {
-    let (_, elements) = split(value);
+    let (_, elements) = split_name_and_elements(value);
     elements.try_into().ok()
 }
 
@@ -54,7 +54,7 @@ pub(super) fn map_and_join_elements(
     list: &str,
     convert: impl FnMut(&str) -> Option<String>,
 ) -> Option<String> {
-    let (_, elements) = split(list);
+    let (_, elements) = split_name_and_elements(list);
     let converted_elements: Vec<String> = elements.into_iter().map(convert).collect::<Option<_>>()?;
     Some(converted_elements.join(", "))
 }
@@ -79,7 +79,7 @@ impl RonFields {
             return None;
         }
 
-        let (_, field_texts) = split(text);
+        let (_, field_texts) = split_name_and_elements(text);
         let mut fields = Vec::new();
         for field in field_texts {
             let (name, after_colon) = field.split_once(':')?;

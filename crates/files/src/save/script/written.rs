@@ -11,7 +11,7 @@ use super::{
     FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION, Script, ScriptError, ScriptFile,
     ScriptVersionHeader, SolvedTaskFingerprints,
 };
-use crate::language::{StoredCommandError, TimedStoredCommand, locate_orders};
+use crate::language::{StoredCommandError, TimedStoredCommand, locate_and_check_commands};
 use crate::rehearsal::Rehearsal;
 use crate::save::ron_options;
 use crate::save::scalar::{Seconds, TraceHash};
@@ -65,7 +65,7 @@ impl WrittenScript {
         };
         let mut file: ScriptFile = ron_options().from_str(text).map_err(to_format_error)?;
         let commands = file.commands.iter_mut().map(|line| &mut line.command);
-        locate_orders(commands, text).map_err(to_format_error)?;
+        locate_and_check_commands(commands, text).map_err(to_format_error)?;
 
         Self::try_from(file)
     }
@@ -76,7 +76,9 @@ impl WrittenScript {
     }
 
     fn find_first_typed_command(&self) -> Option<&TimedStoredCommand> {
-        self.orders.iter().find(|timed| timed.stored.released().is_none())
+        self.orders
+            .iter()
+            .find(|timed| timed.stored.as_serialized_command().is_none())
     }
 
     /// Replaces the typed commands with exact ones, by playing the script in `rehearsal`.
@@ -84,7 +86,7 @@ impl WrittenScript {
         self,
         rehearsal: Rehearsal<M>,
     ) -> Result<Script, StoredCommandError> {
-        let commands = rehearsal.resolve(&self.orders)?;
+        let commands = rehearsal.resolve_script_lines(&self.orders)?;
         Ok(Script {
             commands,
             ..self.script
@@ -99,7 +101,7 @@ impl WrittenScript {
 
         let StoredCommandError { line, problem } = typed_command
             .stored
-            .error("a typed command needs a cluster, which is unknown here");
+            .build_error("a typed command needs a cluster, which is unknown here");
         Err(FormatError::Syntax {
             line: line.max(1),
             column: 1,
@@ -129,12 +131,15 @@ impl TryFrom<ScriptFile> for WrittenScript {
             student: file.student,
             trace: file.trace,
             start: file.start.map(|TraceHash(hash)| hash),
-            until: file.until.map(Seconds::instant),
+            until: file.until.map(Seconds::to_virtual_time),
             after: file.after,
             revision: file.revision,
             variant: file.variant,
             result: file.result,
-            commands: orders.iter().filter_map(TimedStoredCommand::released).collect(),
+            commands: orders
+                .iter()
+                .filter_map(TimedStoredCommand::to_timed_command)
+                .collect(),
         };
         script.check()?;
         Ok(Self {

@@ -8,7 +8,11 @@ use crate::save::{SaveError, SavedRun};
 /// Fails if `name` is neither a path nor the name of a save. Does not load the save.
 ///
 /// The error suggests the most similar name among the saves and `extra_suggestions`.
-pub fn check_known(shelf: &Shelf, name: &str, extra_suggestions: &[&str]) -> Result<(), SaveError> {
+pub fn check_save_name_is_known(
+    shelf: &Shelf,
+    name: &str,
+    extra_suggestions: &[&str],
+) -> Result<(), SaveError> {
     let is_reserved =
         is_automatic(name) || shelf.find_history_file(name).is_some() || shipped_text(name).is_some();
     if is_reserved || is_path(name) || shelf.file_of(name).is_some() {
@@ -19,12 +23,12 @@ pub fn check_known(shelf: &Shelf, name: &str, extra_suggestions: &[&str]) -> Res
 
 /// Reads the text at `path`, within the shelf's size limit.
 ///
-/// A pipe can be read only once. So callers keep the text, and pass it to [`parse_piped`].
-pub fn read_piped(shelf: &Shelf, path: &str) -> Result<String, SaveError> {
+/// A pipe can be read only once. So callers keep the text, and pass it to [`parse_piped_save`].
+pub fn read_piped_save_text(shelf: &Shelf, path: &str) -> Result<String, SaveError> {
     read_save_text(Path::new(path), shelf.bytes_max)
 }
 
-/// Parses the result of [`read_piped`] as a save of the shelf's state machine.
-pub fn parse_piped(shelf: &Shelf, text: &str, name: &str) -> Result<SavedRun, SaveError> {
+/// Parses the result of [`read_piped_save_text`] as a save of the shelf's state machine.
+pub fn parse_piped_save(shelf: &Shelf, text: &str, name: &str) -> Result<SavedRun, SaveError> {
     SavedRun::parse_without_size_limit(text, name, shelf.machine_vtable)
 }

@@ -14,7 +14,7 @@ pub struct CourseLesson {
     /// The title.
     pub title: String,
     /// The description that the course map shows.
-    pub aim: String,
+    pub description: String,
     /// The lesson's indices in `Course::chapters`. Never empty.
     pub chapters: Range<usize>,
 }
@@ -41,7 +41,7 @@ pub struct LogFocus {
 
 impl CourseLesson {
     /// Returns the lessons of a course.
-    pub fn all(course: &Course) -> &[Self] {
+    pub fn list_in_course(course: &Course) -> &[Self] {
         &course.lessons
     }
 
@@ -56,7 +56,7 @@ impl CourseLesson {
 
         Self {
             title: file.title,
-            aim: file.aim,
+            description: file.aim,
             chapters: first_index..chapters.len(),
         }
     }
@@ -64,12 +64,12 @@ impl CourseLesson {
 
 impl LogFocus {
     /// Returns the log positions that a step's text refers to.
-    pub fn of(step: &CourseStep) -> &Self {
+    pub fn from_step(step: &CourseStep) -> &Self {
         &step.focus
     }
 }
 
 /// True if the logs should highlight the entries behind the last decision when the step ends.
-pub fn marks_decision(step: &CourseStep) -> bool {
+pub fn should_highlight_decision(step: &CourseStep) -> bool {
     step.marks
 }

@@ -59,7 +59,7 @@ pub enum TurnEndTrigger {
 
 impl CourseLevel {
     /// Returns a chapter's level settings, or `None` if its first step is not a puzzle.
-    pub fn of(chapter: &Chapter) -> Option<&Self> {
+    pub fn from_chapter(chapter: &Chapter) -> Option<&Self> {
         let first_step = chapter.steps.first()?;
         let puzzle = first_step.puzzle.as_ref()?;
         Some(&puzzle.level)
@@ -68,7 +68,7 @@ impl CourseLevel {
 
 impl RaftGuarantee {
     /// Returns the goal of a level in which the learner must break this guarantee.
-    pub fn aim(self) -> &'static str {
+    pub fn goal_text(self) -> &'static str {
         match self {
             Self::KeepsWrites => "Lose a write that got “ok”",
             Self::OneLeader => "Get two leaders in one term",

@@ -84,12 +84,12 @@ impl DrillServerState {
 
 impl DrillCase {
     /// Returns the card of the server, followed by the card of the message or timeout.
-    pub fn cards(&self) -> [DrillCard; 2] {
+    pub fn build_server_and_message_cards(&self) -> [DrillCard; 2] {
         [self.build_server_card(&self.state), self.build_input_card()]
     }
 
     /// Returns the card of the server after it has handled the case, with its reply and its timer.
-    pub fn card_after(&self, outcome: &DrillOutcome) -> DrillCard {
+    pub fn build_outcome_card(&self, outcome: &DrillOutcome) -> DrillCard {
         let mut card = self.build_server_card(&outcome.state);
 
         if let Some(is_accepted) = outcome.reply {

@@ -104,7 +104,7 @@ impl DrillExercise {
         random: &mut Random,
     ) -> Self {
         let right_answer = aspect
-            .extract_answer(&case, &case.outcome())
+            .extract_answer(&case, &case.compute_correct_outcome())
             .expect("a kind asks for what its case has");
         let mut choices = vec![AnswerChoice {
             value: right_answer,
@@ -126,7 +126,7 @@ impl DrillExercise {
         }
         let first_mistake = first_mistake.expect("a test finds a wrong choice in each kind");
 
-        let mut steps = case.steps();
+        let mut steps = case.explain_figure_2_steps();
         mark_deciding_step(&mut steps, deciding_step - 1);
 
         Self {

@@ -27,7 +27,7 @@ struct Figure2Walk<'a> {
 
 impl DrillCase {
     /// Returns the steps of Figure 2 that the server takes to handle this case.
-    pub fn steps(&self) -> Vec<Figure2Step> {
+    pub fn explain_figure_2_steps(&self) -> Vec<Figure2Step> {
         let mut walk = Figure2Walk {
             case: self,
             steps: Vec::new(),

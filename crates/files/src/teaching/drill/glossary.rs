@@ -23,7 +23,7 @@ const MATCH_INDEX: DrillGlossaryEntry = ("matchIndex", "the last entry that it h
 
 impl DrillCase {
     /// Returns the definitions of the Figure 2 names that a question about this case uses.
-    pub fn definitions(&self) -> Vec<DrillGlossaryEntry> {
+    pub fn list_glossary_entries(&self) -> Vec<DrillGlossaryEntry> {
         let mut entries = vec![TERM_AND_VOTE, COMMIT_INDEX];
         if self.state.role == DrillRole::Leader {
             entries.extend([NEXT_INDEX, MATCH_INDEX]);

@@ -17,7 +17,7 @@ impl DrillCase {
     ///
     /// Returns `None` if the receiver is down or only partly known, or if Figure 2 alone doesn't
     /// decide, as with snapshots and membership changes.
-    pub fn steps_on_arrival(envelope: &Envelope, cluster: &ClusterView) -> Option<Vec<Figure2Step>> {
+    pub fn predict_steps_on_arrival(envelope: &Envelope, cluster: &ClusterView) -> Option<Vec<Figure2Step>> {
         let receiver = cluster.node(envelope.to)?;
         let is_fully_known = receiver.unknown.names().is_empty();
         if !receiver.is_up() || !is_fully_known || receiver.log.last_index().number() > INDEX_MAX {
@@ -35,7 +35,7 @@ impl DrillCase {
             state: to_drill_server_state(receiver),
             message: Some(message),
         };
-        Some(case.steps())
+        Some(case.explain_figure_2_steps())
     }
 }
 

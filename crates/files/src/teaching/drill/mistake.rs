@@ -150,11 +150,11 @@ impl DrillMistake {
         match self {
             Self::IgnoresRefusal | Self::CountsVoteTwice | Self::MatchesWholeLog => {
                 let misread_case = self.misread_message(case)?;
-                Some(misread_case.outcome())
+                Some(misread_case.compute_correct_outcome())
             }
             Self::ChangesNothing(_) => Some(DrillOutcome {
                 state: case.state.clone(),
-                ..case.outcome()
+                ..case.compute_correct_outcome()
             }),
             _ => self.falsify_correct_outcome(case),
         }
@@ -186,7 +186,7 @@ impl DrillMistake {
     fn falsify_correct_outcome(self, case: &DrillCase) -> Option<DrillOutcome> {
         let message = case.message.as_ref()?;
         let old_state = &case.state;
-        let mut outcome = case.outcome();
+        let mut outcome = case.compute_correct_outcome();
 
         match (self, &message.body) {
             (Self::RefusesRepeatedRequest | Self::KeepsOldVote, _) => {

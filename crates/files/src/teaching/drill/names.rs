@@ -4,7 +4,7 @@ use raft_consensus::types::NodeId;
 use raft_simulator::__private::{ServerNames, is_name};
 use raft_simulator::playground::NODES_MAX;
 
-use crate::language::typed_logs::number_in;
+use crate::language::typed_logs::parse_number_in_name;
 
 /// Infers the names of the cluster's servers from the names that a case mentions.
 ///
@@ -56,7 +56,7 @@ fn infer_numbered_series(mentioned_names: &[&str]) -> Option<Vec<String>> {
         if !strip_trailing_digits(name).eq_ignore_ascii_case(prefix) {
             return None;
         }
-        let number = number_in(name)?;
+        let number = parse_number_in_name(name)?;
         if number == 0 {
             first_number = 0;
         }

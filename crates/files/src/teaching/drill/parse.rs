@@ -12,7 +12,7 @@ use super::case::{
     DrillServerState,
 };
 use super::names::{find_server_by_name, infer_server_names};
-use crate::language::typed_logs::terms_of_log;
+use crate::language::typed_logs::parse_log_terms;
 use crate::save::scalar::brief;
 
 /// Why a typed case has no answer.
@@ -250,7 +250,7 @@ impl<'a> UnparsedDrillFields<'a> {
         if has_index_row && name != "log" {
             return Err(invalid_value);
         }
-        terms_of_log(&text.replace(';', " ")).ok_or(invalid_value)
+        parse_log_terms(&text.replace(';', " ")).ok_or(invalid_value)
     }
 
     /// Removes and parses a list such as `nextIndex=4,2`, which must have `follower_count` numbers.

@@ -19,7 +19,7 @@ use super::case::{
 
 impl DrillCase {
     /// Returns the reply and the new state of a correct server that handles this case.
-    pub fn outcome(&self) -> DrillOutcome {
+    pub fn compute_correct_outcome(&self) -> DrillOutcome {
         self.compute_outcome_with_rules(RuleSet::sound())
     }
 

@@ -20,7 +20,7 @@ pub struct DrillOutgoingRequest {
 
 impl DrillOutgoingRequest {
     /// Returns the request as a card, with a title such as `RequestVote to S2 S3`.
-    pub fn card(&self) -> DrillCard {
+    pub fn to_card(&self) -> DrillCard {
         let direction = format!("to {}", node_names(&self.to));
         build_message_card(&self.body, self.term, &direction)
     }
@@ -29,7 +29,7 @@ impl DrillOutgoingRequest {
 impl DrillCase {
     /// Returns the requests that a correct server sends right after it has handled this case. Equal
     /// requests to several servers are merged.
-    pub fn requests(&self) -> Vec<DrillOutgoingRequest> {
+    pub fn compute_outgoing_requests(&self) -> Vec<DrillOutgoingRequest> {
         let (_, output) = self.run_on_core(RuleSet::sound());
 
         let mut requests: Vec<DrillOutgoingRequest> = Vec::new();

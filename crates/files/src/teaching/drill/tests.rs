@@ -182,7 +182,7 @@ fn check_and_digest_exercises(generate: fn(ExerciseKind, &mut Random) -> DrillEx
             1,
             "{exercise:#?}"
         );
-        printed_texts.extend(case.cards().map(|card| card.to_string()));
+        printed_texts.extend(case.build_server_and_message_cards().map(|card| card.to_string()));
     }
     crate::digest::digest(&printed_texts.concat())
 }
@@ -373,7 +373,7 @@ fn any_typed_case_is_refused_or_gets_the_answer_of_the_model() {
         valid_cases += 1;
 
         // The outcome must match the model. The timer only counts if the paper specifies it.
-        let actual = case.outcome();
+        let actual = case.compute_correct_outcome();
         let mut expected = predict_outcome_by_model(&case);
         if actual.restarts_timer.is_none() {
             expected.restarts_timer = None;
@@ -381,7 +381,11 @@ fn any_typed_case_is_refused_or_gets_the_answer_of_the_model() {
         assert_eq!(actual, expected, "{texts:?}");
 
         // The steps must agree with the outcome.
-        let steps_mention = |phrase: &str| case.steps().iter().any(|step| step.finding.contains(phrase));
+        let steps_mention = |phrase: &str| {
+            case.explain_figure_2_steps()
+                .iter()
+                .any(|step| step.finding.contains(phrase))
+        };
         let commit = actual.state.commit;
         assert_eq!(steps_mention("refuse"), actual.reply == Some(false), "{texts:?}");
         assert_eq!(

@@ -131,7 +131,7 @@ fn parse_number(text: &str) -> Option<f64> {
 
 /// True if an answer can be graded without interpreting it: it selects a choice, has the same words
 /// as the right answer, or is a plain number where one is expected.
-pub fn is_exact(question: &super::Question, answer: &str) -> bool {
+pub fn is_unambiguous_answer(question: &super::Question, answer: &str) -> bool {
     let Some(right_answer) = &question.right else {
         return false;
     };

@@ -8,8 +8,8 @@ use serde::de::{Error as _, value};
 use serde::{Deserialize, Deserializer};
 
 use super::score::PointScore;
-use crate::language::condition::condition_with_names;
-use crate::lesson::{Condition, ConditionError, text_or_fields};
+use crate::language::condition::format_condition_with_names;
+use crate::lesson::{Condition, ConditionError, deserialize_text_or_fields};
 use crate::save::scalar::neutralised;
 use crate::save::start_labels::{ConditionWithServerNames, StartStateLabels};
 
@@ -56,18 +56,18 @@ impl Aim {
 /// Shows the author's description, or the condition if the description is empty.
 impl fmt::Display for Goal {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&goal_with_names(self, ServerNames::usual()))
+        formatter.write_str(&describe_goal(self, ServerNames::usual()))
     }
 }
 
 /// Returns the author's description of a goal. Without one, describes the condition using the given
 /// server names, e.g. `no violation, all the time`.
-pub fn goal_with_names(goal: &Goal, names: &ServerNames) -> String {
+pub fn describe_goal(goal: &Goal, names: &ServerNames) -> String {
     if !goal.text.is_empty() {
         return goal.text.clone();
     }
 
-    let condition = condition_with_names(goal.aim.condition(), names);
+    let condition = format_condition_with_names(goal.aim.condition(), names);
     match goal.aim {
         Aim::Reach(_) => condition,
         Aim::Keep(_) => format!("{condition}, all the time"),
@@ -103,7 +103,7 @@ pub(super) struct UnresolvedTaskGoal {
 impl UnresolvedTaskGoal {
     /// Resolves the server names in the condition, using the labels of the task's starting state.
     pub(super) fn resolve_names(&self, labels: &StartStateLabels) -> Result<Goal, ConditionError> {
-        let condition = self.condition.for_start(labels)?;
+        let condition = self.condition.resolve_server_names(labels)?;
         let mut goal = Goal {
             text: self.text.clone(),
             aim: (self.make_aim)(condition),
@@ -112,8 +112,8 @@ impl UnresolvedTaskGoal {
 
         // A resolved condition has no custom server names, but grade tables must show the goal as
         // its author wrote it. So store that wording as the description.
-        if self.condition.needs_names() {
-            goal.text = goal_with_names(&goal, &labels.shown_names());
+        if self.condition.needs_custom_names() {
+            goal.text = describe_goal(&goal, &labels.shown_names());
         }
         Ok(goal)
     }
@@ -153,7 +153,7 @@ impl UnresolvedTaskGoal {
 impl<'de> Deserialize<'de> for UnresolvedTaskGoal {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let expected = "a goal: a condition, or (text: \"…\", reach: \"…\"), with keep or end for reach";
-        text_or_fields(deserializer, expected, Self::parse_condition, Self::from_fields)
+        deserialize_text_or_fields(deserializer, expected, Self::parse_condition, Self::from_fields)
     }
 }
 

@@ -138,7 +138,7 @@ pub fn grade_while(
     run.check_goals(&mut world);
     run.execute_commands(&mut world, &script.commands, start, end);
     let events_at_end = script.after.unwrap_or(u32::MAX);
-    run.play(&mut world, CommandPlayer::to(end, events_at_end));
+    run.play(&mut world, CommandPlayer::until_moment(end, events_at_end));
     let reached_state = Fingerprint::of(&world.snapshot());
 
     // Compare with the recording only after a full replay. If the task's limits cut off a part of
@@ -155,7 +155,7 @@ pub fn grade_while(
     };
 
     // The goals also see the remaining events at the end time.
-    run.play(&mut world, CommandPlayer::through(end));
+    run.play(&mut world, CommandPlayer::through_time(end));
     run.check_goals(&mut world);
     Ok(run.into_grade(script, end, unrepeatable, world.trace_hash()))
 }
@@ -179,7 +179,7 @@ fn explain_replay_mismatch(task: &Task, script: &Script, reached_state: Fingerpr
             recorded_state != reached_state,
             "here its commands lead to another state",
         )
-    } else if script.is_of_first_release() {
+    } else if script.is_recorded_by_first_release() {
         let has_changed_command = script
             .commands
             .iter()
@@ -227,7 +227,7 @@ fn find_faults_before_run(task: &Task, script: &Script) -> Vec<String> {
         && has_same_start != Some(true)
     {
         // The first release named a teacher's task by its path on the student's computer.
-        let is_student_path = script.is_of_first_release()
+        let is_student_path = script.is_recorded_by_first_release()
             && task.revision.is_none()
             && super::TaskText::included(recorded_name).is_none();
         if !is_student_path {
@@ -372,7 +372,7 @@ impl<'a> GradingRun<'a> {
     ) -> Result<(), String> {
         self.task.permits(&timed.command)?;
 
-        match self.play(world, CommandPlayer::giving([timed.clone()])) {
+        match self.play(world, CommandPlayer::for_commands([timed.clone()])) {
             PlayerStopReason::Refused(_, error) => {
                 let server_names = self.task.variant.labels.shown_names();
                 Err(server_names.replace_usual_names(&error.to_string()))

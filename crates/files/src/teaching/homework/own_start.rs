@@ -6,7 +6,7 @@ use raft_play_syntax::{past, skip_blank};
 use ron::value::RawValue;
 use serde::Deserialize;
 
-use crate::notation::part_of;
+use crate::notation::find_subslice_range;
 use crate::save::text::read_text;
 use crate::save::{self, BYTES_MAX, DocumentError, Template};
 
@@ -32,7 +32,7 @@ pub(super) fn inline_start_file(task_text: &str, task_path: &Path) -> Result<Opt
     if !is_file_name {
         return Ok(None);
     }
-    let Some(value_range) = part_of(task_text, start.trim().get_ron()) else {
+    let Some(value_range) = find_subslice_range(task_text, start.trim().get_ron()) else {
         return Ok(None);
     };
 

@@ -5,7 +5,7 @@ use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::Command;
 
 use super::Task;
-use crate::language::{RunCommandFormatter, verb_called, verbs};
+use crate::language::{RunCommandFormatter, find_verb_by_name, verbs};
 use crate::lesson::CommandKind;
 
 /// The commands of one typed line or one key. A task allows all of them, or none.
@@ -19,7 +19,7 @@ pub struct AttemptedCommands<'a> {
 
 impl<'a> AttemptedCommands<'a> {
     /// Wraps a single command whose verb is unknown.
-    pub const fn of(command: &'a Command) -> Self {
+    pub const fn from_command(command: &'a Command) -> Self {
         Self {
             verb: None,
             commands: std::slice::from_ref(command),
@@ -29,20 +29,21 @@ impl<'a> AttemptedCommands<'a> {
     /// Explains why the task refuses these commands, or returns `None` if it allows all of them.
     ///
     /// Returns e.g. ``This task does not allow `restart`. It allows elect``.
-    pub fn refusal(self, task: &Task) -> Option<String> {
+    pub fn explain_refusal(self, task: &Task) -> Option<String> {
         let forbidden = self.commands.iter().find(|command| !task.is_allowed(command))?;
         if let Some(rule) = rule_changed_by(forbidden) {
             return Some(format_rule_refusal(forbidden, rule, &task.rules));
         }
 
-        let formatter = RunCommandFormatter::new(ServerNames::usual(), 0).with_links_of(&task.start.image);
-        let forbidden_verb = formatter.verb(forbidden);
+        let formatter =
+            RunCommandFormatter::new(ServerNames::usual(), 0).with_initial_links(&task.start.image);
+        let forbidden_verb = formatter.find_verb_name(forbidden);
         let typed_verb = self.verb.unwrap_or(forbidden_verb);
 
         // A permitted verb can expand to a forbidden command: `heal all` can restart servers, and
         // `restart` can thaw one. Naming only the typed verb would contradict the list of actions.
         let is_typed_verb_permitted =
-            verb_called(typed_verb).is_some_and(|verb| task.permit.contains(&verb.kind));
+            find_verb_by_name(typed_verb).is_some_and(|verb| task.permit.contains(&verb.kind));
         let refused_action = if is_typed_verb_permitted {
             format!("`{forbidden_verb}`, which this `{typed_verb}` needs")
         } else {
@@ -58,7 +59,7 @@ impl<'a> AttemptedCommands<'a> {
     /// earlier commands. Returns `None` if all of them fit, or none.
     ///
     /// Returns e.g. `This line counts as 3 commands, and the task allows only 2 more`.
-    pub fn excess(self, task: &Task, used_count: usize) -> Option<String> {
+    pub fn explain_exceeded_limit(self, task: &Task, used_count: usize) -> Option<String> {
         let count = self.commands.len();
         let remaining = task.most.saturating_sub(used_count);
         if remaining == 0 || remaining >= count {
@@ -78,7 +79,7 @@ impl Task {
     ///
     /// A sentence that says what is permitted.
     pub fn permits(&self, command: &Command) -> Result<(), String> {
-        match AttemptedCommands::of(command).refusal(self) {
+        match AttemptedCommands::from_command(command).explain_refusal(self) {
             Some(refusal) => Err(refusal),
             None => Ok(()),
         }
@@ -157,7 +158,7 @@ fn representative_verbs(kind: CommandKind) -> Vec<&'static str> {
             .map(|verb| verb.name)
             .collect()
     } else {
-        vec![kind.verb()]
+        vec![kind.typical_verb()]
     }
 }
 

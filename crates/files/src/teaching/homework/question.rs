@@ -4,7 +4,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::answer::{self, has_same_words};
 use super::score::PointScore;
-use crate::lesson::text_or_fields;
+use crate::lesson::deserialize_text_or_fields;
 use crate::save::scalar::{List, neutralised};
 
 /// A question of a task.
@@ -30,7 +30,7 @@ impl Question {
     /// Describes the expected kind of answer, e.g. `A number` or `a) They stop, b) They go on`.
     #[doc(hidden)]
     pub fn expects(&self) -> String {
-        if offers_letters(self) {
+        if has_lettered_choices(self) {
             let labelled_choices: Vec<String> = ('a'..='z')
                 .zip(&self.choices)
                 .map(|(letter, choice)| format!("{letter}) {choice}"))
@@ -126,7 +126,7 @@ pub fn asks_for_number(question: &Question) -> bool {
 /// They are not if a choice is itself a letter, because a choice's text takes priority over a
 /// label. With the choices `B`, `C` and `A`, a student who reads "c) A" and types `c` would select
 /// `C`.
-pub fn offers_letters(question: &Question) -> bool {
+pub fn has_lettered_choices(question: &Question) -> bool {
     let is_letter = |choice: &String| ('a'..='z').any(|letter| has_same_words(choice, &letter.to_string()));
     !question.choices.is_empty() && !question.choices.iter().any(is_letter)
 }
@@ -138,7 +138,7 @@ pub fn offers_letters(question: &Question) -> bool {
 pub fn find_choice_by_hidden_letter<'a>(question: &'a Question, answer: &str) -> Option<&'a str> {
     let index = question.find_choice_index(answer)?;
     let choice = &question.choices[index];
-    if offers_letters(question) || has_same_words(choice, answer) {
+    if has_lettered_choices(question) || has_same_words(choice, answer) {
         return None;
     }
     Some(choice)
@@ -197,6 +197,6 @@ impl<'de> Deserialize<'de> for Question {
         };
 
         let expected = "a question: a text, or (text: \"…\", right: \"…\")";
-        text_or_fields(deserializer, expected, from_text, QuestionFile::into_question)
+        deserialize_text_or_fields(deserializer, expected, from_text, QuestionFile::into_question)
     }
 }

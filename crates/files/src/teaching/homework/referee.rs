@@ -28,7 +28,7 @@ impl TaskLimitEnforcer {
 
     /// Creates an enforcer for a script that continues a save. Returns `None` if the save belongs
     /// to no known task.
-    pub fn of_save(save: &Save) -> Option<Self> {
+    pub fn from_save(save: &Save) -> Option<Self> {
         let solution = save.solution.as_deref()?;
         let task_name = solution.task.as_deref()?;
 
@@ -53,14 +53,14 @@ impl TaskLimitEnforcer {
 
     /// Explains why the task refuses a line at `time`, after the script has used `used_count`
     /// commands. Returns `None` if the task allows the line.
-    pub(crate) fn refusal(
+    pub(crate) fn explain_refusal(
         &self,
         attempt: AttemptedCommands<'_>,
         used_count: usize,
         time: VirtualTime,
     ) -> Option<String> {
         let task = &self.task;
-        if let Some(refusal) = attempt.refusal(task) {
+        if let Some(refusal) = attempt.explain_refusal(task) {
             return Some(refusal);
         }
 
@@ -83,13 +83,13 @@ impl TaskLimitEnforcer {
 
     /// Fails at the first script line that the task refuses. Other errors are left for the real
     /// run.
-    pub fn check<M: Inspect + Default>(
+    pub fn check_script<M: Inspect + Default>(
         &self,
         mut rehearsal: Rehearsal<M>,
         lines: &[TimedStoredCommand],
     ) -> Result<(), StoredCommandError> {
         // Only typed lines depend on the state of the cluster, so simulate up to the last of them.
-        let last_typed_index = lines.iter().rposition(|line| line.released().is_none());
+        let last_typed_index = lines.iter().rposition(|line| line.to_timed_command().is_none());
         let mut used_count = 0;
 
         for (index, line) in lines.iter().enumerate() {
@@ -97,17 +97,17 @@ impl TaskLimitEnforcer {
             let needs_simulation = last_typed_index.is_some_and(|last_index| index <= last_index);
             if needs_simulation {
                 rehearsal
-                    .run_into(line.at, line.after)
-                    .map_err(|error| stored.error(error))?;
+                    .run_to_moment(line.at, line.after)
+                    .map_err(|error| stored.build_error(error))?;
             }
 
-            let commands = rehearsal.meaning(stored).unwrap_or_default();
+            let commands = rehearsal.resolve_stored_command(stored).unwrap_or_default();
             let attempt = AttemptedCommands {
-                verb: stored.verb(),
+                verb: stored.typed_verb_name(),
                 commands: &commands,
             };
-            if let Some(refusal) = self.refusal(attempt, used_count, line.at) {
-                return Err(stored.error(refusal));
+            if let Some(refusal) = self.explain_refusal(attempt, used_count, line.at) {
+                return Err(stored.build_error(refusal));
             }
 
             used_count += commands.len();
@@ -116,7 +116,7 @@ impl TaskLimitEnforcer {
             }
             for command in commands {
                 // If the cluster rejects the command, the real run reports that.
-                drop(rehearsal.give(command));
+                drop(rehearsal.resume_and_execute(command));
             }
         }
         Ok(())

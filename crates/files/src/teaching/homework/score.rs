@@ -8,7 +8,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{Task, TaskText};
-use crate::lesson::text_or_fields;
+use crate::lesson::deserialize_text_or_fields;
 use crate::save;
 
 const HUNDREDTHS_PER_POINT: u32 = 100;
@@ -24,12 +24,12 @@ pub struct PointScoreParseError;
 
 impl PointScore {
     /// Creates a score from a whole number of points.
-    pub const fn whole(points: u32) -> Self {
+    pub const fn from_whole_points(points: u32) -> Self {
         Self(points * HUNDREDTHS_PER_POINT)
     }
 
     /// Returns the number of points, e.g. `0.5`.
-    pub fn number(self) -> f64 {
+    pub fn to_f64(self) -> f64 {
         f64::from(self.0) / f64::from(HUNDREDTHS_PER_POINT)
     }
 
@@ -47,7 +47,7 @@ impl AddAssign for PointScore {
 
 impl fmt::Display for PointScore {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.number().fmt(formatter)
+        self.to_f64().fmt(formatter)
     }
 }
 
@@ -66,7 +66,7 @@ impl FromStr for PointScore {
         // Padding the decimals to two digits gives hundredths: `1.5` becomes `150`.
         let hundredths = format!("{integer}{decimals:0<2}");
         let score = Self(hundredths.parse().map_err(|_| PointScoreParseError)?);
-        if score > Self::whole(u16::MAX.into()) {
+        if score > Self::from_whole_points(u16::MAX.into()) {
             return Err(PointScoreParseError);
         }
         Ok(score)
@@ -79,7 +79,7 @@ impl Serialize for PointScore {
         if self.0.is_multiple_of(HUNDREDTHS_PER_POINT) {
             serializer.serialize_u32(self.0 / HUNDREDTHS_PER_POINT)
         } else {
-            serializer.serialize_f64(self.number())
+            serializer.serialize_f64(self.to_f64())
         }
     }
 }
@@ -107,7 +107,7 @@ pub struct TaskPointAllocation {
 
 impl TaskPointAllocation {
     /// Returns the exact points of `task`, which was parsed from `task_text`.
-    pub fn of(task: &Task, task_text: &TaskText) -> Self {
+    pub fn from_task(task: &Task, task_text: &TaskText) -> Self {
         // A teacher's file can have fractions that `Task` has rounded, so parse it again.
         if let Some(text) = task_text.own_text()
             && let Ok(allocation) = save::ron_options().from_str(&task.variant.fill(text))
@@ -118,8 +118,8 @@ impl TaskPointAllocation {
         let goal_points = task.goals.iter().map(|goal| goal.points);
         let question_points = task.questions.iter().map(|question| question.points);
         Self {
-            goals: goal_points.map(PointScore::whole).collect(),
-            questions: question_points.map(PointScore::whole).collect(),
+            goals: goal_points.map(PointScore::from_whole_points).collect(),
+            questions: question_points.map(PointScore::from_whole_points).collect(),
         }
     }
 }
@@ -138,7 +138,7 @@ fn deserialize_points<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<
 
     impl<'de> Deserialize<'de> for OptionalPoints {
         fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-            text_or_fields(
+            deserialize_text_or_fields(
                 deserializer,
                 "a goal or a question",
                 |_| Ok(Self(None)),
@@ -148,7 +148,7 @@ fn deserialize_points<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<
     }
 
     let items = Vec::<OptionalPoints>::deserialize(deserializer)?;
-    let default_points = PointScore::whole(1);
+    let default_points = PointScore::from_whole_points(1);
     Ok(items
         .into_iter()
         .map(|OptionalPoints(points)| points.unwrap_or(default_points))

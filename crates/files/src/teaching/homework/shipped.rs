@@ -78,7 +78,7 @@ impl TaskText {
     /// Returns the built-in task with this name, e.g. `two-down`, or `two-down@2` for a revision.
     pub fn included(name: &str) -> Option<Self> {
         Some(Self {
-            text: TASKS.text(name)?.into(),
+            text: TASKS.find_text(name)?.into(),
             name: name.to_owned(),
         })
     }
@@ -152,7 +152,7 @@ impl TaskText {
         };
 
         // Early releases selected the variant by the student's name exactly as it was typed.
-        if solution.is_of_first_release() {
+        if solution.is_recorded_by_first_release() {
             return parse_task(StudentNameMatching::Exact);
         }
 
@@ -180,7 +180,7 @@ impl TaskText {
             return Ok(None);
         };
 
-        let revision = TASKS.stored(&self.name, recorded_revision);
+        let revision = TASKS.resolve_stored_revision(&self.name, recorded_revision);
         let revision_text = Self::included(&TASKS.name_of(&self.name, revision));
         let (_, latest_revision) = TASKS.split(&self.name);
         if revision_text.is_none() && revision > latest_revision {
@@ -220,7 +220,7 @@ impl Task {
         if self.revision.is_none() {
             return Ok(None);
         }
-        let Some(latest_text) = TASKS.text(&self.name) else {
+        let Some(latest_text) = TASKS.find_text(&self.name) else {
             return Ok(None);
         };
 

@@ -26,7 +26,7 @@ use raft_simulator::playground::{HostKind, ImageError, TimedCommand, World};
 
 use super::permit::AttemptedCommands;
 use super::{Grade, Question, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};
-use crate::language::{StoredCommandError, TimedStoredCommand, verb_in};
+use crate::language::{StoredCommandError, TimedStoredCommand, parse_verb_and_arguments};
 use crate::rehearsal::Rehearsal;
 use crate::save::scalar::brief;
 use crate::save::script::written::WrittenScript;
@@ -164,7 +164,7 @@ impl Solution {
     pub fn text(&self, comment: &str) -> Result<String, FormatError> {
         self.script.check()?;
 
-        let text = self.script.text_with(self.fingerprints.as_ref(), comment);
+        let text = self.script.render_with_basis(self.fingerprints.as_ref(), comment);
         if text.len() as u64 > SUBMISSION_BYTES_MAX {
             return Err(FormatError::Large(SUBMISSION_BYTES_MAX));
         }
@@ -290,7 +290,8 @@ impl Solution {
         lines: &[TimedStoredCommand],
         should_continue: &mut dyn FnMut(VirtualTime) -> bool,
     ) -> Result<Grade, ImageError> {
-        let rehearsal = Rehearsal::of(&task.start)?.named(task.variant.labels.names().clone());
+        let rehearsal =
+            Rehearsal::from_save(&task.start)?.with_server_names(task.variant.labels.names().clone());
         let (commands, faults) = match resolve_allowed_commands(task, rehearsal, lines) {
             Ok(commands_and_faults) => commands_and_faults,
             Err(error) => (Vec::new(), vec![error.to_string()]),
@@ -376,8 +377,9 @@ fn diagnose_plain_command_lines(text: &str) -> Option<FormatError> {
         return None;
     }
 
-    let is_command =
-        |line: &str| verb_in(line.trim().trim_start_matches(':'), MachineVtable::key_value()).is_ok();
+    let is_command = |line: &str| {
+        parse_verb_and_arguments(line.trim().trim_start_matches(':'), MachineVtable::key_value()).is_ok()
+    };
     let first_command_index = text.lines().position(is_command)?;
     Some(FormatError::Syntax {
         line: first_command_index + 1,
@@ -399,12 +401,14 @@ fn resolve_allowed_commands(
     let mut faults = Vec::new();
 
     // The callback returns true to keep a line, and false to skip it.
-    let allowed_commands = rehearsal.resolve_where(lines, |line, commands, used_count| {
+    let allowed_commands = rehearsal.resolve_allowed_script_lines(lines, |line, commands, used_count| {
         let attempt = AttemptedCommands {
-            verb: line.stored.verb(),
+            verb: line.stored.typed_verb_name(),
             commands,
         };
-        let refusal = attempt.refusal(task).or_else(|| attempt.excess(task, used_count));
+        let refusal = attempt
+            .explain_refusal(task)
+            .or_else(|| attempt.explain_exceeded_limit(task, used_count));
         let Some(refusal) = refusal else {
             return true;
         };
@@ -435,7 +439,7 @@ fn describe_question_change(
     let is_reworded = |question: &Question| {
         !fingerprints
             .questions
-            .contains(&Fingerprint::of_text(&question.text))
+            .contains(&Fingerprint::from_text(&question.text))
     };
     let reworded: Vec<(&Question, &String)> = task
         .questions
@@ -483,7 +487,7 @@ fn describe_start_change(task: &Task, fingerprints: &SolvedTaskFingerprints) -> 
 /// misses shows up in the final state of the run.
 fn fingerprint_start(task: &Task, values: &BTreeMap<String, String>) -> Fingerprint {
     let Ok(mut world) = World::<KeyValue>::restore(task.start.image.clone(), HostKind::Inline, None) else {
-        return Fingerprint::of_text("");
+        return Fingerprint::from_text("");
     };
     let cluster = world.snapshot();
 
@@ -497,7 +501,7 @@ fn fingerprint_start(task: &Task, values: &BTreeMap<String, String>) -> Fingerpr
     for (name, value) in values {
         lines.push(format!("{name}={value}"));
     }
-    Fingerprint::of_text(&lines.join("\n"))
+    Fingerprint::from_text(&lines.join("\n"))
 }
 
 /// Hashes the task's limits and goal conditions, ignoring the goals' order and descriptions.
@@ -509,7 +513,7 @@ fn fingerprint_goals(task: &Task) -> Fingerprint {
         .collect();
     goal_lines.sort();
 
-    Fingerprint::of_text(&format!(
+    Fingerprint::from_text(&format!(
         "{} {} {}",
         task.most,
         task.time.as_nanos(),
@@ -521,7 +525,7 @@ fn fingerprint_goals(task: &Task) -> Fingerprint {
 fn fingerprint_questions(task: &Task) -> Vec<Fingerprint> {
     task.questions
         .iter()
-        .map(|question| Fingerprint::of_text(&question.text))
+        .map(|question| Fingerprint::from_text(&question.text))
         .collect()
 }
 

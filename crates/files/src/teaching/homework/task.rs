@@ -18,7 +18,7 @@ use super::shipped::{KIND, TASKS};
 use super::variant::{StudentNameMatching, Variant, find_placeholder};
 use crate::digest::digest;
 use crate::language::ServerNameResolver;
-use crate::lesson::{CommandKind, NEEDS_SCENE, Step, StepFile};
+use crate::lesson::{CommandKind, Step, StepFile, TYPED_COMMAND_NEEDS_SCENE_ERROR};
 use crate::save::locate::SaveProblemLocation;
 use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::script::Script;
@@ -167,7 +167,7 @@ impl Task {
         let variant = Variant::select_for_student(key, &header.variants, student)
             .map_err(|problem| error_at_field(text, name, "variants", problem))?;
 
-        let is_built_in = TASKS.text(name) == Some(text);
+        let is_built_in = TASKS.find_text(name) == Some(text);
         if !is_built_in {
             return Self::parse_variant(text, name, variant);
         }
@@ -219,7 +219,7 @@ impl Task {
         variant.labels = StartStateLabels::of(&template);
         let error_at_location = |(location, problem)| DocumentError::Part {
             name: name.to_owned(),
-            place: save::place_in(text, Some(location)),
+            place: save::format_error_position(text, Some(location)),
             problem,
         };
         let goals = file.resolve_goals(&variant.labels).map_err(error_at_location)?;
@@ -249,7 +249,7 @@ impl Task {
 
         // Existing solutions contain this hash, so the hashed text must stay as it was in earlier
         // releases: with their header comment, and with their trace version.
-        let text = match save::bare_text(&state_only, u64::MAX, MachineVtable::key_value()) {
+        let text = match save::render_without_comments(&state_only, u64::MAX, MachineVtable::key_value()) {
             Ok(body) => format!("{HASHED_HEADER}{body}"),
             // The starting state was parsed from a text, so serializing it can't fail.
             Err(_) => String::new(),
@@ -262,7 +262,7 @@ impl Task {
     pub(super) fn with_scene_revision_of(self, solution: &Script) -> Self {
         // The first release's hashes can't be compared, so its solutions get the oldest revision.
         self.with_earlier_scene_revision(|task| {
-            solution.is_of_first_release() || solution.start == Some(task.start_hash())
+            solution.is_recorded_by_first_release() || solution.start == Some(task.start_hash())
         })
     }
 
@@ -298,7 +298,7 @@ impl Task {
     #[doc(hidden)]
     pub fn is_start_of(&self, solution: &Script) -> Option<bool> {
         // The first release hashed a different text, so its hashes can't be compared.
-        if solution.is_of_first_release() {
+        if solution.is_recorded_by_first_release() {
             return None;
         }
 
@@ -407,7 +407,7 @@ fn fill_placeholders(text: &str, name: &str, variant: &Variant) -> Result<String
 
 /// Builds the state of a built-in scene's revision. `seed`, if given, replaces the scene's seed.
 fn load_scene_revision(scene: &str, revision: u32, seed: Option<u64>) -> Option<Save> {
-    let scene_text = SCENES.text(&SCENES.name_of(scene, revision))?;
+    let scene_text = SCENES.find_text(&SCENES.name_of(scene, revision))?;
     let template = Template::parse(scene_text, scene).ok()?;
     match seed {
         Some(seed) => template.with_seed(seed).ok(),
@@ -486,12 +486,12 @@ impl TaskFile<'_> {
         let mut notes = Vec::new();
         for (index, mut note) in self.notes.iter().cloned().enumerate() {
             let location = SaveProblemLocation::Element("notes", index);
-            note.name_servers(ServerNameResolver::in_file(labels.names()))
+            note.resolve_server_names(ServerNameResolver::for_file(labels.names()))
                 .map_err(|error| (location, error.to_string()))?;
 
             // Only the notes of a scene can have typed commands.
-            if note.is_typed() {
-                return Err((location, NEEDS_SCENE.to_owned()));
+            if note.has_typed_commands() {
+                return Err((location, TYPED_COMMAND_NEEDS_SCENE_ERROR.to_owned()));
             }
             notes.push(note.step.reworded(neutralised));
         }

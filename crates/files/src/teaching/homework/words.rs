@@ -270,7 +270,7 @@ fn write_verbs_by_kind(text: &mut String) {
     let usage_width = verbs().map(|verb| verb.usage.len()).max().unwrap_or(0);
     for kind in CommandKind::ALL {
         // The heading has the kind's main verb, and the kind's name if that differs.
-        let main_verb = kind.verb();
+        let main_verb = kind.typical_verb();
         if main_verb == kind.word() {
             let _ = writeln!(text, "\n  {main_verb}");
         } else {
@@ -278,7 +278,7 @@ fn write_verbs_by_kind(text: &mut String) {
         }
 
         for verb in verbs().filter(|verb| verb.kind == *kind) {
-            let _ = write!(text, "    {:<usage_width$}  {}", verb.usage, verb.what);
+            let _ = write!(text, "    {:<usage_width$}  {}", verb.usage, verb.description);
             if verb.example != verb.usage {
                 let _ = write!(text, ": {}", verb.example);
             }

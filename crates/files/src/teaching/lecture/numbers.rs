@@ -37,7 +37,7 @@ impl ReleasedSlideNumbers {
             return &[];
         };
 
-        match self.notes.get(&SCENES.pinned(&scene.name)) {
+        match self.notes.get(&SCENES.name_with_revision(&scene.name)) {
             Some((_, lecture_note_numbers)) => lecture_note_numbers,
             None => &[],
         }
@@ -104,7 +104,7 @@ fn position_to_link_number(link_numbers: &[usize], position: usize) -> usize {
 /// Returns the current position of the scene's note that has this link number. Both count from 1.
 pub fn note_position(scene: &str, link_number: usize) -> usize {
     let table = ReleasedSlideNumbers::parse_included();
-    match table.notes.get(&SCENES.pinned(scene)) {
+    match table.notes.get(&SCENES.name_with_revision(scene)) {
         Some((screen_note_numbers, _)) => link_number_to_position(screen_note_numbers, link_number),
         None => link_number,
     }
@@ -128,7 +128,7 @@ impl Lecture {
 mod tests {
     use super::super::{notes_of, shipped_names};
     use super::*;
-    use crate::save::revision::is_protected;
+    use crate::save::revision::has_stored_digest;
 
     /// Returns the texts of a scene's notes, on the screen and in a lecture.
     fn note_texts(scene: &str) -> [Vec<String>; 2] {
@@ -142,8 +142,8 @@ mod tests {
     fn each_protected_note_and_scene_has_a_number() {
         let numbers = ReleasedSlideNumbers::parse_included();
         let mut missing = Vec::new();
-        let protected = save::shipped_names().filter(|scene| is_protected(scene));
-        for scene in protected.map(|scene| SCENES.pinned(scene)) {
+        let protected = save::shipped_names().filter(|scene| has_stored_digest(scene));
+        for scene in protected.map(|scene| SCENES.name_with_revision(scene)) {
             let [on_screen, in_lecture] =
                 note_texts(&scene).map(|texts| (1..=texts.len()).collect::<Vec<_>>());
             let mut listed = numbers.notes.get(&scene).cloned().unwrap_or_default();
@@ -183,7 +183,7 @@ mod tests {
 
         let numbers = ReleasedSlideNumbers::parse_included().notes;
         for (scene, scene_numbers) in &numbers {
-            let latest_scene = SCENES.pinned(SCENES.split(scene).0);
+            let latest_scene = SCENES.name_with_revision(SCENES.split(scene).0);
             let old_maps = texts_by_number(scene, scene_numbers);
             let latest_maps = texts_by_number(&latest_scene, &numbers[&latest_scene]);
 
@@ -203,7 +203,10 @@ mod tests {
     fn link_numbers_follow_reordered_scenes_and_notes() {
         let mut numbers = ReleasedSlideNumbers::parse_included();
         numbers.scenes.get_mut("15-minutes").unwrap().reverse();
-        let (_, lecture_note_numbers) = numbers.notes.get_mut(&SCENES.pinned("election")).unwrap();
+        let (_, lecture_note_numbers) = numbers
+            .notes
+            .get_mut(&SCENES.name_with_revision("election"))
+            .unwrap();
         lecture_note_numbers.rotate_left(1);
 
         let lecture = Lecture::listed("15-minutes").unwrap();

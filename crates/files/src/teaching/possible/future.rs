@@ -244,7 +244,7 @@ impl PossibleLeader {
             .filter(|length| (shortest..=longest).contains(length))
             .collect();
 
-        logs.extend(lengths.into_iter().map(|length| leader_log.up_to(length)));
+        logs.extend(lengths.into_iter().map(|length| leader_log.prefix_up_to(length)));
         logs
     }
 }
@@ -273,7 +273,7 @@ impl ElectionSearchPath<'_> {
         // A leader needs an entry of its own term to commit anything (§5.4.2).
         let mut leader_log = self.state.servers[leader].log.clone();
         if leader_log.last().term != term {
-            leader_log = leader_log.with(term, 1);
+            leader_log = leader_log.with_entries(term, 1);
         }
 
         let mut followers = self.state.positions_where(|server| {
@@ -303,7 +303,7 @@ impl ElectionSearchPath<'_> {
                 term,
                 leader: candidate,
                 voters,
-                leader_log: candidate_log.clone().with(term, 1),
+                leader_log: candidate_log.clone().with_entries(term, 1),
                 logs_after: self.logs.clone(),
             };
             let followers = self

@@ -35,7 +35,7 @@ impl FromIterator<u64> for Log {
     fn from_iter<I: IntoIterator<Item = u64>>(terms: I) -> Self {
         terms
             .into_iter()
-            .fold(Self::default(), |log, term| log.with(term, 1))
+            .fold(Self::default(), |log, term| log.with_entries(term, 1))
     }
 }
 
@@ -79,7 +79,7 @@ impl Log {
     }
 
     /// Returns the log with `count` entries of `term` appended.
-    pub(crate) fn with(mut self, term: u64, count: u64) -> Self {
+    pub(crate) fn with_entries(mut self, term: u64, count: u64) -> Self {
         let index = self.last().index + count;
         if let Some(last) = self.0.last_mut()
             && last.term == term
@@ -92,7 +92,7 @@ impl Log {
     }
 
     /// Returns the prefix that ends at `last_index`, or the whole log if it is shorter.
-    pub(crate) fn up_to(&self, last_index: u64) -> Self {
+    pub(crate) fn prefix_up_to(&self, last_index: u64) -> Self {
         let last_entries = self
             .term_ranges()
             .take_while(|(first_index, _)| *first_index <= last_index)
@@ -138,7 +138,7 @@ impl Log {
     pub(crate) fn oldest_after_append_from(&self, leader_log: &Self) -> Self {
         let first_different_index = self.common_prefix_len(leader_log) + 1;
         match leader_log.at(first_different_index) {
-            Some(replacement) if replacement < self.last() => leader_log.up_to(replacement.index),
+            Some(replacement) if replacement < self.last() => leader_log.prefix_up_to(replacement.index),
             Some(_) | None => self.clone(),
         }
     }

@@ -68,7 +68,7 @@ fn row_to_server(row: &TypedLogRow, id: NodeId) -> Server {
     Server {
         term: row.term.unwrap_or(follower.term),
         commit: row.commit.unwrap_or(0),
-        leads: row.leads,
+        leads: row.is_leader,
         is_down: row.is_down,
         commands: Arc::new(commands),
         given: if row.is_unknown {

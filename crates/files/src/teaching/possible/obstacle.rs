@@ -15,8 +15,8 @@ const EXAMINED_TERMS: usize = 24;
 type LeaderLogs = BTreeMap<u64, Log>;
 
 /// Returns why Raft can't reach the state, or `None` if the state passes all checks.
-pub fn obstacle(state: &State) -> Option<String> {
-    if let Some(reason) = malformed(state) {
+pub fn find_obstacle(state: &State) -> Option<String> {
+    if let Some(reason) = find_malformed_log(state) {
         return Some(reason);
     }
 
@@ -33,7 +33,7 @@ pub fn obstacle(state: &State) -> Option<String> {
 }
 
 /// Returns why a server's state is invalid in itself, or why two logs contradict each other.
-pub(crate) fn malformed(state: &State) -> Option<String> {
+pub(crate) fn find_malformed_log(state: &State) -> Option<String> {
     state
         .servers
         .iter()

@@ -37,7 +37,7 @@ pub(super) fn answer_for_typed_logs(state: &State, budget: &mut SearchBudget<'_>
     let answer = refute_or_find_history(state, StateSyntax::Typed, budget);
     if answer.answer == Verdict::Yes
         && let Some(exam_state) = state.usual()
-        && let Some(objection) = obstacle::obstacle(&exam_state)
+        && let Some(objection) = obstacle::find_obstacle(&exam_state)
     {
         let last_term = exam_state.highest_term();
         return Answer::without_run(
@@ -54,7 +54,7 @@ pub(super) fn answer_for_typed_logs(state: &State, budget: &mut SearchBudget<'_>
 /// text starts with e.g. `If no server is past term 3, Raft can't reach this state.`
 pub(super) fn describe_obstacle_without_later_terms(state: &State) -> Option<String> {
     let exam_state = state.usual()?;
-    let objection = obstacle::obstacle(&exam_state)?;
+    let objection = obstacle::find_obstacle(&exam_state)?;
     Some(format!(
         "If no server is past term {}, Raft can't reach this state. {objection}",
         exam_state.highest_term()
@@ -190,7 +190,7 @@ fn needs_terms_after(state: &State, max_term: u64) -> bool {
         server.term = max_term;
         server.vote = None;
     }
-    obstacle::obstacle(&lowered).is_some()
+    obstacle::find_obstacle(&lowered).is_some()
 }
 
 /// True if the simulated `node` has the log, term, vote and role of `server`. The entries up to the

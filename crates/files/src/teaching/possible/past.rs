@@ -345,7 +345,7 @@ impl LeaderHistorySearch<'_> {
         let logs_after_rounds = &mut timeline[1..];
         for (leader, log) in self.chosen_leaders.iter().zip(logs_after_rounds) {
             if leader.term >= entry.term && !log.has(entry) {
-                *log = final_log.up_to(entry.index);
+                *log = final_log.prefix_up_to(entry.index);
             }
         }
     }
@@ -355,7 +355,7 @@ impl LeaderHistorySearch<'_> {
 /// the follower. It helps if the log gets older, or if it removes entries beyond `needed_log`.
 fn overwrite_conflict_if_useful(log: Log, leader_log: &Log, needed_log: &Log) -> Log {
     let common_len = log.common_prefix_len(leader_log);
-    let overwritten = leader_log.up_to(common_len + 1);
+    let overwritten = leader_log.prefix_up_to(common_len + 1);
     let has_conflict = overwritten.last().index > common_len && log.last().index > common_len;
     if !has_conflict {
         return log;

@@ -295,7 +295,7 @@ impl<'a> WitnessRunRecorder<'a> {
         // The real log can be longer than planned, e.g. because of a no-op.
         let planned_len = round.leader_log.last().index;
         let extra_entries = self.last_entry_of(leader)?.index.checked_sub(planned_len)?;
-        let actual_log = round.leader_log.clone().with(term, extra_entries);
+        let actual_log = round.leader_log.clone().with_entries(term, extra_entries);
         let has_proposed = first_new_index <= planned_len;
         if round.has_election() || has_proposed {
             self.end_step(format!("{description} Its log is {actual_log}."));

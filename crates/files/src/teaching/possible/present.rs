@@ -150,7 +150,7 @@ impl SearchStartState {
             let term = node.term.number();
             self.senders.push(PendingEntrySource {
                 term,
-                log: to_search_log(&node.log, cluster).with(term, 1),
+                log: to_search_log(&node.log, cluster).with_entries(term, 1),
                 receiver: None,
             });
         }
@@ -190,7 +190,7 @@ impl SearchStartState {
             };
 
             for term in request.entry_terms {
-                log = log.with(term, 1);
+                log = log.with_entries(term, 1);
             }
             self.senders.push(PendingEntrySource {
                 term: request.sender_term,
@@ -203,10 +203,10 @@ impl SearchStartState {
     /// Returns the log up to `entry`, if some known log has the entry or a snapshot covers it.
     fn find_log_ending_with(&self, entry: Entry, cluster: &ClusterView) -> Option<Log> {
         if let Some(log) = self.all_logs().find(|log| log.has(entry)) {
-            return Some(log.up_to(entry.index));
+            return Some(log.prefix_up_to(entry.index));
         }
         if entry.index < last_compacted_entry(cluster).index {
-            return Some(Log::default().with(COMPACTED_TERM, entry.index));
+            return Some(Log::default().with_entries(COMPACTED_TERM, entry.index));
         }
         None
     }
@@ -452,10 +452,12 @@ fn to_search_log(log: &raft_consensus::Log, cluster: &ClusterView) -> Log {
 
     let mut search_log = Log::default();
     if base.index > 0 {
-        search_log = search_log.with(COMPACTED_TERM, base.index - 1).with(base.term, 1);
+        search_log = search_log
+            .with_entries(COMPACTED_TERM, base.index - 1)
+            .with_entries(base.term, 1);
     }
     for (_, entry) in log.iter().filter(|(index, _)| index.number() > base.index) {
-        search_log = search_log.with(entry.term.number(), 1);
+        search_log = search_log.with_entries(entry.term.number(), 1);
     }
     search_log
 }

@@ -72,7 +72,7 @@ pub(super) fn prove_unreachable(
             if is_new {
                 senders.push(PendingEntrySource {
                     term: FUTURE_TERM,
-                    log: log.clone().with(FUTURE_TERM, 1),
+                    log: log.clone().with_entries(FUTURE_TERM, 1),
                     receiver: None,
                 });
             }
@@ -119,7 +119,7 @@ fn possible_logs_after_crash(
     for log in [memory_log, disk_log] {
         logs.insert(log.clone());
         for &length in prefix_lengths.range(common_len..log.last().index) {
-            logs.insert(log.up_to(length));
+            logs.insert(log.prefix_up_to(length));
         }
     }
     logs
@@ -176,9 +176,9 @@ fn add_logs_received_from(logs: &mut BTreeSet<Log>, sender_log: &Log, prefix_len
     };
 
     for &length in prefix_lengths.range(shortest_common_len..sender_len) {
-        logs.insert(sender_log.up_to(length));
+        logs.insert(sender_log.prefix_up_to(length));
     }
-    logs.insert(sender_log.up_to(sender_len));
+    logs.insert(sender_log.prefix_up_to(sender_len));
 }
 
 /// True if the goal is to commit an entry, and a current leader that has it can still get

@@ -9,7 +9,7 @@ use raft_consensus::types::NodeId;
 
 use super::log::Entry;
 use super::state::State;
-use crate::language::typed_logs::number_in;
+use crate::language::typed_logs::parse_number_in_name;
 use crate::save::scalar::brief;
 
 /// The term of an entry that a question names only by its index.
@@ -49,7 +49,7 @@ pub struct ParsedPossibilityQuestion {
 
 impl ParsedPossibilityQuestion {
     /// If the text was not understood, returns a notice that says why the user gets all answers.
-    pub fn remark(self) -> Option<&'static str> {
+    pub fn fallback_notice(self) -> Option<&'static str> {
         if self.is_understood {
             return None;
         }
@@ -90,7 +90,10 @@ impl Question {
             Self::WhileDown(Outlook::Lost(entry)) => {
                 format!("Can {entry} disappear from all running servers {ASSUMPTION}")
             }
-            Self::WhileDown(_) => format!("{} {ASSUMPTION}", self.plain().format_without_question_mark()),
+            Self::WhileDown(_) => format!(
+                "{} {ASSUMPTION}",
+                self.without_assumption().format_without_question_mark()
+            ),
         }
     }
 
@@ -150,7 +153,7 @@ impl Question {
     }
 
     /// Returns the question without the assumption that crashed servers stay down.
-    pub(crate) fn plain(self) -> Self {
+    pub(crate) fn without_assumption(self) -> Self {
         match self {
             Self::WhileDown(Outlook::LeadsNext(id)) => Self::LeadsNext(id),
             Self::WhileDown(Outlook::Lost(entry)) => Self::Lost(entry),
@@ -251,12 +254,12 @@ impl State {
         if number.is_some()
             && let Some((id, _)) = names
                 .custom_names()
-                .find(|(_, custom_name)| number_in(custom_name) == number)
+                .find(|(_, custom_name)| parse_number_in_name(custom_name) == number)
         {
             return Some(id);
         }
 
-        if let Some(id) = self.labels.shown_names().shortened().find(name) {
+        if let Some(id) = self.labels.display_names().shortened().find(name) {
             return Some(id);
         }
 
@@ -264,7 +267,7 @@ impl State {
         // counts from S0, then S1 is never the first server.
         let has_numbered_names = names
             .custom_names()
-            .any(|(_, custom_name)| number_in(custom_name).is_some());
+            .any(|(_, custom_name)| parse_number_in_name(custom_name).is_some());
         if has_numbered_names {
             return None;
         }
@@ -346,7 +349,7 @@ impl fmt::Display for Question {
             Self::Committed(entry) => write!(formatter, "{entry} committed"),
             Self::IsCommitted(entry) => write!(formatter, "is {entry} committed"),
             Self::All => formatter.write_str("all"),
-            Self::WhileDown(_) => write!(formatter, "{} while down", self.plain()),
+            Self::WhileDown(_) => write!(formatter, "{} while down", self.without_assumption()),
         }
     }
 }

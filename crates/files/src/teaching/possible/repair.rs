@@ -3,7 +3,7 @@
 //! A server's current term is *open* if this module may choose it, e.g. because the user gave none.
 
 use super::SearchBudget;
-use super::obstacle::obstacle;
+use super::obstacle::find_obstacle;
 use super::past::find_history;
 use super::state::{Server, State};
 
@@ -43,7 +43,7 @@ impl BoundedReachabilityChecker {
     fn check_reachable(&mut self, state: &State) -> bool {
         let obstacle_check_cost = state.servers.len() * state.leader_logs_by_term().len();
         self.steps_left = self.steps_left.saturating_sub(obstacle_check_cost);
-        if self.steps_left == 0 || obstacle(state).is_some() {
+        if self.steps_left == 0 || find_obstacle(state).is_some() {
             return false;
         }
 
@@ -85,7 +85,7 @@ impl BoundedReachabilityChecker {
         // Skip the searches for variants that have an obstacle even with the highest terms.
         variants.retain(|variant| {
             let all_open = vec![true; variant.servers.len()];
-            obstacle(&raise_open_terms(variant, &all_open, EXTRA_TERMS)).is_none()
+            find_obstacle(&raise_open_terms(variant, &all_open, EXTRA_TERMS)).is_none()
         });
 
         for variant in &variants {
@@ -131,7 +131,7 @@ pub(super) fn choose_open_terms(state: &State, is_term_open: &[bool]) -> State {
 
     // A failed search proves nothing, so use the highest terms unless they have an obstacle.
     let with_highest_terms = raise_open_terms(state, is_term_open, EXTRA_TERMS);
-    if obstacle(&with_highest_terms).is_some() {
+    if find_obstacle(&with_highest_terms).is_some() {
         with_lowest_terms
     } else {
         with_highest_terms
@@ -181,7 +181,7 @@ fn variants_with_shorter_log(state: &State) -> Vec<State> {
         for position in (0..state.servers.len()).rev() {
             let mut variant = state.clone();
             let log = &mut variant.servers[position].log;
-            *log = log.up_to(log.last().index.saturating_sub(deleted_count));
+            *log = log.prefix_up_to(log.last().index.saturating_sub(deleted_count));
             variants.push(cap_commit_indices(variant, u64::MAX));
         }
     }

@@ -215,7 +215,7 @@ impl State {
     /// Returns the positions of the available servers that would vote for a candidate with
     /// `candidate_log`, if the servers had `logs`. Running servers come first.
     pub(super) fn find_willing_voters(&self, candidate_log: &Log, logs: &[Log]) -> Vec<usize> {
-        let mut voters = supporters(candidate_log, logs);
+        let mut voters = find_supporters(candidate_log, logs);
         voters.retain(|position| !self.is_permanently_down(*position));
         voters.sort_by_key(|position| self.servers[*position].is_down);
         voters
@@ -262,7 +262,7 @@ impl State {
                 .get(&term)
                 .is_none_or(|longest| longest.last().index < length)
             {
-                leader_logs.insert(term, log.up_to(length));
+                leader_logs.insert(term, log.prefix_up_to(length));
             }
         };
 
@@ -301,11 +301,11 @@ impl State {
     ///
     /// If a server's state is invalid in itself, e.g. its commit index is beyond its log.
     pub fn save(&self) -> Result<Save, SaveError> {
-        self.save_with_seed(0)
+        self.to_save_with_seed(0)
     }
 
     /// Like [`save`](Self::save). The seed also decides the first timeouts.
-    pub(crate) fn save_with_seed(&self, seed: u64) -> Result<Save, SaveError> {
+    pub(crate) fn to_save_with_seed(&self, seed: u64) -> Result<Save, SaveError> {
         let commands = self.collect_commands();
         let nodes: Vec<String> = self
             .servers
@@ -323,7 +323,7 @@ impl State {
 }
 
 /// Returns `server` as a node of a save, e.g. `(term: 2, log: [1, (2, "x=1")], commit: 1)`.
-/// If the server's copy of an entry has no command, it gets the one from `all_commands`.
+/// If the server's copy of an entry has no command, it gets the one from `list_commands_by_topic`.
 fn format_server_as_ron(server: &Server, all_commands: &BTreeMap<Entry, String>) -> String {
     let mut entries = Vec::new();
     for (term, index) in server.log.terms().zip(1..) {
@@ -350,7 +350,7 @@ fn format_server_as_ron(server: &Server, all_commands: &BTreeMap<Entry, String>)
 
 /// Returns the positions in `logs` of the servers that would vote for a candidate with
 /// `candidate_log`, because that is at least as up-to-date as theirs (§5.4.1).
-pub(crate) fn supporters(candidate_log: &Log, logs: &[Log]) -> Vec<usize> {
+pub(crate) fn find_supporters(candidate_log: &Log, logs: &[Log]) -> Vec<usize> {
     (0..logs.len())
         .filter(|position| logs[*position].last() <= candidate_log.last())
         .collect()

@@ -55,7 +55,7 @@ pub(crate) enum EntryCommitFate {
 
 impl EntryCommitFate {
     /// Combines the verdicts on whether an entry can be lost, and whether it can be committed.
-    pub(crate) fn of(can_be_lost: Verdict, can_be_committed: Verdict) -> Self {
+    pub(crate) fn from_verdicts(can_be_lost: Verdict, can_be_committed: Verdict) -> Self {
         match (can_be_lost, can_be_committed) {
             (Verdict::Never, Verdict::Never) => Self::Stuck,
             (Verdict::Never, _) => Self::Committed,
@@ -122,7 +122,7 @@ pub(super) fn answer_all_questions(
     let entries = group_entries_by_fate(state, &mut |entry| {
         let can_be_lost = decide_question(moment, Question::Lost(entry), budget);
         let can_be_committed = decide_question(moment, Question::Committed(entry), budget);
-        EntryCommitFate::of(can_be_lost, can_be_committed)
+        EntryCommitFate::from_verdicts(can_be_lost, can_be_committed)
     });
     lines.extend(entries.iter().map(|range| describe_entry_range(state, range)));
 

@@ -12,7 +12,7 @@ use crate::language::typed_logs::LogTableLabels;
 use crate::save::Save;
 
 /// True if `text` is the typed logs of at least two servers, e.g. `1 1 2 / 1 / 1 3`.
-pub fn is_logs(text: &str) -> bool {
+pub fn is_text_of_typed_logs(text: &str) -> bool {
     // The parser takes any word for a server's name, even in a broken save. So first check that
     // each line has a log or is a label, and that the text is not a save.
     let is_log_or_label = |line: &str| {
@@ -31,7 +31,7 @@ pub fn is_logs(text: &str) -> bool {
 }
 
 /// Returns the server names of typed logs, and the number of entries before their first column.
-pub fn labels_of(state: &State) -> LogTableLabels {
+pub fn table_labels_of(state: &State) -> LogTableLabels {
     LogTableLabels {
         unwritten: state.omitted_entry_count(),
         ..state.labels.clone()
@@ -44,7 +44,7 @@ pub fn with_labels(state: State, labels: LogTableLabels) -> State {
 }
 
 /// Removes the custom server names from `state`, so that answers use `S1`, `S2` and so on.
-pub fn without_names(mut state: State) -> State {
+pub fn without_custom_names(mut state: State) -> State {
     state.labels.names = ServerNames::default();
     state
 }
@@ -56,7 +56,7 @@ pub fn with_figure_2(state: State, is_figure_2: bool) -> State {
 
 /// Says which parts of the typed logs were ambiguous, and what the parser has added to them, e.g.
 /// `Entries 1 to 3 are taken to be of term 1 in all logs.`
-pub fn remarks_on(state: &State) -> Vec<String> {
+pub fn list_parser_remarks(state: &State) -> Vec<String> {
     let mut remarks: Vec<String> = state.ambiguities.iter().map(ToString::to_string).collect();
     match state.omitted_entry_count() {
         0 => {}
@@ -70,8 +70,8 @@ pub fn remarks_on(state: &State) -> Vec<String> {
 
 /// Returns the state that the screen opens for typed logs. Logs typed as `?` stay empty. If that is
 /// impossible, they are replaced by the first guess that is possible.
-pub fn for_screen(state: &State) -> State {
-    let needs_guess = state.has_unknown_log() && obstacle::obstacle(state).is_some();
+pub fn fill_unknown_logs(state: &State) -> State {
+    let needs_guess = state.has_unknown_log() && obstacle::find_obstacle(state).is_some();
     if needs_guess && let Some(guessed_state) = unknown::guess_unknown_logs(state).next() {
         return guessed_state;
     }
@@ -80,7 +80,7 @@ pub fn for_screen(state: &State) -> State {
 
 /// True if `state` has only one or two logs, and they can occur in a cluster of three. Slides often
 /// leave out the rest of a cluster.
-pub fn is_part_of_a_cluster(state: &State) -> bool {
+pub fn can_occur_in_larger_cluster(state: &State) -> bool {
     const SMALLEST_CLUSTER: u64 = 3;
 
     let server_count = state.servers.len() as u64;
@@ -100,14 +100,14 @@ pub fn is_part_of_a_cluster(state: &State) -> bool {
 
 /// Says which logs the screen gives to the servers typed as `?`, e.g. ``S3 starts empty for `?`.``
 /// Returns `None` if all logs are known.
-pub fn screen_legend(state: &State) -> Option<String> {
+pub fn describe_filled_logs(state: &State) -> Option<String> {
     let unknown_positions = state.positions_where(|server| server.given == KnownServerDetail::Nothing);
     if unknown_positions.is_empty() {
         return None;
     }
 
-    let opened_state = for_screen(state);
-    let names = state.labels.shown_names();
+    let opened_state = fill_unknown_logs(state);
+    let names = state.labels.display_names();
     let mut clauses = Vec::new();
     for position in unknown_positions {
         let server = &opened_state.servers[position];
@@ -127,19 +127,19 @@ pub fn screen_legend(state: &State) -> Option<String> {
 ///
 /// If the parts of the question contradict each other, or if the text is not understood and a log
 /// is unknown.
-pub fn asked_of(state: &State, text: &str) -> Result<ParsedPossibilityQuestion, String> {
+pub fn parse_question_about(state: &State, text: &str) -> Result<ParsedPossibilityQuestion, String> {
     let parsed = state.parse_question_leniently(text)?;
 
     // With an unknown log, there is no table of all answers to fall back on. The strict parser
     // reports a text that is not understood.
-    if state.has_unknown_log() && parsed.question.plain() == Question::All {
+    if state.has_unknown_log() && parsed.question.without_assumption() == Question::All {
         state.question(text)?;
     }
     Ok(parsed)
 }
 
 /// Replaces `S1` and so on in `answer` with the custom server names of `state`.
-pub fn with_names(mut answer: Answer, state: &State) -> Answer {
+pub fn apply_custom_names(mut answer: Answer, state: &State) -> Answer {
     answer.reason = state.named(&answer.reason);
     answer.preface = state.named(&answer.preface);
     if let Some(survey) = &mut answer.survey {
@@ -150,7 +150,7 @@ pub fn with_names(mut answer: Answer, state: &State) -> Answer {
 
 /// Returns the run of `answer` as a scene whose title and notes use `names`. Returns `None` if the
 /// answer has no run.
-pub fn scene_of(answer: &Answer, question: Question, names: &ServerNames) -> Option<Save> {
+pub fn answer_to_scene(answer: &Answer, question: Question, names: &ServerNames) -> Option<Save> {
     let mut save = answer.save(question)?;
     save.title = save.title.map(|title| names.replace_usual_names(&title));
     for note in &mut save.notes {

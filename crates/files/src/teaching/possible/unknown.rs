@@ -18,7 +18,7 @@ pub(super) fn answer_with_guessed_logs(
     question: Question,
     should_continue: &mut dyn FnMut() -> bool,
 ) -> Result<Answer, String> {
-    if question.plain() == Question::All {
+    if question.without_assumption() == Question::All {
         return Err("With an unknown log, ask about one server or one entry".to_owned());
     }
 
@@ -62,7 +62,7 @@ pub(super) fn guess_unknown_logs(state: &State) -> impl Iterator<Item = State> {
         }
 
         let guess = repair::raise_open_terms(&guess, &is_term_open, 0);
-        let is_possible = obstacle::obstacle(&guess).is_none();
+        let is_possible = obstacle::find_obstacle(&guess).is_none();
         is_possible.then_some(guess)
     })
 }
@@ -71,7 +71,7 @@ pub(super) fn guess_unknown_logs(state: &State) -> impl Iterator<Item = State> {
 fn list_log_prefixes(state: &State) -> Vec<Log> {
     let mut prefixes = BTreeSet::from([Log::default()]);
     for log in state.logs() {
-        prefixes.extend((1..=log.last().index).map(|index| log.up_to(index)));
+        prefixes.extend((1..=log.last().index).map(|index| log.prefix_up_to(index)));
     }
     prefixes.into_iter().collect()
 }

@@ -210,7 +210,7 @@ impl QuizQuestionGenerator<'_> {
             form == Form::Occurs && self.level != Difficulty::Easy && !self.wants_yes();
         let (state, question) =
             generate_state_and_question(self.random, size, kind, !wants_impossible_election)?;
-        if wants_impossible_election && possible::malformed(&state).is_some() {
+        if wants_impossible_election && possible::find_malformed_log(&state).is_some() {
             return None;
         }
 
@@ -347,7 +347,7 @@ impl QuizQuestionGenerator<'_> {
 
         let can_be_lost = answer_with_short_search(&state, Question::Lost(entry))?;
         let can_be_committed = answer_with_short_search(&state, Question::Committed(entry))?;
-        if EntryCommitFate::of(can_be_lost.answer, can_be_committed.answer) != wanted_fate {
+        if EntryCommitFate::from_verdicts(can_be_lost.answer, can_be_committed.answer) != wanted_fate {
             return None;
         }
 
@@ -372,7 +372,7 @@ impl QuizQuestionGenerator<'_> {
 
     /// Picks a random rule of this level, and asks for the worst that can happen without it.
     fn generate_broken_rule_item(&mut self) -> Item {
-        let stories: Vec<&Story> = Story::for_quiz()
+        let stories: Vec<&Story> = Story::all_in_file_order()
             .iter()
             .filter(|story| story.level == Some(self.level))
             .collect();

@@ -62,12 +62,12 @@ impl From<Exercise> for Item {
 }
 
 /// Returns the drill exercise behind a quiz question, if the question has the form `Server`.
-pub fn of_item(item: &Item) -> Option<&drill::exercise::DrillExercise> {
+pub fn drill_exercise_of_item(item: &Item) -> Option<&drill::exercise::DrillExercise> {
     item.drill.as_deref()
 }
 
 /// Returns the drill exercise that a course step asks, if any.
-pub fn of_step(step: &CourseStep) -> Option<&drill::exercise::DrillExercise> {
+pub fn drill_exercise_of_step(step: &CourseStep) -> Option<&drill::exercise::DrillExercise> {
     step.drill.as_deref()
 }
 
@@ -119,7 +119,7 @@ impl Item {
         let mut start = match &self.logs {
             Some((state, _)) => state.save().ok()?,
             None if self.drill.is_some() => crate::save::parse("(nodes: 3)", &title).ok()?,
-            None => Story::of(self.rule?).prepared().ok()?,
+            None => Story::of(self.rule?).prepare_start().ok()?,
         };
 
         // A yes continues with the run that proves it.

@@ -36,7 +36,7 @@ pub struct Plan {
 }
 
 /// Returns a quiz of the latest generator with all its forms, from easy to hard.
-pub fn latest_plan(seed: u64) -> Plan {
+pub fn plan_with_latest_generator(seed: u64) -> Plan {
     Plan {
         generator: 4,
         ..Plan::new(seed)
@@ -45,7 +45,7 @@ pub fn latest_plan(seed: u64) -> Plan {
 
 /// Turns `plan` into a drill, which only has questions of the form `Server`. The drill is limited
 /// to `kinds`, unless that is empty.
-pub fn drill_plan(mut plan: Plan, kinds: &[ExerciseKind]) -> Plan {
+pub fn to_drill_plan(mut plan: Plan, kinds: &[ExerciseKind]) -> Plan {
     // Generator 3 is the first that has this form.
     plan.generator = plan.generator.max(3);
     plan.forms = Form::ALL.map(|form| form == Form::Server);
@@ -209,7 +209,7 @@ impl FromStr for Plan {
                 generator: 3,
                 ..Self::new(seed)
             },
-            (Ok(4), Ok(seed)) => latest_plan(seed),
+            (Ok(4), Ok(seed)) => plan_with_latest_generator(seed),
             (Ok(generator @ 5..), _) => {
                 return Err(format!(
                     "This seed needs generator {generator}, but this program has up to 4. Use a newer raft-play"

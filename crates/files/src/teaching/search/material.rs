@@ -11,9 +11,9 @@ use super::{ArticleKind, SearchArticle, glossary};
 use crate::save::{shelf, topic};
 use crate::teaching::course::level::CourseLevel;
 use crate::teaching::course::{Chapter, Course, CourseStep, runs};
-use crate::teaching::slides::{INCLUDED, transcript};
+use crate::teaching::slides::{INCLUDED_LESSONS, extract_slide_transcripts};
 use crate::teaching::without::Story;
-use crate::teaching::without::any::rule_of;
+use crate::teaching::without::any::rule_broken_by;
 
 /// The first words of instructions to a speaker or a learner. Such sentences answer no question.
 const INSTRUCTION_WORDS: [&str; 16] = [
@@ -63,7 +63,7 @@ type SlidesWithRuns = BTreeMap<(String, usize), SearchTarget>;
 
 /// Returns the articles for all teaching material. They are built on the first call, so that they
 /// don't delay the start of the program.
-pub fn material() -> &'static [SearchArticle] {
+pub fn teaching_articles() -> &'static [SearchArticle] {
     static ARTICLES: LazyLock<Vec<SearchArticle>> = LazyLock::new(build_all_articles);
     &ARTICLES
 }
@@ -74,20 +74,20 @@ fn build_all_articles() -> Vec<SearchArticle> {
 
     // The lectures come first, because definitions link to their slides.
     let mut slides_with_runs = SlidesWithRuns::new();
-    for (name, markdown) in INCLUDED {
+    for (name, markdown) in INCLUDED_LESSONS {
         articles.extend(build_lecture_articles(name, markdown, &mut slides_with_runs));
     }
     let definitions = build_definition_articles(&course, &articles, &slides_with_runs);
     articles.extend(definitions);
 
     for chapter in &course.chapters {
-        match CourseLevel::of(chapter) {
+        match CourseLevel::from_chapter(chapter) {
             Some(_) => articles.push(build_level_article(chapter)),
             None => articles.push(build_lesson_article(chapter)),
         }
     }
 
-    articles.extend(Story::for_quiz().iter().map(build_rule_article));
+    articles.extend(Story::all_in_file_order().iter().map(build_rule_article));
     articles.extend(shelf::shipped_names().filter_map(build_scene_article));
     articles
 }
@@ -100,7 +100,7 @@ fn build_lecture_articles(
     slides_with_runs: &mut SlidesWithRuns,
 ) -> Vec<SearchArticle> {
     let mut articles = Vec::new();
-    for ((title, slides), part_number) in transcript(markdown).into_iter().zip(1..) {
+    for ((title, slides), part_number) in extract_slide_transcripts(markdown).into_iter().zip(1..) {
         let mut article = SearchArticle::new(ArticleKind::Explanation, &title);
         for (slide_index, slide) in slides.iter().enumerate() {
             let slide_number = slide_index + 1;
@@ -240,14 +240,14 @@ fn build_level_article(chapter: &Chapter) -> SearchArticle {
 
     // The servers of a level break its rule, so its steps are not true of Raft, and stay hidden.
     for step in &chapter.steps {
-        article.mention(&collect_step_text(step));
+        article.add_hidden_text(&collect_step_text(step));
     }
     article
 }
 
 /// Builds the article that states the rule of `story`, and the harm of breaking it.
 fn build_rule_article(story: &Story) -> SearchArticle {
-    let rule = rule_of(story);
+    let rule = rule_broken_by(story);
     let harm = story.harm.words();
     let text = format!(
         "{} ({}). Without this rule: {harm}.",
@@ -258,7 +258,7 @@ fn build_rule_article(story: &Story) -> SearchArticle {
 
     let mut article =
         SearchArticle::with_single_passage(ArticleKind::Explanation, rule.word(), &text, Some(target));
-    article.mention(&story.notes().join(" "));
+    article.add_hidden_text(&story.notes().join(" "));
     article
 }
 
@@ -279,12 +279,12 @@ fn build_scene_article(name: &'static str) -> Option<SearchArticle> {
     let mut article =
         SearchArticle::with_single_passage(ArticleKind::Explanation, title, &summary, Some(target.clone()));
     article.add_name(name);
-    article.mention(description.topic);
+    article.add_hidden_text(description.topic);
 
     // The scene's notes only help to find it. The speaker's notes become further passages.
     for note in &save.notes {
-        article.mention(&note.text);
-        article.mention(note.answer.as_deref().unwrap_or_default());
+        article.add_hidden_text(&note.text);
+        article.add_hidden_text(note.answer.as_deref().unwrap_or_default());
         if let Some(slide) = &note.lecture {
             add_statements_as_passage(&mut article, &slide.say.join(" "), &target);
         }
@@ -307,7 +307,7 @@ fn add_statements_as_passage(article: &mut SearchArticle, text: &str, target: &S
             let group_text = group.join(" ");
             let is_long = group_text.split(' ').count() >= STATEMENT_WORDS_MIN;
             if !is_long || !is_statement(group[0]) {
-                article.mention(&group_text);
+                article.add_hidden_text(&group_text);
                 follows_omission |= is_long;
                 continue;
             }
@@ -339,7 +339,7 @@ mod tests {
 
     #[test]
     fn each_slide_in_the_glossary_exists_and_has_a_run() {
-        let definitions = material()
+        let definitions = teaching_articles()
             .iter()
             .filter(|article| matches!(article.kind, ArticleKind::Definition));
         for (entry, article) in glossary().iter().zip(definitions) {

@@ -41,7 +41,7 @@ const EXCERPT_BYTES: usize = 360;
 /// The part of an article that fits a question.
 pub struct SearchHit<'a> {
     /// The index of the article among those that were searched.
-    pub article: usize,
+    pub article_index: usize,
     /// The article's best passage, or an excerpt of it.
     pub text: String,
     /// The place that the passage comes from.
@@ -56,7 +56,7 @@ struct ScoredPassage<'a> {
 }
 
 /// Searches `articles`, and returns one hit for each article that fits `question`, the best first.
-pub fn best<'a>(
+pub fn search_articles<'a>(
     question: &str,
     articles: &[&'a SearchArticle],
 ) -> impl Iterator<Item = SearchHit<'a>> + use<'a> {
@@ -79,7 +79,7 @@ pub fn best<'a>(
     ranking.retain(|scored| scored.score > cutoff);
 
     ranking.into_iter().map(move |scored| SearchHit {
-        article: scored.article_index,
+        article_index: scored.article_index,
         text: select_best_excerpt(&scored.passage.sentences, &query),
         target: scored.passage.target.as_ref(),
     })

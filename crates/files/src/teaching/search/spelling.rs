@@ -43,7 +43,7 @@ impl WordMatch {
 /// `None` if there are no such words.
 ///
 /// Returns e.g. `Searched for “leader” instead of “laeder”. Nothing mentions “zebra”.`
-pub fn spelling_notice(question: &str, articles: &[&SearchArticle]) -> Option<String> {
+pub fn format_spelling_notice(question: &str, articles: &[&SearchArticle]) -> Option<String> {
     let typed_words = UnstemmedQueryWords::from_question(question);
     let mut sentences = Vec::new();
     let mut unknown_words = Vec::new();
@@ -245,7 +245,8 @@ mod tests {
 
     #[test]
     fn corrects_typos_but_not_unrelated_words() {
-        let article = SearchArticle::control("", "force the election of a leader, after a timeout");
+        let article =
+            SearchArticle::for_key_or_command("", "force the election of a leader, after a timeout");
         let find_matching_terms = |word: &str| {
             UnstemmedQueryWords::from_question(&format!("{word}?"))
                 .match_term(&to_search_term(word), &[&article])

@@ -3,21 +3,21 @@
 use raft_simulator::playground::ImageError;
 
 use super::{AuthorFinding, REPORTED_MISTAKES_LIMIT};
-use crate::language::{StoredCommand, StoredCommandError, TimedStoredCommand, ambiguities_in};
+use crate::language::{StoredCommand, StoredCommandError, TimedStoredCommand, describe_ambiguous_claims};
 use crate::lesson::LectureNote;
 use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::save::Save;
-use crate::save::locate::{SaveProblemLocation, locate};
+use crate::save::locate::{SaveProblemLocation, find_line_and_column};
 use crate::teaching::lecture::notes_of;
 
 /// Returns the line number of a note in a scene's file, or 1 if the note is not found.
-pub fn line_of_note(scene_text: &str, note_index: usize) -> usize {
+pub fn find_scene_note_line(scene_text: &str, note_index: usize) -> usize {
     find_line(scene_text, SaveProblemLocation::Element("notes", note_index))
 }
 
 /// Returns the line number of `location` in a scene's file, or 1 if it is not found.
 fn find_line(scene_text: &str, location: SaveProblemLocation) -> usize {
-    locate(scene_text, location).map_or(1, |(line, _column)| line)
+    find_line_and_column(scene_text, location).map_or(1, |(line, _column)| line)
 }
 
 /// Plays the scheduled commands and the notes of a scene, and returns what fails.
@@ -43,7 +43,7 @@ fn check_scheduled_commands(scene: &Save, scene_text: &str) -> Result<Vec<Author
     let scheduled: Vec<TimedStoredCommand> =
         scene.then.iter().cloned().map(TimedStoredCommand::from).collect();
 
-    let mut findings = check_script(Rehearsal::of(&scene_without_schedule)?, &scheduled);
+    let mut findings = check_script(Rehearsal::from_save(&scene_without_schedule)?, &scheduled);
     for finding in &mut findings {
         finding.line = find_line(scene_text, SaveProblemLocation::Field("then"));
     }
@@ -56,9 +56,9 @@ fn find_ambiguous_conditions(scene: &Save, scene_text: &str) -> Vec<AuthorFindin
     for (note_index, step) in scene.notes.iter().enumerate() {
         let lecture_conditions = step.lecture.iter().flat_map(|note| &note.until);
         let conditions = step.until.iter().chain(lecture_conditions);
-        for ambiguity in conditions.flat_map(ambiguities_in) {
+        for ambiguity in conditions.flat_map(describe_ambiguous_claims) {
             findings.push(AuthorFinding::remark(
-                line_of_note(scene_text, note_index),
+                find_scene_note_line(scene_text, note_index),
                 ambiguity,
             ));
         }
@@ -78,16 +78,16 @@ fn check_scene_notes(
         (0..scene.notes.len()).filter(|index| !has_lecture_notes || scene.notes[*index].lecture.is_some());
 
     let mut findings = Vec::new();
-    let mut rehearsal = Rehearsal::of(scene)?;
+    let mut rehearsal = Rehearsal::from_save(scene)?;
     for (note_index, note) in played_indexes.zip(notes_of(&scene.notes)) {
         if note.again {
-            rehearsal = Rehearsal::of(scene)?.up_to(rehearsal.budget());
+            rehearsal = Rehearsal::from_save(scene)?.with_event_budget(rehearsal.remaining_event_budget());
         }
         let Err(problem) = rehearse_note(&mut rehearsal, &note) else {
             continue;
         };
 
-        let line = line_of_note(scene_text, note_index);
+        let line = find_scene_note_line(scene_text, note_index);
         if has_lecture_notes || is_in_lecture {
             findings.push(AuthorFinding::mistake(line, problem));
         } else {
@@ -103,15 +103,15 @@ fn check_scene_notes(
 fn rehearse_note(rehearsal: &mut Rehearsal, note: &LectureNote) -> Result<(), String> {
     let execute_commands = |rehearsal: &mut Rehearsal| -> Result<(), String> {
         for command in &note.commands {
-            let line = rehearsal.spell(command);
+            let line = rehearsal.format_command_line(command);
             rehearsal
-                .give(command.clone())
+                .resume_and_execute(command.clone())
                 .map_err(|error| format!("`{line}`: {error}"))?;
         }
         Ok(())
     };
 
-    let wait_result = rehearsal.play_note(note, execute_commands)?;
+    let wait_result = rehearsal.play_lecture_note(note, execute_commands)?;
     wait_result.map_err(|error| match &note.until {
         Some(until) => format!("`until {until}`: {error}"),
         None => error.to_string(),
@@ -132,27 +132,27 @@ pub fn check_script(mut rehearsal: Rehearsal, commands: &[TimedStoredCommand]) -
     } in commands
     {
         // Run up to the command's moment.
-        let (now, _) = rehearsal.moment();
+        let (now, _) = rehearsal.current_moment();
         let run_result = if *time < now {
             Err(RehearsalError::Unreadable(format!(
                 "The cluster begins at {now} s"
             )))
         } else {
-            rehearsal.run_into(*time, *after)
+            rehearsal.run_to_moment(*time, *after)
         };
         let is_out_of_events = run_result == Err(RehearsalError::TooLong);
 
         let command_result = match run_result {
             Ok(()) => execute_stored_command(&mut rehearsal, stored),
-            Err(error) => Err(stored.error(error)),
+            Err(error) => Err(stored.build_error(error)),
         };
 
         let describe = |error: &StoredCommandError| format!("at {time} s, {}", error.problem);
         if let Err(error) = command_result {
             findings.push(AuthorFinding::mistake(error.line, describe(&error)));
             mistake_count += 1;
-        } else if let Some(refusal) = rehearsal.refusal() {
-            let error = stored.error(refusal);
+        } else if let Some(refusal) = rehearsal.describe_latest_refusal() {
+            let error = stored.build_error(refusal);
             findings.push(AuthorFinding::remark(error.line, describe(&error)));
         }
 
@@ -168,8 +168,10 @@ fn execute_stored_command(
     rehearsal: &mut Rehearsal,
     stored: &StoredCommand,
 ) -> Result<(), StoredCommandError> {
-    for command in rehearsal.meaning(stored)? {
-        rehearsal.give(command).map_err(|error| stored.error(error))?;
+    for command in rehearsal.resolve_stored_command(stored)? {
+        rehearsal
+            .resume_and_execute(command)
+            .map_err(|error| stored.build_error(error))?;
     }
     Ok(())
 }

@@ -63,7 +63,7 @@ impl LectureClusterState {
         let mut save = run.save;
         let labels = run.labels;
         let server_names = labels.clone().unwrap_or_default().names;
-        let rehearsal = Rehearsal::of(&save).map_err(|error| error.to_string())?;
+        let rehearsal = Rehearsal::from_save(&save).map_err(|error| error.to_string())?;
 
         // The slides contain the scheduled commands and the notes, so keep only the cluster.
         save.then = Vec::new();
@@ -74,7 +74,9 @@ impl LectureClusterState {
         Ok(Self {
             recipe,
             initial_state: Arc::new(InitialClusterState { save, labels }),
-            rehearsal: rehearsal.named(server_names).up_to(event_budget),
+            rehearsal: rehearsal
+                .with_server_names(server_names)
+                .with_event_budget(event_budget),
             is_story: false,
             has_failed_wait: false,
             lines_hash: CommandLinesHash::default(),
@@ -85,7 +87,7 @@ impl LectureClusterState {
     pub(super) fn to_slide_setup(&self) -> SlideClusterSetup {
         SlideClusterSetup {
             start: Arc::clone(&self.initial_state),
-            run: self.rehearsal.run_after(0),
+            run: self.rehearsal.run_segment_after(0),
             is_story: self.is_story,
         }
     }
@@ -108,7 +110,7 @@ pub(super) fn compile_lecture(
         return lecture;
     }
 
-    let markdown = parse_markdown(text, &|path| host.picture(path));
+    let markdown = parse_markdown(text, &|path| host.read_picture(path));
     lecture.is_deck = markdown.is_deck;
 
     let has_markdown_mistake = markdown.findings.iter().any(|finding| finding.is_mistake);
@@ -175,7 +177,7 @@ impl<'a> LectureCompiler<'a> {
     fn new(lecture: CompiledLecture, host: &'a dyn LectureCompileHost) -> Self {
         let recipe = RunRecipe::default();
         let cluster = recipe
-            .cluster()
+            .build_cluster()
             .and_then(|run| LectureClusterState::new(recipe, run, EVENTS_MAX))
             .expect("five new servers start");
 
@@ -235,7 +237,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
 
     /// True if the compiler should stop. Once the event budget is used up, one mistake is enough.
     fn has_too_many_mistakes(&self) -> bool {
-        let is_out_of_events = self.cluster.rehearsal.budget() == 0;
+        let is_out_of_events = self.cluster.rehearsal.remaining_event_budget() == 0;
         let limit = if is_out_of_events {
             1
         } else {
@@ -307,7 +309,7 @@ impl LectureCompiler<'_> {
 
         let actual = CommandBlockChecksum::new(self.cluster.lines_hash, &self.cluster.rehearsal.snapshot());
         if actual.contradicts(recorded) {
-            let finding = AuthorFinding::of_loss(SlideContentProblem::Shifted, line, REMARK);
+            let finding = AuthorFinding::from_content_problem(SlideContentProblem::Shifted, line, REMARK);
             self.lecture.findings.push(finding);
 
             // All later blocks on this cluster differ for the same reason. With a reset hash, their
@@ -323,7 +325,7 @@ impl LectureCompiler<'_> {
         run: SavedRun,
         is_story: bool,
     ) -> Result<(), String> {
-        let remaining_budget = self.cluster.rehearsal.budget();
+        let remaining_budget = self.cluster.rehearsal.remaining_event_budget();
         self.cluster = LectureClusterState::new(recipe, run, remaining_budget)?;
         self.cluster.is_story = is_story;
         Ok(())

@@ -39,7 +39,7 @@ pub enum TextBlock {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListItem {
     /// True for `[x]`, false for `[ ]`, and `None` without a checkbox.
-    pub is_crossed: Option<bool>,
+    pub is_checked: Option<bool>,
     /// Its content.
     pub blocks: Vec<TextBlock>,
 }
@@ -102,7 +102,7 @@ pub struct TextStyle {
     /// True for strikethrough.
     pub is_struck: bool,
     /// The URL of a link. It is only ever shown, and never opened.
-    pub address: Option<std::sync::Arc<str>>,
+    pub link_url: Option<std::sync::Arc<str>>,
     /// The mark of an answer.
     pub verdict: Option<ChoiceVerdict>,
 }
@@ -175,7 +175,7 @@ pub(super) fn has_words(text: &[TextSpan]) -> bool {
 /// Parses the text of a scene's note into one block per line. Backticks mark keys.
 ///
 /// Any line but the first can have the choices for a vote, as in `"Who wins?\nA) S1   B) S2"`.
-pub fn blocks_of_note(note: &str) -> Vec<TextBlock> {
+pub fn parse_scene_note(note: &str) -> Vec<TextBlock> {
     let mut blocks = Vec::new();
     for (index, line) in note.lines().enumerate() {
         if index > 0 && line.contains(CHOICE_GAP) {

@@ -14,7 +14,7 @@ pub struct AuthorFinding {
     /// Names the problem and its remedy.
     pub text: String,
     /// The effect on what the audience sees, if the lecturer must be warned of it.
-    pub loss: Option<SlideContentProblem>,
+    pub content_problem: Option<SlideContentProblem>,
 }
 
 /// A difference between a lesson and what its audience sees.
@@ -41,7 +41,7 @@ impl AuthorFinding {
             line,
             is_mistake: true,
             text: neutralised(&text.to_string()),
-            loss: None,
+            content_problem: None,
         }
     }
 
@@ -54,16 +54,16 @@ impl AuthorFinding {
     }
 
     /// Creates a remark on a difference between a lesson and what its audience sees.
-    pub fn of_loss(problem: SlideContentProblem, line: usize, text: impl fmt::Display) -> Self {
+    pub fn from_content_problem(problem: SlideContentProblem, line: usize, text: impl fmt::Display) -> Self {
         Self {
-            loss: Some(problem),
+            content_problem: Some(problem),
             ..Self::remark(line, text)
         }
     }
 
     /// Creates a remark on content that is left out, or appears as its source.
     pub(super) fn unshown_content(line: usize, text: impl fmt::Display) -> Self {
-        Self::of_loss(SlideContentProblem::Unshown, line, text)
+        Self::from_content_problem(SlideContentProblem::Unshown, line, text)
     }
 }
 
@@ -84,19 +84,21 @@ impl SlideContentProblem {
     ];
 
     /// True if the audience misses text, or sees text that it should not.
-    pub const fn changes_text(self) -> bool {
+    pub const fn affects_visible_text(self) -> bool {
         matches!(self, Self::Unshown | Self::Exposed)
     }
 
     /// Returns one sentence for each kind of problem among the findings, or `None` if there is none.
     ///
     /// Returns e.g. `1 hidden item is shown. 2 items can't be shown.`
-    pub fn summary<'a>(findings: &(impl Iterator<Item = &'a AuthorFinding> + Clone)) -> Option<String> {
+    pub fn summarize_findings<'a>(
+        findings: &(impl Iterator<Item = &'a AuthorFinding> + Clone),
+    ) -> Option<String> {
         let mut sentences = Vec::new();
         for problem in Self::SUMMARY_ORDER {
             let count = findings
                 .clone()
-                .filter(|finding| finding.loss == Some(problem))
+                .filter(|finding| finding.content_problem == Some(problem))
                 .count();
             if count > 0 {
                 sentences.push(problem.format_count(count));

@@ -11,7 +11,7 @@ use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::teaching::course::CourseStep;
 use crate::teaching::lecture::notes_of;
 use crate::teaching::without::Harm;
-use crate::teaching::without::any::{story_in, story_of};
+use crate::teaching::without::any::{identify_story_rule, story_of};
 use crate::teaching::without::steps::story_as_course;
 
 /// Returns the recipe for the cluster of the story about `rule`. The story's actions are scheduled
@@ -51,8 +51,8 @@ impl LectureCompiler<'_> {
             return None;
         }
 
-        let run = recipe.cluster().ok()?;
-        story_in(&run.save)
+        let run = recipe.build_cluster().ok()?;
+        identify_story_rule(&run.save)
     }
 
     /// Adds a slide for each note of a scene, and another for its answer.
@@ -116,7 +116,10 @@ impl LectureCompiler<'_> {
 
         // The first slide has named the rule, and there is no room for it beside the choices.
         let question = if step.switches {
-            format!("Suppose the same happens with the rule. {}", harm.question())
+            format!(
+                "Suppose the same happens with the rule. {}",
+                harm.prediction_question()
+            )
         } else {
             sanitize_line(&step.text)
         };
@@ -134,12 +137,12 @@ impl LectureCompiler<'_> {
         let mut restarted_cluster = None;
         if note.again {
             let recipe = self.cluster.recipe.clone();
-            let run = recipe.cluster()?;
+            let run = recipe.build_cluster()?;
             self.replace_cluster(recipe, run, is_story)?;
             restarted_cluster = Some(self.cluster.to_slide_setup());
         }
 
-        let earlier_command_count = self.cluster.rehearsal.commands();
+        let earlier_command_count = self.cluster.rehearsal.executed_command_count();
         play_note_to_end(&mut self.cluster.rehearsal, note)
             .map_err(|error| format!("A note of this scene fails: {error}"))?;
 
@@ -147,7 +150,7 @@ impl LectureCompiler<'_> {
             // The class has watched these actions before, so skip to their result.
             self.attach_run_to_last_slide(Some(self.cluster.to_slide_setup()), None);
         } else {
-            let run = self.cluster.rehearsal.run_after(earlier_command_count);
+            let run = self.cluster.rehearsal.run_segment_after(earlier_command_count);
             self.attach_run_to_last_slide(restarted_cluster, Some(run));
         }
         Ok(())
@@ -159,9 +162,9 @@ fn play_note_to_end(rehearsal: &mut Rehearsal, note: &LectureNote) -> Result<(),
     let execute_commands = |rehearsal: &mut Rehearsal| {
         note.commands
             .iter()
-            .try_for_each(|command| rehearsal.give(command.clone()))
+            .try_for_each(|command| rehearsal.resume_and_execute(command.clone()))
     };
 
     // The outer result is that of the commands, and the inner one that of the wait.
-    rehearsal.play_note(note, execute_commands)?
+    rehearsal.play_lecture_note(note, execute_commands)?
 }

@@ -3,20 +3,20 @@
 
 use std::fmt;
 
-use crate::save::share::{SHARE_PREFIX, ShareError, pack_as, unpack};
+use crate::save::share::{SHARE_PREFIX, ShareError, decode_share_code, encode_share_code};
 
 /// The prefix of a lesson's share code. Earlier releases ask for an upgrade when they see it.
 const LESSON_PREFIX: &str = "rp2.";
 
 /// Encodes the text of a lesson as a share code.
 pub fn pack_lesson(text: &str) -> Result<String, ShareError> {
-    pack_as(LESSON_PREFIX, text)
+    encode_share_code(LESSON_PREFIX, text)
 }
 
 /// Decodes the text of a lesson from a share code. Returns `None` if the code is not for a lesson.
 pub fn unpack_lesson(code: &str) -> Option<Result<String, ShareError>> {
     let is_lesson = code.contains(LESSON_PREFIX) && !code.contains(SHARE_PREFIX);
-    is_lesson.then(|| unpack(LESSON_PREFIX, code))
+    is_lesson.then(|| decode_share_code(LESSON_PREFIX, code))
 }
 
 /// A position in a lecture, as a link names it: `3.2`, or `3.2a` after that slide has played.
@@ -30,10 +30,10 @@ pub struct SlideAddress {
 
 impl SlideAddress {
     /// The first slide.
-    pub const FIRST: Self = Self::before((1, 1));
+    pub const FIRST: Self = Self::unplayed((1, 1));
 
     /// Returns the address of a slide before it has played. `numbers` are its part and its slide.
-    pub const fn before(numbers: (usize, usize)) -> Self {
+    pub const fn unplayed(numbers: (usize, usize)) -> Self {
         Self {
             numbers,
             is_played: false,

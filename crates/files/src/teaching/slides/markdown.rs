@@ -28,7 +28,7 @@ use super::AuthorFinding;
 use super::content::{RichText, TextBlock};
 use super::picture::{PictureCache, ReadFileFn};
 use super::stamp::CommandBlockChecksum;
-use crate::save::scalar::{is_unsafe, is_variation};
+use crate::save::scalar::{is_unsafe_to_print, is_variation_selector};
 
 const PARSER_OPTIONS: Options = Options::ENABLE_TASKLISTS
     .union(Options::ENABLE_TABLES)
@@ -151,7 +151,7 @@ pub(super) fn parse_markdown(text: &str, read_file: ReadFileFn<'_>) -> ParsedMar
 pub(super) fn parse_command_lines(content: &str, first_line: usize) -> Vec<CommandBlockLine> {
     let mut commands = Vec::new();
     for (line, number) in content.lines().zip(first_line..) {
-        let text = command_of(line);
+        let text = extract_command(line);
         if !text.is_empty() {
             commands.push(CommandBlockLine { number, text });
         }
@@ -176,9 +176,10 @@ fn sanitize_characters(text: &str) -> String {
     // The zero-width non-joiner and joiner stay, because emoji and Persian words need them.
     const JOINERS: [char; 2] = ['\u{200c}', '\u{200d}'];
 
-    let is_layout_hint = |character: char| LAYOUT_HINTS.contains(&character) || is_variation(character);
+    let is_layout_hint =
+        |character: char| LAYOUT_HINTS.contains(&character) || is_variation_selector(character);
     let replace_if_unsafe = |character: char| {
-        if is_unsafe(character) && !JOINERS.contains(&character) {
+        if is_unsafe_to_print(character) && !JOINERS.contains(&character) {
             char::REPLACEMENT_CHARACTER
         } else {
             character
@@ -195,7 +196,7 @@ fn sanitize_characters(text: &str) -> String {
 /// Returns the command in a line, without a leading colon and without a comment.
 ///
 /// For example, `:crash S1 # the leader` becomes `crash S1`. A comment line becomes empty.
-pub fn command_of(line: &str) -> String {
+pub fn extract_command(line: &str) -> String {
     let line = line.replace(char::is_whitespace, " ");
     let line = line.trim();
     if line.starts_with('#') || line.starts_with("//") {

@@ -79,13 +79,13 @@ impl SlidePicture {
 
 impl PictureData {
     /// Returns the size of the picture's file, in bytes.
-    pub const fn bytes(&self) -> usize {
+    pub const fn size_in_bytes(&self) -> usize {
         self.bytes.len()
     }
 
     /// Returns a `data:` URL that contains the whole picture. In an `img` element, even an SVG
     /// can't run or fetch anything.
-    pub fn address(&self) -> String {
+    pub fn to_data_url(&self) -> String {
         format!("data:{};base64,{}", self.media_type, STANDARD.encode(&self.bytes))
     }
 
@@ -150,7 +150,7 @@ impl<'a> PictureCache<'a> {
         // Drop the query and the fragment.
         let encoded_path = url.split(['?', '#']).next().unwrap_or_default();
         let decoded_path = percent_decode_str(encoded_path).decode_utf8_lossy();
-        let path = within_folder(&decoded_path).ok_or(PictureError::Outside)?;
+        let path = parse_path_within_folder(&decoded_path).ok_or(PictureError::Outside)?;
         (self.read_file)(&path)
     }
 }
@@ -172,7 +172,7 @@ pub fn data_in(url: &str) -> Result<Vec<u8>, PictureError> {
 
 /// Parses a relative path such as `img/log.png`. Returns `None` if it can leave the lesson's
 /// folder, as `../log.png` does. The result is the same on every operating system.
-pub fn within_folder(path: &str) -> Option<PathBuf> {
+pub fn parse_path_within_folder(path: &str) -> Option<PathBuf> {
     let path = PathBuf::from(path.replace('\\', "/"));
     let stays_inside = path.components().all(|component| match component {
         // On Windows, a colon names a drive.

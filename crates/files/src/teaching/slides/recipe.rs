@@ -9,7 +9,7 @@ use crate::rehearsal::Rehearsal;
 use crate::save::{self, Save, SavedRun, Template};
 use crate::teaching::possible;
 use crate::teaching::possible::State;
-use crate::teaching::possible::typed::{for_screen, labels_of, with_labels};
+use crate::teaching::possible::typed::{fill_unknown_logs, table_labels_of, with_labels};
 
 /// The default seed of `nodes`. It must never change, or existing lessons would play differently.
 const DEFAULT_SEED: u64 = 1;
@@ -63,7 +63,7 @@ impl RunRecipe {
     }
 
     /// Builds the initial cluster, with the notes of its scene.
-    pub fn cluster(&self) -> Result<SavedRun, String> {
+    pub fn build_cluster(&self) -> Result<SavedRun, String> {
         let mut run = match &self.origin {
             ClusterOrigin::Nodes(node_count) => {
                 let seed = self.seed.unwrap_or(DEFAULT_SEED);
@@ -93,7 +93,7 @@ impl RunRecipe {
         if !save.then.is_empty() {
             return None;
         }
-        let cluster = Rehearsal::of(save).ok()?.snapshot();
+        let cluster = Rehearsal::from_save(save).ok()?.snapshot();
 
         // Try `nodes` first. It can't express labels.
         let mut origins = Vec::new();
@@ -111,7 +111,11 @@ impl RunRecipe {
         origins
             .into_iter()
             .map(|origin| Self::with_settings_from(origin, &cluster))
-            .find(|recipe| recipe.cluster().is_ok_and(|run| run.save.image == save.image))
+            .find(|recipe| {
+                recipe
+                    .build_cluster()
+                    .is_ok_and(|run| run.save.image == save.image)
+            })
     }
 
     /// Returns a recipe with the seed and the `figure-2` setting of `cluster`, where those differ
@@ -156,11 +160,11 @@ fn build_cluster_from_logs(state: &State, seed: u64) -> Result<SavedRun, String>
         return Err(problem);
     }
 
-    let save = for_screen(state)
-        .save_with_seed(seed)
+    let save = fill_unknown_logs(state)
+        .to_save_with_seed(seed)
         .map_err(|error| error.to_string())?;
     let mut run = SavedRun::from(save);
-    run.labels = Some(labels_of(state));
+    run.labels = Some(table_labels_of(state));
     Ok(run)
 }
 
@@ -198,7 +202,7 @@ pub(super) fn build_fresh_cluster(node_count: u64, seed: u64) -> Result<Save, St
 /// Rebuilds the initial cluster of a run with another seed, as `seed` in a lesson does.
 ///
 /// `scene_name` is the included scene that the run has started from, if any.
-pub fn reseeded(
+pub fn reseed_initial_cluster(
     start: Save,
     labels: Option<&LogTableLabels>,
     scene_name: Option<String>,
@@ -211,5 +215,5 @@ pub fn reseeded(
         }
     };
     recipe.seed = Some(seed);
-    Ok(recipe.cluster()?.save)
+    Ok(recipe.build_cluster()?.save)
 }

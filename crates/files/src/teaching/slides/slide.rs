@@ -83,18 +83,18 @@ pub struct LectureSlide {
     /// The text of the next slide, if it answers this slide's question.
     pub answer: Option<String>,
     /// The view commands that apply to this slide, such as `speed 2`.
-    pub view: Vec<String>,
+    pub view_commands: Vec<String>,
     /// The line of its text in a lesson, from 1.
     pub line: usize,
     /// In a lesson, a short description of the cluster when the slide appears.
-    pub state: String,
+    pub cluster_summary: String,
     /// A short description of the cluster after the slide's command block.
-    pub ending: Option<String>,
+    pub final_cluster_summary: Option<String>,
     /// The indexes of its text in the part's `blocks`. `None` for a scene's note, which has only
     /// `note`.
-    pub blocks: Option<Range<usize>>,
+    pub block_range: Option<Range<usize>>,
     /// The right choice of the previous slide's question. This slide's text begins with it.
-    pub solution: Option<String>,
+    pub previous_solution: Option<String>,
     /// Whether the slide shows the cluster.
     pub visibility: ClusterVisibility,
     /// True if an author has written the text. Built-in texts can refer to the counts of copies,
@@ -113,7 +113,7 @@ impl From<LectureNote> for LectureSlide {
 
 impl LecturePart {
     /// Creates a part with one slide per note. The lecture or the course opens its cluster.
-    pub fn of(title: String, notes: impl IntoIterator<Item = LectureNote>) -> Self {
+    pub fn from_notes(title: String, notes: impl IntoIterator<Item = LectureNote>) -> Self {
         Self {
             title,
             heading: None,
@@ -125,13 +125,13 @@ impl LecturePart {
     }
 
     /// Returns the part's number in links, given its 1-based position in the lecture.
-    pub const fn number_at(&self, position: usize) -> usize {
+    pub const fn number_in_links(&self, position: usize) -> usize {
         position + self.unused_numbers
     }
 
     /// Returns the last cluster that the first `played_count` slides have opened, or else the
     /// part's initial cluster.
-    pub fn beginning_after(&self, played_count: usize) -> Option<&SlideClusterSetup> {
+    pub fn find_latest_cluster_setup(&self, played_count: usize) -> Option<&SlideClusterSetup> {
         let played_slides = self.slides.iter().take(played_count);
         let latest_setup = played_slides.rev().find_map(|slide| slide.setup.as_ref());
         latest_setup.or(self.setup.as_ref())
@@ -140,18 +140,18 @@ impl LecturePart {
 
 impl LectureSlide {
     /// True if the cluster changes when the lecturer goes on.
-    pub fn plays(&self) -> bool {
+    pub fn changes_cluster(&self) -> bool {
         self.run.is_some() || self.note.plays()
     }
 
     /// Converts the slide to the step that the audience sees.
-    pub fn step(&self) -> Step {
+    pub fn to_step(&self) -> Step {
         let step = self.note.step();
         Step {
             answer: step.answer.or_else(|| self.answer.clone()),
             // If a command block plays the answer, the current commits can't give it away. A
             // scene's note (which has no `blocks`) hides them, as it does everywhere else.
-            shows_commits: self.blocks.is_some() && self.plays(),
+            shows_commits: self.block_range.is_some() && self.changes_cluster(),
             ..step
         }
     }

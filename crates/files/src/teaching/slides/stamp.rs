@@ -29,7 +29,7 @@ impl CommandLinesHash {
     pub(super) fn add_lines(&mut self, lines: &[CommandBlockLine]) {
         for line in lines {
             let hash_and_line = format!("{} {}", self.0, line.text);
-            self.0 = Fingerprint::of_text(&hash_and_line).number();
+            self.0 = Fingerprint::from_text(&hash_and_line).number();
         }
     }
 }

@@ -21,7 +21,7 @@ pub(crate) struct SlideTranscript {
 }
 
 /// Returns the title and the slides of each part of a lecture in Markdown.
-pub(crate) fn transcript(markdown: &str) -> Vec<(String, Vec<SlideTranscript>)> {
+pub(crate) fn extract_slide_transcripts(markdown: &str) -> Vec<(String, Vec<SlideTranscript>)> {
     let mut parts: Vec<(String, Vec<SlideTranscript>)> = Vec::new();
     let mut section_has_run = false;
 

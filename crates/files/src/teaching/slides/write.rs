@@ -16,7 +16,7 @@ use super::stamp::{CommandBlockChecksum, CommandLinesHash};
 use crate::language::WaitCommand;
 use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::CommandKind;
-use crate::rehearsal::{Rehearsal, RehearsalError, comes_first};
+use crate::rehearsal::{Rehearsal, RehearsalError, must_finish_before_next};
 use crate::save::past::{Begun, Position};
 use crate::save::{Past, SavedRun};
 
@@ -30,7 +30,7 @@ pub struct ExportedLecture {
     pub text: String,
     /// The file name and the content of a save that must be stored next to the lesson. `None` if
     /// the lesson's commands can describe the initial cluster.
-    pub start: Option<(String, SavedRun)>,
+    pub start_save: Option<(String, SavedRun)>,
 }
 
 /// The moment of the first slide.
@@ -143,7 +143,7 @@ fn is_on_path_to(past: &Past, position: Position, tip: Position) -> bool {
 }
 
 /// True if the run has a known start, and the branch on the screen has a bookmark.
-pub fn has_marks(past: &Past) -> bool {
+pub fn has_exportable_bookmarks(past: &Past) -> bool {
     if past.bookmarks.is_empty() || past.start.is_none() {
         return false;
     }
@@ -173,7 +173,7 @@ pub fn write_lesson(
     } = ExportedRunBranch::from_past(past);
 
     // Add a slide with the title if the lesson must begin before its first bookmark, or has none.
-    let (at, after) = rehearsal.moment();
+    let (at, after) = rehearsal.current_moment();
     let start_moment = Moment {
         at,
         after,
@@ -207,7 +207,7 @@ pub fn write_lesson(
 
     Ok(ExportedLecture {
         text: writer.sections.join("\n\n") + "\n",
-        start: match recipe.origin {
+        start_save: match recipe.origin {
             ClusterOrigin::File(name, run) => Some((name, *run)),
             ClusterOrigin::Nodes(_) | ClusterOrigin::Logs(_) | ClusterOrigin::Scene(_) => None,
         },
@@ -240,10 +240,10 @@ fn choose_start_recipe(
 
 /// Starts a rehearsal of the recipe's cluster, with the names of its servers.
 fn start_rehearsal(recipe: &RunRecipe) -> Result<Rehearsal, String> {
-    let run = recipe.cluster()?;
-    let rehearsal = Rehearsal::of(&run.save).map_err(|error| error.to_string())?;
+    let run = recipe.build_cluster()?;
+    let rehearsal = Rehearsal::from_save(&run.save).map_err(|error| error.to_string())?;
     let server_names = run.labels.unwrap_or_default().names;
-    Ok(rehearsal.named(server_names))
+    Ok(rehearsal.with_server_names(server_names))
 }
 
 /// Replays a run, and writes the command blocks that reproduce it.
@@ -300,11 +300,13 @@ impl LessonWriter {
         for timed in commands {
             // A lesson would let the previous command take effect first, if this one builds on it.
             let kind = CommandKind::of(&timed.command);
-            let would_settle = previous_command.is_some_and(|previous| comes_first(previous, kind));
+            let would_settle =
+                previous_command.is_some_and(|previous| must_finish_before_next(previous, kind));
             has_timed_wait |= self.write_wait_lines(timed.at, timed.after, would_settle)?;
 
-            self.block_lines.push(self.rehearsal.spell(&timed.command));
-            self.rehearsal.give(timed.command.clone())?;
+            self.block_lines
+                .push(self.rehearsal.format_command_line(&timed.command));
+            self.rehearsal.resume_and_execute(timed.command.clone())?;
             previous_command = Some(&timed.command);
         }
 

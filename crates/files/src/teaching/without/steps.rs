@@ -3,10 +3,10 @@
 
 use raft_simulator::playground::Command;
 
-use super::any::rule_of;
+use super::any::rule_broken_by;
 use super::{Harm, Story};
 use crate::lesson::Condition;
-use crate::teaching::course::{Chapter, Choice, Course, CourseStep, Start, glossary};
+use crate::teaching::course::{Chapter, Choice, Course, CourseStep, Start, parse_glossary};
 
 /// How a story ends. The discriminant is an index into [`Harm::answer_options`].
 #[derive(Clone, Copy)]
@@ -21,7 +21,7 @@ enum CounterexampleOutcome {
 
 impl Harm {
     /// Returns the question that the student answers twice: without the rule, and with it.
-    pub(crate) fn question(self) -> &'static str {
+    pub(crate) fn prediction_question(self) -> &'static str {
         match self {
             Self::TwoLeaders => "How many servers lead?",
             Self::LostWrite | Self::FalseRefusal => "What becomes of the last write?",
@@ -32,7 +32,7 @@ impl Harm {
         }
     }
 
-    /// Returns the answers to [`question`](Self::question), in the order of
+    /// Returns the answers to [`prediction_question`](Self::prediction_question), in the order of
     /// [`CounterexampleOutcome`].
     fn answer_options(self) -> &'static [&'static str] {
         match self {
@@ -85,7 +85,7 @@ pub fn story_as_course(story: &Story) -> Result<Course, String> {
     let mut steps = vec![CourseStep {
         text: format!(
             "This rule is off: {}.\n{cluster_description}",
-            rule_of(story).sentence()
+            rule_broken_by(story).sentence()
         ),
         ..CourseStep::default()
     }];
@@ -103,14 +103,14 @@ pub fn story_as_course(story: &Story) -> Result<Course, String> {
 
     let chapter = Chapter {
         name: String::new(),
-        title: format!("Without {}", rule_of(story)),
+        title: format!("Without {}", rule_broken_by(story)),
         rule: String::new(),
         start,
         steps,
     };
     Ok(Course {
         chapters: vec![chapter],
-        words: glossary(),
+        words: parse_glossary(),
         lessons: Vec::new(),
         quiz: None,
     })
@@ -140,7 +140,11 @@ impl Story {
         let number = self.actions.len();
         let last_action = &self.actions[number - 1];
         CourseStep {
-            text: format!("{number}. Next: {} {}", last_action.text, self.harm.question()),
+            text: format!(
+                "{number}. Next: {} {}",
+                last_action.text,
+                self.harm.prediction_question()
+            ),
             choices: self.build_choices(CounterexampleOutcome::Harm),
             until,
             then: Some(self.result.clone()),
@@ -176,8 +180,8 @@ impl Story {
         CourseStep {
             text: format!(
                 "Suppose the same happens with the rule: {}. {}",
-                rule_of(self).sentence(),
-                self.harm.question()
+                rule_broken_by(self).sentence(),
+                self.harm.prediction_question()
             ),
             choices: self.build_choices(outcome),
             switches: true,

@@ -8,8 +8,8 @@ use html_escape::encode_text;
 use regex::Regex;
 
 use crate::grade::graded::GradedSolution;
-use crate::grade::line_of;
 use crate::grade::marks::MarkOutcome;
+use crate::grade::to_safe_line;
 
 /// Matches a comment such as `[3 of 4 points. Missed: S2 leads.]`. The groups are the opening
 /// bracket, the earned points, the possible points and the closing bracket. Both brackets are
@@ -45,14 +45,14 @@ impl PreviousGradeComment {
 
         Some(Self {
             range: Some(start..start + comment.len()),
-            earned_fraction: graded.points().earned_fraction(),
+            earned_fraction: graded.point_totals().earned_fraction(),
         })
     }
 
     /// Returns the first comment in brackets. If there is none, returns the first text like
     /// `3 of 4 points.` that has the possible points of this task.
     fn find_by_pattern(cell: &str, graded: &GradedSolution) -> Option<Self> {
-        let [_, _, task_possible_points] = graded.points().cells();
+        let [_, _, task_possible_points] = graded.point_totals().to_table_cells();
 
         let mut first_without_brackets = None;
         for captures in COMMENT_PATTERN.captures_iter(cell) {
@@ -102,7 +102,7 @@ pub(super) fn insert_or_replace_comment(
 /// reveals the right answer.
 fn format_comment(graded: &GradedSolution) -> String {
     let grade = &graded.grade;
-    let mut sentences = vec![graded.points().format_for_student()];
+    let mut sentences = vec![graded.point_totals().format_for_student()];
 
     for fault in &grade.faults {
         sentences.push(format!("No points for the goals: {fault}."));
@@ -112,7 +112,7 @@ fn format_comment(graded: &GradedSolution) -> String {
     }
 
     // The marks of the questions follow those of the goals.
-    let marks = graded.marks();
+    let marks = graded.build_marks();
     let question_marks = &marks[grade.goals.len()..];
     for (index, mark) in question_marks.iter().enumerate() {
         if let Some(teacher_mark) = graded.teacher_marks.get(&index) {
@@ -129,5 +129,5 @@ fn format_comment(graded: &GradedSolution) -> String {
         }
     }
 
-    encode_text(&line_of(&sentences.join(" "))).into_owned()
+    encode_text(&to_safe_line(&sentences.join(" "))).into_owned()
 }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use super::comment::{self, PreviousGradeComment};
 use super::{Gradebook, GradebookColumns, MaxGradeSource};
 use crate::grade::graded::{GradedSolution, SubmissionGradeRow};
-use crate::grade::line_of;
 use crate::grade::roster::{AuthorNameMatch, Roster, RosterPerson};
+use crate::grade::to_safe_line;
 
 /// What the teacher must know after the grades are entered.
 #[derive(Default)]
@@ -14,9 +14,9 @@ pub struct GradebookFillReport {
     pub remarks: Vec<String>,
     /// An error message for each submission that has no row in the gradebook, or whose row has no
     /// valid maximum.
-    pub lost: Vec<String>,
+    pub errors: Vec<String>,
     /// True if some grade is left to the teacher.
-    pub needs_person: bool,
+    pub needs_manual_grading: bool,
     entered_grade_count: usize,
 }
 
@@ -56,7 +56,7 @@ impl Gradebook {
     ///
     /// With `only_final`, a solution gets no grade until all its answers are marked. With
     /// `overwrite`, grades that the teacher may have entered are replaced too.
-    pub fn fill(
+    pub fn fill_in_grades(
         &mut self,
         rows: &[SubmissionGradeRow],
         only_final: bool,
@@ -111,7 +111,7 @@ impl Gradebook {
                 }
             }
 
-            if graded.points().has_open_points() {
+            if graded.point_totals().has_open_points() {
                 students_with_open_points += people.len();
                 if only_final {
                     continue;
@@ -138,11 +138,15 @@ fn match_rows_to_roster<'a>(
 ) -> Vec<SubmissionRecipients<'a>> {
     let mut submissions = Vec::new();
     for row in rows {
-        match roster.find(row.owner.as_ref()) {
+        match roster.find_grade_recipients(row.owner.as_ref()) {
             Ok(people) => submissions.push(SubmissionRecipients { row, people }),
             Err(mismatch) => {
-                let error = format!("{}: {mismatch}{}", line_of(&row.file), format_points_suffix(row));
-                report.lost.push(error);
+                let error = format!(
+                    "{}: {mismatch}{}",
+                    to_safe_line(&row.file),
+                    format_points_suffix(row)
+                );
+                report.errors.push(error);
             }
         }
     }
@@ -152,9 +156,11 @@ fn match_rows_to_roster<'a>(
 impl GradebookFillReport {
     /// Records that a grade was withheld, and that the teacher must decide it.
     fn leave_to_teacher(&mut self, reason: &str) {
-        self.needs_person = true;
-        self.remarks
-            .push(format!("no points yet, you must decide: {}", line_of(reason)));
+        self.needs_manual_grading = true;
+        self.remarks.push(format!(
+            "no points yet, you must decide: {}",
+            to_safe_line(reason)
+        ));
     }
 
     /// Adds the closing remarks, e.g. `12 of the students got a grade`.
@@ -171,7 +177,7 @@ impl GradebookFillReport {
 
         if students_without_submission > 0 {
             // An unmatched file may belong to one of these students.
-            let situation = if self.lost.is_empty() {
+            let situation = if self.errors.is_empty() {
                 "have handed in nothing"
             } else {
                 "have no file that is certainly theirs"
@@ -185,7 +191,7 @@ impl GradebookFillReport {
             return;
         }
         if only_final {
-            self.needs_person = true;
+            self.needs_manual_grading = true;
             self.remarks.push(format!(
                 "{students_with_open_points} of the rows get no grade until you have marked their answers"
             ));
@@ -215,7 +221,7 @@ impl<'a> SubmissionRecipients<'a> {
         match self.row.name_match {
             AuthorNameMatch::Classmate => return Some(GradeWithheldReason::ClassmateName),
             AuthorNameMatch::Stranger => return Some(GradeWithheldReason::StrangerName),
-            AuthorNameMatch::Own | AuthorNameMatch::Unknown => {}
+            AuthorNameMatch::Submitter | AuthorNameMatch::Unknown => {}
         }
         if let Some(reason) = self.find_sign_of_copying(graded, same_author) {
             return Some(reason);
@@ -255,7 +261,7 @@ impl<'a> SubmissionRecipients<'a> {
             }
             if other.row.name_match == self.row.name_match
                 && let Ok(other_graded) = &other.row.result
-                && other_graded.commands == graded.commands
+                && other_graded.commands_hash == graded.commands_hash
             {
                 return Some(GradeWithheldReason::PossibleCopyOf(&other.row.file));
             }
@@ -274,7 +280,7 @@ impl GradebookColumns {
         overwrite: bool,
         report: &mut GradebookFillReport,
     ) {
-        let file = line_of(file);
+        let file = to_safe_line(file);
         let is_locked = self
             .can_be_changed
             .is_some_and(|column| cells[column].trim() == "No");
@@ -289,18 +295,18 @@ impl GradebookColumns {
             MaxGradeSource::InColumn(column) => &cells[*column],
         };
         let Some(maximum) = parse_decimal(maximum_text).filter(|maximum| *maximum > 0.0) else {
-            report.lost.push(format!(
+            report.errors.push(format!(
                 "{file}: the maximum `{}` is no number of points",
-                line_of(maximum_text)
+                to_safe_line(maximum_text)
             ));
             return;
         };
         let separator = if maximum_text.contains(',') { "," } else { "." };
         let format_grade = |fraction: f64| format!("{:.2}", maximum * fraction).replace('.', separator);
-        let new_grade = format_grade(graded.points().earned_fraction());
+        let new_grade = format_grade(graded.point_totals().earned_fraction());
 
         // An existing grade is ours to replace if it agrees with our comment beside it.
-        let old_grade = line_of(cells[self.grade].trim());
+        let old_grade = to_safe_line(cells[self.grade].trim());
         let old_value = parse_decimal(&old_grade);
         let previous_comment = self
             .feedback
@@ -314,7 +320,7 @@ impl GradebookColumns {
             // Without a feedback column, as in Canvas, we can't tell the teacher's grade from an
             // earlier one of ours.
             if self.feedback.is_none() {
-                report.needs_person = true;
+                report.needs_manual_grading = true;
             }
             report.remarks.push(format!(
                 "kept the grade {old_grade} of {file}. Empty its cell, or add --replace, to get {new_grade}"
@@ -356,7 +362,7 @@ fn parse_decimal(text: &str) -> Option<f64> {
 /// if the file is not a solution of this task.
 fn format_points_suffix(row: &SubmissionGradeRow) -> String {
     match &row.result {
-        Ok(graded) if !graded.is_for_other_task => format!(" (points: {})", graded.points()),
+        Ok(graded) if !graded.is_for_other_task => format!(" (points: {})", graded.point_totals()),
         Ok(_) | Err(_) => String::new(),
     }
 }

@@ -9,7 +9,7 @@ pub(super) const VOTE_STAGE: LabStage = LabStage {
     situations: &[
         LabTestSituation {
             expected: "S3 votes for the only candidate",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, RequestVote: a server grants its vote if it has not voted for another \
                 candidate in this term, and the candidate's log is at least as up-to-date as its own.",
             nodes: 3,
@@ -21,7 +21,7 @@ pub(super) const VOTE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "S3 votes for one of two candidates",
-            since: 1,
+            since_revision: 1,
             rule: "§5.2: each server votes for at most one candidate in a given term.",
             nodes: 3,
             server: Some(3),
@@ -30,7 +30,7 @@ pub(super) const VOTE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "S3 votes again in a later term",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2: votedFor is the candidate that received the vote in the current term, or null. \
                 In a new term, the server has not voted yet.",
             nodes: 3,
@@ -42,7 +42,7 @@ pub(super) const VOTE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "S3 remembers its vote after a power failure",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2: currentTerm, votedFor and log are saved before the server responds.",
             nodes: 3,
             server: Some(3),
@@ -61,7 +61,7 @@ pub(super) const ELECT_STAGE: LabStage = LabStage {
     situations: &[
         LabTestSituation {
             expected: "A server becomes leader when its election timer runs out",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, candidates: increment currentTerm, vote for yourself, and send RequestVote to \
                 all other servers. With votes from a majority, become leader.",
             nodes: 3,
@@ -71,7 +71,7 @@ pub(super) const ELECT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "Two servers of three are enough, also at the second attempt",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, candidates: if the election timer runs out again, start a new election.",
             nodes: 3,
             server: None,
@@ -81,7 +81,7 @@ pub(super) const ELECT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "One server of three is not enough",
-            since: 1,
+            since_revision: 1,
             rule: "§5.2: a candidate needs the votes of a majority of all servers, not only of those that \
                 are up.",
             nodes: 3,
@@ -91,7 +91,7 @@ pub(super) const ELECT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "Two servers of four are not enough",
-            since: 1,
+            since_revision: 1,
             rule: "§5.2: a majority is more than half of all servers, with the candidate itself.",
             nodes: 4,
             server: None,
@@ -100,7 +100,7 @@ pub(super) const ELECT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A vote of an earlier term does not count",
-            since: 2,
+            since_revision: 2,
             rule: "§5.2: a candidate needs votes of a majority for the same term.",
             nodes: 3,
             server: None,
@@ -112,7 +112,7 @@ pub(super) const ELECT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A vote that arrives twice counts once",
-            since: 2,
+            since_revision: 2,
             rule: "§5.2: a candidate needs the votes of a majority of the servers. The network can \
                 duplicate messages.",
             nodes: 5,
@@ -123,7 +123,7 @@ pub(super) const ELECT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A refusal is no vote",
-            since: 3,
+            since_revision: 3,
             rule: "Figure 2, RequestVote: a response counts only if voteGranted is true.",
             nodes: 3,
             server: None,
@@ -132,7 +132,7 @@ pub(super) const ELECT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "Each election begins without the votes of the last one",
-            since: 3,
+            since_revision: 3,
             rule: "§5.2: a candidate needs votes of a majority for the same term.",
             nodes: 5,
             server: None,
@@ -151,7 +151,7 @@ pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
     situations: &[
         LabTestSituation {
             expected: "Heartbeats prevent further elections",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, leaders: send heartbeats. Followers restart their election timer when they \
                 receive one.",
             nodes: 3,
@@ -161,7 +161,7 @@ pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "The others replace a leader that crashed, and it returns as a follower",
-            since: 1,
+            since_revision: 1,
             rule: "§5.2: a follower that hears nothing from a leader begins an election.",
             nodes: 3,
             server: None,
@@ -174,7 +174,7 @@ pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A leader that was disconnected steps down when it returns",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, all servers: a message with a newer term makes a server a follower.",
             nodes: 3,
             server: None,
@@ -184,7 +184,7 @@ pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "An old leader steps down when it reads a newer term in a response",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, all servers: this rule is for requests and for responses.",
             nodes: 3,
             server: None,
@@ -200,7 +200,7 @@ pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A refused vote does not delay the next election",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, followers: only a message of the current leader and a granted vote restart the \
                 election timer.",
             nodes: 5,
@@ -227,7 +227,7 @@ pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A granted vote restarts the election timer",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 2, followers: a server begins an election only if it has neither heard from \
                 the leader nor granted a vote for an election timeout.",
             nodes: 3,
@@ -240,7 +240,7 @@ pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A candidate follows the leader of its term",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 2, candidates: if AppendEntries arrives from a new leader, convert to \
                 follower.",
             nodes: 3,
@@ -252,7 +252,7 @@ pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
         OLD_CANDIDATE,
         LabTestSituation {
             expected: "A candidate does not follow the leader of an earlier term",
-            since: 3,
+            since_revision: 3,
             rule: "§5.2: if the term in AppendEntries is smaller than the candidate's, it refuses, and stays \
                 a candidate.",
             nodes: 3,
@@ -266,7 +266,7 @@ pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "Servers that have restarted elect a leader",
-            since: 3,
+            since_revision: 3,
             rule: "§5.2: a server starts as a follower, with a running election timer. That holds after a \
                 crash, too.",
             nodes: 3,
@@ -281,7 +281,7 @@ pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
 /// The persistence stage reuses this situation.
 pub(super) const OLD_CANDIDATE: LabTestSituation = LabTestSituation {
     expected: "A server refuses a candidate of an earlier term",
-    since: 2,
+    since_revision: 2,
     rule: "Figure 2, RequestVote 1: reply false if term < currentTerm.",
     nodes: 4,
     server: None,

@@ -10,7 +10,7 @@ pub(super) const REPLICATE_STAGE: LabStage = LabStage {
     situations: &[
         LabTestSituation {
             expected: "All servers apply three commands in the same order",
-            since: 1,
+            since_revision: 1,
             rule: "§5.3: the leader appends each command to its log, sends it to the others, and commits it \
                 when a majority has it. Followers learn the commit index from the next AppendEntries.",
             nodes: 3,
@@ -25,7 +25,7 @@ pub(super) const REPLICATE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A leader without a majority keeps a command, but does not commit it",
-            since: 1,
+            since_revision: 1,
             rule: "§5.3: an entry is committed when the leader has replicated it on a majority of the servers.",
             nodes: 3,
             server: None,
@@ -35,7 +35,7 @@ pub(super) const REPLICATE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "Two servers of four do not commit",
-            since: 2,
+            since_revision: 2,
             rule: "§5.3: a majority is more than half of all servers.",
             nodes: 4,
             server: None,
@@ -48,7 +48,7 @@ pub(super) const REPLICATE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "An acknowledgement that arrives twice counts once",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 2, leaders: count the servers whose matchIndex has reached the entry.",
             nodes: 5,
             server: None,
@@ -59,7 +59,7 @@ pub(super) const REPLICATE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A follower does not accept commands",
-            since: 2,
+            since_revision: 2,
             rule: "§5.3: only the leader appends commands of clients to its log.",
             nodes: 3,
             server: None,
@@ -68,7 +68,7 @@ pub(super) const REPLICATE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A candidate does not accept commands",
-            since: 3,
+            since_revision: 3,
             rule: "§5.3: only the leader appends commands of clients to its log.",
             nodes: 3,
             server: None,
@@ -78,7 +78,7 @@ pub(super) const REPLICATE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "Three servers of five commit, also if one of them is ahead",
-            since: 3,
+            since_revision: 3,
             rule: "Figure 2, leaders: commit N if a majority has matchIndex ≥ N. The leader's own log counts.",
             nodes: 5,
             server: None,
@@ -94,7 +94,7 @@ pub(super) const REPLICATE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "Entries restart the election timer, as heartbeats do",
-            since: 3,
+            since_revision: 3,
             rule: "Figure 2, followers: each AppendEntries of the current leader restarts the election timer.",
             nodes: 3,
             server: None,
@@ -116,7 +116,7 @@ pub(super) const REPAIR_STAGE: LabStage = LabStage {
     situations: &[
         LabTestSituation {
             expected: "A new leader finds out where another log ends, and sends the rest",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, leaders: if AppendEntries fails because of log inconsistency, decrement \
                 nextIndex and retry.",
             nodes: 3,
@@ -129,7 +129,7 @@ pub(super) const REPAIR_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A leader that was disconnected gives up what it could not commit",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, AppendEntries 3: if an existing entry conflicts with a new one, delete the \
                 existing entry and all that follow it.",
             nodes: 3,
@@ -144,7 +144,7 @@ pub(super) const REPAIR_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "Late and duplicated messages delete nothing",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, AppendEntries 3: only a conflict deletes entries. A late message can end before \
                 the follower's log does.",
             nodes: 3,
@@ -166,7 +166,7 @@ pub(super) const REPAIR_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A leader that is elected again begins with new match indices",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 2, state of leaders: nextIndex and matchIndex are initialized after each \
                 election.",
             nodes: 5,
@@ -197,7 +197,7 @@ pub(super) const REPAIR_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A leader ignores responses of its earlier terms",
-            since: 2,
+            since_revision: 2,
             rule: "§5.1: a response says something only about the term of its request.",
             nodes: 5,
             server: None,
@@ -228,7 +228,7 @@ pub(super) const REPAIR_STAGE: LabStage = LabStage {
         REFUSED_ENTRIES,
         LabTestSituation {
             expected: "A follower compares the term of the previous entry, also in a heartbeat",
-            since: 3,
+            since_revision: 3,
             rule: "Figure 2, AppendEntries 2: reply false if the log has no entry at prevLogIndex whose term \
                 matches prevLogTerm.",
             nodes: 3,
@@ -252,7 +252,7 @@ pub(super) const REPAIR_STAGE: LabStage = LabStage {
 /// Both the repair stage and the persistence stage use this situation.
 const REFUSED_ENTRIES: LabTestSituation = LabTestSituation {
     expected: "A follower that refuses the leader's entries restarts its election timer all the same",
-    since: 3,
+    since_revision: 3,
     rule: "Figure 2, followers: each AppendEntries of the current leader restarts the election timer, \
         also if the logs don't match.",
     nodes: 3,
@@ -274,7 +274,7 @@ pub(super) const PERSISTENCE_STAGE: LabStage = LabStage {
     situations: &[
         LabTestSituation {
             expected: "A committed command survives a power failure of all servers",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2: currentTerm, votedFor and log are saved before the server responds.",
             nodes: 3,
             server: None,
@@ -289,7 +289,7 @@ pub(super) const PERSISTENCE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A leader saves its own entries",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 2: the log is saved before the server responds. A leader counts its own copy, \
                 too.",
             nodes: 3,
@@ -301,7 +301,7 @@ pub(super) const PERSISTENCE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A candidate saves its term and its vote",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 2: currentTerm and votedFor are saved before the server sends a message.",
             nodes: 3,
             server: None,
@@ -311,7 +311,7 @@ pub(super) const PERSISTENCE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "Replaced entries stay replaced after a power failure",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 2: the log is saved before the server responds, also if its length stays the \
                 same.",
             nodes: 3,
@@ -331,19 +331,19 @@ pub(super) const PERSISTENCE_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A server saves a new term, also if it refuses the request",
-            since: 3,
+            since_revision: 3,
             rule: "Figure 2: currentTerm is saved before the server responds.",
             ..REFUSED_ENTRIES
         },
         LabTestSituation {
             expected: "A server saves a vote, also in a term that it knew before",
-            since: 3,
+            since_revision: 3,
             rule: "Figure 2: votedFor is saved before the server responds.",
             ..OLD_CANDIDATE
         },
         LabTestSituation {
             expected: "A server saves a log that changes but keeps its length",
-            since: 4,
+            since_revision: 4,
             rule: "Figure 2: the log is saved before the server responds, also if its length stays the same.",
             nodes: 3,
             server: Some(1),

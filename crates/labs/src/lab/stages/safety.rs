@@ -10,7 +10,7 @@ pub(super) const COMMIT_STAGE: LabStage = LabStage {
     situations: &[
         LabTestSituation {
             expected: "A server with an outdated log does not win",
-            since: 1,
+            since_revision: 1,
             rule: "§5.4.1: a server refuses its vote if its own log is more up-to-date than the candidate's.",
             nodes: 3,
             server: None,
@@ -21,7 +21,7 @@ pub(super) const COMMIT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A follower commits only entries that the leader has checked",
-            since: 1,
+            since_revision: 1,
             rule: "Figure 2, AppendEntries 5: commitIndex = min(leaderCommit, index of last new entry). After \
                 a heartbeat, the last new entry is the one at prevLogIndex.",
             nodes: 3,
@@ -43,7 +43,7 @@ pub(super) const COMMIT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "An entry of an earlier term is not committed by counting its copies",
-            since: 1,
+            since_revision: 1,
             rule: "§5.4.2: only entries of the leader's current term are committed by counting. Figure 8 shows \
                 how the others can still be overwritten.",
             nodes: 3,
@@ -73,7 +73,7 @@ pub(super) const COMMIT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A later last term wins against a longer log",
-            since: 2,
+            since_revision: 2,
             rule: "§5.4.1: the log with the later last term is more up-to-date. The length decides only \
                 if the terms are equal.",
             nodes: 3,
@@ -103,7 +103,7 @@ pub(super) const SNAPSHOT_STAGE: LabStage = LabStage {
     situations: &[
         LabTestSituation {
             expected: "Each server replaces the beginning of its log by a snapshot",
-            since: 1,
+            since_revision: 1,
             rule: "§7: the log begins after lastIncludedIndex. The indices of its entries stay the same.",
             nodes: 3,
             server: None,
@@ -119,7 +119,7 @@ pub(super) const SNAPSHOT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A server that missed deleted entries gets the snapshot",
-            since: 1,
+            since_revision: 1,
             rule: "§7: the leader sends InstallSnapshot if it has already discarded the next entry that it \
                 needs to send.",
             nodes: 3,
@@ -136,7 +136,7 @@ pub(super) const SNAPSHOT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A snapshot survives a power failure of all servers",
-            since: 1,
+            since_revision: 1,
             rule: "§7: the snapshot replaces entries that were saved, so it must be saved as well.",
             nodes: 3,
             server: None,
@@ -153,7 +153,7 @@ pub(super) const SNAPSHOT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A snapshot replaces a log that conflicts with it",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 13, 7: without an entry that matches the end of the snapshot, discard the \
                 entire log.",
             nodes: 3,
@@ -176,7 +176,7 @@ pub(super) const SNAPSHOT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A snapshot keeps the entries after it",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 13, 6: if an entry has the index and term of the end of the snapshot, retain \
                 the entries that follow it.",
             nodes: 3,
@@ -195,7 +195,7 @@ pub(super) const SNAPSHOT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A snapshot that arrives twice changes nothing",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 13: a server must not go back to a snapshot that it has passed.",
             nodes: 3,
             server: None,
@@ -209,7 +209,7 @@ pub(super) const SNAPSHOT_STAGE: LabStage = LabStage {
         },
         LabTestSituation {
             expected: "A snapshot of an earlier term is refused",
-            since: 2,
+            since_revision: 2,
             rule: "Figure 13, 1: reply immediately if term < currentTerm.",
             nodes: 3,
             server: None,

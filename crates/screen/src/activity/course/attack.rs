@@ -134,7 +134,7 @@ impl LevelAttempt {
             session.go_on();
             let result = match turn.played_move {
                 Some(_) => session.execute_and_record(command),
-                None => session.scripted_command(command),
+                None => session.execute_scripted_command(command),
             };
             // Errors are expected: with the rule on, a move of the attack can be impossible.
             drop(result);
@@ -143,7 +143,7 @@ impl LevelAttempt {
         // Let the session run up to the moment at which the simulated turn ended.
         session.go_on();
         session.take_left();
-        session.aim_along(&turn.end);
+        session.set_goal_from_run_segment(&turn.end);
 
         self.started_turns.push(turn);
         self.state = AttemptState::Running;
@@ -161,7 +161,7 @@ impl LevelAttempt {
                 Some(intended) => Some(format!(
                     "{intended} does not lead now, so your write goes to {server}."
                 )),
-                None => tool.obstacle(server, &previous_turn.cluster),
+                None => tool.reason_unusable(server, &previous_turn.cluster),
             };
             Some(deviation)
         })

@@ -1,8 +1,10 @@
 //! The drill: exercises about one server and one message. After each exercise, the learner can
 //! watch a story about the harm of its most tempting mistake.
 
-use raft_play_files::__private::drill::{DrillExercise, DrillGlossaryEntry, ExerciseKind, of_step};
-use raft_play_files::__private::drill_plan;
+use raft_play_files::__private::drill::{
+    DrillExercise, DrillGlossaryEntry, ExerciseKind, drill_exercise_of_step,
+};
+use raft_play_files::__private::to_drill_plan;
 use raft_play_files::quiz::Plan;
 
 use super::{CourseActivity, CourseActivityKind, CourseStepPhase};
@@ -11,13 +13,13 @@ use crate::state::opening::Opening;
 
 impl CourseActivity {
     pub(super) fn current_exercise(&self) -> Option<&DrillExercise> {
-        of_step(self.current_step())
+        drill_exercise_of_step(self.current_step())
     }
 
     /// True in a story, including one that follows an exercise.
     pub(super) fn is_story(&self) -> bool {
-        let follows_exercise =
-            self.playback.at.note > 0 && of_step(&self.current_chapter().steps[0]).is_some();
+        let follows_exercise = self.playback.position.note > 0
+            && drill_exercise_of_step(&self.current_chapter().steps[0]).is_some();
         follows_exercise || matches!(self.kind, CourseActivityKind::Story(_))
     }
 
@@ -25,10 +27,10 @@ impl CourseActivity {
     /// meanings, in order of first appearance.
     pub(super) fn collect_drill_glossary(&self, question_count: usize) -> Vec<DrillGlossaryEntry> {
         let chapters = self.course().chapters.iter().take(question_count);
-        let exercises = chapters.filter_map(|chapter| of_step(&chapter.steps[0]));
+        let exercises = chapters.filter_map(|chapter| drill_exercise_of_step(&chapter.steps[0]));
 
         let mut glossary = Vec::new();
-        for entry in exercises.flat_map(|exercise| exercise.case.definitions()) {
+        for entry in exercises.flat_map(|exercise| exercise.case.list_glossary_entries()) {
             if !glossary.contains(&entry) {
                 glossary.push(entry);
             }
@@ -41,7 +43,7 @@ impl CourseActivity {
     fn missed_exercise_kinds(&self) -> Option<Vec<ExerciseKind>> {
         let mut missed_kinds = Vec::new();
         for (chapter_index, chapter) in self.course().chapters.iter().enumerate() {
-            let exercise = of_step(&chapter.steps[0])?;
+            let exercise = drill_exercise_of_step(&chapter.steps[0])?;
             let was_right = self.first_answer_results.get(&chapter_index) == Some(&true);
             if !was_right {
                 missed_kinds.push(exercise.kind);
@@ -54,7 +56,10 @@ impl CourseActivity {
     /// was missed. Returns `None` if the quiz is not a drill.
     pub(super) fn next_drill_round(&self, plan: Plan) -> Option<Opening> {
         let missed_kinds = self.missed_exercise_kinds()?;
-        Some(Opening::quiz(drill_plan(plan.next(), &missed_kinds)))
+        Some(Opening::quiz_with_default_length(to_drill_plan(
+            plan.next(),
+            &missed_kinds,
+        )))
     }
 
     /// Turns the ordinary panel of a step into the panel of its exercise.
@@ -66,7 +71,7 @@ impl CourseActivity {
 
         let first_answer_result = |index| self.first_answer_results.get(&index).copied();
         let mut drill = DrillPanel {
-            cards: exercise.case.cards(),
+            cards: exercise.case.build_server_and_message_cards(),
             question: exercise.text.clone(),
             choices: exercise
                 .choices
@@ -97,7 +102,7 @@ impl CourseActivity {
             // The first question shows its hint without being asked.
             let shows_hint = self.shows_hint || question_number == 1;
             panel.paragraphs = match &self.current_step().hint {
-                Some(hint) if shows_hint => vec![ParagraphKind::Hint.with(hint)],
+                Some(hint) if shows_hint => vec![ParagraphKind::Hint.paragraph(hint)],
                 _ => Vec::new(),
             };
         }
@@ -110,7 +115,7 @@ impl CourseActivity {
     fn add_exercise_feedback(&self, exercise: &DrillExercise, panel: &mut Panel) {
         let mistake = self.prediction.and_then(|index| exercise.choices[index].mistake);
         let explanation = mistake.unwrap_or(exercise.lesson);
-        panel.paragraphs = vec![ParagraphKind::Text.with(explanation)];
+        panel.paragraphs = vec![ParagraphKind::Text.paragraph(explanation)];
 
         // The story shows the harm of the most tempting mistake, so it fits no other explanation.
         if exercise.story.is_some() && explanation == exercise.lesson {
@@ -123,7 +128,7 @@ impl CourseActivity {
         {
             if missed_kinds.is_empty() {
                 let praise = "All right. Now write a server of your own: raft-play lab";
-                panel.paragraphs.push(ParagraphKind::Right.with(praise));
+                panel.paragraphs.push(ParagraphKind::Right.paragraph(praise));
             } else {
                 let label = format!("Practise the {} that you missed", missed_kinds.len());
                 panel.next = Some(Button::new("Enter", &label));

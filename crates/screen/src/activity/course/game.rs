@@ -19,7 +19,7 @@ use raft_simulator::playground::{
     BarEnd, Checkpoint, ClientBar, ClientsView, ClusterView, Command, HostKind, Record, World, WorldImage,
 };
 
-use super::super::context::highest_proposed;
+use super::super::context::highest_x_value_in_logs;
 use super::harm::{self, BrokenGuarantee};
 use super::turn_events::{ClusterWithRequests, LevelEventJournal};
 use crate::state::course::Tool;
@@ -99,7 +99,7 @@ impl LevelMove {
     /// Parses a tool's key and an optional server number, e.g. `p3` or `h`.
     pub(super) fn parse(word: &str) -> Option<Self> {
         let mut chars = word.chars();
-        let tool = Tool::of_key(chars.next()?)?;
+        let tool = Tool::from_key(chars.next()?)?;
         let server_number = chars.as_str().parse().unwrap_or(1);
         Some(Self::new(tool, NodeId::new(server_number)))
     }
@@ -125,7 +125,7 @@ impl LevelSetup {
             return None;
         };
         let puzzle = attack_step.puzzle.as_ref()?;
-        let level = CourseLevel::of(chapter)?.clone();
+        let level = CourseLevel::from_chapter(chapter)?.clone();
         let solution = puzzle
             .solution
             .split_whitespace()
@@ -154,14 +154,14 @@ impl LevelSetup {
     /// Returns the tools of the core lessons, and those that the solution needs.
     pub(super) fn available_tools(&self) -> BTreeSet<Tool> {
         let solution_tools = self.solution.iter().map(|level_move| level_move.tool);
-        solution_tools.chain(Tool::OF_CORE).collect()
+        solution_tools.chain(Tool::CORE_TOOLS).collect()
     }
 
     /// Returns why a move is impossible after `last_turn`, or `None` if the learner can make it.
     pub(super) fn refusal_reason(&self, level_move: LevelMove, last_turn: &LevelTurn) -> Option<String> {
         let LevelMove { tool, server } = level_move;
         if tool != Tool::Write {
-            return tool.refusal(server, &last_turn.cluster);
+            return tool.explain_refusal_with_advice(server, &last_turn.cluster);
         }
 
         let was_write = last_turn
@@ -180,7 +180,7 @@ impl LevelSetup {
             Some(_) => Some(format!(
                 "{server} is a follower, which never takes a write. Select a candidate."
             )),
-            None => tool.refusal(server, &last_turn.cluster),
+            None => tool.explain_refusal_with_advice(server, &last_turn.cluster),
         }
     }
 
@@ -231,7 +231,7 @@ impl LevelSetup {
     fn redirect_write_to_leader(&self, intended_move: LevelMove, cluster: &ClusterView) -> LevelMove {
         let LevelMove { tool, server } = intended_move;
         let is_replayed_write = self.has_rule && tool == Tool::Write;
-        let is_refused = is_replayed_write && tool.obstacle(server, cluster).is_some();
+        let is_refused = is_replayed_write && tool.reason_unusable(server, cluster).is_some();
 
         if is_refused && let Some(leader) = cluster.current_leader() {
             return LevelMove {
@@ -251,7 +251,7 @@ impl<'s> LevelSimulation<'s> {
             .expect("a test plays all levels");
         world.keep_calls().expect("no level has a workload");
 
-        let highest_initial_value = highest_proposed(&world.snapshot());
+        let highest_initial_value = highest_x_value_in_logs(&world.snapshot());
         let mut simulation = Self {
             setup,
             world,
@@ -340,7 +340,7 @@ impl<'s> LevelSimulation<'s> {
             .iter()
             .filter_map(harm::parse_written_value);
         let next_value = written_values.fold(self.highest_initial_value, u64::max) + 1;
-        tool.command(server, next_value, &previous_turn.cluster)
+        tool.to_command(server, next_value, &previous_turn.cluster)
     }
 
     fn execute_commands(&mut self, commands: &[Command]) {
@@ -359,7 +359,7 @@ impl<'s> LevelSimulation<'s> {
         mut should_stop: impl FnMut(&mut World<KeyValue>) -> bool,
     ) -> bool {
         let stop_reason =
-            CommandPlayer::through(deadline).play_while(&mut self.world, |world, _| !should_stop(world));
+            CommandPlayer::through_time(deadline).play_while(&mut self.world, |world, _| !should_stop(world));
         stop_reason == PlayerStopReason::Interrupted
     }
 

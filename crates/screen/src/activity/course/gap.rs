@@ -167,7 +167,7 @@ fn explain_harmless_lacking_servers(
         return None;
     }
 
-    let outlook = ClusterOutlook::of(cluster);
+    let outlook = ClusterOutlook::from_cluster(cluster);
     let may_lead = |node: &NodeView| cluster.place_in(node.id, node) != Place::Learner;
 
     // The learner may think that isolating the only copy loses it.
@@ -187,7 +187,7 @@ fn explain_harmless_lacking_servers(
         return None;
     }
 
-    let can_any_win = lacking.iter().any(|node| !outlook.is_too_old(node));
+    let can_any_win = lacking.iter().any(|node| !outlook.is_log_too_old_to_win(node));
     Some(if can_any_win {
         join_with_verb(
             &possible_leaders,
@@ -738,8 +738,8 @@ fn explain_no_write_blocked_by_disk(turn: &LevelTurn) -> String {
         return format!("{full_server}'s disk is full, but no server leads, so no write can wait.");
     };
 
-    let outlook = ClusterOutlook::of(cluster);
-    let reachable = outlook.group(leader);
+    let outlook = ClusterOutlook::from_cluster(cluster);
+    let reachable = outlook.find_connected_servers(leader);
     if is_majority(&reachable, cluster) {
         let names = join_with_and(node_ids(reachable));
         format!("{full_server}'s disk is full, but {names} are a majority without it.")

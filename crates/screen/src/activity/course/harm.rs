@@ -36,7 +36,7 @@ impl BrokenGuarantee {
 
     fn add_wrong_answer(&mut self, client_request: &ClientBar, label: &str) {
         self.wrong_answers
-            .push((request::sent(client_request), label.to_owned()));
+            .push((request::describe_request(client_request), label.to_owned()));
     }
 
     fn with_log_marks(mut self, servers: &[NodeId], entries: &[CourseLogEntry]) -> Self {
@@ -186,11 +186,11 @@ pub(super) fn is_candidate(node: &NodeView) -> bool {
 
 /// Returns the running servers that reach each other, if they are a majority.
 pub(super) fn find_connected_majority(cluster: &ClusterView) -> Option<Vec<&NodeView>> {
-    let outlook = ClusterOutlook::of(cluster);
+    let outlook = ClusterOutlook::from_cluster(cluster);
     cluster
         .nodes
         .iter()
-        .map(|node| outlook.group(node.id))
+        .map(|node| outlook.find_connected_servers(node.id))
         .find(|group| is_majority(group, cluster))
 }
 
@@ -387,7 +387,7 @@ fn detect_stale_read(
     harm.add_wrong_answer(read, "old");
 
     let missed_entry = confirmed_entries(journal).next_back();
-    let answering_server = request::receiver(read);
+    let answering_server = request::last_receiver(read);
     Some(harm.with_affected_entry(missed_entry, answering_server.as_slice(), cluster))
 }
 
@@ -411,7 +411,7 @@ fn detect_write_applied_twice(cluster: &ClusterView, requests: &[ClientBar]) -> 
     .with_log_marks(&[node.id], &duplicates);
 
     for client_request in requests {
-        if request::outcome(client_request) == *value {
+        if request::describe_outcome(client_request) == *value {
             harm.add_wrong_answer(client_request, "twice");
         }
     }
@@ -493,7 +493,7 @@ pub(super) fn find_majority_with_failed_election<'s>(
 pub(super) fn find_waiting_write(server: NodeId, requests: &[ClientBar]) -> Option<&ClientBar> {
     requests
         .iter()
-        .rfind(|write| write.end == BarEnd::Waiting && request::receiver(write) == Some(server))
+        .rfind(|write| write.end == BarEnd::Waiting && request::last_receiver(write) == Some(server))
 }
 
 /// Reports e.g. `x=2 gets no answer, though S1 can reach a majority.`
@@ -524,7 +524,7 @@ fn detect_stalled_write(
     // Or a leader reaches a majority, and still can't commit.
     let leader = *cluster.leaders().first()?;
     let write = find_waiting_write(leader.id, requests)?;
-    let reachable = ClusterOutlook::of(cluster).group(leader.id);
+    let reachable = ClusterOutlook::from_cluster(cluster).find_connected_servers(leader.id);
     if !is_majority(&reachable, cluster) {
         return None;
     }
@@ -550,14 +550,14 @@ fn detect_write_blocked_by_full_disk(
 ) -> Option<BrokenGuarantee> {
     let leader = cluster.current_leader()?;
     let write = find_waiting_write(leader.id, requests)?;
-    let outlook = ClusterOutlook::of(cluster);
+    let outlook = ClusterOutlook::from_cluster(cluster);
     let full_node = cluster
         .nodes
         .iter()
         .find(|node| !outlook.faults().is_cut(leader.id, node.id) && has_full_disk(node))?;
 
     // The full disk is to blame only if that one server would complete the leader's majority.
-    let mut reachable = outlook.group(leader.id);
+    let mut reachable = outlook.find_connected_servers(leader.id);
     if is_majority(&reachable, cluster) {
         return None;
     }

@@ -23,7 +23,7 @@ impl CourseActivity {
         cx: &mut ActivityContext<'_, W>,
         moves: Option<&[LevelMove]>,
     ) -> Result<(), String> {
-        let SlidePosition { scene, note, .. } = self.playback.at;
+        let SlidePosition { scene, note, .. } = self.playback.position;
         self.playback.open_scene(cx, scene, note + 1)?;
 
         // A rule can act before the first move. The replay then has a text about that turn.
@@ -49,7 +49,9 @@ impl CourseActivity {
         }
 
         let winning_moves = match &self.last_win {
-            Some((chapter_index, moves)) if *chapter_index == self.playback.at.scene => Some(moves.clone()),
+            Some((chapter_index, moves)) if *chapter_index == self.playback.position.scene => {
+                Some(moves.clone())
+            }
             _ => None,
         };
         self.restart_attempt(cx, winning_moves.as_deref())
@@ -110,9 +112,9 @@ impl CourseActivity {
         let step_start = SlidePosition {
             note: step_index,
             is_played: false,
-            ..self.playback.at
+            ..self.playback.position
         };
-        self.playback.restore(cx, step_start)
+        self.playback.restore_position(cx, step_start)
     }
 
     /// Shows the idea of the level, or else searches for a win and names its next move.
@@ -198,7 +200,7 @@ impl CourseActivity {
             attempt.make_move(cx.session, level_move);
             self.sync_with_attempt(cx);
         } else {
-            cx.tell("This try is over. You can undo your last move.");
+            cx.show_notice("This try is over. You can undo your last move.");
         }
         Ok(())
     }
@@ -214,7 +216,7 @@ impl CourseActivity {
     /// is recorded. Must be called whenever a turn has started or ended.
     pub(super) fn sync_with_attempt<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         let Some(attempt) = &self.attempt else { return };
-        cx.view.requests = cx.session.requests(request::SHOWN);
+        cx.view.requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
 
         if attempt.state == AttemptState::Running {
             if let Some(LevelMove { tool, server }) = attempt.current_turn().played_move
@@ -239,7 +241,7 @@ impl CourseActivity {
             self.progress.solved.insert(chapter_name.clone());
         }
         self.progress.finished.insert(chapter_name);
-        self.last_win = Some((self.playback.at.scene, moves));
+        self.last_win = Some((self.playback.position.scene, moves));
         self.store_progress(cx);
     }
 }

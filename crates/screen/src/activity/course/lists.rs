@@ -31,13 +31,13 @@ struct CourseMapRow<'c> {
 impl CourseActivity {
     /// Returns the lesson that contains the current chapter.
     pub(super) fn current_lesson(&self) -> Option<&CourseLesson> {
-        let mut lessons = CourseLesson::all(self.course()).iter();
-        lessons.find(|lesson| lesson.chapters.contains(&self.playback.at.scene))
+        let mut lessons = CourseLesson::list_in_course(self.course()).iter();
+        lessons.find(|lesson| lesson.chapters.contains(&self.playback.position.scene))
     }
 
     /// True in a level, in the last chapter of a lesson, and at the last question of a quiz.
     pub(super) fn is_last_chapter(&self) -> bool {
-        let next_chapter = self.playback.at.scene + 1;
+        let next_chapter = self.playback.position.scene + 1;
         match self.current_lesson() {
             Some(lesson) => next_chapter == lesson.chapters.end,
             // Outside the lessons, each chapter of the course is a complete level.
@@ -48,19 +48,19 @@ impl CourseActivity {
     /// Returns the rows of the map: first the lessons, then the levels.
     fn collect_map_rows(&self) -> Vec<CourseMapRow<'_>> {
         let mut rows = Vec::new();
-        for lesson in CourseLesson::all(self.course()) {
+        for lesson in CourseLesson::list_in_course(self.course()) {
             rows.push(CourseMapRow {
                 title: &lesson.title,
-                aim: &lesson.aim,
+                aim: &lesson.description,
                 chapters: lesson.chapters.clone(),
             });
         }
 
         for (index, chapter) in self.course().chapters.iter().enumerate() {
-            if let Some(level) = CourseLevel::of(chapter) {
+            if let Some(level) = CourseLevel::from_chapter(chapter) {
                 rows.push(CourseMapRow {
                     title: &chapter.title,
-                    aim: level.promise.aim(),
+                    aim: level.promise.goal_text(),
                     chapters: index..index + 1,
                 });
             }
@@ -75,7 +75,7 @@ impl CourseActivity {
 
     fn chapters_with_levels(&self) -> impl Iterator<Item = (&Chapter, &CourseLevel)> {
         let chapters = self.course().chapters.iter();
-        chapters.filter_map(|chapter| Some((chapter, CourseLevel::of(chapter)?)))
+        chapters.filter_map(|chapter| Some((chapter, CourseLevel::from_chapter(chapter)?)))
     }
 
     fn has_finished(&self, chapter: &Chapter) -> bool {
@@ -84,7 +84,7 @@ impl CourseActivity {
 
     /// Returns the index of the map row that contains the current chapter.
     pub(super) fn current_map_row(&self) -> usize {
-        let current_chapter = self.playback.at.scene;
+        let current_chapter = self.playback.position.scene;
         self.collect_map_rows()
             .partition_point(|row| row.chapters.end <= current_chapter)
     }
@@ -109,7 +109,7 @@ impl CourseActivity {
     pub(super) fn suggest_next_map_row(&self) -> Option<usize> {
         let rows = self.collect_map_rows();
         let current_row = self.current_map_row();
-        let first_level_row = CourseLesson::all(self.course()).len();
+        let first_level_row = CourseLesson::list_in_course(self.course()).len();
 
         let mut search_order = (current_row..rows.len()).chain(first_level_row..current_row);
         search_order.find(|index| !self.has_finished(self.last_chapter_of(&rows[*index])))
@@ -171,7 +171,7 @@ impl CourseActivity {
     /// course has introduced, newest first.
     fn format_glossary_rows(&self, vocabulary: &IntroducedVocabulary) -> Vec<(String, String)> {
         let mut rows = Vec::new();
-        for (name, meaning) in self.collect_drill_glossary(self.playback.at.scene + 1) {
+        for (name, meaning) in self.collect_drill_glossary(self.playback.position.scene + 1) {
             rows.push((name.to_owned(), meaning.to_owned()));
         }
 

@@ -1,7 +1,7 @@
 //! Marks the log entries that a step of a lesson points at.
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_play_files::__private::{LogFocus, marks_decision};
+use raft_play_files::__private::{LogFocus, should_highlight_decision};
 use raft_simulator::playground::{ClusterView, RoleView};
 
 use super::{CourseActivity, CourseStepPhase};
@@ -17,11 +17,12 @@ impl CourseActivity {
         story: &Story,
     ) -> Option<DecisionAnnotations> {
         let step = self.current_step();
-        let focus = LogFocus::of(step);
+        let focus = LogFocus::from_step(step);
         let marked_entries = match self.step_phase() {
-            CourseStepPhase::Done if marks_decision(step) => {
+            CourseStepPhase::Done if should_highlight_decision(step) => {
                 let mut newest_lines_first = (0..story.len()).rev();
-                return newest_lines_first.find_map(|line| DecisionAnnotations::at(line, cluster, story));
+                return newest_lines_first
+                    .find_map(|line| DecisionAnnotations::from_story_line(line, cluster, story));
             }
             CourseStepPhase::Done => return None,
             // The step can replace the marked entries while it plays.

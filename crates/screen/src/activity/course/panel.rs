@@ -36,7 +36,7 @@ pub(super) fn build_panel(
 
 /// Builds the part of the panel that levels and other steps have in common.
 fn build_base_panel(activity: &CourseActivity, is_paused: bool) -> Panel {
-    let position = activity.playback.at;
+    let position = activity.playback.position;
     let course = activity.course();
     let vocabulary = introduced_vocabulary(activity);
 
@@ -63,7 +63,7 @@ fn build_base_panel(activity: &CourseActivity, is_paused: bool) -> Panel {
 /// Returns the words that the learner has met so far. A story assumes all of them.
 fn introduced_vocabulary(activity: &CourseActivity) -> IntroducedVocabulary {
     let course = activity.course();
-    let position = activity.playback.at;
+    let position = activity.playback.position;
     let words = if activity.is_story() {
         course.words.iter().map(|word| word.name.clone()).collect()
     } else {
@@ -95,7 +95,7 @@ fn build_step_panel(
     has_deviated: bool,
     base_panel: Panel,
 ) -> Panel {
-    let position = activity.playback.at;
+    let position = activity.playback.position;
     let step = activity.current_step();
     let phase = activity.step_phase();
     let mut panel = base_panel;
@@ -105,7 +105,7 @@ fn build_step_panel(
     let enter_label;
     if has_deviated {
         let notice = "You are trying something of your own. You can return at any time.";
-        panel.paragraphs = vec![ParagraphKind::Hint.with(notice)];
+        panel.paragraphs = vec![ParagraphKind::Hint.paragraph(notice)];
         enter_label = Some("Return to the step");
     } else {
         panel.paragraphs = build_step_paragraphs(activity);
@@ -158,7 +158,7 @@ fn build_step_panel(
 /// Sets the name of the lesson, quiz or story, and the learner's position in it.
 fn set_heading(activity: &CourseActivity, panel: &mut Panel) {
     if let Some(lesson) = activity.current_lesson() {
-        let part_number = activity.playback.at.scene + 1 - lesson.chapters.start;
+        let part_number = activity.playback.position.scene + 1 - lesson.chapters.start;
         panel.heading.clone_from(&lesson.title);
         panel.part = Some((part_number, lesson.chapters.len()));
     } else if matches!(activity.kind, CourseActivityKind::Quiz(_)) && !activity.is_story() {
@@ -175,7 +175,7 @@ fn enter_button_label(activity: &CourseActivity) -> Option<&str> {
         CourseStepPhase::Predicting | CourseStepPhase::Acting(..) => None,
         CourseStepPhase::Starting => activity.current_step().task.as_deref(),
         CourseStepPhase::Playing => Some("Skip"),
-        CourseStepPhase::Reading if activity.playback.is_to_play() => Some("Watch"),
+        CourseStepPhase::Reading if activity.playback.has_unplayed_note() => Some("Watch"),
         CourseStepPhase::Reading | CourseStepPhase::Done => Some(label_for_next_step(activity)),
     }
 }
@@ -260,7 +260,7 @@ fn buttons_for_step(activity: &CourseActivity, is_paused: bool) -> Vec<Button> {
         vec![back, Button::new("t", pause_label)]
     } else if activity.is_quiz_question() {
         vec![back, Button::new("?", "Hint"), Button::new("s", "Show me")]
-    } else if activity.is_course() && activity.playback.at == SlidePosition::default() {
+    } else if activity.is_course() && activity.playback.position == SlidePosition::default() {
         // There is nothing before the first step.
         Vec::new()
     } else if activity.is_course() && activity.is_last_chapter() && activity.is_at_chapter_end() {
@@ -281,12 +281,12 @@ fn build_step_paragraphs(activity: &CourseActivity) -> Vec<Paragraph> {
     let mut paragraphs: Vec<Paragraph> = step
         .text
         .lines()
-        .map(|line| ParagraphKind::Text.with(line))
+        .map(|line| ParagraphKind::Text.paragraph(line))
         .collect();
     if matches!(phase, CourseStepPhase::Acting(..))
         && let Some(task) = &step.task
     {
-        paragraphs.push(ParagraphKind::Task.with(format!("{task}.")));
+        paragraphs.push(ParagraphKind::Task.paragraph(format!("{task}.")));
     }
     paragraphs
 }
@@ -304,17 +304,21 @@ fn build_result_paragraphs(activity: &CourseActivity) -> Vec<Paragraph> {
             Some((_, last_line)) if activity.is_course() => last_line,
             _ => &step.text,
         };
-        paragraphs.push(ParagraphKind::Hint.with(question));
+        paragraphs.push(ParagraphKind::Hint.paragraph(question));
     }
     if let Some(verdict) = build_prediction_verdict(activity) {
         paragraphs.push(verdict);
     }
 
     if let Some(closing_text) = &step.then {
-        paragraphs.extend(closing_text.lines().map(|line| ParagraphKind::Text.with(line)));
+        paragraphs.extend(
+            closing_text
+                .lines()
+                .map(|line| ParagraphKind::Text.paragraph(line)),
+        );
     }
     if let Some(harm) = &step.breaks {
-        paragraphs.push(ParagraphKind::Harm.with(harm));
+        paragraphs.push(ParagraphKind::Harm.paragraph(harm));
     }
     paragraphs
 }
@@ -330,10 +334,10 @@ fn build_prediction_verdict(activity: &CourseActivity) -> Option<Paragraph> {
         if activity.is_course() {
             return None;
         }
-        return Some(ParagraphKind::Hint.with(format!("The answer: {right_answer}.")));
+        return Some(ParagraphKind::Hint.paragraph(format!("The answer: {right_answer}.")));
     };
     let Some(mistake) = prediction.mistake() else {
-        return Some(ParagraphKind::Right.with(format!("Right: {right_answer}.")));
+        return Some(ParagraphKind::Right.paragraph(format!("Right: {right_answer}.")));
     };
 
     let verdict = format!("Not quite: you said “{}”.", prediction.text());
@@ -344,7 +348,7 @@ fn build_prediction_verdict(activity: &CourseActivity) -> Option<Paragraph> {
     } else {
         format!("{verdict} {mistake} The answer: {right_answer}.")
     };
-    Some(ParagraphKind::Wrong.with(text))
+    Some(ParagraphKind::Wrong.paragraph(text))
 }
 
 /// Says what to press next, e.g. `Press 2 to select S2. Then press c.` The paragraph has a second
@@ -357,7 +361,7 @@ fn build_hint_paragraph(
 ) -> Paragraph {
     let hint_paragraph = |for_keys: String, for_buttons: String| Paragraph {
         for_buttons: Some(for_buttons),
-        ..ParagraphKind::Hint.with(for_keys)
+        ..ParagraphKind::Hint.paragraph(for_keys)
     };
 
     if let Some(label) = enter_label {
@@ -386,7 +390,7 @@ fn build_hint_paragraph(
 /// Returns the tools that the steps up to the current one ask for. A tool that breaks something
 /// comes with the tool that repairs it.
 fn introduced_tools(activity: &CourseActivity) -> BTreeSet<Tool> {
-    let position = activity.playback.at;
+    let position = activity.playback.position;
     let earlier_chapters = &activity.course().chapters[..position.scene];
     let steps_so_far = earlier_chapters
         .iter()

@@ -216,7 +216,7 @@ impl<'a> WinningMoveContext<'a> {
             TurnEvent::RequestEnded { request, .. } if self.guarantee == RaftGuarantee::Once => {
                 Some(format!(
                     "The client then gets no answer to {}, and must send it again.",
-                    request::sent(request)
+                    request::describe_request(request)
                 ))
             }
             _ => None,
@@ -305,7 +305,7 @@ impl<'a> WinningMoveContext<'a> {
             let is_absent = election
                 .exchanges
                 .get(&server)
-                .and_then(VoteExchange::absence)
+                .and_then(VoteExchange::unreachable_reason)
                 .is_some();
             if election.is_won && is_absent {
                 return Some(format!(

@@ -217,7 +217,8 @@ fn describe_events_with_importance(
 /// Returns the most complete election of the last move. Timers that expire by themselves start many
 /// elections, and only this one is reported.
 fn find_main_election(turn: &LevelTurn) -> Option<&ElectionAttempt> {
-    let is_decided = |exchange: &&VoteExchange| exchange.reply.is_some() || exchange.absence().is_some();
+    let is_decided =
+        |exchange: &&VoteExchange| exchange.reply.is_some() || exchange.unreachable_reason().is_some();
     turn.journal.last_move_elections().max_by_key(|election| {
         let decided_votes = election.exchanges.values().filter(is_decided).count();
         (election.is_won, decided_votes)
@@ -464,11 +465,11 @@ fn describe_copied_entries(
 
 /// Returns e.g. `S1 answered the read: x is 1.` The request must not be a confirmed write.
 fn describe_ended_request(server: NodeId, client_request: &ClientBar) -> String {
-    let name = request::sent(client_request);
+    let name = request::describe_request(client_request);
     match client_request.end {
         BarEnd::Answered { .. } => format!(
             "{server} answered the read: {}.",
-            request::outcome(client_request)
+            request::describe_outcome(client_request)
         ),
         BarEnd::Refused(_) if harm::is_read(client_request) => format!("{server} refused the read."),
         BarEnd::Refused(_) => format!("{server} told the client that {name} has failed."),
@@ -498,7 +499,7 @@ fn describe_election_without_win(election: &ElectionAttempt, turn: &LevelTurn) -
     let absent_voters: Vec<(NodeId, UnreachableReason)> = election
         .exchanges
         .iter()
-        .filter_map(|(voter, exchange)| Some((*voter, exchange.absence()?)))
+        .filter_map(|(voter, exchange)| Some((*voter, exchange.unreachable_reason()?)))
         .collect();
     let mut reasons = describe_unreachable_servers(&absent_voters);
 
@@ -601,7 +602,7 @@ fn explain_missing_election(last_move: LevelMove, cluster: &ClusterView) -> Opti
         return None;
     }
 
-    let can_campaign = |node: &NodeView| Tool::Timer.obstacle(node.id, cluster).is_none();
+    let can_campaign = |node: &NodeView| Tool::Timer.reason_unusable(node.id, cluster).is_none();
     if !cluster.nodes.iter().any(can_campaign) {
         return None;
     }
@@ -620,9 +621,9 @@ fn explain_unrepaired_logs(turn: &LevelTurn) -> Option<SentenceWithLogMarks> {
     }
     let leader = cluster.current_leader()?;
 
-    let outlook = ClusterOutlook::of(cluster);
+    let outlook = ClusterOutlook::from_cluster(cluster);
     let unrepaired_followers = node_ids(cluster.nodes.iter().filter(|node| {
-        let is_reachable = outlook.absence(node.id, leader.id).is_none();
+        let is_reachable = outlook.unreachable_reason(node.id, leader.id).is_none();
         is_reachable && node.log.last_position() != leader.log.last_position()
     }));
     if unrepaired_followers.is_empty() {
@@ -683,7 +684,7 @@ fn find_unsaved_data(
 /// Returns the messages in flight that will reach their receivers and change something there.
 /// Messages with the same sender and content become one event.
 fn find_messages_in_flight(cluster: &ClusterView) -> Vec<PreventableEvent> {
-    let outlook = ClusterOutlook::of(cluster);
+    let outlook = ClusterOutlook::from_cluster(cluster);
     let mut events = Vec::new();
 
     for message in &cluster.messages {
@@ -695,7 +696,7 @@ fn find_messages_in_flight(cluster: &ClusterView) -> Vec<PreventableEvent> {
         };
         let sender = message.envelope.from;
         let receiver = message.envelope.to;
-        if outlook.absence(receiver, sender).is_some() {
+        if outlook.unreachable_reason(receiver, sender).is_some() {
             continue;
         }
 

@@ -21,10 +21,10 @@ pub(super) fn experiment_with_tool<W: Playable>(
     server: NodeId,
 ) -> Result<(), String> {
     let cluster = cx.session.snapshot();
-    if let Some(refusal) = tool.refusal(server, cluster) {
+    if let Some(refusal) = tool.explain_refusal_with_advice(server, cluster) {
         return Err(refusal);
     }
-    let command = tool.command(server, cx.next_value(), cluster);
+    let command = tool.to_command(server, cx.next_proposal_value(), cluster);
 
     // With a script's long timeouts, no election would follow.
     if has_long_election_timeouts(cluster) {
@@ -44,7 +44,7 @@ pub(super) fn experiment_with_tool<W: Playable>(
 
 /// Switches all rules on and restores the default timers, so that the playground gets ordinary
 /// Raft.
-pub(crate) fn make_ordinary<W: Playable>(cx: &mut ActivityContext<'_, W>) {
+pub(crate) fn restore_default_rules_and_timers<W: Playable>(cx: &mut ActivityContext<'_, W>) {
     let settings = cx.session.snapshot().settings.clone();
     execute_scripted_commands(cx, settings.rules.broken().map(Command::Keep));
 
@@ -67,7 +67,7 @@ pub(super) fn has_rare_heartbeats(cluster: &ClusterView) -> bool {
 pub(super) fn has_stuck_message(cluster: &ClusterView) -> bool {
     // “Deliver” acts on the network, so the server does not matter.
     let any_server = NodeId::new(1);
-    Tool::Deliver.obstacle(any_server, cluster).is_none()
+    Tool::Deliver.reason_unusable(any_server, cluster).is_none()
 }
 
 fn restore_default_timers<W: Playable>(cx: &mut ActivityContext<'_, W>) {
@@ -104,6 +104,6 @@ fn execute_scripted_commands<W: Playable>(
     for command in commands {
         cx.session.go_on();
         // Errors are expected: without a running follower, there is no timer to spread.
-        drop(cx.session.scripted_command(command));
+        drop(cx.session.execute_scripted_command(command));
     }
 }

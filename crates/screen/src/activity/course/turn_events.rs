@@ -152,7 +152,7 @@ impl LevelEventJournal {
     pub(super) fn new(cluster: &ClusterView) -> Self {
         Self {
             moves: Vec::new(),
-            effect_extractor: ServerEffectExtractor::of(cluster),
+            effect_extractor: ServerEffectExtractor::from_cluster(cluster),
         }
     }
 

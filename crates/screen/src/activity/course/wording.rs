@@ -25,7 +25,7 @@ impl CourseLogEntry {
             words: BTreeSet::from(["voter".to_owned()]),
             ..IntroducedVocabulary::default()
         };
-        let label = vocabulary.entry(&entry.payload);
+        let label = vocabulary.describe_entry(&entry.payload);
 
         let has_effect =
             entry.payload.command().is_some() || matches!(entry.payload, Payload::Configuration(_));

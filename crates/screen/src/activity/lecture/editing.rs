@@ -64,7 +64,7 @@ impl WatchedLessonFile {
         self.time_since_poll = Duration::ZERO;
 
         // An editor empties the file before it writes it, so wait until two reads agree.
-        let content = files.lesson_text(&self.name)?.map_err(String::from);
+        let content = files.load_lesson_text(&self.name)?.map_err(String::from);
         if content != self.last_content {
             self.last_content = content;
             self.is_handled = false;
@@ -101,7 +101,7 @@ impl LectureActivity {
         let result = content.and_then(|text| self.replace_lesson(cx, text));
         if let Err(mistakes) = result {
             let first_mistake = mistakes.lines().next().unwrap_or_default();
-            cx.doubt(format!("The last good version stays. {first_mistake}"));
+            cx.show_lasting_error(format!("The last good version stays. {first_mistake}"));
         }
     }
 
@@ -117,13 +117,13 @@ impl LectureActivity {
         let prepared = cx.files.prepare_lesson(OpenLessonFile { text, ..lesson })?;
 
         let changed_slide = find_first_changed_slide(&self.playback.scenes, &prepared.parts);
-        let position = clamp_position(&prepared.parts, changed_slide.unwrap_or(self.playback.at));
+        let position = clamp_position(&prepared.parts, changed_slide.unwrap_or(self.playback.position));
 
         // Work on a copy, so that the old playback stays if the new one can't be restored.
         let mut playback = self.playback.clone();
         playback.source = prepared.lecture;
         playback.scenes = prepared.parts;
-        playback.at = SlidePosition {
+        playback.position = SlidePosition {
             is_played: false,
             ..position
         };
@@ -132,9 +132,9 @@ impl LectureActivity {
         let target = if position.is_played {
             playback.position_after_playing()
         } else {
-            playback.at
+            playback.position
         };
-        playback.restore(cx, target)?;
+        playback.restore_position(cx, target)?;
 
         self.playback = playback;
         self.lesson = prepared.lesson;
@@ -143,8 +143,8 @@ impl LectureActivity {
         self.rebuild_shown_slide();
 
         if let Some(warning) = find_last_added_warning(&self.warnings, &prepared.warnings) {
-            cx.tell(warning.to_string());
-            cx.prolong();
+            cx.show_notice(warning.to_string());
+            cx.prolong_toast();
         }
         self.warnings = prepared.warnings;
 
@@ -208,12 +208,12 @@ fn has_same_slide_text(old_part: &LecturePart, new_part: &LecturePart, index: us
         return false;
     };
 
-    let old_blocks = old.blocks.clone().map(|range| &old_part.blocks[range]);
-    let new_blocks = new.blocks.clone().map(|range| &new_part.blocks[range]);
+    let old_blocks = old.block_range.clone().map(|range| &old_part.blocks[range]);
+    let new_blocks = new.block_range.clone().map(|range| &new_part.blocks[range]);
     old_blocks == new_blocks
         && old.note.show == new.note.show
         && old.note.say == new.note.say
-        && old.view == new.view
+        && old.view_commands == new.view_commands
 }
 
 /// True if playing either slide has the same effect on the cluster, and shows the same answer.

@@ -158,7 +158,7 @@ impl SlidePace {
 
 /// Counts the clients' reads on the screen that are still waiting for an answer.
 fn count_waiting_reads<W: Playable>(cx: &ActivityContext<'_, W>) -> usize {
-    let requests = cx.session.requests(request::SHOWN);
+    let requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
     requests
         .iter()
         .filter(|request| {

@@ -13,19 +13,19 @@ use crate::state::view::Pace;
 use crate::store::open::lecture::PreparedLecture;
 
 impl LectureActivity {
-    pub(crate) const fn shown(&self) -> &ShownSlide {
+    pub(crate) const fn shown_slide(&self) -> &ShownSlide {
         &self.shown_slide
     }
 
     /// Shows another part of a slide that is too long for one screen. `screenful` counts from 0.
-    pub(crate) const fn scroll_to(&mut self, screenful: usize) {
+    pub(crate) const fn scroll_to_screenful(&mut self, screenful: usize) {
         self.shown_slide.screenful = screenful;
     }
 
     /// Answers the open question with the choice at index `choice`, and plays its slide.
-    pub(crate) fn choose<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, choice: usize) {
+    pub(crate) fn choose_answer<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, choice: usize) {
         self.chosen_answer = Some(ChosenAnswer {
-            at: self.playback.at,
+            question_position: self.playback.position,
             choice,
         });
         self.turn_slide(cx, Step::Forward);
@@ -34,7 +34,7 @@ impl LectureActivity {
     /// Builds the slide for the playback's position. Keeps the scroll position on the same slide.
     pub(super) fn rebuild_shown_slide(&mut self) {
         let mut slide = self.playback.build_shown_slide(self.is_deck, self.chosen_answer);
-        if is_same_slide(self.shown_slide.at, slide.at) {
+        if is_same_slide(self.shown_slide.position, slide.position) {
             slide.screenful = self.shown_slide.screenful;
         }
         self.shown_slide = slide;
@@ -42,8 +42,8 @@ impl LectureActivity {
 
     /// Updates the slide on the screen after the playback has moved, or the user has acted.
     pub(super) fn sync_slide_with_playback<W: Playable>(&mut self, cx: &ActivityContext<'_, W>) {
-        let position = self.playback.at;
-        if self.shown_slide.at != position {
+        let position = self.playback.position;
+        if self.shown_slide.position != position {
             self.rebuild_shown_slide();
         }
 
@@ -53,13 +53,14 @@ impl LectureActivity {
             self.shown_slide.is_touched = cx.view.pace != Pace::Running;
             self.shown_slide.visibility = ClusterVisibility::Shown;
         } else {
-            self.shown_slide.is_touched = cx.view.pace != Pace::Paused || self.playback.has_moved(cx);
+            self.shown_slide.is_touched =
+                cx.view.pace != Pace::Paused || self.playback.has_cluster_changed(cx);
         }
 
         // Only a student can choose an answer, and not while the slide is playing.
         let can_choose = self.is_self_study() && !is_playing;
         let slides = self.playback.all_slides(self.is_deck);
-        self.shown_slide.choices = match slides.open_choices(position) {
+        self.shown_slide.open_choice_count = match slides.open_question_choices(position) {
             Some(choices) if can_choose => choices.len(),
             Some(_) | None => 0,
         };
@@ -81,10 +82,10 @@ impl ScenePlayback<Lecture> {
         let slides_in_last_part = self.scenes.last().map_or(0, |part| part.slides.len());
 
         ShownSlide {
-            label: self.format_slide_label(self.at.scene + 1, self.at.note + 1, is_deck),
+            label: self.format_slide_label(self.position.scene + 1, self.position.note + 1, is_deck),
             last_label: self.format_slide_label(self.scenes.len(), slides_in_last_part, is_deck),
-            neighbours: slides.captions(self.at.scene),
-            ..slides.shown(self.at, chosen_answer)
+            neighbour_captions: slides.collect_captions(self.position.scene),
+            ..slides.build_slide(self.position, chosen_answer)
         }
     }
 
@@ -95,31 +96,31 @@ impl ScenePlayback<Lecture> {
         if is_deck {
             scene_number.to_string()
         } else {
-            SlideAddress::before((scene_number, note_number)).to_string()
+            SlideAddress::unplayed((scene_number, note_number)).to_string()
         }
     }
 }
 
 /// Plays a whole lecture without animation, and calls `visit` at each position. The screen must show
 /// the start of the lecture's first part.
-pub(crate) fn each_slide<W: Playable>(
+pub(crate) fn for_each_slide<W: Playable>(
     cx: &mut ActivityContext<'_, W>,
     prepared: PreparedLecture,
     mut visit: impl FnMut(&mut ActivityContext<'_, W>, ShownSlide, SlideAddress),
 ) {
     let mut playback = ScenePlayback::begin(cx, prepared.lecture, prepared.parts, (0, 0));
     loop {
-        let visited_position = playback.at;
+        let visited_position = playback.position;
         let slide = playback.build_shown_slide(prepared.is_deck, None);
         visit(cx, slide, playback.slide_address());
 
-        playback.turn(cx, Step::Forward);
+        playback.turn_note(cx, Step::Forward);
         if playback.is_playing() {
-            playback.skip_to_end(cx);
+            playback.skip_to_end_of_note(cx);
         }
 
         // At the end of the lecture, the position stays the same.
-        if playback.at == visited_position {
+        if playback.position == visited_position {
             return;
         }
     }

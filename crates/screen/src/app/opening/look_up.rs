@@ -4,7 +4,7 @@ use super::{NavigationHistory, SuspendedScreen};
 use crate::activity::UserActivity;
 use crate::activity::lecture::LectureActivity;
 use crate::app::App;
-use crate::app::keys::{KeyOutcome, on_latin_layout};
+use crate::app::keys::{KeyOutcome, russian_key_to_latin};
 use crate::cluster::session::Playable;
 use crate::input::key::{KeyCode, KeyPress};
 use crate::state::action::Action;
@@ -49,38 +49,38 @@ impl<W: Playable> App<W> {
     ///
     /// Afterwards, `u` returns to where the first search began. On the way, it stops at each
     /// earlier result that the user has changed.
-    pub(in crate::app) fn look_up(&mut self, command_line: String) {
+    pub(in crate::app) fn visit_search_result(&mut self, command_line: String) {
         let mut was_unchanged_result = self.is_unchanged_search_result();
-        let (activity, mut cx) = self.parts();
+        let (activity, mut cx) = self.activity_and_context();
         if let UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course) =
             activity
         {
-            was_unchanged_result &= course.only_looks();
-            course.finish_step(&mut cx);
+            was_unchanged_result &= course.is_unchanged_search_result();
+            course.skip_to_step_end(&mut cx);
         }
 
         // Set the undo stack aside. If the command opens something, it pushes the current screen.
         let previous_visit = self
-            .openings
+            .navigation_history
             .search_visit
             .replace(SearchResultVisitStage::Opening);
         let return_path = SearchResultReturnPath {
-            undo_screens: std::mem::take(&mut self.openings.undo_screens),
-            slide_command_count: self.openings.slide_command_count,
+            undo_screens: std::mem::take(&mut self.navigation_history.undo_screens),
+            slide_command_count: self.navigation_history.slide_command_count,
         };
         self.dispatch_if_supported(Action::Words(command_line));
 
-        let Some(previous_screen) = self.openings.undo_screens.last_mut() else {
+        let Some(previous_screen) = self.navigation_history.undo_screens.last_mut() else {
             // Nothing was opened.
-            self.openings.search_visit = previous_visit;
-            self.openings.undo_screens = return_path.undo_screens;
+            self.navigation_history.search_visit = previous_visit;
+            self.navigation_history.undo_screens = return_path.undo_screens;
             return;
         };
 
-        self.openings.search_visit = Some(SearchResultVisitStage::Shown);
+        self.navigation_history.search_visit = Some(SearchResultVisitStage::Shown);
         if was_unchanged_result {
             // Undo skips the previous result.
-            self.openings.undo_screens = return_path.undo_screens;
+            self.navigation_history.undo_screens = return_path.undo_screens;
             self.carry_over_origin_lecture();
         } else if previous_visit.is_some() {
             // Undo stops at the previous result, and can go further back from there.
@@ -95,31 +95,35 @@ impl<W: Playable> App<W> {
 
     /// Handles `u` in a course step or a counterexample that a search has opened. The key returns
     /// to the previous screen, as it does in any other result.
-    pub(in crate::app) fn handle_return_key(&mut self, key: KeyPress) -> KeyOutcome {
+    pub(in crate::app) fn handle_undo_key_in_search_result(&mut self, key: KeyPress) -> KeyOutcome {
         let (UserActivity::Course(course) | UserActivity::Story(course)) = &self.activity else {
             return KeyOutcome::Ignored;
         };
 
-        let key = on_latin_layout(key).unwrap_or(key);
+        let key = russian_key_to_latin(key).unwrap_or(key);
         let is_undo = self.view.overlay.is_none() && key == KeyPress::plain(KeyCode::Char('u'));
-        let is_unchanged_result = self.openings.search_visit.is_some() && course.only_looks();
+        let is_unchanged_result =
+            self.navigation_history.search_visit.is_some() && course.is_unchanged_search_result();
         if !is_undo || !is_unchanged_result {
             return KeyOutcome::Ignored;
         }
 
-        self.return_to_left();
+        self.return_to_previous_screen();
         self.refresh_after_action();
         KeyOutcome::Consumed
     }
 
     /// Says how to leave a search result, e.g. `u returns to where you were`.
     fn show_return_hint(&mut self) {
-        let destination = match self.openings.undo_screens.last() {
+        let destination = match self.navigation_history.undo_screens.last() {
             Some(previous_screen) if previous_screen.is_in_data_folder => "your data folder",
             Some(_) | None => "where you were",
         };
-        self.tell_keys(
-            format!("{} returns to {destination}", self.toast_state.way_to("undo")),
+        self.show_notice_with_keys(
+            format!(
+                "{} returns to {destination}",
+                self.toast_state.key_or_command_for("undo")
+            ),
             "Your browser's Back returns to where you were.",
         );
     }
@@ -129,43 +133,48 @@ impl<W: Playable> App<W> {
     ///
     /// The result must be saved before this call, because saving it renames the other saves.
     pub(in crate::app) fn describe_return_to_search_origin(&self) -> Option<String> {
-        let is_search_result = self.openings.search_visit.is_some();
+        let is_search_result = self.navigation_history.search_visit.is_some();
         if !is_search_result {
             return None;
         }
 
-        let origin = self.openings.undo_screens.last()?.search_origin();
+        let origin = self.navigation_history.undo_screens.last()?.search_origin();
         if origin.is_in_data_folder {
             return Some("start again with the same --data-dir".to_owned());
         }
-        if let Some(lecture) = origin.activity.lecture() {
-            return Some(lecture.command_line());
+        if let Some(lecture) = origin.activity.ongoing_lecture() {
+            return Some(lecture.format_resume_command());
         }
-        if let Some(position) = origin.activity.position() {
-            return position.command_line();
+        if let Some(position) = origin.activity.opening_at_current_position() {
+            return position.command_line_to_resume();
         }
 
         let slots = self.autosave.saver.slots.as_ref()?;
-        let save_name = slots.find(origin.saved_version?)?;
+        let save_name = slots.find_version_in_history(origin.saved_version?)?;
         Some(format!("{} --load {save_name}", self.machine_vtable().program))
     }
 
     /// Keeps the lecture in which the search began on hold. A lecture that was itself an earlier
     /// search result ends.
     fn carry_over_origin_lecture(&mut self) {
-        let Some(origin) = self.openings.undo_screens.last() else {
+        let Some(origin) = self.navigation_history.undo_screens.last() else {
             return;
         };
 
         if matches!(self.activity, UserActivity::Free(_)) {
             self.view.presents = origin.is_presenting;
         }
-        self.carry_over_lecture(origin.activity.lecture().map(LectureActivity::set_aside));
+        self.carry_over_lecture(
+            origin
+                .activity
+                .ongoing_lecture()
+                .map(LectureActivity::clone_for_resuming),
+        );
     }
 
     /// True if the screen shows a search result, and the user has changed nothing in it.
     pub(super) fn is_unchanged_search_result(&self) -> bool {
-        self.openings.search_visit.is_some() && self.session.work_done() == 0
+        self.navigation_history.search_visit.is_some() && self.session.user_action_count() == 0
     }
 
     /// True if the screen shows a search result, and the user has undone all their commands in it.
@@ -174,10 +183,10 @@ impl<W: Playable> App<W> {
         // that has replaced another screen can be a result.
         let may_be_result_at_prompt = self.toast_state.is_at_prompt
             && matches!(self.activity, UserActivity::Free(_) | UserActivity::Lecture(_))
-            && !self.openings.undo_screens.is_empty();
-        let is_search_result = self.openings.search_visit.is_some() || may_be_result_at_prompt;
+            && !self.navigation_history.undo_screens.is_empty();
+        let is_search_result = self.navigation_history.search_visit.is_some() || may_be_result_at_prompt;
 
-        let (_, shown_moment, _) = self.session.extent();
-        is_search_result && shown_moment.commands <= self.openings.slide_command_count
+        let (_, shown_moment, _) = self.session.position_and_branch_end();
+        is_search_result && shown_moment.commands <= self.navigation_history.slide_command_count
     }
 }

@@ -25,13 +25,13 @@ pub(super) struct PrintedSoFar {
 impl PrintedSoFar {
     /// Treats the Story up to the shown moment as printed, e.g. after a jump in time.
     pub(super) fn mark_story_as_printed(&mut self, input: &PaneInput<'_>) {
-        self.story_line_count = story::lines_passed(input);
+        self.story_line_count = story::count_lines_so_far(input);
         self.newest_message = input.snapshot.messages.iter().map(|message| message.id).max();
     }
 
     /// Prints every new event, after the user has executed a single step.
     pub(super) fn print_step(&mut self, input: &PaneInput<'_>, out: &mut PlainPrintout) {
-        story::step(input, self.story_line_count, self.newest_message, out);
+        story::print_step_effects(input, self.story_line_count, self.newest_message, out);
         self.mark_story_as_printed(input);
     }
 
@@ -44,7 +44,7 @@ impl PrintedSoFar {
     ) {
         let input = &frame.pane_input;
         if self.cluster_number == Some(cluster_number) {
-            story::news(input, self.story_line_count, out);
+            story::print_story_updates(input, self.story_line_count, out);
         } else {
             self.introduce_cluster(frame, cluster_number, out);
         }
@@ -54,12 +54,12 @@ impl PrintedSoFar {
     /// Prints the greeting and the status of a newly opened cluster, and forgets the previous one.
     fn introduce_cluster(&mut self, frame: &FrameInput<'_>, cluster_number: u64, out: &mut PlainPrintout) {
         let is_first_cluster = self.cluster_number.is_none();
-        help::greet(frame, is_first_cluster, out);
+        help::print_greeting(frame, is_first_cluster, out);
 
         let nodes = &frame.pane_input.snapshot.nodes;
         let has_begun_term = nodes.iter().any(|node| node.term.number() > 0);
         if has_begun_term && !frame.shows_only_text() {
-            status::print(frame, out);
+            status::print_cluster_status(frame, out);
         }
 
         *self = Self {
@@ -73,11 +73,11 @@ impl PrintedSoFar {
         let view = frame.pane_input.view;
         let has_new_violation = view.violation.is_some() && view.violation != self.violation;
         if has_new_violation && !frame.shows_only_text() {
-            out.say("A violation has stopped time. `why` explains it, and `run` goes on");
+            out.push_text("A violation has stopped time. `why` explains it, and `run` goes on");
         }
         self.violation.clone_from(&view.violation);
 
-        if panes::note(frame) != self.note {
+        if panes::format_current_note(frame) != self.note {
             self.print_note(frame, out);
         }
 
@@ -85,13 +85,13 @@ impl PrintedSoFar {
         let Some(assignment) = &view.assignment else {
             return;
         };
-        let progress = assignment.progress();
+        let progress = assignment.to_task_progress();
         match &self.task_summary {
             None => {
-                panes::task(&progress, out);
-                out.say(help::FOR_TASKS);
+                panes::print_task_progress(&progress, out);
+                out.push_text(help::TASK_HELP);
             }
-            Some(printed_summary) if *printed_summary != progress.summary => out.say(&progress.summary),
+            Some(printed_summary) if *printed_summary != progress.summary => out.push_text(&progress.summary),
             Some(_) => {}
         }
         self.task_summary = Some(progress.summary);
@@ -99,7 +99,7 @@ impl PrintedSoFar {
 
     /// Prints the current note, and remembers it as printed.
     pub(super) fn print_note(&mut self, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
-        self.note = panes::note(frame);
+        self.note = panes::format_current_note(frame);
         out.append(self.note.clone());
     }
 }

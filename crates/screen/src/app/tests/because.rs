@@ -41,7 +41,7 @@ fn explain_next_message(keyboard: &mut Keyboard, is_wanted: fn(&Message) -> bool
 #[test]
 fn a_message_is_explained_by_the_line_that_sent_it() {
     let mut keyboard = Keyboard::new(3, 1);
-    keyboard.type_in(":speed 1/8").press("Enter");
+    keyboard.type_text(":speed 1/8").press("Enter");
     let asks = explain_next_message(&mut keyboard, |message| {
         matches!(message, Message::RequestVote(_))
     });
@@ -105,7 +105,7 @@ fn enter_explains_a_listed_message_and_esc_returns_to_the_list() {
 fn the_why_command_explains_nodes_entries_and_votes() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let mut ask = |command: &str| {
-        keyboard.type_in(command).press("Enter");
+        keyboard.type_text(command).press("Enter");
         let because = because_overlay(&keyboard);
         let cause = cause_text(&keyboard, &because);
         keyboard.press("Esc");
@@ -117,7 +117,7 @@ fn the_why_command_explains_nodes_entries_and_votes() {
     assert!(stored.starts_with("S2 has entry 1 (t1)"), "{stored}");
     let vote = ask(":why vote 2");
     assert!(vote.contains("S2 votes for S1"), "{vote}");
-    keyboard.type_in(":why 2 99").press("Enter");
+    keyboard.type_text(":why 2 99").press("Enter");
     assert!(keyboard.toast().contains("no entry 99"), "{}", keyboard.toast());
 }
 
@@ -133,7 +133,11 @@ fn a_second_click_explains_the_selected_entry_or_server() {
         let area = ratatui::layout::Rect::new(0, 0, width, height);
         let input = keyboard.app.scene();
         let position = area.positions().find(|place| {
-            draw::hit_in(&crate::state::frame::FrameInput::plain(input), area, *place) == wanted
+            draw::hit_test_screen(
+                &crate::state::frame::FrameInput::from_pane_input(input),
+                area,
+                *place,
+            ) == wanted
         });
         position.map(|place| Place {
             column: place.x,

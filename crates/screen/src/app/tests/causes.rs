@@ -12,7 +12,7 @@ use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{ClusterView, Record, Rewind as _, TimedCommand, TraceEvent, World};
 
 use super::outcomes::actions::action;
-use crate::cluster::details::{ClusterDetails as _, drain_told};
+use crate::cluster::details::{ClusterDetails as _, drain_narrated_lines};
 use crate::cluster::session::Playable as _;
 use crate::cluster::story::Story;
 use crate::describe::why::RowExplanation;
@@ -62,7 +62,7 @@ impl Run {
         world.run_until(end);
 
         let mut story = Story::new();
-        story.extend_told(drain_told(&mut world));
+        story.extend_narrated(drain_narrated_lines(&mut world));
         story.trace_facts = world.trace_facts();
         (story, world.snapshot())
     }
@@ -93,15 +93,15 @@ enum Outcome {
 /// Returns the outcome that a row shows after the first `line_count` lines of the story.
 fn outcome_of_row(story: &Story, row_index: usize, line_count: usize) -> Option<Outcome> {
     let row = &story.rows().all()[row_index];
-    let content = row.after(line_count);
+    let content = row.content_after(line_count);
     if let Some(winner) = content.winner() {
         let has_had_leader = story.rows().all()[..row_index]
             .iter()
-            .any(|row| row.latest().winner().is_some());
+            .any(|row| row.latest_content().winner().is_some());
         return has_had_leader.then_some(Outcome::LeaderChange(winner.id, winner.term));
     }
     if let RowContent::Event(RowEventKind::Deposed | RowEventKind::Failure, _) = content {
-        return Some(Outcome::StepDownOrFailure(row.head.node));
+        return Some(Outcome::StepDownOrFailure(row.head_line.node));
     }
 
     let write = content
@@ -110,7 +110,7 @@ fn outcome_of_row(story: &Story, row_index: usize, line_count: usize) -> Option<
         .filter(|request| matches!(request.content, RequestContent::Write(_)))?;
     match write.status() {
         RequestStatus::Doomed | RequestStatus::Lost => Some(Outcome::LostWrite(write.content.clone())),
-        RequestStatus::Waits => Some(Outcome::PendingWrite(write.content.clone())),
+        RequestStatus::Pending => Some(Outcome::PendingWrite(write.content.clone())),
         _ => None,
     }
 }
@@ -120,7 +120,7 @@ fn outcome_of_row(story: &Story, row_index: usize, line_count: usize) -> Option<
 fn has_outcome(story: &Story, outcome: &Outcome, since: VirtualTime) -> bool {
     let rows = story.rows().all();
     let status_of = |content: &RequestContent| {
-        let mut requests = rows.iter().rev().flat_map(|row| row.latest().requests());
+        let mut requests = rows.iter().rev().flat_map(|row| row.latest_content().requests());
         requests
             .find(|request| request.content == *content)
             .map(raft_simulator::__private::story::TrackedRequest::status)
@@ -131,9 +131,9 @@ fn has_outcome(story: &Story, outcome: &Outcome, since: VirtualTime) -> bool {
             status_of(content),
             Some(RequestStatus::Doomed | RequestStatus::Lost)
         ),
-        Outcome::PendingWrite(content) => status_of(content) == Some(RequestStatus::Waits),
+        Outcome::PendingWrite(content) => status_of(content) == Some(RequestStatus::Pending),
         Outcome::LeaderChange(..) | Outcome::StepDownOrFailure(_) => (0..rows.len()).any(|row_index| {
-            let is_recent = rows[row_index].place(story.len()).0.after(SLACK) >= since;
+            let is_recent = rows[row_index].time_and_server(story.len()).0.after(SLACK) >= since;
             is_recent && outcome_of_row(story, row_index, story.len()).as_ref() == Some(outcome)
         }),
     }
@@ -146,7 +146,7 @@ fn assert_steps_match_trace(story: &Story, explanation: &RowExplanation, trace: 
         let record = &trace[usize::try_from(line.ordinal).unwrap()];
         assert_eq!((record.ordinal, record.at), (line.ordinal, line.at));
 
-        let is_same = match (&story.meaning(step.line).event, &record.what) {
+        let is_same = match (&story.line_facts(step.line).event, &record.what) {
             (StoryEvent::Action(narrated), TraceEvent::Commanded(executed)) => narrated == executed,
             (StoryEvent::Won { term, .. }, TraceEvent::Node { event, .. }) => {
                 matches!(event, Event::BecameLeader { tally, .. } if tally.term == *term)
@@ -186,7 +186,7 @@ impl Tally {
         let trace = run.record_trace();
         for (row_index, row) in story.rows().all().iter().enumerate() {
             let final_explanation =
-                RowExplanation::of(&story, row_index, story.len(), &story.outlook(&final_state));
+                RowExplanation::for_row(&story, row_index, story.len(), &story.outlook(&final_state));
             assert_steps_match_trace(&story, &final_explanation, &trace);
 
             // Ask about a pending write just before the next command, and about any other row as
@@ -197,7 +197,9 @@ impl Tally {
             );
             let (asked_at, line_count) = if is_pending {
                 let mut command_times = run.commands.iter().map(|timed| timed.at);
-                let asked_at = command_times.find(|time| *time > row.head.at).unwrap_or(run.end);
+                let asked_at = command_times
+                    .find(|time| *time > row.head_line.at)
+                    .unwrap_or(run.end);
                 (asked_at, story.partition_point(|line| line.at < asked_at))
             } else {
                 let asked_at = story[row.deciding_line(story.len())].at;
@@ -209,12 +211,12 @@ impl Tally {
                 Some((partial_story, state)) => partial_story.outlook(state),
                 None => story.outlook(&final_state),
             };
-            let explanation = RowExplanation::of(&story, row_index, line_count, &outlook);
+            let explanation = RowExplanation::for_row(&story, row_index, line_count, &outlook);
             assert_steps_match_trace(&story, &explanation, &trace);
 
             // A short wait has no cause.
             let is_short_wait =
-                is_pending && (asked_at.since(row.head.at) < SLACK || explanation.row != row_index);
+                is_pending && (asked_at.since(row.head_line.at) < SLACK || explanation.row != row_index);
             if let Some(outcome) = outcome_of_row(&story, row_index, line_count)
                 && !is_short_wait
             {
@@ -238,7 +240,7 @@ impl Tally {
                 run.seed, explanation.titles[0]
             );
             for step in &explanation.steps {
-                let sign = if explanation.blamed == Some(step.line) {
+                let sign = if explanation.blamed_line == Some(step.line) {
                     '*'
                 } else {
                     ' '
@@ -249,7 +251,7 @@ impl Tally {
         };
 
         self.all += 1;
-        let Some(blamed_at) = explanation.blamed.map(|line| story[line].at) else {
+        let Some(blamed_at) = explanation.blamed_line.map(|line| story[line].at) else {
             return print_result("no command is blamed");
         };
         self.blamed += 1;

@@ -13,7 +13,7 @@ use crate::testing::Keyboard;
 fn start_with_clients_tab(nodes: u64, seed: u64) -> Keyboard {
     let mut keyboard = Keyboard::with_leader(nodes, seed);
     keyboard.app.update(Action::ShowTab(Tab::Clients));
-    keyboard.type_in(":speed 1").press("Enter").press("Space");
+    keyboard.type_text(":speed 1").press("Enter").press("Space");
     keyboard
 }
 
@@ -42,9 +42,9 @@ fn every_call_is_a_bar_in_the_lane_of_its_client() {
     let lead = leader_id(&keyboard);
     execute(&mut keyboard, propose_command(None, "x=1"));
     keyboard.wait(300);
-    keyboard.type_in(":session").press("Enter");
+    keyboard.type_text(":session").press("Enter");
     keyboard.wait(300);
-    keyboard.type_in(":in 3 x=2").press("Enter");
+    keyboard.type_text(":in 3 x=2").press("Enter");
     execute(&mut keyboard, Command::Crash(lead));
     keyboard.wait(2_000);
     execute(&mut keyboard, Command::Retry { to: None });

@@ -205,7 +205,7 @@ fn marks_agree_with_the_decisions_of_seeded_runs() {
                 id: input.story[line].node.unwrap(),
                 annotations,
             };
-            let decision = input.story.meaning(line).decision.as_ref().unwrap();
+            let decision = input.story.line_facts(line).decision.as_ref().unwrap();
             if let Some(case) = annotated.check_annotations(decision) {
                 *counts.entry(case).or_default() += 1;
             }

@@ -163,16 +163,16 @@ impl Case {
 fn explain_stuck_write(keyboard: &Keyboard) -> Option<RowExplanation> {
     let input = keyboard.app.scene();
     let story = input.story;
-    let request = story.history().requests(story.len()).next()?;
-    if request.status() != RequestStatus::Waits {
+    let request = story.history().recent_requests(story.len()).next()?;
+    if request.status() != RequestStatus::Pending {
         return None;
     }
     let row = story
         .rows()
         .all()
         .iter()
-        .position(|row| !row.latest().requests().is_empty())?;
-    Some(RowExplanation::of(story, row, story.len(), &input.outlook()))
+        .position(|row| !row.latest_content().requests().is_empty())?;
+    Some(RowExplanation::for_row(story, row, story.len(), &input.outlook()))
 }
 
 /// Returns the faults that are steps of the explanation. `times` has the time of each fault.
@@ -180,7 +180,9 @@ fn blamed_faults(keyboard: &Keyboard, explanation: &RowExplanation, times: &[Vir
     let story = keyboard.app.scene().story;
     let is_blamed = |at: &VirtualTime| {
         let mut lines = explanation.steps.iter().map(|step| step.line);
-        lines.any(|line| story[line].at == *at && matches!(story.meaning(line).event, StoryEvent::Action(_)))
+        lines.any(|line| {
+            story[line].at == *at && matches!(story.line_facts(line).event, StoryEvent::Action(_))
+        })
     };
     times
         .iter()

@@ -66,7 +66,9 @@ fn a_disk_fault_is_shown_in_the_cluster_and_in_the_disk_tab() {
         ("full", "disk full", "the disk is full: the next write stops"),
     ] {
         keyboard.press(&format!("{other} :"));
-        keyboard.type_in(&format!("disk {other} {fault}")).press("Enter");
+        keyboard
+            .type_text(&format!("disk {other} {fault}"))
+            .press("Enter");
         keyboard.app.update(Action::ShowTab(Tab::Disk));
         assert_screen_shows(&mut keyboard, (200, 50), &[word, sentence]);
     }
@@ -80,7 +82,7 @@ fn synced_records_survive_a_power_failure() {
     for _ in 0..3 {
         keyboard
             .press("n")
-            .type_in(":speed 1")
+            .type_text(":speed 1")
             .press("Enter")
             .press("Space");
         keyboard.wait(200);
@@ -123,7 +125,7 @@ fn synced_records_survive_a_power_failure() {
 #[test]
 fn records_scroll_to_the_first_and_back() {
     let mut keyboard = Keyboard::with_leader(3, 4);
-    keyboard.type_in(":speed 1").press("Enter");
+    keyboard.type_text(":speed 1").press("Enter");
     for _ in 0..12 {
         keyboard.press("n Space");
         keyboard.wait(100);

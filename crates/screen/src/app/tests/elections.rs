@@ -7,7 +7,7 @@ use raft_simulator::playground::{ClusterView, RoleView};
 
 use super::knowledge::{card_text, render_buffer};
 use super::{render_screen, run_without_toasts};
-use crate::describe::election::{is_about_votes, link_of};
+use crate::describe::election::{is_election_message, undirected_link_of};
 use crate::export::picture::text;
 use crate::testing::Keyboard;
 
@@ -85,8 +85,11 @@ fn candidates_list_their_voters_and_voters_name_their_candidate() {
 
 /// Returns the links that carry a vote request or its response.
 fn links_with_vote_messages(cluster: &ClusterView) -> BTreeSet<(NodeId, NodeId)> {
-    let messages = cluster.messages.iter().filter(|message| is_about_votes(message));
-    messages.map(link_of).collect()
+    let messages = cluster
+        .messages
+        .iter()
+        .filter(|message| is_election_message(message));
+    messages.map(undirected_link_of).collect()
 }
 
 #[test]
@@ -94,14 +97,14 @@ fn a_link_of_an_election_has_at_most_one_label() {
     let mut shared_links = 0;
     for_each_frame(|keyboard| {
         let input = keyboard.app.scene();
-        let groups = input.groups();
+        let groups = input.partition_groups();
         let yielding: BTreeSet<_> = groups
             .iter()
-            .flat_map(|group| input.yielding(&group.servers))
+            .flat_map(|group| input.unlabelled_messages_in_election(&group.servers))
             .collect();
         for link in links_with_vote_messages(input.snapshot) {
-            let mut messages = input.messages();
-            messages.retain(|message| link_of(message) == link && !input.is_dot(message));
+            let mut messages = input.visible_messages();
+            messages.retain(|message| undirected_link_of(message) == link && !input.is_drawn_as_dot(message));
             shared_links += usize::from(messages.len() > 1);
 
             messages.retain(|message| !yielding.contains(&message.id));
@@ -133,7 +136,7 @@ fn a_crowded_election_shows_one_request_of_each_candidate_and_no_refusal() {
     );
 
     // Only the votes of one server are drawn. The header has one more check mark.
-    let shown = keyboard.app.scene().messages();
+    let shown = keyboard.app.scene().visible_messages();
     let votes = shown
         .iter()
         .filter(|message| message.envelope.message.result() == Some(true))

@@ -16,12 +16,12 @@ fn resize_and_run_script(keyboard: &mut Keyboard, script: &str) {
 
 /// Exports the screen, asserts that the file matches what the terminal shows, and returns the SVG.
 fn export_svg(keyboard: &mut Keyboard) -> String {
-    keyboard.type_in(":export picture.svg").press("Enter");
+    keyboard.type_text(":export picture.svg").press("Enter");
     keyboard.app.view.toast = None;
 
     let app = &keyboard.app;
-    let svg = screenshot::svg(SIZE, app.view.theme, |canvas| app.draw(&app.keys(), canvas));
-    assert_eq!(keyboard.store.text("picture.svg").as_ref(), Some(&svg));
+    let svg = screenshot::render_to_svg(SIZE, app.view.theme, |canvas| app.draw(&app.keys(), canvas));
+    assert_eq!(keyboard.store.read_file("picture.svg").as_ref(), Some(&svg));
     svg
 }
 
@@ -31,7 +31,7 @@ fn record_last_frame(keyboard: &mut Keyboard) -> String {
     resize_and_run_script(keyboard, &format!("record film.cast 0..{now} steps"));
 
     let mut player = vt100::Parser::new(SIZE.height.try_into().unwrap(), SIZE.width.try_into().unwrap(), 0);
-    for line in keyboard.store.text("film.cast").unwrap().lines().skip(1) {
+    for line in keyboard.store.read_file("film.cast").unwrap().lines().skip(1) {
         let event: serde_json::Value = serde_json::from_str(line).unwrap();
         player.process(event[2].as_str().unwrap().as_bytes());
     }
@@ -51,7 +51,7 @@ fn pictures_show_the_fault_of_one_disk() {
 fn pictures_show_the_heading_of_a_lesson() {
     let mut keyboard = Keyboard::new(3, 1);
     let lesson = "# Raft\n\n## Quorums\n\n```raft\nnodes 3\nelect 1\nwait 50ms\n```\n\nLook.\n";
-    keyboard.store.put("talk.md", lesson);
+    keyboard.store.write_file("talk.md", lesson);
     resize_and_run_script(&mut keyboard, "open talk.md");
     keyboard.press("PgDn").wait(5_000);
 

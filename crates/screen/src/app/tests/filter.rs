@@ -12,10 +12,10 @@ fn current_line_text(keyboard: &Keyboard) -> Option<String> {
 #[test]
 fn the_filter_limits_the_lines_that_are_shown_and_stepped_through() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.type_in(":notes hide").press("Enter");
-    keyboard.press("n").type_in(":go 10").press("Enter End");
+    keyboard.type_text(":notes hide").press("Enter");
+    keyboard.press("n").type_text(":go 10").press("Enter End");
     let all = keyboard.app.scene().story.shown_len();
-    keyboard.press("/").type_in("s2 ");
+    keyboard.press("/").type_text("s2 ");
     assert_eq!(keyboard.app.mode(), Mode::Filter);
     let some = keyboard.app.scene().story.shown_len();
     assert!(0 < some && some < all, "{some} of {all}");
@@ -59,17 +59,17 @@ fn filtered_marks_are_skipped_and_not_drawn() {
         line.split("now").next().unwrap_or_default().to_owned()
     };
     assert!(marks(&keyboard).contains('★'), "{}", marks(&keyboard));
-    keyboard.type_in(":filter commit").press("Enter");
+    keyboard.type_text(":filter commit").press("Enter");
     assert!(!marks(&keyboard).contains('★'), "{}", marks(&keyboard));
     keyboard.press("<");
     let at = current_line_text(&keyboard);
     assert!(at.as_ref().is_none_or(|line| line.contains("commit")), "{at:?}");
-    keyboard.type_in(":filter no such thing").press("Enter");
+    keyboard.type_text(":filter no such thing").press("Enter");
     let screen = render_plain_text(&keyboard, 80, 24);
     assert!(screen.contains("No event matches. Esc shows all"), "{screen}");
     keyboard.press("Enter");
     assert_eq!(keyboard.app.mode(), Mode::Main, "{}", keyboard.toast());
-    keyboard.type_in(":filter off").press("Enter");
+    keyboard.type_text(":filter off").press("Enter");
     assert!(render_plain_text(&keyboard, 80, 24).contains("Enter: why"));
 }
 
@@ -77,12 +77,12 @@ fn filtered_marks_are_skipped_and_not_drawn() {
 #[test]
 fn running_to_the_next_line_skips_filtered_lines() {
     let mut keyboard = Keyboard::new(3, 1);
-    keyboard.type_in(":speed 10").press("Enter");
-    keyboard.type_in(":filter leads").press("Enter ↓").wait(4_000);
+    keyboard.type_text(":speed 10").press("Enter");
+    keyboard.type_text(":filter leads").press("Enter ↓").wait(4_000);
     let story = keyboard.app.scene().story;
     let at = story.last().map(|line| line.at);
     let mut newest = story.iter().rev().take_while(|line| Some(line.at) == at);
     assert!(newest.any(|line| line.short.contains("leads term")), "{story:?}");
-    keyboard.press("/").type_in(" x").press("Esc");
+    keyboard.press("/").type_text(" x").press("Esc");
     assert_eq!(keyboard.app.scene().story.filter(), None);
 }

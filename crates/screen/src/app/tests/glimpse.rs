@@ -23,13 +23,13 @@ fn each_step_shows_the_same_cluster_as_travelling_to_its_line() {
                     .session
                     .go_to_line(keyboard.app.view.explained().unwrap())
             );
-            let input = keyboard.app.frame().pane_input;
+            let input = keyboard.app.frame_input().pane_input;
             assert_eq!(
                 Fingerprint::of(input.snapshot),
                 Fingerprint::of(visitor.app.scene().snapshot),
                 "{lines}"
             );
-            assert_eq!(input.view.requests, visitor.app.session.requests(2));
+            assert_eq!(input.view.requests, visitor.app.session.latest_client_requests(2));
 
             for (width, height) in [(80, 24), (120, 36)] {
                 let picture = render_screen(&mut keyboard, width, height);
@@ -67,7 +67,7 @@ fn opening_an_explanation_changes_neither_the_run_nor_the_screen_afterwards() {
             (
                 back,
                 render_screen(&mut keyboard, 120, 36),
-                keyboard.app.session.extent(),
+                keyboard.app.session.position_and_branch_end(),
             )
         });
         assert_eq!(asked, silent, "{lines}");
@@ -112,7 +112,7 @@ fn a_command_acts_at_the_present_and_ends_the_explanation() {
     let now = keyboard.app.scene().snapshot.now;
     keyboard.press("Enter ↑ ↑").run_command("crash 1");
 
-    let input = keyboard.app.frame().pane_input;
+    let input = keyboard.app.frame_input().pane_input;
     assert!(input.view.overlay.is_none() && input.journey.branches.is_empty());
     assert_eq!(input.snapshot.now, now);
 }

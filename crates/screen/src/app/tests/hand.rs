@@ -20,7 +20,10 @@ fn start_with_entry_in_flight() -> Keyboard {
 fn has_message_titled(keyboard: &Keyboard, is_wanted: impl Fn(&str) -> bool) -> bool {
     let input = keyboard.app.scene();
     let labels = input.snapshot.messages.iter().map(|message| {
-        crate::describe::message::title(message, raft_simulator::__private::ServerNames::usual())
+        crate::describe::message::format_kind_and_route(
+            message,
+            raft_simulator::__private::ServerNames::usual(),
+        )
     });
     labels.into_iter().any(|label| is_wanted(&label))
 }
@@ -46,9 +49,9 @@ fn a_message_is_chosen_held_released_and_dropped() {
     let first = selected_choice(&keyboard).expect("an append is on its way");
     keyboard.press("f");
     assert!(
-        keyboard.last_line().starts_with("you hold"),
+        keyboard.last_story_line().starts_with("you hold"),
         "{}",
-        keyboard.last_line()
+        keyboard.last_story_line()
     );
     assert!(matches!(
         message_whereabouts(&keyboard, first),
@@ -71,9 +74,9 @@ fn a_message_is_chosen_held_released_and_dropped() {
     keyboard.press("x");
     assert_eq!(keyboard.app.scene().snapshot.messages.len(), count - 1);
     assert!(
-        keyboard.last_line().starts_with("you drop"),
+        keyboard.last_story_line().starts_with("you drop"),
         "{}",
-        keyboard.last_line()
+        keyboard.last_story_line()
     );
     let next = selected_choice(&keyboard).expect("another is chosen");
     keyboard.press("g");
@@ -131,7 +134,7 @@ fn events_are_chosen_one_by_one_in_manual_mode() {
         keyboard.toast()
     );
     assert!(!keyboard.app.runs());
-    keyboard.type_in(":manual off").press("Enter Space").wait(400);
+    keyboard.type_text(":manual off").press("Enter Space").wait(400);
     assert!(keyboard.app.scene().snapshot.now > now);
 }
 

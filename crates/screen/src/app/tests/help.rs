@@ -9,7 +9,7 @@ use crate::testing::Keyboard;
 
 fn render_help_for(subject: &str) -> String {
     let mut keyboard = Keyboard::new(5, 1);
-    keyboard.type_in(&format!(":help {subject}")).press("Enter");
+    keyboard.type_text(&format!(":help {subject}")).press("Enter");
     render_screen(&mut keyboard, 80, 24)
 }
 
@@ -48,8 +48,8 @@ fn the_search_finds_each_command_first_by_its_name() {
     let keyboard = Keyboard::new(5, 1);
     for [usage, ..] in palette::reference().flat_map(|(_, rows)| rows) {
         let name = usage.split(' ').next().unwrap();
-        let results = palette::found(name, &[], &keyboard.app.scope());
-        let [syntax, _] = palette::syntax_of(name).unwrap();
+        let results = palette::search_help(name, &[], &keyboard.app.command_scope());
+        let [syntax, _] = palette::find_syntax_and_example(name).unwrap();
         assert_eq!(results[0].title, format!(":{syntax}"));
     }
 }
@@ -57,11 +57,11 @@ fn the_search_finds_each_command_first_by_its_name() {
 #[test]
 fn esc_returns_to_where_the_search_began() {
     let mut keyboard = Keyboard::new(5, 1);
-    keyboard.type_in("?/snapshot");
+    keyboard.type_text("?/snapshot");
     assert!(render_screen(&mut keyboard, 80, 24).contains(":snapshot NODES"));
     assert!(keyboard.press("Esc").app.view.overlay.is_some());
 
-    keyboard.press("Esc").type_in(":help commands").press("Enter");
+    keyboard.press("Esc").type_text(":help commands").press("Enter");
     keyboard.press("↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓");
     assert!(render_screen(&mut keyboard, 80, 24).contains(":quit"));
     assert!(keyboard.press("Esc").app.view.overlay.is_none());
@@ -82,7 +82,7 @@ fn the_initial_palette_leads_to_the_list_of_all_commands() {
 #[test]
 fn b_lists_each_rule_once_and_opens_its_counterexample() {
     let mut keyboard = Keyboard::new(5, 1);
-    keyboard.type_in(":break one-vote-per-term").press("Enter");
+    keyboard.type_text(":break one-vote-per-term").press("Enter");
     let rows = palette_candidates(keyboard.press("b"));
     assert_eq!(rows.len(), AnyRule::all().count());
     for rule in AnyRule::all() {
@@ -91,7 +91,7 @@ fn b_lists_each_rule_once_and_opens_its_counterexample() {
     }
 
     let mut typed = Keyboard::new(5, 1);
-    typed.type_in(":without commit-own-term-only").press("Enter");
+    typed.type_text(":without commit-own-term-only").press("Enter");
     keyboard.press("↓ ?");
     assert!(keyboard.app.view.course.is_some());
     assert_eq!(keyboard.app.view.title, typed.app.view.title);

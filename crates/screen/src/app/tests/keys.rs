@@ -119,7 +119,7 @@ fn assert_random_keys_do_no_harm(count: usize) {
             .wrapping_mul(6_364_136_223_846_793_005)
             .wrapping_add(1_442_695_040_888_963_407);
         let place = usize::try_from(state >> 33).unwrap();
-        keyboard.press_key(key(KEYS[place % KEYS.len()]));
+        keyboard.press_key(key_press_from_name(KEYS[place % KEYS.len()]));
         if place % 7 == 0 {
             keyboard.app.tick(Duration::from_millis(33));
         }
@@ -134,7 +134,7 @@ fn assert_random_keys_do_no_harm(count: usize) {
             render_screen(&mut keyboard, cells(1 + place % 211), cells(1 + place % 61));
         }
     }
-    assert!(longest > 20, "{longest} lines, {}", keyboard.last_line());
+    assert!(longest > 20, "{longest} lines, {}", keyboard.last_story_line());
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn ten_thousand_random_keys_do_no_harm() {
 #[test]
 fn two_digits_name_a_server_if_it_exists() {
     let mut keyboard = Keyboard::with_leader(20, 1);
-    let selected = |keyboard: &mut Keyboard| keyboard.app.scope().selected.unwrap().number();
+    let selected = |keyboard: &mut Keyboard| keyboard.app.command_scope().selected.unwrap().number();
     assert_eq!(selected(keyboard.press("1 2")), 12);
     assert_eq!(selected(keyboard.press("2 0")), 20);
     assert_eq!(selected(keyboard.press("2 1")), 1, "there is no S21");
@@ -167,7 +167,7 @@ fn two_digits_name_a_server_if_it_exists() {
 #[test]
 fn the_help_can_be_searched() {
     let mut keyboard = Keyboard::new(3, 1);
-    let screen = render_screen(keyboard.press("? /").type_in("quix").press("Backspace"), 80, 24);
+    let screen = render_screen(keyboard.press("? /").type_text("quix").press("Backspace"), 80, 24);
     assert!(
         screen.contains("quit (saved") && !screen.contains("run or pause"),
         "{screen}"
@@ -185,7 +185,7 @@ fn a_link_waits_for_the_second_digit_of_its_other_end() {
     // No server begins with 2, and a colon leaves the dialog.
     keyboard
         .press("2 x 1 Enter x 2 p :")
-        .type_in("cut 4-5")
+        .type_text("cut 4-5")
         .press("Enter");
     let cluster = keyboard.app.scene().snapshot;
     let cut = cluster.cut.iter().map(|(from, to)| (from.number(), to.number()));
@@ -198,8 +198,8 @@ fn a_link_waits_for_the_second_digit_of_its_other_end() {
 fn the_letters_of_a_russian_layout_are_keys_but_stay_letters_in_a_text() {
     let mut russian = Keyboard::with_leader(5, 42);
     let mut latin = Keyboard::with_leader(5, 42);
-    russian.type_in("т1с1к2СЖ").type_in("x=да").press("Enter");
-    latin.type_in("n1c1r2C:").type_in("x=да").press("Enter");
+    russian.type_text("т1с1к2СЖ").type_text("x=да").press("Enter");
+    latin.type_text("n1c1r2C:").type_text("x=да").press("Enter");
 
     assert_eq!(recorded_commands(&russian), recorded_commands(&latin));
     assert!(

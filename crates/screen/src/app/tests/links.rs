@@ -105,7 +105,7 @@ fn the_link_table_fits_twenty_five_nodes() {
 fn the_inspector_cycles_through_its_tabs_and_fills_a_small_screen() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     render_screen(&mut keyboard, 120, 34);
-    assert!(!keyboard.app.has_inspector() && keyboard.press("Tab").app.has_inspector());
+    assert!(!keyboard.app.is_inspector_visible() && keyboard.press("Tab").app.is_inspector_visible());
     keyboard.press("Tab");
     assert_eq!(
         (keyboard.app.scene().view.tab, keyboard.app.scene().view.zoom),

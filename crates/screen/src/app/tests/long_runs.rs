@@ -9,7 +9,7 @@ use crate::state::action::Action;
 fn the_beginning_of_a_long_run_is_still_explained() {
     let mut keyboard = play_script("crash 5; wait 1s; workload 50; wait 110s");
     let story = keyboard.app.scene().story;
-    assert!(story.len() <= LINES_MAX && story.history().told() > 30_000);
+    assert!(story.len() <= LINES_MAX && story.history().run_line_count() > 30_000);
 
     let all = story_row_texts(&keyboard);
     assert_eq!(all[..3], ["S5 wins term 1", "You crash S5", "S4 wins term 2"]);
@@ -62,7 +62,7 @@ fn rows_that_do_not_fit_are_counted() {
             .rows()
             .all()
             .iter()
-            .any(|row| matches!(row.latest(), RowContent::Omitted(100..)))
+            .any(|row| matches!(row.latest_content(), RowContent::Omitted(100..)))
     );
     assert!(story_row_texts(&keyboard).iter().any(|row| row == "You crash S1"));
 

@@ -101,7 +101,8 @@ fn the_names_stay_through_saves_time_travel_and_exports() {
         .iter()
         .map(|line| &*line.long)
         .collect();
-    let files = ["diagram.svg", "film.cast", "picture.svg"].map(|name| keyboard.store.text(name).unwrap());
+    let files =
+        ["diagram.svg", "film.cast", "picture.svg"].map(|name| keyboard.store.read_file(name).unwrap());
     for text in files.iter().chain([&story]) {
         assert!(text.contains("Bob") && text.contains("owner=S1"), "{text}");
         assert!(!has_default_name(text), "{text}");
@@ -126,7 +127,7 @@ fn a_new_server_gets_an_unused_name() {
         recorded_commands(&keyboard).pop(),
         Some(Command::Crash(NodeId::new(4)))
     );
-    assert_eq!(keyboard.last_line(), "you crash S5");
+    assert_eq!(keyboard.last_story_line(), "you crash S5");
 }
 
 #[test]

@@ -83,7 +83,8 @@ fn the_label_and_the_inspector_show_the_same_acknowledgement_count() {
             .lines()
             .filter(|line| line.contains("x=1 has "))
             .map(str::to_owned);
-        let answers = crate::draw::inspector::node::answers(input.snapshot.leaders()[0], &input, "");
+        let answers =
+            crate::draw::inspector::node::answer_server_questions(input.snapshot.leaders()[0], &input, "");
         let texts: Vec<String> = label
             .chain(answers.into_iter().map(|(_, answer)| answer))
             .collect();
@@ -177,7 +178,7 @@ fn zero_cycles_through_the_leaders() {
     let old = leader_id(&keyboard);
     keyboard
         .press("0 p Enter Space")
-        .type_in(":speed 10")
+        .type_text(":speed 10")
         .press("Enter")
         .wait(2_000)
         .press("Space");
@@ -216,7 +217,7 @@ fn arrows_wrap_around_the_nodes() {
 #[test]
 fn keys_act_on_the_leader_until_a_server_is_chosen() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    keyboard.type_in(":speed 10").press("Enter Space");
+    keyboard.type_text(":speed 10").press("Enter Space");
     let first = leader_id(&keyboard);
     keyboard.press("c").wait(1_000);
     let second = leader_id(&keyboard);
@@ -253,7 +254,7 @@ fn keys_act_on_the_leader_until_a_server_is_chosen() {
 fn a_command_can_name_several_servers() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     let mut down_after = |line: &str| {
-        keyboard.press("Esc").type_in(line).press("Enter");
+        keyboard.press("Esc").type_text(line).press("Enter");
         let nodes = keyboard.app.scene().snapshot.nodes.iter();
         let down: Vec<u64> = nodes
             .filter(|node| !node.is_up())

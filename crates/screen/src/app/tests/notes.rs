@@ -17,7 +17,7 @@ fn first_steps_advance_when_the_user_follows_them() {
     assert!(note_text(&keyboard).starts_with("Five servers, no leader."));
     keyboard
         .press("Space")
-        .type_in(":speed 10")
+        .type_text(":speed 10")
         .press("Enter")
         .wait(2_000);
     let leader = leader_id(&keyboard);
@@ -150,7 +150,7 @@ fn first_steps_end_when_a_rule_is_broken() {
     let mut keyboard = Keyboard::new(5, 1);
     assert!(keyboard.app.has_first_steps());
 
-    keyboard.type_in(":break one-vote-per-term").press("Enter");
+    keyboard.type_text(":break one-vote-per-term").press("Enter");
     assert!(!keyboard.app.has_first_steps());
 }
 
@@ -158,6 +158,6 @@ impl<W: Playable> App<W> {
     /// Replaces the notes, as if a save with these steps was opened.
     fn show_steps(&mut self, steps: Vec<Note>) {
         self.activity = UserActivity::default();
-        self.view.notes = with_steps(steps);
+        self.view.notes = notes_from_steps(steps);
     }
 }

@@ -238,7 +238,7 @@ fn a_large_cluster_draws_the_messages_of_one_server() {
             let [focus] = input.focused_servers()[..] else {
                 panic!("{screen}");
             };
-            let messages = input.messages();
+            let messages = input.visible_messages();
             assert!(screen.contains(&format!("only the links of {focus}")), "{screen}");
             assert!(!messages.is_empty());
             assert!(
@@ -254,8 +254,8 @@ fn a_large_cluster_draws_the_messages_of_one_server() {
 fn a_violation_stops_on_a_picture_without_messages() {
     let keyboard = play_commands(&["break one-vote-per-term", "crash 5", "tie-timers", "wait 1s"]);
     let input = keyboard.app.scene();
-    assert!(input.violation().is_some() && !input.snapshot.messages.is_empty());
-    assert!(input.messages().is_empty());
+    assert!(input.visible_violation().is_some() && !input.snapshot.messages.is_empty());
+    assert!(input.visible_messages().is_empty());
 }
 
 #[test]

@@ -9,7 +9,9 @@ use std::time::Duration;
 
 use raft_consensus::types::{LogPosition, NodeId, ProposalId};
 use raft_simulator::__private::explain::{LifelineRole, LifelineServerState, RequestAnswer, RequestContent};
-use raft_simulator::__private::story::{RequestStatus, RowContent, StoryHistory, TrackedRequest, text_of};
+use raft_simulator::__private::story::{
+    RequestStatus, RowContent, StoryHistory, TrackedRequest, unstyled_sentence_text,
+};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
     BarEnd, ClusterView, Command, Condition, NodeView, Rewind as _, RoleView, TimedCommand,
@@ -47,11 +49,13 @@ struct DisplayedRow {
 /// Returns the rows as they look after the first `line_count` lines of the story.
 fn display_rows(history: &StoryHistory, line_count: usize) -> Vec<DisplayedRow> {
     let display_row = |row: usize| DisplayedRow {
-        text: text_of(&history.rows().all()[row].sentences(line_count)[0]),
-        signs: RowLifelineSigns::of(history, row, line_count).of_server,
-        lifelines: history.lifelines(row, line_count).to_vec(),
+        text: unstyled_sentence_text(&history.rows().all()[row].sentence_variants(line_count)[0]),
+        signs: RowLifelineSigns::for_row(history, row, line_count).of_server,
+        lifelines: history.lifelines_beside_row(row, line_count).to_vec(),
     };
-    (0..history.begun(line_count)).map(display_row).collect()
+    (0..history.count_begun_rows(line_count))
+        .map(display_row)
+        .collect()
 }
 
 fn is_committed(entry: LogPosition, cluster: &ClusterView) -> bool {
@@ -108,7 +112,7 @@ impl StoryChecker {
     /// Adds the world's new story lines, and checks the rows that they change. `is_fault` is true
     /// after a command other than a request.
     fn check_new_lines(&mut self, is_fault: bool) {
-        let new_lines = crate::cluster::details::drain_told(&mut self.world);
+        let new_lines = crate::cluster::details::drain_narrated_lines(&mut self.world);
         if new_lines.is_empty() {
             return;
         }
@@ -118,13 +122,13 @@ impl StoryChecker {
 
         let cluster = self.world.snapshot();
         let rows = self.history.rows().all();
-        let is_new = |row: &usize| self.rows.get(*row) != Some(rows[*row].latest());
+        let is_new = |row: &usize| self.rows.get(*row) != Some(rows[*row].latest_content());
         let changed: Vec<usize> = (0..rows.len()).filter(is_new).collect();
         for &row in &changed {
             assert!(
                 row >= self.closed.len(),
                 "a closed row has changed: {}",
-                rows[row].text()
+                rows[row].describe_final_state()
             );
             self.check_row(row, &cluster);
         }
@@ -144,7 +148,7 @@ impl StoryChecker {
 
         self.rows.resize(rows.len(), RowContent::Results(Vec::new()));
         for row in changed {
-            self.rows[row] = rows[row].latest().clone();
+            self.rows[row] = rows[row].latest_content().clone();
         }
         self.check_story_is_complete(&cluster);
     }
@@ -152,14 +156,14 @@ impl StoryChecker {
     /// Checks the lifeline signs, the repair and the requests of a row that is new or has changed.
     fn check_row(&self, row: usize, cluster: &ClusterView) {
         let line_count = self.history.lines().len();
-        let content = self.history.rows().all()[row].latest();
+        let content = self.history.rows().all()[row].latest_content();
         let entry = content
             .requests()
             .last()
             .and_then(|request| request.entry.as_ref());
 
-        let lifelines = self.history.lifelines(row, line_count);
-        for (id, sign) in RowLifelineSigns::of(&self.history, row, line_count).of_server {
+        let lifelines = self.history.lifelines_beside_row(row, line_count);
+        for (id, sign) in RowLifelineSigns::for_row(&self.history, row, line_count).of_server {
             if sign == LifelineSign::User {
                 continue;
             }
@@ -280,7 +284,7 @@ impl StoryChecker {
         let latest: BTreeMap<_, _> = requests.map(|request| (request.id, request)).collect();
 
         let is_waiting = |request: &&&TrackedRequest| {
-            matches!(request.content, RequestContent::Read(..)) && request.status() == RequestStatus::Waits
+            matches!(request.content, RequestContent::Read(..)) && request.status() == RequestStatus::Pending
         };
         let bars = self.world.requests(usize::MAX);
         let waiting = bars

@@ -31,7 +31,7 @@ fn the_arrows_reach_every_entry_and_node() {
     let mut keyboard = Keyboard::with_leader(3, 4);
     let lead = leader_id(&keyboard);
     keyboard
-        .type_in(":speed 1")
+        .type_text(":speed 1")
         .press("Enter")
         .press("n Space")
         .wait(300);
@@ -84,7 +84,7 @@ fn the_arrows_reach_every_entry_and_node() {
 #[test]
 fn the_logs_scroll_to_keep_the_cursor_visible() {
     let mut keyboard = Keyboard::with_leader(3, 4);
-    keyboard.type_in(":speed 1").press("Enter");
+    keyboard.type_text(":speed 1").press("Enter");
     for _ in 0..25 {
         keyboard.press("n Space").wait(66).press("Space");
     }
@@ -95,7 +95,7 @@ fn the_logs_scroll_to_keep_the_cursor_visible() {
     assert!(last > 20, "{last}");
     let is_cursor_visible = |keyboard: &Keyboard| {
         let area = ratatui::layout::Rect::new(0, 0, 80, 24);
-        let visible = crate::draw::visible_indices(&keyboard.app.frame(), area).unwrap();
+        let visible = crate::draw::visible_log_indices(&keyboard.app.frame_input(), area).unwrap();
         cursor_index(keyboard).is_none_or(|index| visible.contains(&index))
     };
     for key in ["←", "→"] {

@@ -24,7 +24,7 @@ fn presenter_mode_shows_the_leader_and_the_last_action() {
     let small = render_screen(&mut keyboard, 80, 24);
     assert!(small.contains("no leader"), "{small}");
     assert!(small.contains(&format!("{lead} ✗ down")), "{small}");
-    keyboard.type_in(":speed 1").press("Enter Space").wait(3_000);
+    keyboard.type_text(":speed 1").press("Enter Space").wait(3_000);
     let small = render_screen(&mut keyboard, 80, 24);
     assert!(small.contains("leads term 2"), "{small}");
     keyboard.press("F5");

@@ -10,25 +10,25 @@ fn prompt_text(keyboard: &Keyboard) -> &str {
 #[test]
 fn a_refused_command_stays_in_its_prompt_to_be_corrected() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.type_in(":restart 2").press("Enter");
+    keyboard.type_text(":restart 2").press("Enter");
     assert_eq!(prompt_text(&keyboard), "restart 2");
     assert!(keyboard.toast().contains("S2 is"), "{}", keyboard.toast());
 
     // Without a running server, a write is refused.
-    keyboard.press("Backspace Backspace Esc").type_in(":crash all");
-    keyboard.press("Enter N").type_in("x=1").press("Enter");
+    keyboard.press("Backspace Backspace Esc").type_text(":crash all");
+    keyboard.press("Enter N").type_text("x=1").press("Enter");
     assert_eq!(prompt_text(&keyboard), "x=1");
-    keyboard.press("Esc").type_in(":restart 4").press("Enter");
+    keyboard.press("Esc").type_text(":restart 4").press("Enter");
     assert_eq!(prompt_text(&keyboard), "restart 4");
-    keyboard.press("Backspace").type_in("all").press("Enter");
+    keyboard.press("Backspace").type_text("all").press("Enter");
     assert_eq!(keyboard.app.mode(), Mode::Main);
 }
 
 #[test]
 fn each_prompt_recalls_its_earlier_input() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.type_in(":speed 2").press("Enter");
-    keyboard.type_in(":tab disk").press("Enter");
+    keyboard.type_text(":speed 2").press("Enter");
+    keyboard.type_text(":tab disk").press("Enter");
     keyboard.press(": ↑");
     assert_eq!(prompt_text(&keyboard), "tab disk");
     keyboard.press("↑");
@@ -37,7 +37,7 @@ fn each_prompt_recalls_its_earlier_input() {
     assert_eq!(prompt_text(&keyboard), "", "back at the new line");
     keyboard.press("↑ Enter");
     assert_eq!(keyboard.app.scene().view.tab, Tab::Disk);
-    keyboard.press("N").type_in("x=7").press("Enter N ↑");
+    keyboard.press("N").type_text("x=7").press("Enter N ↑");
     assert_eq!(prompt_text(&keyboard), "x=7");
     keyboard.press("Esc s ↑");
     assert_eq!(prompt_text(&keyboard), "", "each prompt has its own");
@@ -76,7 +76,7 @@ fn an_unbound_key_shows_a_hint() {
 #[test]
 fn the_nodes_command_replaces_the_cluster() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.type_in(":nodes 7").press("Enter");
+    keyboard.type_text(":nodes 7").press("Enter");
     assert_eq!(keyboard.app.scene().snapshot.nodes.len(), 7);
     assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 0);
 }
@@ -84,7 +84,7 @@ fn the_nodes_command_replaces_the_cluster() {
 #[test]
 fn the_quit_command_requests_an_exit() {
     let mut keyboard = Keyboard::new(3, 1);
-    keyboard.type_in(":quit").press("Enter");
+    keyboard.type_text(":quit").press("Enter");
     assert_eq!(keyboard.app.take_request(), Some(AppRequest::Leave(Exit::Quit)));
 }
 
@@ -97,7 +97,7 @@ fn a_rule_that_cannot_be_broken_now_leaves_the_cluster_as_it_is() {
         keyboard.run_command(&line);
         let before = keyboard.app.scene().snapshot.trace_hash;
 
-        keyboard.press(":").type_in(&line).press("Enter");
+        keyboard.press(":").type_text(&line).press("Enter");
         assert_eq!(keyboard.app.scene().snapshot.trace_hash, before, "{rule}");
         let screen = render_screen(&mut keyboard, 120, 36);
         assert!(

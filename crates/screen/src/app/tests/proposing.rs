@@ -32,7 +32,7 @@ fn a_story_row_shows_that_a_write_without_a_leader_is_refused() {
 
     let rows = keyboard.app.scene().story.rows().all();
     assert_eq!(
-        rows[0].text(),
+        rows[0].describe_final_state(),
         "You write x=1 at S1: refused (S1 knows of no leader)"
     );
 }
@@ -40,7 +40,11 @@ fn a_story_row_shows_that_a_write_without_a_leader_is_refused() {
 #[test]
 fn n_continues_after_the_values_in_a_loaded_log() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.press("n n n").press("s").type_in("three").press("Enter");
+    keyboard
+        .press("n n n")
+        .press("s")
+        .type_text("three")
+        .press("Enter");
     assert_eq!(keyboard.toast(), "Saved as three");
     keyboard.press("o Enter n");
     let last = recorded_commands(&keyboard).pop();
@@ -53,7 +57,7 @@ fn n_continues_after_the_values_in_a_loaded_log() {
 #[test]
 fn shift_n_proposes_a_typed_value() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.press("N").type_in("set y 7").press("Enter");
+    keyboard.press("N").type_text("set y 7").press("Enter");
     assert!(
         matches!(&recorded_commands(&keyboard)[..], [Command::Propose { command, .. }] if command == "set y 7")
     );

@@ -1,7 +1,7 @@
 //! The screen gives the true reason for an outcome, even if other active faults suggest a wrong one.
 
 use super::{explanation_steps, headline_text, play_script, render_screen, run_script, story_row_texts};
-use crate::draw::inspector::node::answers;
+use crate::draw::inspector::node::answer_server_questions;
 use crate::testing::Keyboard;
 
 /// Returns all texts that can give a reason: the toast, the headline, the inspector's answers, the
@@ -10,13 +10,13 @@ fn collect_reason_texts(mut keyboard: Keyboard) -> String {
     let input = keyboard.app.scene();
     let mut texts = vec![keyboard.toast().to_owned(), headline_text(&keyboard)];
     for node in &input.snapshot.nodes {
-        let answers = answers(node, &input, "").into_iter();
+        let answers = answer_server_questions(node, &input, "").into_iter();
         texts.extend(answers.map(|(question, answer)| format!("{question} {answer}")));
     }
     texts.extend(story_row_texts(&keyboard));
 
     keyboard.press("Enter");
-    let chain = keyboard.app.frame().explanation.unwrap();
+    let chain = keyboard.app.frame_input().explanation.unwrap();
     texts.extend(chain.steps.iter().map(|step| step.text.clone()));
     texts.extend(chain.verdict.clone());
     texts.join("\n")
@@ -100,7 +100,14 @@ fn a_waiting_write_names_what_became_of_its_messages() {
     let mut keyboard = Keyboard::new(5, 42);
     run_script(&mut keyboard, lines);
     keyboard.press("Enter ← ←");
-    let verdict = keyboard.app.frame().explanation.unwrap().verdict.clone().unwrap();
+    let verdict = keyboard
+        .app
+        .frame_input()
+        .explanation
+        .unwrap()
+        .verdict
+        .clone()
+        .unwrap();
     assert!(verdict.contains("no server sends it"), "{verdict}");
 }
 

@@ -296,9 +296,9 @@ fn play_step(keyboard: &mut Keyboard, step: &str) {
             let picture = render_screen(keyboard, 80, 24);
             assert!(picture.contains(words), "no {words} in\n{picture}");
         }
-        (":", _) => drop(keyboard.type_in(step).press("Enter")),
-        (">", text) => drop(keyboard.type_in(text).press("Enter")),
-        _ if is_time => drop(keyboard.type_in(&format!(":wait {step}")).press("Enter")),
+        (":", _) => drop(keyboard.type_text(step).press("Enter")),
+        (">", text) => drop(keyboard.type_text(text).press("Enter")),
+        _ if is_time => drop(keyboard.type_text(&format!(":wait {step}")).press("Enter")),
         _ => drop(keyboard.press(step)),
     }
 
@@ -344,7 +344,7 @@ fn the_recipes_have_each_topic_key_and_command_of_the_guide() {
 #[test]
 fn no_scene_shows_terse_notation_while_its_notes_are_followed() {
     for name in shipped_names() {
-        let mut keyboard = Keyboard::opens(name);
+        let mut keyboard = Keyboard::open_by_name(name);
         for note in keyboard.app.view.notes.steps.clone() {
             for input in note.shown(false).split('`').skip(1).step_by(2) {
                 play_step(&mut keyboard, input);
@@ -358,7 +358,7 @@ fn no_scene_shows_terse_notation_while_its_notes_are_followed() {
 
 #[test]
 fn following_the_notes_of_the_stale_read_scene_causes_a_stale_read() {
-    let mut keyboard = Keyboard::opens("stale-read");
+    let mut keyboard = Keyboard::open_by_name("stale-read");
     for note in &keyboard.app.view.notes.steps.clone() {
         for input in note.shown(false).split('`').skip(1).step_by(2) {
             play_step(&mut keyboard, input);

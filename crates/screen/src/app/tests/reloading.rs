@@ -15,7 +15,7 @@ fn play_moves(keyboard: &mut Keyboard, moves: &[(&str, u64)]) {
 fn timed_story_rows(keyboard: &Keyboard) -> Vec<String> {
     let rows = keyboard.app.scene().story.rows().all();
     rows.iter()
-        .map(|row| format!("{} {}", row.head.at, row.text()))
+        .map(|row| format!("{} {}", row.head_line.at, row.describe_final_state()))
         .collect()
 }
 
@@ -30,8 +30,8 @@ fn assert_reload_keeps_story(seed: u64, before: &[(&str, u64)], after: &[(&str, 
         // The selection isn't saved, so reset it to the leader in both runs.
         keyboard.press("Esc");
         if reloads {
-            keyboard.type_in(":save middle").press("Enter");
-            keyboard.type_in(":open middle").press("Enter");
+            keyboard.type_text(":save middle").press("Enter");
+            keyboard.type_text(":open middle").press("Enter");
             assert_eq!(keyboard.app.scene().view.title.as_deref(), Some("middle"));
         }
         play_moves(&mut keyboard, after);

@@ -31,8 +31,8 @@ fn log_column_titles(screen: &str) -> Vec<&str> {
 #[test]
 fn typed_logs_are_the_largest_pane_and_an_empty_story_has_none() {
     for size in SIZES {
-        let mut figure = Keyboard::opens("figure-7");
-        let mut typed = Keyboard::opens("five-nodes");
+        let mut figure = Keyboard::open_by_name("figure-7");
+        let mut typed = Keyboard::open_by_name("five-nodes");
         run_and_clear_toast(&mut typed, &["logs 1 1 2 / 1 / 1 3"]);
         for keyboard in [&mut figure, &mut typed] {
             let layout = resize_and_lay_out(keyboard, size);
@@ -48,7 +48,7 @@ fn typed_logs_are_the_largest_pane_and_an_empty_story_has_none() {
 #[test]
 fn the_logs_never_move_and_the_other_panes_only_when_the_user_begins() {
     for size in SIZES {
-        let mut keyboard = Keyboard::opens("figure-7");
+        let mut keyboard = Keyboard::open_by_name("figure-7");
         let logs = resize_and_lay_out(&mut keyboard, size).logs;
         let panes = |layout: Layout| {
             // On a low screen, the headline of a step takes a row.
@@ -78,7 +78,7 @@ fn the_logs_never_move_and_the_other_panes_only_when_the_user_begins() {
 #[test]
 fn no_cell_moves_while_figure_7_is_repaired() {
     for (width, height) in SIZES {
-        let mut keyboard = Keyboard::opens("figure-7");
+        let mut keyboard = Keyboard::open_by_name("figure-7");
         let mut place_of_tenth = |line| {
             run_and_clear_toast(&mut keyboard, &[line]);
             let screen = render_screen(&mut keyboard, width, height);
@@ -93,7 +93,7 @@ fn no_cell_moves_while_figure_7_is_repaired() {
 
 #[test]
 fn typed_entries_are_not_folded_while_they_fit() {
-    let mut keyboard = Keyboard::opens("figure-7");
+    let mut keyboard = Keyboard::open_by_name("figure-7");
     run_and_clear_toast(&mut keyboard, &["wait 1s"]);
     for value in 0..20 {
         run_and_clear_toast(&mut keyboard, &[&format!("x={value}"), "wait 200ms"]);
@@ -115,8 +115,13 @@ fn a_large_window_has_larger_cards_and_cells() {
     let mut cells_of = |size: (u16, u16)| {
         let layout = resize_and_lay_out(&mut keyboard, size);
         let hits = |pane: Rect| {
-            let hit =
-                |place| crate::draw::hit_in(&keyboard.app.frame(), Rect::new(0, 0, size.0, size.1), place);
+            let hit = |place| {
+                crate::draw::hit_test_screen(
+                    &keyboard.app.frame_input(),
+                    Rect::new(0, 0, size.0, size.1),
+                    place,
+                )
+            };
             let is_hit = |place: &_| !matches!(hit(*place), crate::draw::Hit::Pane(_));
             pane.positions().filter(is_hit).count()
         };
@@ -133,7 +138,7 @@ fn a_large_window_has_larger_cards_and_cells() {
 
 #[test]
 fn a_cell_separates_its_term_command_and_symbol() {
-    let mut keyboard = Keyboard::opens("figure-8");
+    let mut keyboard = Keyboard::open_by_name("figure-8");
     keyboard.app.view.notes.is_answered = true;
     for (width, height) in SIZES {
         let screen = render_screen(&mut keyboard, width, height);
@@ -151,10 +156,10 @@ fn a_click_that_opens_the_pane_of_a_server_cuts_no_link() {
         .step_by(4)
         .flat_map(|column| [(column, 8), (column, 12), (column, 18)])
     {
-        let mut keyboard = Keyboard::opens("five-nodes");
+        let mut keyboard = Keyboard::open_by_name("five-nodes");
         resize_and_lay_out(&mut keyboard, (120, 36));
-        keyboard.app.press(Place { column, row });
-        keyboard.app.release(Place { column, row });
+        keyboard.app.handle_mouse_press(Place { column, row });
+        keyboard.app.handle_mouse_release(Place { column, row });
         assert_eq!(recorded_commands(&keyboard), [], "{column}, {row}");
     }
 }
@@ -162,7 +167,7 @@ fn a_click_that_opens_the_pane_of_a_server_cuts_no_link() {
 #[test]
 fn an_open_window_hides_the_panes_beside_it() {
     for key in ["?", "o", ":", "b"] {
-        let mut keyboard = Keyboard::opens("figure-7");
+        let mut keyboard = Keyboard::open_by_name("figure-7");
         keyboard.press(key);
         for (width, height) in SIZES {
             let screen = render_screen(&mut keyboard, width, height);
@@ -188,7 +193,7 @@ fn an_open_window_hides_the_panes_beside_it() {
 #[test]
 fn the_list_of_rules_shows_their_full_texts() {
     for (width, height) in [(60, 20), (80, 24), (200, 50)] {
-        let mut keyboard = Keyboard::opens("five-nodes");
+        let mut keyboard = Keyboard::open_by_name("five-nodes");
         keyboard.press("b");
         for place in 0..Rule::ALL.len() {
             let screen = render_screen(keyboard.press("↓"), width, height).replace(['"', '│'], " ");

@@ -20,7 +20,7 @@ struct Player {
 impl Player {
     fn open_scene(scene: &str) -> Self {
         Self {
-            keyboard: Keyboard::opens(scene),
+            keyboard: Keyboard::open_by_name(scene),
             scene: scene.to_owned(),
         }
     }
@@ -54,7 +54,7 @@ impl Player {
     /// Types a `:command` or presses keys, and asserts that the application accepts the input.
     fn enter_input(&mut self, keys: &str) {
         if keys.starts_with(':') {
-            self.keyboard.type_in(keys).press("Enter");
+            self.keyboard.type_text(keys).press("Enter");
         } else {
             self.keyboard.press(keys);
         }

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use raft_play_files::__private::search::{SearchTarget, glossary, material};
-use raft_play_files::__private::slides::INCLUDED;
+use raft_play_files::__private::search::{SearchTarget, glossary, teaching_articles};
+use raft_play_files::__private::slides::INCLUDED_LESSONS;
 use raft_play_files::course::Course;
 use raft_simulator::check::Property;
 
@@ -14,11 +14,11 @@ use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::search::{SearchResult, SearchResultAction};
 use crate::state::servers::Servers;
-use crate::store::lesson::read_shared;
+use crate::store::lesson::compile_shared_lesson;
 use crate::testing::Keyboard;
 
 fn search_results(keyboard: &Keyboard) -> Vec<SearchResult> {
-    keyboard.app.search().unwrap().results.clone()
+    keyboard.app.active_search().unwrap().results.clone()
 }
 
 fn paste(keyboard: &mut Keyboard, text: &str) {
@@ -56,7 +56,7 @@ fn one_of_the_first_three_results_answers_the_question() {
         ("What is the meaning of index?", "number of an entry"),
         ("u", "undo the last action"),
     ] {
-        let results = palette::found(question, &[], &keyboard.app.scope());
+        let results = palette::search_help(question, &[], &keyboard.app.command_scope());
         let is_answered = results.iter().take(3).any(|result| result.text.contains(answer));
         assert!(is_answered, "{question}: {results:#?}");
     }
@@ -67,7 +67,7 @@ fn every_search_field_gives_the_same_results() {
     let [in_help, in_saves, by_command] =
         [("?/", ""), ("o", ""), (":help ", "Enter")].map(|(before, after)| {
             let mut keyboard = Keyboard::new(5, 1);
-            keyboard.type_in(before).type_in("split brain");
+            keyboard.type_text(before).type_text("split brain");
             if !after.is_empty() {
                 keyboard.press(after);
             }
@@ -80,13 +80,13 @@ fn every_search_field_gives_the_same_results() {
 
 #[test]
 fn each_passage_links_to_its_source() {
-    let lectures = BTreeMap::from(INCLUDED.map(|(name, text)| (name, read_shared(text))));
+    let lectures = BTreeMap::from(INCLUDED_LESSONS.map(|(name, text)| (name, compile_shared_lesson(text))));
     let course = Course::included();
     let mut defined: Vec<String> = glossary().iter().map(|entry| entry.names.join(", ")).collect();
     defined.extend(Property::ALL.iter().map(|guarantee| guarantee.title().to_owned()));
     let mut slides = 0;
 
-    for article in material() {
+    for article in teaching_articles() {
         for passage in &article.passages {
             match &passage.target {
                 Some(SearchTarget::Slide {
@@ -180,7 +180,7 @@ fn undo_returns_from_a_result_after_the_commands_given_there() {
 #[test]
 fn undo_returns_to_the_data_folder_after_a_result_was_changed() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.app.openings.is_in_data_folder = true;
+    keyboard.app.navigation_history.is_in_data_folder = true;
 
     for (question, keys) in [
         ("Minority leader", "Enter n"),
@@ -199,7 +199,7 @@ fn undo_returns_to_the_data_folder_after_a_result_was_changed() {
             .unwrap()
             .contains("start again with the same --data-dir")
     );
-    assert!(keyboard.press("u u u").app.openings.is_in_data_folder);
+    assert!(keyboard.press("u u u").app.navigation_history.is_in_data_folder);
 }
 
 #[test]
@@ -240,7 +240,7 @@ fn quitting_in_a_result_names_the_save_from_before_the_search() {
 
 #[test]
 fn quitting_in_a_result_names_the_slide_from_before_the_search() {
-    let mut keyboard = Keyboard::showing(Opening::Lecture("raft-basics".to_owned(), (10, 1)));
+    let mut keyboard = Keyboard::from_opening(Opening::Lecture("raft-basics".to_owned(), (10, 1)));
     paste(keyboard.press("?"), "ReadIndex");
     let farewell = keyboard.press("Enter").app.leave().unwrap();
     assert!(
@@ -252,21 +252,24 @@ fn quitting_in_a_result_names_the_slide_from_before_the_search() {
 #[test]
 fn the_course_has_the_search_with_its_own_keys() {
     for (place, moves) in [("core-log.follower", "Esc"), ("majority", "p"), ("majority", "3")] {
-        let mut keyboard = Keyboard::showing(Opening::Course(Some(place.to_owned())));
+        let mut keyboard = Keyboard::from_opening(Opening::Course(Some(place.to_owned())));
         let panel = keyboard.press(moves).wait(20_000).app.view.course.clone();
 
-        let results = search_results(keyboard.type_in("/reset my progress"));
+        let results = search_results(keyboard.type_text("/reset my progress"));
         assert_eq!(results[0].title, "X");
 
         // A command could do what a level forbids.
-        let results = search_results(keyboard.press("Esc").type_in("/crash"));
+        let results = search_results(keyboard.press("Esc").type_text("/crash"));
         assert!(
             results
                 .iter()
                 .all(|result| !matches!(result.link, Some(SearchResultAction::Types(_))))
         );
 
-        keyboard.press("Esc").type_in("/what is a quorum").press("Enter");
+        keyboard
+            .press("Esc")
+            .type_text("/what is a quorum")
+            .press("Enter");
         assert!(render_screen(&mut keyboard, 80, 24).contains("Three of five have the entry"));
         assert_eq!(keyboard.press("u").app.view.course, panel);
     }
@@ -303,7 +306,7 @@ fn undo_returns_to_a_course_that_began_as_a_result() {
     paste(keyboard.press("?"), "Writes need a majority");
     let panel = keyboard.press("Enter o ↓ Enter").app.view.course.clone();
 
-    keyboard.type_in("/no-op").press("Enter u");
+    keyboard.type_text("/no-op").press("Enter u");
     assert!(panel.is_some() && keyboard.app.view.course == panel);
 }
 
@@ -312,14 +315,14 @@ fn undo_returns_from_a_step_on_the_russian_layout() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     paste(keyboard.press("?"), "Writes need a majority");
     assert!(keyboard.press("Enter").app.view.course.is_some());
-    assert!(keyboard.type_in("г").app.view.course.is_none());
+    assert!(keyboard.type_text("г").app.view.course.is_none());
 }
 
 #[test]
 fn a_step_that_was_playing_is_done_after_a_search() {
-    let [mut patient, mut curious] = [(); 2].map(|()| Keyboard::showing(Opening::Course(None)));
+    let [mut patient, mut curious] = [(); 2].map(|()| Keyboard::from_opening(Opening::Course(None)));
     patient.press("Enter c").wait(20_000);
-    curious.press("Enter c").type_in("/no-op").press("Enter u");
+    curious.press("Enter c").type_text("/no-op").press("Enter u");
     assert_eq!(curious.app.view.course, patient.app.view.course);
 }
 
@@ -330,7 +333,7 @@ fn a_slide_that_was_looked_up_leaves_no_lecture_behind() {
         paste(keyboard.press("?"), question);
         let app = &keyboard.press("Enter").app;
         assert_eq!(
-            [app.view.presents, app.activity.lecture().is_some()],
+            [app.view.presents, app.activity.ongoing_lecture().is_some()],
             [is_slide; 2]
         );
     }
@@ -339,7 +342,7 @@ fn a_slide_that_was_looked_up_leaves_no_lecture_behind() {
 #[test]
 fn a_command_result_fills_the_palette_without_running() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    keyboard.type_in("?/join").press("Enter");
+    keyboard.type_text("?/join").press("Enter");
     assert_eq!(keyboard.app.mode(), Mode::Palette);
     assert_eq!(keyboard.app.scene().snapshot.nodes.len(), 5);
     assert_eq!(
@@ -360,7 +363,7 @@ fn a_file_path_in_the_open_dialog_starts_no_search() {
     for path in ["election.ron", "my leader.md", "old/election", "C:\\leader"] {
         let mut keyboard = Keyboard::new(5, 1);
         paste(keyboard.press("o"), path);
-        assert!(keyboard.app.search().is_none(), "{path}");
+        assert!(keyboard.app.active_search().is_none(), "{path}");
     }
 }
 
@@ -368,7 +371,7 @@ fn a_file_path_in_the_open_dialog_starts_no_search() {
 fn real_servers_get_answers_that_open_nothing() {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.app.view.servers = Servers::Live;
-    let results = search_results(keyboard.type_in("?/no-op"));
+    let results = search_results(keyboard.type_text("?/no-op"));
     assert_eq!(results[0].title, "no-op");
     assert!(
         !results
@@ -407,7 +410,7 @@ fn a_click_selects_a_result_and_a_second_one_opens_it() {
     });
 
     keyboard.app.update(click.clone());
-    assert_eq!(keyboard.app.search().unwrap().chosen, 1);
+    assert_eq!(keyboard.app.active_search().unwrap().selected_index, 1);
     keyboard.app.update(click);
-    assert!(keyboard.app.search().is_none());
+    assert!(keyboard.app.active_search().is_none());
 }

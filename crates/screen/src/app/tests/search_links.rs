@@ -1,8 +1,8 @@
 //! The links of the search must open runs that show their subject.
 
 use raft_play_files::__private::language::WaitCommand;
-use raft_play_files::__private::search::{SearchTarget, glossary, material};
-use raft_play_files::__private::slides::{ClusterVisibility, INCLUDED, SlideAddress};
+use raft_play_files::__private::search::{SearchTarget, glossary, teaching_articles};
+use raft_play_files::__private::slides::{ClusterVisibility, INCLUDED_LESSONS, SlideAddress};
 use raft_play_files::lesson::Watch;
 use raft_play_files::save::shipped_names;
 
@@ -70,12 +70,12 @@ const ENTRIES_WITH_BROKEN_RULE: [&str; 3] = ["lease", "power failure", "stale re
 #[test]
 fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
     let mut wrong = Vec::new();
-    for (name, _) in INCLUDED {
+    for (name, _) in INCLUDED_LESSONS {
         // Opening a lecture plays all its slides, so one screen visits all of them.
-        let mut keyboard = Keyboard::showing(Opening::Lecture(name.to_owned(), (1, 1)));
+        let mut keyboard = Keyboard::from_opening(Opening::Lecture(name.to_owned(), (1, 1)));
 
         for entry in glossary() {
-            let article = material().iter().find(|article| {
+            let article = teaching_articles().iter().find(|article| {
                 article
                     .passages
                     .iter()
@@ -91,10 +91,10 @@ fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
 
             let word = entry.names[0].as_str();
             let app = &mut keyboard.app;
-            crate::__private::show_place(app, SlideAddress::before(numbers)).unwrap();
+            crate::__private::show_place(app, SlideAddress::unplayed(numbers)).unwrap();
             app.catch_up();
             assert_eq!(
-                app.frame().slide.unwrap().visibility,
+                app.frame_input().slide.unwrap().visibility,
                 ClusterVisibility::Shown,
                 "{word}"
             );
@@ -106,7 +106,9 @@ fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
                 .iter()
                 .find(|(words, _)| words.contains(&word))
                 .expect(word);
-            let Ok(WaitCommand::Until(parsed)) = WaitCommand::until(condition, &app.scope().context()) else {
+            let Ok(WaitCommand::Until(parsed)) =
+                WaitCommand::parse_until(condition, &app.command_scope().to_parse_context())
+            else {
                 panic!("{word}: {condition}");
             };
             if !is_harm_right || !Watch::new(parsed).is_met(cluster, &[]) {
@@ -122,7 +124,7 @@ fn each_scene_is_found_by_its_name() {
     let keyboard = Keyboard::new(5, 1);
     for name in shipped_names() {
         let link = Some(SearchResultAction::Opens(format!("open {name}")));
-        let results = palette::found(name, &[], &keyboard.app.scope());
+        let results = palette::search_help(name, &[], &keyboard.app.command_scope());
 
         // The definition of `election` comes before the scene of that name.
         assert!(

@@ -19,11 +19,11 @@ fn y_copies_a_share_code_and_the_share_command_writes_it_to_a_file() {
         keyboard.toast()
     );
     assert_eq!(keyboard.app.shared(), Some(&*code), "told on leaving as well");
-    keyboard.type_in(":share run.txt").press("Enter");
+    keyboard.type_text(":share run.txt").press("Enter");
     assert_eq!(keyboard.app.take_request(), None);
-    assert_eq!(keyboard.store.text("run.txt"), Some(format!("{code}\n")));
+    assert_eq!(keyboard.store.read_file("run.txt"), Some(format!("{code}\n")));
 
-    let mut receiver = Keyboard::showing(Opening::Code(code));
+    let mut receiver = Keyboard::from_opening(Opening::Code(code));
     receiver.app.catch_up();
     assert_eq!(recorded_commands(&receiver), recorded_commands(&keyboard));
 }
@@ -76,8 +76,8 @@ fn a_recording_with_an_impossible_command_is_refused() {
 
 #[test]
 fn a_task_refuses_forbidden_commands_and_records_answers() {
-    let mut keyboard = Keyboard::opens("task two-down");
-    keyboard.type_in(":isolate 1").press("Enter");
+    let mut keyboard = Keyboard::open_by_name("task two-down");
+    keyboard.type_text(":isolate 1").press("Enter");
     assert!(
         keyboard.toast().contains("does not allow"),
         "{}",
@@ -85,11 +85,11 @@ fn a_task_refuses_forbidden_commands_and_records_answers() {
     );
     assert!(recorded_commands(&keyboard).is_empty());
 
-    keyboard.press("Esc").type_in(":crash 1").press("Enter");
+    keyboard.press("Esc").type_text(":crash 1").press("Enter");
     assert_eq!(recorded_commands(&keyboard), [Command::Crash(NodeId::new(1))]);
 
-    keyboard.type_in(":answer 2 it waits").press("Enter");
-    keyboard.type_in(":answer 3 none").press("Enter");
+    keyboard.type_text(":answer 2 it waits").press("Enter");
+    keyboard.type_text(":answer 3 none").press("Enter");
     assert_eq!(
         keyboard.toast(),
         "There is no question 3. The questions are 1 to 2"
@@ -110,22 +110,22 @@ fn a_diagram_covers_the_given_range_or_the_recent_past() {
         ("d.svg", "0.1s..9999", at(100), now),
     ] {
         keyboard
-            .type_in(&format!(":lamport {file} {stretch}"))
+            .type_text(&format!(":lamport {file} {stretch}"))
             .press("Enter");
         assert_eq!(
             keyboard.toast(),
             format!("The diagram of {from} to {to} is in {file}")
         );
-        assert!(keyboard.store.text(file).unwrap().contains(">S3<"));
+        assert!(keyboard.store.read_file(file).unwrap().contains(">S3<"));
     }
 
-    keyboard.type_in(":lamport a.svg 9998..9999").press("Enter");
+    keyboard.type_text(":lamport a.svg 9998..9999").press("Enter");
     assert!(
         keyboard.toast().contains("is in the future"),
         "{}",
         keyboard.toast()
     );
-    assert_eq!(keyboard.store.text("a.svg"), None);
+    assert_eq!(keyboard.store.read_file("a.svg"), None);
 }
 
 #[test]
@@ -169,8 +169,10 @@ fn a_command_bound_to_a_key_runs_or_shows_its_error() {
 #[test]
 fn the_open_dialog_previews_the_selected_save() {
     let mut keyboard = Keyboard::new(3, 1);
-    keyboard.store.put("alpha", r#"(notes: ["The first"], nodes: 1)"#);
-    keyboard.store.put("beta", "(nodes: 2)");
+    keyboard
+        .store
+        .write_file("alpha", r#"(notes: ["The first"], nodes: 1)"#);
+    keyboard.store.write_file("beta", "(nodes: 2)");
     keyboard.press("o");
 
     let alpha = ["1 node · term 0 · no leader · at 0.000 s · 1 note", "The first"];
@@ -180,8 +182,8 @@ fn the_open_dialog_previews_the_selected_save() {
         selected_save_preview(&keyboard),
         ["2 nodes · term 0 · no leader · at 0.000 s · 0 notes"]
     );
-    keyboard.type_in("alp");
+    keyboard.type_text("alp");
     assert_eq!(selected_save_preview(&keyboard), alpha);
-    keyboard.type_in("zzz");
+    keyboard.type_text("zzz");
     assert_eq!(selected_save_preview(&keyboard), Vec::<String>::new());
 }

@@ -193,7 +193,7 @@ fn a_win_counts_the_failed_terms_of_earlier_rows() {
 #[test]
 fn a_violation_is_one_row_that_names_the_second_vote() {
     let mut keyboard = Keyboard::with_leader(5, 42);
-    keyboard.type_in(":break one-vote-per-term").press("Enter c t");
+    keyboard.type_text(":break one-vote-per-term").press("Enter c t");
     keyboard.app.update(Action::Run);
 
     assert_eq!(

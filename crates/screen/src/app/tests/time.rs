@@ -28,7 +28,7 @@ fn a_toast_expires_and_then_no_ticks_are_needed() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("9");
     assert_eq!(keyboard.toast(), "There is no S9. The servers are S1 to S3");
-    assert_eq!(keyboard.app.rests_for(), Some(TOAST));
+    assert_eq!(keyboard.app.rests_for(), Some(TOAST_DURATION));
     keyboard.wait(4_100);
     assert_eq!(keyboard.toast(), "");
     assert_eq!(keyboard.app.rests_for(), None);
@@ -129,8 +129,8 @@ fn minus_and_plus_set_the_speed_and_a_restores_auto() {
 #[test]
 fn a_violation_pauses_time_until_the_user_resumes() {
     let mut keyboard = Keyboard::new(5, 3);
-    keyboard.type_in(":break one-vote-per-term").press("Enter");
-    keyboard.type_in(":speed max").press("Enter Space");
+    keyboard.type_text(":break one-vote-per-term").press("Enter");
+    keyboard.type_text(":speed max").press("Enter Space");
     for _ in 0..400 {
         if keyboard.app.scene().view.violation.is_some() {
             break;

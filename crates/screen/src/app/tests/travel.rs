@@ -100,7 +100,7 @@ fn a_command_in_the_past_starts_a_branch_and_keeps_the_old_one() {
     assert_eq!(keyboard.toast(), toast);
     assert_eq!(keyboard.app.scene().journey.past, None);
     assert_eq!(story_lines(&keyboard)[..=line], full_story[..=line]);
-    assert_eq!(keyboard.last_line(), format!("you crash {lead}"));
+    assert_eq!(keyboard.last_story_line(), format!("you crash {lead}"));
     keyboard.press("Space").wait(8_000).press("Space");
     let other = story_lines(&keyboard);
     let other_end = trace_hash(&keyboard);
@@ -273,7 +273,7 @@ fn the_screen_marks_the_past_and_a_new_branch() {
     insta::assert_snapshot!("the_past_120x34", render_screen(&mut keyboard, 120, 34));
     keyboard.press("f");
     insta::assert_snapshot!("a_branch_begins_80x24", render_screen(&mut keyboard, 80, 24));
-    keyboard.press("u :").type_in("branches").press("Enter");
+    keyboard.press("u :").type_text("branches").press("Enter");
     insta::assert_snapshot!("the_branches_80x24", render_screen(&mut keyboard, 80, 24));
 }
 
@@ -466,7 +466,7 @@ fn a_frame_does_not_wait_for_a_busy_cluster() {
 #[test]
 fn undo_says_that_it_takes_back_several_commands() {
     let mut keyboard = Keyboard::with_leader(5, 42);
-    keyboard.type_in(":crash 1,2,3").press("Enter u");
+    keyboard.type_text(":crash 1,2,3").press("Enter u");
     let toast = keyboard.toast();
     assert!(toast.contains("before: you crash S1, and 2 more"), "{toast}");
 }

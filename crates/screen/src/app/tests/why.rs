@@ -1,7 +1,7 @@
 //! `Enter` traces a row of the Story back to a command. Stuck requests and failing elections show
 //! their reason.
 
-use raft_simulator::__private::story::text_of;
+use raft_simulator::__private::story::unstyled_sentence_text;
 
 use super::story::render_story_rows;
 use super::{
@@ -77,7 +77,10 @@ fn enter_on_a_step_jumps_to_its_moment() {
     keyboard.press("↑ ↑ ↑ Enter");
     assert!(keyboard.app.scene().view.overlay.is_none());
     assert_eq!(keyboard.app.scene().snapshot.now, crashed_at);
-    assert_eq!(text_of(&keyboard.app.scene().headlines()[0]), "You crash S5.");
+    assert_eq!(
+        unstyled_sentence_text(&keyboard.app.scene().headline_forms()[0]),
+        "You crash S5."
+    );
 }
 
 #[test]
@@ -93,7 +96,10 @@ fn a_click_explains_a_row_and_another_shows_a_step() {
     click(&mut keyboard, "wins term 2");
     assert!(format_explanation(&keyboard).contains("* You crash S5"));
     click(&mut keyboard, "times out");
-    assert!(text_of(&keyboard.app.frame().pane_input.situation()).ends_with("asks for votes."));
+    assert!(
+        unstyled_sentence_text(&keyboard.app.frame_input().pane_input.describe_situation())
+            .ends_with("asks for votes.")
+    );
 }
 
 #[test]
@@ -295,7 +301,7 @@ fn the_row_of_a_repair_names_the_remaining_faults() {
     ] {
         let keyboard = play_commands(&[lines[0], "wait 1ms", lines[1]]);
         let rows = keyboard.app.scene().story.rows().all();
-        assert_eq!(rows.last().unwrap().text(), row);
+        assert_eq!(rows.last().unwrap().describe_final_state(), row);
     }
 }
 
@@ -311,7 +317,7 @@ fn the_copies_of_learners_are_not_counted() {
     let keyboard = play_commands(&["demote 1", "wait 200ms", "crash 2,3", "x=1", "wait 100ms"]);
     let rows = keyboard.app.scene().story.rows().all();
     assert_eq!(
-        rows.last().unwrap().text(),
+        rows.last().unwrap().describe_final_state(),
         "You write x=1 at S5: pending, with 2 of the 3 copies it needs"
     );
 }

@@ -213,7 +213,7 @@ fn the_screen_offers_only_what_is_possible() {
         ..Start::default()
     };
     let world = ObservedWorld::recorded(record_leader_change());
-    let mut app = crate::app::start::observing(world, desk, start);
+    let mut app = crate::app::start::new_observer_app(world, desk, start);
 
     let all_keys = keymap::help();
     for (servers, proposes) in [(Servers::Live, true), (Servers::Recorded, false)] {

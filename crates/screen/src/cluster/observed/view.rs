@@ -14,7 +14,7 @@ use raft_server::machine::{Inspect, KeyValue, SessionTable};
 use raft_server::node::Routes;
 use raft_server::{JournalWrite, NodeState, Step, Summary};
 use raft_simulator::__private::explain::{
-    keep_notation, plain_meaning, tell_command_with_meaning, tell_with_meanings,
+    enable_compact_notation, narrate_command_with_facts, narrate_records_with_facts, standalone_line_facts,
 };
 use raft_simulator::__private::story::NarratedLine;
 use raft_simulator::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
@@ -207,7 +207,7 @@ impl ObservedView {
             }
         }
         if let Some(line) = status_line {
-            lines.push((line, plain_meaning(&mut self.narrator)));
+            lines.push((line, standalone_line_facts(&mut self.narrator)));
         }
 
         self.drop_repeated_steps(&mut lines);
@@ -231,7 +231,7 @@ impl ObservedView {
         }
 
         let record = self.to_trace_record(TraceEvent::Commanded(command.clone()));
-        tell_command_with_meaning(&mut self.narrator, &record)
+        narrate_command_with_facts(&mut self.narrator, &record)
     }
 
     /// Stamps an event with the time and the number of the current observation.
@@ -246,11 +246,11 @@ impl ObservedView {
     /// Returns the story lines for an event of the current observation.
     fn narrate_event(&mut self, event: TraceEvent) -> Vec<NarratedLine> {
         if self.is_printed {
-            keep_notation(&mut self.narrator);
+            enable_compact_notation(&mut self.narrator);
         }
 
         let record = self.to_trace_record(event);
-        tell_with_meanings(&mut self.narrator, &[record], &[])
+        narrate_records_with_facts(&mut self.narrator, &[record], &[])
     }
 
     /// Removes lines about steps that the story has told recently, and remembers the other steps. A

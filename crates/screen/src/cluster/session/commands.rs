@@ -5,7 +5,7 @@ use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
 use raft_simulator::playground::{Command, CommandError, PORTION, TimedCommand};
 
 use super::{Playable, REPLAY_MOST, Session};
-use crate::cluster::details::details;
+use crate::cluster::details::as_cluster_details;
 
 /// A recorded run.
 #[derive(Clone, Copy, Debug)]
@@ -61,14 +61,14 @@ impl<W: Playable> Session<W> {
     pub fn command(&mut self, command: Command) -> Result<(), CommandError> {
         self.execute_and_record(command)?;
         self.record_user_change();
-        if self.is_mirrored() {
+        if self.is_mirrored_to_data_folder() {
             self.world.resume_files();
         }
         Ok(())
     }
 
     /// Executes and records a command of a script. It doesn't count as work that must be saved.
-    pub(crate) fn scripted_command(&mut self, command: Command) -> Result<(), CommandError> {
+    pub(crate) fn execute_scripted_command(&mut self, command: Command) -> Result<(), CommandError> {
         self.run_as_script(|session| session.execute_and_record(command))
     }
 
@@ -182,7 +182,7 @@ impl<W: Playable> Session<W> {
     /// reached `time`, and has executed `events` events at that time.
     pub(super) fn replay_portion(&mut self, time: VirtualTime, events: u32) -> bool {
         let mut remaining_events = PORTION;
-        let stop_reason = self.play_while(&mut CommandPlayer::to(time, events), |_| {
+        let stop_reason = self.play_while(&mut CommandPlayer::until_moment(time, events), |_| {
             remaining_events -= 1;
             remaining_events > 0
         });
@@ -193,6 +193,6 @@ impl<W: Playable> Session<W> {
 
     /// Returns a sentence about a scheduled command that the cluster has refused since the last call.
     pub(crate) fn take_refusal(&mut self) -> Option<String> {
-        details(&mut self.world)?.take_refusal()
+        as_cluster_details(&mut self.world)?.take_refusal()
     }
 }

@@ -45,7 +45,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns both branches of the last comparison.
-    pub(crate) fn compared(&self) -> &[ComparedBranch; 2] {
+    pub(crate) fn compared_branches(&self) -> &[ComparedBranch; 2] {
         &self.compared
     }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{RunSegment, WAIT_MAX, time_of};
+use raft_play_files::__private::language::{RunSegment, WAIT_MAX, awaited_clock_time};
 use raft_play_files::__private::player::CommandPlayer;
 use raft_play_files::lesson::Condition;
 
@@ -16,12 +16,12 @@ const GOAL_LIMIT: Duration = Duration::from_secs(10);
 impl<W: Playable> Session<W> {
     /// Runs `tick`. If the current note waits for a time, the tick ends at exactly that time, even
     /// if no event happens then.
-    pub(crate) fn tick_for_note(
+    pub(crate) fn tick_until_note_time(
         &mut self,
         note_condition: Option<&Condition>,
         tick: impl FnOnce(&mut Self) -> Ticked,
     ) -> Ticked {
-        let Some(note_time) = note_condition.and_then(time_of) else {
+        let Some(note_time) = note_condition.and_then(awaited_clock_time) else {
             return tick(self);
         };
         if self.goal.is_some() || note_time <= self.world.now() {
@@ -45,13 +45,15 @@ impl<W: Playable> Session<W> {
     /// and `min_duration` has passed. Must be called before the commands that lead to the goal, so
     /// that the current leader is known.
     pub fn aim_at(&mut self, condition: Option<Condition>, min_duration: Duration) {
-        let player = CommandPlayer::for_note(condition, min_duration, &mut SessionPlayerAdapter(self));
+        let player =
+            CommandPlayer::for_lecture_note(condition, min_duration, &mut SessionPlayerAdapter(self));
         self.goal = Some(player);
     }
 
     /// Sets the end of a rehearsed run as the goal, and schedules the run's commands.
-    pub(crate) fn aim_along(&mut self, run: &RunSegment) {
-        let player = CommandPlayer::to(run.until, run.events).after(run.commands.iter().cloned());
+    pub(crate) fn set_goal_from_run_segment(&mut self, run: &RunSegment) {
+        let player =
+            CommandPlayer::until_moment(run.until, run.events).with_commands(run.commands.iter().cloned());
         self.goal = Some(player);
 
         // Execute the commands that are due now.
@@ -61,7 +63,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns the time at which a goal that was just set is given up.
-    pub(crate) fn goal_limit(&self) -> VirtualTime {
+    pub(crate) fn goal_deadline(&self) -> VirtualTime {
         let limit = self.world.now().after(WAIT_MAX);
         limit.max(self.goal_time().unwrap_or_default())
     }
@@ -76,7 +78,7 @@ impl<W: Playable> Session<W> {
         let Some(mut player) = self.goal.take() else {
             return true;
         };
-        let is_met = player.check(&mut SessionPlayerAdapter(self));
+        let is_met = player.recheck_goal(&mut SessionPlayerAdapter(self));
         self.goal = Some(player);
         is_met
     }
@@ -88,7 +90,7 @@ impl<W: Playable> Session<W> {
 
     /// Returns the time of the goal while it is in the future. Time stops there, even without an event.
     pub(super) fn goal_time(&self) -> Option<VirtualTime> {
-        let goal_time = self.goal.as_ref()?.time();
+        let goal_time = self.goal.as_ref()?.earliest_goal_time();
         goal_time.filter(|time| *time > self.world.now())
     }
 
@@ -99,8 +101,8 @@ impl<W: Playable> Session<W> {
         self.clear_cursor();
 
         if let Some(player) = self.goal.take() {
-            let mut player = player.up_to(until).stopping_at_violations(false);
-            let has_time = self.time_limit(GOAL_LIMIT);
+            let mut player = player.with_time_limit(until).stopping_at_violations(false);
+            let has_time = self.start_wall_time_limit(GOAL_LIMIT);
             self.run_on_this_thread(|session| {
                 session.play_while(&mut player, |session| {
                     session.collect_story_lines();

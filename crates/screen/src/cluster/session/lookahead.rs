@@ -5,14 +5,14 @@
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::__private::language::WaitCommand;
 use raft_play_files::__private::player::{
-    CommandPlayer, PlayableCluster, PlayerStopReason, end_of_effect, usual_effect,
+    CommandPlayer, PlayableCluster, PlayerStopReason, default_effect_duration, find_moment_of_last_change,
 };
 use raft_simulator::__private::replay_world_past;
 use raft_simulator::playground::{ClusterView, Command, CommandError};
 
 use super::moment_preview::with_scratch_world;
 use super::{Playable, Session, WaitOutcome};
-use crate::cluster::details::details;
+use crate::cluster::details::as_cluster_details;
 
 impl<W: Playable> Session<W> {
     /// Runs `work` on a scratch cluster in the current state. Returns `None` if the state can't be
@@ -30,9 +30,9 @@ impl<W: Playable> Session<W> {
 
     /// Tries a wait in a lookahead. Returns true if it reaches its limit without being met, and
     /// false if it is met or the result is unknown.
-    pub(crate) fn is_hopeless(&mut self, wait: &WaitCommand) -> bool {
-        let mut has_time = self.patience();
-        let mut player = CommandPlayer::waiting(wait, None, 0, self.cluster.now);
+    pub(crate) fn would_wait_time_out(&mut self, wait: &WaitCommand) -> bool {
+        let mut has_time = self.start_wait_timer();
+        let mut player = CommandPlayer::for_wait_command(wait, None, 0, self.cluster.now);
 
         let stop_reason = self.look_ahead(|cluster| player.play_while(cluster, |_, _| has_time()));
         stop_reason == Some(PlayerStopReason::Limit)
@@ -41,7 +41,7 @@ impl<W: Playable> Session<W> {
     /// Returns the time at which a wait would have ended, if it had begun after the first
     /// `line_count` lines of the run. Returns `None` if it would still go on. No command may have
     /// followed those lines.
-    pub(crate) fn end_of_earlier_wait(
+    pub(crate) fn find_end_of_earlier_wait(
         &mut self,
         line_count: u64,
         wait: &WaitCommand,
@@ -60,8 +60,8 @@ impl<W: Playable> Session<W> {
                 let term = world.snapshot().node(id)?.term;
                 Some((term, id))
             });
-            let mut player =
-                CommandPlayer::waiting(wait, term_and_leader, 0, world.now()).up_to(self.cluster.now);
+            let mut player = CommandPlayer::for_wait_command(wait, term_and_leader, 0, world.now())
+                .with_time_limit(self.cluster.now);
             let stop_reason = player.play(&mut LookaheadCluster(world));
             if stop_reason != PlayerStopReason::Goal {
                 return None;
@@ -71,16 +71,16 @@ impl<W: Playable> Session<W> {
     }
 
     /// Lets time run up to the last change that the latest commands cause, exactly as a script
-    /// does. See [`end_of_effect`].
-    pub(crate) fn complete_commands(&mut self, awaits_elections: bool) -> WaitOutcome {
-        let mut has_time = self.patience();
+    /// does. See [`find_moment_of_last_change`].
+    pub(crate) fn run_until_commands_take_effect(&mut self, awaits_elections: bool) -> WaitOutcome {
+        let mut has_time = self.start_wait_timer();
         let count_requests = |cluster: &mut LookaheadCluster<'_, W>| {
-            details(cluster.0)
+            as_cluster_details(cluster.0)
                 .map(|details| details.request_counts())
                 .unwrap_or_default()
         };
         let play_event = |cluster: &mut LookaheadCluster<'_, W>| {
-            CommandPlayer::events(1).play(cluster);
+            CommandPlayer::for_event_count(1).play(cluster);
             if has_time() {
                 Ok(())
             } else {
@@ -89,17 +89,19 @@ impl<W: Playable> Session<W> {
         };
 
         // Only the future shows which change is the last one, so look ahead.
-        let lookahead =
-            self.look_ahead(|cluster| end_of_effect(cluster, awaits_elections, count_requests, play_event));
+        let lookahead = self.look_ahead(|cluster| {
+            find_moment_of_last_change(cluster, awaits_elections, count_requests, play_event)
+        });
         let (end_time, events) = match lookahead {
             Some(Ok(end)) => end,
             Some(Err(stopped)) => return stopped,
             // The state can't be copied, so wait for the default duration.
-            None => (self.cluster.now.after(usual_effect(&self.cluster)), 0),
+            None => (self.cluster.now.after(default_effect_duration(&self.cluster)), 0),
         };
 
         // Run the session itself to that moment, but not beyond the end of a task.
-        let mut player = CommandPlayer::to(end_time, events).up_to(self.end.unwrap_or(end_time));
+        let mut player =
+            CommandPlayer::until_moment(end_time, events).with_time_limit(self.end.unwrap_or(end_time));
         let stop_reason = self.play_past_secondary_violations(&mut player, |_| true);
         self.refresh_derived_state();
         if stop_reason == PlayerStopReason::Interrupted {
@@ -118,7 +120,7 @@ impl<W: Playable> PlayableCluster for LookaheadCluster<'_, W> {
         self.0.now()
     }
 
-    fn carried_out(&self) -> u32 {
+    fn executed_event_count_at_current_time(&self) -> u32 {
         self.0.carried_out()
     }
 
@@ -126,15 +128,15 @@ impl<W: Playable> PlayableCluster for LookaheadCluster<'_, W> {
         self.0.next_event_at()
     }
 
-    fn step(&mut self) -> bool {
+    fn execute_next_event(&mut self) -> bool {
         self.0.step()
     }
 
-    fn move_to(&mut self, time: VirtualTime) {
+    fn advance_clock_to(&mut self, time: VirtualTime) {
         self.0.run_into(time, 0);
     }
 
-    fn command(&mut self, command: Command) -> Result<(), CommandError> {
+    fn execute_command(&mut self, command: Command) -> Result<(), CommandError> {
         self.0.command(command)
     }
 
@@ -142,7 +144,7 @@ impl<W: Playable> PlayableCluster for LookaheadCluster<'_, W> {
         self.0.is_halted()
     }
 
-    fn go_on(&mut self) {
+    fn resume_after_violation(&mut self) {
         self.0.go_on();
     }
 

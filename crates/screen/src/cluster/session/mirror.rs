@@ -17,8 +17,8 @@ pub(crate) enum DataFolderSyncTarget {
 
 impl<W: Playable> Session<W> {
     /// Returns what the data folder must follow if this run is opened again at this moment.
-    pub(crate) fn mirrored_again(&self) -> DataFolderSyncTarget {
-        if self.is_mirrored() {
+    pub(crate) fn sync_target_after_reopening(&self) -> DataFolderSyncTarget {
+        if self.is_mirrored_to_data_folder() {
             return DataFolderSyncTarget::Branch(BranchId::MAIN);
         }
 
@@ -29,13 +29,13 @@ impl<W: Playable> Session<W> {
     }
 
     /// Sets which run the data folder follows.
-    pub(crate) fn mirror(&mut self, target: DataFolderSyncTarget) {
+    pub(crate) fn set_data_folder_sync_target(&mut self, target: DataFolderSyncTarget) {
         self.data_folder_sync_target = target;
         self.refresh_derived_state();
     }
 
     /// True if the session is at the end of the branch that the data folder follows.
-    pub(crate) fn is_mirrored(&self) -> bool {
+    pub(crate) fn is_mirrored_to_data_folder(&self) -> bool {
         let current_branch = self.timeline.branch().id();
         let follows_branch = self.data_folder_sync_target == DataFolderSyncTarget::Branch(current_branch);
         follows_branch && !self.timeline.is_past(&self.world)
@@ -43,19 +43,19 @@ impl<W: Playable> Session<W> {
 
     /// Returns a number that grows with each command, bookmark, edit and answer of the user. It is 0 if
     /// the user has only watched.
-    pub(crate) fn work_done(&self) -> u64 {
+    pub(crate) fn user_action_count(&self) -> u64 {
         self.user_action_count
     }
 
     /// Counts something that the user did, and that must not be lost.
-    pub(crate) fn note_work(&mut self) {
+    pub(crate) fn count_user_action(&mut self) {
         self.user_action_count += 1;
     }
 
     /// Counts a change of the cluster by the user, and makes the data folder follow this branch
     /// unless the folder belongs to another cluster.
     pub(super) fn record_user_change(&mut self) {
-        self.note_work();
+        self.count_user_action();
         if self.data_folder_sync_target != DataFolderSyncTarget::Never {
             self.data_folder_sync_target = DataFolderSyncTarget::Branch(self.timeline.branch().id());
         }

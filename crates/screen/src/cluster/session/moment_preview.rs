@@ -8,7 +8,7 @@ use raft_simulator::__private::replay_world_past;
 use raft_simulator::playground::{ClientBar, ClusterView};
 
 use super::{Playable, Session, disk_overrides_of, machine_facts_of};
-use crate::cluster::details::{ClusterDetails, details};
+use crate::cluster::details::{ClusterDetails, as_cluster_details};
 use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::position::{Journey, Past};
 use crate::cluster::simulated::LostMessage;
@@ -48,14 +48,14 @@ impl<W: Playable> Session<W> {
 
     /// Previews the cluster at a line of the story, with up to `request_count` client requests.
     /// Returns false if that moment is no longer stored.
-    pub(crate) fn begin_glimpse(&mut self, line: usize, request_count: usize) -> bool {
-        self.end_glimpse();
+    pub(crate) fn begin_moment_preview(&mut self, line: usize, request_count: usize) -> bool {
+        self.end_moment_preview();
 
         let lines_before_session = self.time_travel.lines_before_session;
-        let line_number = lines_before_session + self.story.history().number_of(line);
+        let line_number = lines_before_session + self.story.history().line_number_in_run(line);
         // A line about a deletion describes entries that are gone afterwards, so stop just before
         // it.
-        let stops_short = matches!(self.story.meaning(line).event, StoryEvent::Deleted(_));
+        let stops_short = matches!(self.story.line_facts(line).event, StoryEvent::Deleted(_));
 
         with_scratch_world(&mut self.world, |world| {
             let has_arrived = replay_world_past(&mut self.timeline, world, line_number, stops_short);
@@ -67,12 +67,12 @@ impl<W: Playable> Session<W> {
             let cluster = world.snapshot();
             let lines_in_session = world.told().saturating_sub(lines_before_session);
             let past = Past {
-                passed: self.story.history().passed(lines_in_session),
+                passed: self.story.history().count_retained_lines(lines_in_session),
                 end: self.journey.past.map_or(self.cluster.now, |past| past.end),
             };
             let is_past = past.passed < self.story.len() || cluster.now < past.end;
 
-            self.story.trace_facts = details(world).and_then(ClusterDetails::trace_facts);
+            self.story.trace_facts = as_cluster_details(world).and_then(ClusterDetails::trace_facts);
             self.moment_preview = Some(Box::new(MomentPreview {
                 journey: Journey {
                     cursor: Some(line),
@@ -90,10 +90,11 @@ impl<W: Playable> Session<W> {
     }
 
     /// Ends the preview, so that the screen shows the current moment again.
-    pub(crate) fn end_glimpse(&mut self) {
+    pub(crate) fn end_moment_preview(&mut self) {
         if self.moment_preview.is_some() {
             self.moment_preview = None;
-            self.story.trace_facts = details(&mut self.world).and_then(ClusterDetails::trace_facts);
+            self.story.trace_facts =
+                as_cluster_details(&mut self.world).and_then(ClusterDetails::trace_facts);
         }
     }
 }

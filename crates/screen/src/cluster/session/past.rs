@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::{joined_in, with_joined};
+use raft_play_files::__private::{joined_commands_of_pose, with_joined_commands};
 use raft_play_files::save::past::{PastBranch, Pose, Position};
 use raft_play_files::save::{Fingerprint, Past};
 use raft_simulator::playground::{Branch, BranchId, HostKind, Moment};
@@ -20,7 +20,7 @@ const REPLAY_DIVERGED: &str = "here its commands lead to another state";
 impl<W: Playable> Session<W> {
     /// Returns all branches, the bookmarks and the current moment, as a save stores them. The
     /// caller must fill in the start and the note.
-    pub(crate) fn past(&self) -> Past {
+    pub(crate) fn to_saved_past(&self) -> Past {
         let branches = self.timeline.branches().iter();
         let saved_branches = branches.map(|branch| self.to_saved_branch(branch)).collect();
         let shown_position = self.to_saved_position(self.current_position());
@@ -82,7 +82,7 @@ impl<W: Playable> Session<W> {
 
     /// Returns the state of undo and redo, as a save stores it. The caller must set whether time
     /// runs.
-    pub(crate) fn pose(&self) -> Pose {
+    pub(crate) fn to_saved_undo_state(&self) -> Pose {
         let joined_commands = self
             .time_travel
             .joined_commands
@@ -97,13 +97,13 @@ impl<W: Playable> Session<W> {
             .iter()
             .filter_map(|position| self.to_saved_position(*position));
 
-        let mut pose = with_joined(Pose::default(), joined_commands.collect());
+        let mut pose = with_joined_commands(Pose::default(), joined_commands.collect());
         pose.redo = redo_positions.collect();
         pose
     }
 
     /// Returns the current branch, the shown moment, and the end of the branch.
-    pub(crate) fn extent(&self) -> (BranchId, Moment, Moment) {
+    pub(crate) fn position_and_branch_end(&self) -> (BranchId, Moment, Moment) {
         let (branch, shown_moment) = self.current_position();
         (branch, shown_moment, self.timeline.end())
     }
@@ -127,7 +127,7 @@ impl<W: Playable> Session<W> {
 
     /// Starts a timer. Returns a function that returns true until `longest` has passed on the wall
     /// clock, or always if the session has no limit of wall time.
-    pub(crate) fn time_limit(&self, longest: Duration) -> impl Fn() -> bool + use<W> {
+    pub(crate) fn start_wall_time_limit(&self, longest: Duration) -> impl Fn() -> bool + use<W> {
         let limit = self
             .wall_time_limit
             .map(|limit| WallTimeLimit { longest, ..limit });
@@ -178,12 +178,13 @@ impl<W: Playable> Session<W> {
         });
         self.time_travel.redo_stack = redo_positions.collect();
 
-        let joined_commands = joined_in(pose)
-            .iter()
-            .filter_map(|&(branch_index, command_index)| {
-                let branch = self.branch_id_at_index(branch_index)?;
-                Some((branch, command_index))
-            });
+        let joined_commands =
+            joined_commands_of_pose(pose)
+                .iter()
+                .filter_map(|&(branch_index, command_index)| {
+                    let branch = self.branch_id_at_index(branch_index)?;
+                    Some((branch, command_index))
+                });
         self.time_travel.joined_commands = joined_commands.collect();
     }
 
@@ -235,7 +236,7 @@ impl<W: Playable> SessionHistoryRecovery<W> {
         &self.past
     }
 
-    pub(crate) fn pose(&self) -> Pose {
+    pub(crate) fn saved_undo_state(&self) -> Pose {
         self.pose.clone()
     }
 
@@ -251,7 +252,7 @@ impl<W: Playable> SessionHistoryRecovery<W> {
     /// # Errors
     ///
     /// Returns the reason if the replay is too long, or differs from the stored run.
-    pub(crate) fn advance(&mut self, has_time: impl Fn() -> bool) -> Result<bool, String> {
+    pub(crate) fn continue_replay(&mut self, has_time: impl Fn() -> bool) -> Result<bool, String> {
         let session = &mut self.session;
         while has_time() {
             let record_count = session.world.happened().saturating_sub(session.initial_trace_len);
@@ -300,7 +301,7 @@ impl<W: Playable> SessionHistoryRecovery<W> {
     /// # Errors
     ///
     /// Returns how the two sessions differ, if they do. `stored` is then unchanged.
-    pub(crate) fn finish(self, stored: &mut Session<W>) -> Result<Past, String> {
+    pub(crate) fn replace_stored_session(self, stored: &mut Session<W>) -> Result<Past, String> {
         let Self {
             session: mut replayed,
             past,
@@ -333,7 +334,7 @@ impl<W: Playable> SessionHistoryRecovery<W> {
         // `take_over` resets the sync target, so set that last.
         let previous = std::mem::replace(stored, replayed);
         stored.take_over(previous);
-        stored.mirror(sync_target);
+        stored.set_data_folder_sync_target(sync_target);
         Ok(past)
     }
 }

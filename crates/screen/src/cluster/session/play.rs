@@ -2,7 +2,7 @@
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::player::{
-    CommandPlayer, PlayableCluster, PlayerStopReason, is_step_over, watches,
+    CommandPlayer, PlayableCluster, PlayerStopReason, awaited_condition, check_step_finished,
 };
 use raft_play_files::lesson::Guide;
 use raft_simulator::playground::{ClusterView, Command, CommandError, HostKind, TimedCommand};
@@ -47,7 +47,7 @@ impl<W: Playable> Session<W> {
 
     /// Runs `work`, and lets the guide of the notes check its condition after each event. Otherwise
     /// the guide would miss a condition that holds only between two frames.
-    pub(crate) fn guided<T>(&mut self, guide: &mut Guide, work: impl FnOnce(&mut Self) -> T) -> T {
+    pub(crate) fn run_with_guide<T>(&mut self, guide: &mut Guide, work: impl FnOnce(&mut Self) -> T) -> T {
         self.guide = Some(std::mem::take(guide));
         let result = work(self);
 
@@ -59,9 +59,9 @@ impl<W: Playable> Session<W> {
     /// Updates `is_note_over`, if the guide's current note waits for a condition.
     fn check_note_condition(&mut self) {
         if let Some(guide) = &mut self.guide
-            && watches(guide).is_some()
+            && awaited_condition(guide).is_some()
         {
-            self.is_note_over = is_step_over(guide, &self.world.snapshot(), self.timeline.commands());
+            self.is_note_over = check_step_finished(guide, &self.world.snapshot(), self.timeline.commands());
         }
     }
 }
@@ -71,7 +71,7 @@ impl<W: Playable> PlayableCluster for SessionPlayerAdapter<'_, W> {
         self.0.world.now()
     }
 
-    fn carried_out(&self) -> u32 {
+    fn executed_event_count_at_current_time(&self) -> u32 {
         self.0.world.carried_out()
     }
 
@@ -79,27 +79,27 @@ impl<W: Playable> PlayableCluster for SessionPlayerAdapter<'_, W> {
         self.0.next_step_at()
     }
 
-    fn step(&mut self) -> bool {
+    fn execute_next_event(&mut self) -> bool {
         let has_stepped = self.0.timeline.step(&mut self.0.world);
         self.0.check_note_condition();
         has_stepped
     }
 
-    fn move_to(&mut self, time: VirtualTime) {
+    fn advance_clock_to(&mut self, time: VirtualTime) {
         self.0.timeline.run_into(&mut self.0.world, time, 0);
     }
 
-    fn command(&mut self, command: Command) -> Result<(), CommandError> {
+    fn execute_command(&mut self, command: Command) -> Result<(), CommandError> {
         // The lines so far must not be credited to the script.
         self.0.collect_story_lines();
-        self.0.scripted_command(command)
+        self.0.execute_scripted_command(command)
     }
 
     fn is_halted(&self) -> bool {
         self.0.world.is_halted()
     }
 
-    fn go_on(&mut self) {
+    fn resume_after_violation(&mut self) {
         self.0.world.go_on();
     }
 
@@ -107,7 +107,7 @@ impl<W: Playable> PlayableCluster for SessionPlayerAdapter<'_, W> {
         self.0.world.snapshot()
     }
 
-    fn commands(&self) -> &[TimedCommand] {
+    fn executed_commands(&self) -> &[TimedCommand] {
         self.0.commands()
     }
 }

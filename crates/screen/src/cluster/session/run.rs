@@ -187,7 +187,7 @@ impl<W: Playable> Session<W> {
         let initial_line_count = self.world.told();
 
         let mut player = CommandPlayer::endless()
-            .up_to(target)
+            .with_time_limit(target)
             .stopping_at_violations(true);
         let mut has_line = false;
         let mut event_count: u32 = 0;
@@ -318,7 +318,7 @@ impl<W: Playable> Session<W> {
         // The goal is a player. Without a goal, use a temporary player that never finishes.
         let has_goal = self.goal.is_some();
         let player = self.goal.take().unwrap_or_else(CommandPlayer::endless);
-        let mut player = player.up_to(limit).stopping_at_violations(true);
+        let mut player = player.with_time_limit(limit).stopping_at_violations(true);
 
         let mut event_count: u32 = 0;
         let stop_reason = self.play_while(&mut player, |session| {

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason, usual_effect};
+use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason, default_effect_duration};
 use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, Whereabouts};
 
 use super::{Playable, Session, WaitOutcome};
-use crate::cluster::details::{details, view_without_contents};
+use crate::cluster::details::{as_cluster_details, view_without_contents};
 use crate::cluster::speed::is_routine;
 
 /// Maximum virtual time. A workload never settles, and neither does a minority without a leader.
@@ -16,7 +16,7 @@ const SETTLING_MAX: Duration = Duration::from_secs(2);
 impl<W: Playable> Session<W> {
     /// Lets time run until something has happened, and a round of heartbeats has then passed without any
     /// news. Stops early at a violation, and when the current note is over.
-    pub(crate) fn settle(&mut self, follows_command: bool) -> WaitOutcome {
+    pub(crate) fn run_until_settled(&mut self, follows_command: bool) -> WaitOutcome {
         self.go_on();
         self.fork_if_undone();
         self.clear_cursor();
@@ -38,12 +38,12 @@ impl<W: Playable> Session<W> {
         // The first round still gets messages from before the command. With CheckQuorum, a leader can need
         // two timeouts to notice a fault.
         let earliest_idle_round = if settings.protections.check_quorum {
-            start.after(2 * usual_effect(&self.cluster))
+            start.after(2 * default_effect_duration(&self.cluster))
         } else {
             start.after(round_duration)
         };
 
-        let mut has_time = self.patience();
+        let mut has_time = self.start_wait_timer();
         let mut has_anything_happened = follows_command;
         // Count the rounds independently of the cluster's time. A scene can switch to manual mode,
         // in which time does not reach the end of a round.
@@ -52,7 +52,8 @@ impl<W: Playable> Session<W> {
             let round_end = round_start.after(round_duration);
             let previous_line_count = self.world.told();
 
-            let mut player = CommandPlayer::to(round_end.min(deadline), 0).stopping_at_violations(true);
+            let mut player =
+                CommandPlayer::until_moment(round_end.min(deadline), 0).stopping_at_violations(true);
             match self
                 .play_past_secondary_violations(&mut player, |session| !session.is_note_over && has_time())
             {
@@ -78,7 +79,7 @@ impl<W: Playable> Session<W> {
     /// no election will begin before `deadline`.
     fn is_cluster_idle(&mut self, round_start: VirtualTime, deadline: VirtualTime) -> bool {
         let has_pending_request =
-            details(&mut self.world).is_some_and(|details| details.request_counts().waiting() > 0);
+            as_cluster_details(&mut self.world).is_some_and(|details| details.request_counts().waiting() > 0);
         if has_pending_request || self.timeline.next_command().is_some() {
             return false;
         }

@@ -9,7 +9,7 @@ use raft_simulator::__private::story::{NarratedLine, StoryHistory};
 use raft_simulator::playground::{Branch, BranchId, Moment, ReturnPoint, TimedCommand, Weight};
 
 use super::{Playable, Session};
-use crate::cluster::details::{ClusterDetails, details};
+use crate::cluster::details::{ClusterDetails, as_cluster_details};
 use crate::cluster::position::{BranchRow, Journey, Past};
 
 /// The result of an undo.
@@ -113,7 +113,7 @@ impl<W: Playable> Session<W> {
     /// from before the session, and those that shortening has dropped.
     fn count_stored_lines(&self, line_count: u64) -> usize {
         let lines_in_session = line_count.saturating_sub(self.time_travel.lines_before_session);
-        self.story.history().passed(lines_in_session)
+        self.story.history().count_retained_lines(lines_in_session)
     }
 
     /// Updates everything that is derived from the state of the cluster.
@@ -125,7 +125,7 @@ impl<W: Playable> Session<W> {
         }
 
         self.record_end_of_left_branch();
-        if self.is_mirrored() {
+        if self.is_mirrored_to_data_folder() {
             self.world.resume_files();
         }
 
@@ -134,7 +134,7 @@ impl<W: Playable> Session<W> {
         } else {
             self.world.snapshot()
         };
-        self.story.trace_facts = details(&mut self.world).and_then(ClusterDetails::trace_facts);
+        self.story.trace_facts = as_cluster_details(&mut self.world).and_then(ClusterDetails::trace_facts);
         self.disk_overrides = super::disk_overrides_of(&mut self.world);
         self.machine = super::machine_facts_of(&mut self.world, &self.cluster);
 
@@ -207,19 +207,19 @@ impl<W: Playable> Session<W> {
         let end = self.count_stored_lines(new_line_count);
         let new_lines = || (first..end).filter(|line| self.story.is_shown(*line));
 
-        let decision = new_lines().find(|line| self.story.meaning(*line).decision.is_some());
+        let decision = new_lines().find(|line| self.story.line_facts(*line).decision.is_some());
         let turning_point = new_lines().find(|line| self.story[*line].weight == Weight::Turn);
         self.time_travel.cursor = decision.or(turning_point).or_else(|| new_lines().next_back());
     }
 
     /// Sets whether a later part of a lecture asks about this run. If so, the screen hides the
     /// answer.
-    pub(crate) const fn expect_question(&mut self, is_asked: bool) {
+    pub(crate) const fn set_asked_in_later_part(&mut self, is_asked: bool) {
         self.story.is_asked_in_later_part = is_asked;
     }
 
     /// Puts the cursor on the decision that a server has just answered, so that the logs mark its reason.
-    pub(crate) fn point_at_answer(&mut self, server: Option<NodeId>) {
+    pub(crate) fn move_cursor_to_decision_of(&mut self, server: Option<NodeId>) {
         if server.is_none() {
             return;
         }
@@ -228,8 +228,9 @@ impl<W: Playable> Session<W> {
         let max_save_duration = self.cluster.settings.disk.latency.max() * 2;
         let past_lines = 0..self.journey.passed(self.story.len());
         let is_recent = |line: &usize| self.cluster.now.since(self.story[*line].at) <= max_save_duration;
-        let is_decision_of_server =
-            |line: &usize| self.story[*line].node == server && self.story.meaning(*line).decision.is_some();
+        let is_decision_of_server = |line: &usize| {
+            self.story[*line].node == server && self.story.line_facts(*line).decision.is_some()
+        };
         let latest_decision = past_lines.rev().take_while(is_recent).find(is_decision_of_server);
 
         if let Some(line) = latest_decision {
@@ -243,7 +244,8 @@ impl<W: Playable> Session<W> {
     pub fn go_to_line(&mut self, line: usize) -> bool {
         // The timeline numbers lines from the start of the run, including those that the story
         // lacks.
-        let line_number = self.time_travel.lines_before_session + self.story.history().number_of(line);
+        let line_number =
+            self.time_travel.lines_before_session + self.story.history().line_number_in_run(line);
         let line_time = self.story.get(line).map(|line| line.at).unwrap_or_default();
 
         let has_arrived = self.run_with_progress("repeating the run", line_time, |session| {
@@ -332,7 +334,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Makes the last command and the one before it one step for [`undo`](Self::undo).
-    pub(crate) fn join_last_command(&mut self) {
+    pub(crate) fn join_last_command_for_undo(&mut self) {
         if let Some(last_index) = self.timeline.commands().len().checked_sub(1) {
             let branch = self.timeline.branch().id();
             self.time_travel.joined_commands.insert((branch, last_index));
@@ -505,7 +507,7 @@ impl<W: Playable> Session<W> {
         }
 
         // The first command begins the branch. It is not the user's, so don't report the fork.
-        let first_result = self.scripted_command(first.command.clone());
+        let first_result = self.execute_scripted_command(first.command.clone());
         if first_result.is_err() {
             return false;
         }
@@ -538,7 +540,7 @@ impl<W: Playable> Session<W> {
         // The lines after the fork belong to the old branch.
         self.store_branch_story(left_branch);
         let lines_in_session = shared_line_count.saturating_sub(self.time_travel.lines_before_session);
-        let first_line_number = lines_in_session.min(self.story.history().told());
+        let first_line_number = lines_in_session.min(self.story.history().run_line_count());
         self.story
             .edit_history(|history| history.truncate(first_line_number));
 
@@ -564,13 +566,13 @@ impl<W: Playable> Session<W> {
 
         // If shortening has reached this branch's lines, its summary replaces all earlier lines.
         if let Some(summary) = history.summary()
-            && summary.told() > stored.first_line_number
+            && summary.run_line_count() > stored.first_line_number
         {
-            stored.first_line_number = summary.told();
+            stored.first_line_number = summary.run_line_count();
             stored.summary = Some(Arc::clone(summary));
         }
 
-        let first_index = history.passed(stored.first_line_number);
+        let first_index = history.count_retained_lines(stored.first_line_number);
         stored.lines = self.story.narrated_lines_from(first_index);
     }
 
@@ -578,7 +580,7 @@ impl<W: Playable> Session<W> {
     /// the branch and its ancestors.
     fn load_branch_story(&mut self, id: BranchId) {
         // One segment for each branch, from the first run down to this one.
-        let lineage = self.lineage(id);
+        let lineage = self.branch_lineage(id);
         let segments: Vec<&BranchStory> = lineage
             .iter()
             .rev()
@@ -588,7 +590,7 @@ impl<W: Playable> Session<W> {
         let mut assembled = StoryHistory::default();
         for (index, segment) in segments.iter().enumerate() {
             match &segment.summary {
-                Some(summary) => assembled = StoryHistory::after(Arc::clone(summary)),
+                Some(summary) => assembled = StoryHistory::from_summary(Arc::clone(summary)),
                 None => assembled.truncate(segment.first_line_number),
             }
 
@@ -608,7 +610,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns a branch and its ancestors, ending with the first run.
-    pub(crate) fn lineage(&self, id: BranchId) -> Vec<BranchId> {
+    pub(crate) fn branch_lineage(&self, id: BranchId) -> Vec<BranchId> {
         let mut lineage = vec![id];
         let mut current = id;
         while let Some(branch) = self.find_branch(current)
@@ -629,7 +631,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Like [`bookmark`](Self::bookmark), for the text of a slide. Two slides can have the same text.
-    pub(crate) fn note(&mut self, text: &str) {
+    pub(crate) fn add_slide_bookmark(&mut self, text: &str) {
         if let Some(round_time) = self.find_round_time_for_slide() {
             self.timeline.run_until(&mut self.world, round_time);
         }
@@ -671,14 +673,14 @@ impl<W: Playable> Session<W> {
 
     /// Deletes the newest bookmark up to this moment, and returns its name. Only bookmarks on the
     /// current branch and its ancestors count.
-    pub(crate) fn delete_note(&mut self) -> Option<String> {
+    pub(crate) fn delete_latest_bookmark(&mut self) -> Option<String> {
         let here = self.timeline.here(&self.world);
-        let lineage = self.lineage(self.journey.branch);
+        let lineage = self.branch_lineage(self.journey.branch);
         let is_passed = |bookmark: &Bookmark| bookmark.moment <= here && lineage.contains(&bookmark.branch);
         let index = self.time_travel.bookmarks.iter().rposition(is_passed)?;
 
         let deleted = self.time_travel.bookmarks.remove(index);
-        self.note_work();
+        self.count_user_action();
         self.refresh_derived_state();
         Some(deleted.name)
     }
@@ -692,7 +694,7 @@ impl<W: Playable> Session<W> {
         });
         bookmarks.sort_by_key(|bookmark| bookmark.moment);
 
-        self.note_work();
+        self.count_user_action();
         self.refresh_derived_state();
     }
 

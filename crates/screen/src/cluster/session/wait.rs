@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::__private::language::{RehearsalError, WaitCommand, decider_of};
-use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason, why_unmet};
+use raft_play_files::__private::language::{RehearsalError, WaitCommand, find_awaited_responder};
+use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason, explain_unmet_condition};
 
 use super::{Playable, Session};
 
@@ -27,7 +27,7 @@ pub(crate) enum WaitOutcome {
 impl<W: Playable> Session<W> {
     /// Lets time run as an `until` or `wait` command says. Stops early at a violation. `leader` is
     /// the latest leader, which may be down by now.
-    pub(crate) fn wait(&mut self, wait: &WaitCommand, leader: Option<NodeId>) -> WaitOutcome {
+    pub(crate) fn run_wait_command(&mut self, wait: &WaitCommand, leader: Option<NodeId>) -> WaitOutcome {
         self.go_on();
         self.fork_if_undone();
         self.clear_cursor();
@@ -35,10 +35,10 @@ impl<W: Playable> Session<W> {
 
         let term_and_leader = leader.and_then(|id| Some((self.cluster.node(id)?.term, id)));
         let mut player =
-            CommandPlayer::waiting(wait, term_and_leader, 0, start.at).stopping_at_violations(true);
-        let earliest_limit = [self.end, player.limit()].into_iter().flatten().min();
+            CommandPlayer::for_wait_command(wait, term_and_leader, 0, start.at).stopping_at_violations(true);
+        let earliest_limit = [self.end, player.time_limit()].into_iter().flatten().min();
         if let Some(limit) = earliest_limit {
-            player = player.up_to(limit);
+            player = player.with_time_limit(limit);
         }
         let stop_reason =
             self.run_on_this_thread(|session| session.play_past_secondary_violations(&mut player, |_| true));
@@ -47,7 +47,7 @@ impl<W: Playable> Session<W> {
         let mut has_reached_task_end = false;
         if let Some(task_end) = self.end
             && stop_reason == PlayerStopReason::Limit
-            && player.time().is_some_and(|time| time > task_end)
+            && player.earliest_goal_time().is_some_and(|time| time > task_end)
         {
             self.timeline.run_until(&mut self.world, task_end);
             has_reached_task_end = true;
@@ -63,7 +63,7 @@ impl<W: Playable> Session<W> {
             PlayerStopReason::Violation => WaitOutcome::Violation,
             PlayerStopReason::Interrupted if !player.is_done() => WaitOutcome::Stopped,
             PlayerStopReason::Limit if !has_reached_task_end => {
-                let error = why_unmet(condition, &self.cluster, self.story.names());
+                let error = explain_unmet_condition(condition, &self.cluster, self.story.names());
 
                 // Go back, because a minute of heartbeats is of no use to the user.
                 self.go_to_moment(start);
@@ -73,7 +73,7 @@ impl<W: Playable> Session<W> {
             | PlayerStopReason::Limit
             | PlayerStopReason::Interrupted
             | PlayerStopReason::Refused(..) => {
-                self.point_at_answer(condition.and_then(decider_of));
+                self.move_cursor_to_decision_of(condition.and_then(find_awaited_responder));
                 WaitOutcome::Met
             }
         }
@@ -81,9 +81,9 @@ impl<W: Playable> Session<W> {
 
     /// Starts the wall-time limit of a wait. Returns a function that returns false when the wait
     /// has taken too long, or when the user has stopped it.
-    pub(crate) fn patience(&self) -> impl FnMut() -> bool + use<W> {
-        let has_time = self.time_limit(WALL_MAX);
-        let mut work = self.begin_work("waiting");
+    pub(crate) fn start_wait_timer(&self) -> impl FnMut() -> bool + use<W> {
+        let has_time = self.start_wall_time_limit(WALL_MAX);
+        let mut work = self.start_progress_tracker("waiting");
         move || has_time() && work.goes_on(VirtualTime::default())
     }
 
@@ -94,7 +94,7 @@ impl<W: Playable> Session<W> {
         player: &mut CommandPlayer,
         mut should_continue: impl FnMut(&Self) -> bool,
     ) -> PlayerStopReason {
-        let mut has_time = self.patience();
+        let mut has_time = self.start_wait_timer();
         loop {
             let stop_reason = self.play_while(player, |session| {
                 session.collect_story_lines();

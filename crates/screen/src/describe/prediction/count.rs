@@ -55,11 +55,11 @@ impl Count {
                 outgoing: None,
             };
         };
-        Self::within(configuration, nodes)
+        Self::in_configuration(configuration, nodes)
     }
 
     /// Counts the voters of a configuration among `nodes`.
-    pub(crate) fn within(configuration: &Configuration, nodes: &BTreeSet<NodeId>) -> Self {
+    pub(crate) fn in_configuration(configuration: &Configuration, nodes: &BTreeSet<NodeId>) -> Self {
         Self {
             voters: QuorumCount::new(&configuration.voters, nodes),
             outgoing: configuration
@@ -92,7 +92,7 @@ impl Count {
     }
 
     /// True if no voter is missing. During joint consensus, that includes the old voters.
-    pub(crate) fn is_all(&self) -> bool {
+    pub(crate) fn has_all_voters(&self) -> bool {
         self.voters.has_all_voters() && self.outgoing.is_none_or(QuorumCount::has_all_voters)
     }
 
@@ -102,7 +102,7 @@ impl Count {
     }
 
     /// Formats the count as `2 of 5`, or as `4 of 5 old and 1 of 3 new` during joint consensus.
-    pub(crate) fn of_all(&self) -> String {
+    pub(crate) fn format_out_of_total(&self) -> String {
         let counted = self.voters.has;
         let total = self.voters.of;
         match self.outgoing {
@@ -112,7 +112,7 @@ impl Count {
     }
 
     /// Formats the count as `2/5`, or as `4 old, 1 new` during joint consensus.
-    pub(crate) fn brief(&self) -> String {
+    pub(crate) fn format_compact(&self) -> String {
         let counted = self.voters.has;
         match self.outgoing {
             None => format!("{counted}/{}", self.voters.of),
@@ -122,7 +122,7 @@ impl Count {
 
     /// Formats the count as `2 votes`, or as `votes from 4 old and 1 new voters` during joint
     /// consensus.
-    pub(crate) fn with_noun(&self, singular: &str, plural: &str) -> String {
+    pub(crate) fn format_with_noun(&self, singular: &str, plural: &str) -> String {
         let counted = self.voters.has;
         match self.outgoing {
             None if counted == 1 => format!("1 {singular}"),
@@ -133,7 +133,7 @@ impl Count {
 
     /// Formats the size of a majority as `needs 3`, or as `needs 3 old and 2 new` during joint
     /// consensus.
-    pub(crate) fn goal(&self) -> String {
+    pub(crate) fn format_needed_majority(&self) -> String {
         let majority = self.voters.needs;
         match self.outgoing {
             None => format!("needs {majority}"),
@@ -149,11 +149,11 @@ mod tests {
     use raft_consensus::types::{Configuration, Entries, Entry, LogIndex, Term};
 
     use super::*;
-    use crate::testing::fixture::{ids, stable};
+    use crate::testing::fixture::{ids, stable_cluster};
 
     /// Returns five servers whose logs have only this configuration.
     fn cluster_with_configuration(configuration: &Configuration) -> ClusterView {
-        let mut cluster = stable(5);
+        let mut cluster = stable_cluster(5);
         for node in &mut cluster.nodes {
             let entry = Entry::configuration(Term::new(1), configuration.clone());
             node.log = Log::of(

@@ -80,7 +80,7 @@ fn predict_heartbeat_round(leader: &NodeView, cluster: &ClusterView) -> Round {
         return Round::Unasked;
     }
 
-    let confirming_voters = ClusterOutlook::of(cluster).confirming(leader);
+    let confirming_voters = ClusterOutlook::from_cluster(cluster).find_voters_confirming_leader(leader);
     let count = Count::of(&confirming_voters, leader, cluster);
     if count.is_enough() {
         Round::Confirmed(confirming_voters)
@@ -97,7 +97,7 @@ mod tests {
     use raft_consensus::types::{Configuration, Entries, Entry};
 
     use super::*;
-    use crate::testing::fixture::{id, ids, minority_leader, stable};
+    use crate::testing::fixture::{id, ids, minority_leader, stable_cluster};
 
     fn predict_reads_at(server_number: u64, cluster: &ClusterView) -> ReadOutlook {
         reads(cluster.node(id(server_number)).unwrap(), cluster)
@@ -112,7 +112,7 @@ mod tests {
 
     #[test]
     fn fully_connected_leader_is_confirmed_by_all_voters() {
-        let cluster = stable(5);
+        let cluster = stable_cluster(5);
         assert_eq!(
             expect_round(predict_reads_at(1, &cluster)),
             Round::Confirmed(ids([1, 2, 3, 4, 5]))
@@ -121,7 +121,7 @@ mod tests {
 
     #[test]
     fn only_voters_confirm_a_leader() {
-        let mut cluster = stable(5);
+        let mut cluster = stable_cluster(5);
         let configuration = Configuration {
             voters: ids([1, 2, 3, 4]),
             ..Configuration::default()
@@ -150,7 +150,7 @@ mod tests {
 
     #[test]
     fn voters_in_a_later_term_do_not_confirm_the_leader() {
-        let mut cluster = stable(3);
+        let mut cluster = stable_cluster(3);
         for node in &mut cluster.nodes[1..] {
             node.term = node.term.next();
         }
@@ -162,7 +162,7 @@ mod tests {
 
     #[test]
     fn a_leader_that_has_committed_nothing_of_its_term_makes_reads_wait() {
-        let mut cluster = stable(3);
+        let mut cluster = stable_cluster(3);
         let is_new = |cluster: &ClusterView| match predict_reads_at(1, cluster) {
             ReadOutlook::Here { is_new, .. } => is_new,
             ReadOutlook::Elsewhere { .. } => panic!("it leads"),
@@ -174,7 +174,7 @@ mod tests {
 
     #[test]
     fn follower_forwards_reads_only_if_rerouting_is_on() {
-        let mut cluster = stable(3);
+        let mut cluster = stable_cluster(3);
         let leader = Some(id(1));
         let expected = |is_passed_on| ReadOutlook::Elsewhere { leader, is_passed_on };
         assert_eq!(predict_reads_at(2, &cluster), expected(false));

@@ -29,21 +29,21 @@ pub(super) fn describe_trouble(
 /// Describes the latest write that takes unusually long, e.g. `but x=1 is pending: S2 is frozen`.
 fn describe_stuck_write(outlook: &ClusterOutlook<'_>, story: &Story, passed_lines: usize) -> Option<String> {
     let mut visited_requests = BTreeSet::new();
-    for request in story.history().requests(passed_lines).take(SEARCH_LIMIT) {
+    for request in story.history().recent_requests(passed_lines).take(SEARCH_LIMIT) {
         // The latest row comes first. Earlier rows have outdated states of the same request.
         let is_latest_state = visited_requests.insert(request.id);
         let is_overdue = outlook.cluster.now.since(request.at) > USUAL_COMMIT_TIME;
-        if !is_latest_state || !is_overdue || request.status() != RequestStatus::Waits {
+        if !is_latest_state || !is_overdue || request.status() != RequestStatus::Pending {
             continue;
         }
 
         if let RequestContent::Write(command)
         | RequestContent::InSession(command)
         | RequestContent::Retry(command) = &request.content
-            && let Some(wait_reason) = outlook.wait(request)
+            && let Some(wait_reason) = outlook.explain_waiting_request(request)
             && wait_reason.kind != WaitReasonKind::OnTheWay
         {
-            let reason = wait_reason.kind.words(story.names());
+            let reason = wait_reason.kind.format_reason(story.names());
             return Some(format!("but {command} is pending: {reason}"));
         }
     }
@@ -60,8 +60,12 @@ struct UnpromptedElection {
 impl UnpromptedElection {
     /// Returns `None` unless the row is such an election, and has a winner.
     fn from_row(row: &StoryRow, story: &Story, passed_lines: usize) -> Option<Self> {
-        let won_at = row.after(passed_lines).winner()?.at;
-        let silence = story.meaning(row.first).cause.timeout()?.silence;
+        let won_at = row.content_after(passed_lines).winner()?.at;
+        let silence = story
+            .line_facts(row.first_line_index)
+            .cause
+            .timeout_reasons()?
+            .silence;
 
         let is_expected = matches!(
             silence,
@@ -88,10 +92,10 @@ fn describe_repeated_elections(
     passed_lines: usize,
 ) -> Option<String> {
     // A command may have ended the trouble, so only the elections since the last command count.
-    let begun_rows = &story.rows().all()[..story.history().begun(passed_lines)];
+    let begun_rows = &story.rows().all()[..story.history().count_begun_rows(passed_lines)];
     let recent_rows = begun_rows.iter().rev().take(SEARCH_LIMIT);
     let mut elections = recent_rows
-        .take_while(|row| !matches!(row.latest(), RowContent::Actions(_)))
+        .take_while(|row| !matches!(row.latest_content(), RowContent::Actions(_)))
         .filter_map(|row| UnpromptedElection::from_row(row, story, passed_lines));
     let latest = elections.next()?;
     let previous = elections.next()?;

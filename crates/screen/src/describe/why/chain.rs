@@ -7,11 +7,15 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::{AppendPurpose, EventReason, StoryEvent, StoryLineId, list_of};
-use raft_simulator::__private::story::{RowContent, StoryRow, of_event, text_of};
+use raft_simulator::__private::explain::{
+    AppendPurpose, EventReason, StoryEvent, StoryLineId, format_server_list,
+};
+use raft_simulator::__private::story::{
+    RowContent, StoryRow, line_sentence_variants, unstyled_sentence_text,
+};
 
 use super::subject::find_last_membership_change;
-use super::{CauseStep, without_section};
+use super::{CauseStep, strip_section_reference};
 use crate::cluster::story::Story;
 
 /// Maximum number of steps. More would not be read.
@@ -51,13 +55,13 @@ impl<'a> CauseChain<'a> {
 
     /// Returns the line with this ID, if there is an ID and the Story still has that line.
     pub(super) fn find_line(&self, line_id: Option<StoryLineId>) -> Option<usize> {
-        self.story.history().line_of(line_id?)
+        self.story.history().find_line_index(line_id?)
     }
 
     /// True if the line is a user's action, such as a crash, or a client's request.
     fn is_command(&self, line: usize) -> bool {
         matches!(
-            self.story.meaning(line).event,
+            self.story.line_facts(line).event,
             StoryEvent::Action(_) | StoryEvent::Request { .. }
         )
     }
@@ -67,7 +71,7 @@ impl<'a> CauseChain<'a> {
         let story = self.story;
         self.steps.iter().any(|step| {
             let are_both_actions = is_user_action(story, step.line) && is_user_action(story, line);
-            step.line == line || (are_both_actions && story.row_at(step.line) == story.row_at(line))
+            step.line == line || (are_both_actions && story.row_of_line(step.line) == story.row_of_line(line))
         })
     }
 
@@ -116,7 +120,7 @@ impl<'a> CauseChain<'a> {
 
     /// Adds the recorded causes of a line, but not the line itself.
     pub(super) fn add_causes_of_line(&mut self, line: usize) {
-        let causes = &self.story.meaning(line).cause.after;
+        let causes = &self.story.line_facts(line).cause.after;
         self.add_causes(causes.iter().copied());
     }
 
@@ -141,8 +145,8 @@ impl<'a> CauseChain<'a> {
     /// Adds the end of each fault in the chain that was over before `before_line`. Without that
     /// step, a server would seem to take part while it is cut off.
     pub(super) fn add_ends_of_faults(&mut self, before_line: usize) {
-        let faults = &self.story.meaning(before_line).faults;
-        for (fault, end_id) in faults.ended_after(StoryLineId::default()) {
+        let faults = &self.story.line_facts(before_line).faults;
+        for (fault, end_id) in faults.faults_ended_after(StoryLineId::default()) {
             if let Some(start_line) = self.find_line(fault.origin)
                 && self.steps.iter().any(|step| step.line == start_line)
                 && let Some(end_line) = self.find_line(Some(end_id))
@@ -166,8 +170,8 @@ impl<'a> CauseChain<'a> {
     /// Returns the causes of a line that the Story still has, the main one first.
     fn direct_causes(&self, line: usize) -> impl Iterator<Item = usize> + use<'a> {
         let story = self.story;
-        let cause_ids = story.meaning(line).cause.after.iter();
-        let cause_lines = cause_ids.filter_map(|cause_id| story.history().line_of(*cause_id));
+        let cause_ids = story.line_facts(line).cause.after.iter();
+        let cause_lines = cause_ids.filter_map(|cause_id| story.history().find_line_index(*cause_id));
 
         // The lines of a real server can share an ID, so a cause can resolve to a line that is too
         // late.
@@ -188,7 +192,7 @@ impl<'a> CauseChain<'a> {
         }
 
         // An election on the way to the outcome has a separate explanation, so skip its details.
-        let is_earlier_win = depth > 0 && matches!(self.story.meaning(line).event, StoryEvent::Won { .. });
+        let is_earlier_win = depth > 0 && matches!(self.story.line_facts(line).event, StoryEvent::Won { .. });
         if is_earlier_win || depth >= DEPTH_MAX {
             self.add_root_cause(line);
         } else if is_new {
@@ -211,7 +215,7 @@ impl<'a> CauseChain<'a> {
         let last_line = steps.iter().map(|step| step.line).max();
         steps.sort_by_key(|step| {
             let is_essential = Some(step.line) == last_line || Some(step.line) == self.blamed_line;
-            let is_failure = self.story.meaning(step.line).event == StoryEvent::Failed;
+            let is_failure = self.story.line_facts(step.line).event == StoryEvent::Failed;
             let is_important = is_failure || self.is_command(step.line);
             (!is_essential, !is_important)
         });
@@ -240,10 +244,13 @@ impl<'a> CauseChain<'a> {
     fn format_action_texts(&self, line: usize) -> Vec<String> {
         if self.is_command(line)
             && let Some(row) = self.row_containing(line)
-            && matches!(row.latest(), RowContent::Actions(_))
+            && matches!(row.latest_content(), RowContent::Actions(_))
         {
-            let final_sentences = row.sentences(usize::MAX);
-            return final_sentences.iter().map(|sentence| text_of(sentence)).collect();
+            let final_sentences = row.sentence_variants(usize::MAX);
+            return final_sentences
+                .iter()
+                .map(|sentence| unstyled_sentence_text(sentence))
+                .collect();
         }
         Vec::new()
     }
@@ -260,21 +267,23 @@ impl<'a> CauseChain<'a> {
 
     /// Describes a line as a step, e.g. `S1 appends x=1 to its log, and sends it`.
     fn describe_line(&self, line: usize) -> String {
-        let facts = self.story.meaning(line);
+        let facts = self.story.line_facts(line);
         let story_line = &self.story[line];
         let names = self.story.names();
 
         // A command that has a row to itself reads like that row.
         if self.is_command(line)
             && let Some(row) = self.row_containing(line)
-            && (row.first == line || matches!(row.latest(), RowContent::Actions(_)))
+            && (row.first_line_index == line || matches!(row.latest_content(), RowContent::Actions(_)))
         {
-            return row.action();
+            return row.describe_command();
         }
 
         // A recorded reason says more than the event does.
         match (facts.cause.reason.as_deref(), story_line.node) {
-            (Some(EventReason::Timeout(timeout)), Some(server)) => return timeout.words(server, names),
+            (Some(EventReason::Timeout(timeout)), Some(server)) => {
+                return timeout.describe_timeout(server, names);
+            }
             (Some(EventReason::Refusal(reason)), Some(server)) => {
                 return format!("{} refuses, because {reason}", names.of(server));
             }
@@ -303,8 +312,8 @@ impl<'a> CauseChain<'a> {
             // The long text begins with a file name, which would hide the reason.
             (StoryEvent::Failed, _) => story_line.short.clone(),
             _ => {
-                let longest_text = text_of(&of_event(story_line, facts)[0]);
-                without_section(&longest_text).to_owned()
+                let longest_text = unstyled_sentence_text(&line_sentence_variants(story_line, facts)[0]);
+                strip_section_reference(&longest_text).to_owned()
             }
         }
     }
@@ -316,7 +325,7 @@ pub(super) fn id_of_line(story: &Story, line: usize) -> StoryLineId {
 }
 
 fn is_user_action(story: &Story, line: usize) -> bool {
-    matches!(story.meaning(line).event, StoryEvent::Action(_))
+    matches!(story.line_facts(line).event, StoryEvent::Action(_))
 }
 
 /// Returns e.g. `S1 wins term 3 with the votes of S2 and S3, and its own`.
@@ -325,7 +334,7 @@ fn describe_win(winner: NodeId, term: Term, votes: &BTreeSet<NodeId>, names: &Se
     let support = match other_voters[..] {
         [only] => format!("the vote of {}", names.of(only)),
         [first, second] => format!("the votes of {} and {}", names.of(first), names.of(second)),
-        _ => format!("the votes of {}", list_of(names, &other_voters)),
+        _ => format!("the votes of {}", format_server_list(names, &other_voters)),
     };
 
     let self_vote = if votes.contains(&winner) {

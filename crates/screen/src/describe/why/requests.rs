@@ -7,14 +7,14 @@ use raft_consensus::{ReadWay, Rule};
 use raft_simulator::__private::explain::{
     ClusterOutlook, FaultKind, LabelledLogEntry, LifelineRole, LifelineServerState, ReplicationDelayReason,
     RequestAnswer, RequestContent, ServerDecision, StoryEvent, StoryLineId, WaitReason, WaitReasonKind,
-    list_of,
+    format_server_list,
 };
 use raft_simulator::__private::story::{ElectionWinner, RequestStatus, RowContent, StoryRow, TrackedRequest};
 use raft_simulator::playground::Mark;
 
 use super::USUAL_COMMIT_TIME;
 use super::chain::{CauseChain, id_of_line};
-use super::subject::wins_before;
+use super::subject::election_wins_before;
 use crate::cluster::story::Story;
 
 /// The number of lines to search for a lost message or a failed election.
@@ -43,7 +43,7 @@ pub(super) fn explain_request(
     let deciding_line = row.deciding_line(passed_lines);
     let status = request.status();
     match (status, &request.entry) {
-        (RequestStatus::Waits, _) => Some(explain_pending_request(chain, request, passed_lines, outlook)),
+        (RequestStatus::Pending, _) => Some(explain_pending_request(chain, request, passed_lines, outlook)),
         (RequestStatus::Committed | RequestStatus::Done, _) => {
             explain_success(chain, row, request, deciding_line);
             None
@@ -86,9 +86,9 @@ fn explain_pending_request(
     let story = chain.story;
     let last_line = passed_lines - 1;
     let (wait_reason, now) = match outlook {
-        Some(outlook) => (outlook.wait(request), outlook.cluster.now),
+        Some(outlook) => (outlook.explain_waiting_request(request), outlook.cluster.now),
         None => (
-            WaitReason::at_line(request, story.meaning(last_line)),
+            WaitReason::find_at_past_line(request, story.line_facts(last_line)),
             story[last_line].at,
         ),
     };
@@ -125,7 +125,10 @@ fn format_pending_verdict(
         return "It is pending.".to_owned();
     };
 
-    let mut verdict = format!("It is pending, because {}.", wait_kind.words(story.names()));
+    let mut verdict = format!(
+        "It is pending, because {}.",
+        wait_kind.format_reason(story.names())
+    );
     let is_joint_consensus = request.members.as_ref().is_some_and(|members| members.is_joint());
     if is_joint_consensus && matches!(wait_kind, WaitReasonKind::OutOfReach(..)) {
         verdict.push_str(" It needs a majority of the old voters and of the new ones.");
@@ -150,7 +153,7 @@ fn add_wait_causes(
         WaitReasonKind::NotInLog(_)
         | WaitReasonKind::EarlierTerm(_)
         | WaitReasonKind::HeldUp(_, ReplicationDelayReason::LaterTerm) => {
-            if let Some((latest_winner, win_line)) = wins_before(story, passed_lines).next()
+            if let Some((latest_winner, win_line)) = election_wins_before(story, passed_lines).next()
                 && has_won_later_term(latest_winner, request)
             {
                 chain.add_cause(Some(id_of_line(story, win_line)));
@@ -167,7 +170,7 @@ fn explain_uncounted_copies(
     request: &TrackedRequest,
     passed_lines: usize,
 ) -> Option<String> {
-    let uncounted_holders = &request.holders - &request.counted_holders().collect();
+    let uncounted_holders = &request.holders - &request.voters_with_copy().collect();
     if uncounted_holders.is_empty() {
         return None;
     }
@@ -181,7 +184,7 @@ fn explain_uncounted_copies(
 
     Some(format!(
         "Only voters count, so a copy at {} doesn't help.",
-        list_of(chain.story.names(), &uncounted_holders)
+        format_server_list(chain.story.names(), &uncounted_holders)
     ))
 }
 
@@ -196,10 +199,12 @@ fn find_stalling_faults(
     let append_line = chain.find_line(request.lines.appended)?;
     let leader = request.server()?;
 
-    let append_facts = chain.story.meaning(append_line);
-    let voters = request.voters(&append_facts.lifelines);
+    let append_facts = chain.story.line_facts(append_line);
+    let voters = request.effective_configuration(&append_facts.lifelines);
     let wait_time = until.since(chain.story[append_line].at);
-    append_facts.faults.needed_to_stall(leader, &voters, wait_time)
+    append_facts
+        .faults
+        .find_faults_stalling_leader(leader, &voters, wait_time)
 }
 
 /// If the faults from before a request explain its whole wait, adds the necessary ones among them,
@@ -237,7 +242,8 @@ fn add_causes_of_missing_leader(chain: &mut CauseChain<'_>, request: &TrackedReq
     chain.add_cause(leadership_end);
 
     let mut recent_lines = lines.rev().take(SEARCH_LIMIT);
-    let election_obstacle = recent_lines.find_map(|line| story.meaning(line).cause.timeout()?.obstacle);
+    let election_obstacle =
+        recent_lines.find_map(|line| story.line_facts(line).cause.timeout_reasons()?.obstacle);
     chain.add_cause(election_obstacle);
 
     // Without these faults, the leader would have committed the entry in time.
@@ -279,17 +285,18 @@ fn add_faults_delaying_election(
 ) {
     let longest_timeout = outlook.cluster.settings.election_timeout.max();
     for holder in request
-        .counted_holders()
+        .voters_with_copy()
         .filter_map(|id| outlook.cluster.node(id))
     {
-        if !outlook.reach(holder).is_enough {
+        if !outlook.find_reachable_voters(holder).is_enough {
             continue;
         }
 
-        let voters = outlook.members(holder);
-        if let Some(faults) = outlook
-            .faults()
-            .needed_to_stall(holder.id, &voters, longest_timeout)
+        let voters = outlook.effective_configuration(holder);
+        if let Some(faults) =
+            outlook
+                .faults()
+                .find_faults_stalling_leader(holder.id, &voters, longest_timeout)
         {
             chain.add_causes(faults);
         }
@@ -305,14 +312,14 @@ fn add_cause_of_lost_message(chain: &mut CauseChain<'_>, request: &TrackedReques
 
     let entry_position = request.entry.as_ref().map(|entry| entry.position);
     let concerns_request = |event: &StoryEvent| match event {
-        StoryEvent::OfEntries(entries) => {
+        StoryEvent::ReplicationStep(entries) => {
             entry_position.is_some_and(|position| entries.term_at(position.index) == Some(position.term))
         }
-        _ => *event == StoryEvent::OfRequest(Some(request.id)),
+        _ => *event == StoryEvent::RequestStep(Some(request.id)),
     };
 
     for line in (request_line..before_line).take(SEARCH_LIMIT) {
-        let facts = story.meaning(line);
+        let facts = story.line_facts(line);
         if concerns_request(&facts.event)
             && let Some(&main_cause) = facts.cause.after.first()
         {
@@ -328,8 +335,10 @@ fn add_faults_blocking_majority(chain: &mut CauseChain<'_>, request: &TrackedReq
         return;
     };
 
-    let facts = chain.story.meaning(line);
-    let reach = facts.faults.reach(leader, &request.voters(&facts.lifelines));
+    let facts = chain.story.line_facts(line);
+    let reach = facts
+        .faults
+        .find_reachable_voters(leader, &request.effective_configuration(&facts.lifelines));
     if !reach.is_enough {
         chain.add_causes(reach.origins.into_iter().take(MAX_BLOCKING_FAULTS));
     }
@@ -357,16 +366,16 @@ fn explain_success(
     }
 
     if matches!(request.content, RequestContent::Read(_, ReadWay::Index)) {
-        let faults = &story.meaning(deciding_line).faults;
+        let faults = &story.line_facts(deciding_line).faults;
         chain.add_cause(faults.origin_of(&FaultKind::RuleOff(Rule::ReadIndexQuorum)));
     }
 
     // For a read, the step before the answer tells how the leader has made sure that it still
     // leads.
-    let is_read_step = |line: usize| story.meaning(line).event == StoryEvent::OfRequest(None);
+    let is_read_step = |line: usize| story.line_facts(line).event == StoryEvent::RequestStep(None);
     if request.entry.is_none()
         && let Some(&check_line) = row
-            .lines
+            .line_indices
             .iter()
             .rfind(|&&line| line < deciding_line && is_read_step(line))
     {
@@ -385,18 +394,18 @@ fn add_events_awaited_by_commit(
     deciding_line: usize,
 ) {
     let story = chain.story;
-    let faults = &story.meaning(deciding_line).faults;
+    let faults = &story.line_facts(deciding_line).faults;
 
     let last_fault_end = request
-        .counted_holders()
-        .filter_map(|voter| faults.repair(committer, voter, request.lines.sent))
+        .voters_with_copy()
+        .filter_map(|voter| faults.find_repaired_fault(committer, voter, request.lines.sent))
         .map(|(_, end_id)| end_id)
         .max();
     if let Some(end_line) = chain.find_line(last_fault_end) {
         chain.add_step(end_line);
     }
 
-    let committer_win = wins_before(story, deciding_line).find(|(winner, _)| winner.id == committer);
+    let committer_win = election_wins_before(story, deciding_line).find(|(winner, _)| winner.id == committer);
     if let Some((winner, win_line)) = committer_win
         && has_won_later_term(winner, request)
     {
@@ -413,9 +422,9 @@ fn add_indirect_commit(chain: &mut CauseChain<'_>, request: &TrackedRequest, lea
         return;
     };
 
-    let faults = &story.meaning(commit_line).faults;
+    let faults = &story.line_facts(commit_line).faults;
     let is_rule_off = faults
-        .find(&FaultKind::RuleOff(Rule::CommitOwnTermOnly))
+        .find_active(&FaultKind::RuleOff(Rule::CommitOwnTermOnly))
         .is_some();
     if is_rule_off {
         return;
@@ -442,8 +451,8 @@ fn explain_refusal(
     };
 
     // The line of the server's decision has the rule, and the line of its answer has the cause.
-    let has_decision_line = matches!(row.latest(), RowContent::Request(_))
-        && deciding_line != row.first
+    let has_decision_line = matches!(row.latest_content(), RowContent::Request(_))
+        && deciding_line != row.first_line_index
         && story[deciding_line].at == story[answer_line].at;
     if has_decision_line {
         // A refused membership change keeps its line's text, which also says how to force the
@@ -461,12 +470,12 @@ fn explain_refusal(
     }
 
     // The previous membership change, or the leader's first entry, may be stuck without a majority.
-    let answer_facts = story.meaning(answer_line);
+    let answer_facts = story.line_facts(answer_line);
     let has_causes = !answer_facts.cause.after.is_empty();
     if has_causes && let Some(server) = story[answer_line].node {
         let reach = answer_facts
             .faults
-            .reach(server, &request.voters(&answer_facts.lifelines));
+            .find_reachable_voters(server, &request.effective_configuration(&answer_facts.lifelines));
         if !reach.is_enough {
             chain.add_causes(reach.origins);
         }
@@ -485,9 +494,9 @@ fn explain_lost_entry(
     let story = chain.story;
     let doom_line = chain.find_line(request.lines.decided).unwrap_or(deciding_line);
     let append_line = chain.find_line(request.lines.appended);
-    let faults = &story.meaning(deciding_line).faults;
+    let faults = &story.line_facts(deciding_line).faults;
 
-    let later_wins: Vec<_> = wins_before(story, doom_line + 1)
+    let later_wins: Vec<_> = election_wins_before(story, doom_line + 1)
         .take_while(|(winner, _)| winner.term > entry.position.term)
         .collect();
     let latest_win = later_wins.first().copied();
@@ -510,7 +519,7 @@ fn explain_lost_entry(
     // Only a broken rule can lose a confirmed write.
     if matches!(request.answer, Some(RequestAnswer::Done(_))) {
         let broken_rules = faults
-            .on()
+            .active_faults()
             .filter(|fault| matches!(fault.kind, FaultKind::RuleOff(_)));
         chain.add_causes(broken_rules.filter_map(|fault| fault.origin));
     }
@@ -522,7 +531,8 @@ fn explain_lost_entry(
     if deciding_line != doom_line {
         if let Some(last_holder) = story[deciding_line].node
             && let Some((winner, _)) = latest_win
-            && let Some((_, fault_end)) = faults.repair(winner.id, last_holder, request.lines.sent)
+            && let Some((_, fault_end)) =
+                faults.find_repaired_fault(winner.id, last_holder, request.lines.sent)
         {
             chain.add_cause(Some(fault_end));
         }
@@ -582,7 +592,7 @@ fn add_causes_of_missed_majority(
 /// switched off the up-to-date check (§5.4.1).
 fn add_disabled_log_check(chain: &mut CauseChain<'_>, winner: NodeId, lines: Range<usize>) {
     let story = chain.story;
-    let is_vote_for_older_log = |line: &usize| match story.meaning(*line).decision {
+    let is_vote_for_older_log = |line: &usize| match story.line_facts(*line).decision {
         Some(ServerDecision::Vote {
             candidate,
             theirs: candidate_last,
@@ -593,7 +603,7 @@ fn add_disabled_log_check(chain: &mut CauseChain<'_>, winner: NodeId, lines: Ran
     };
 
     if let Some(vote_line) = lines.rev().find(is_vote_for_older_log) {
-        let faults = &story.meaning(vote_line).faults;
+        let faults = &story.line_facts(vote_line).faults;
         chain.add_cause(faults.origin_of(&FaultKind::RuleOff(Rule::UpToDateCheck)));
     }
 }
@@ -617,11 +627,11 @@ fn explain_unanswered_request(
     let instant = story[deciding_line].at;
     let simultaneous_lines = (deciding_line..passed_lines).take_while(|line| story[*line].at == instant);
     let faults_after = &story
-        .meaning(simultaneous_lines.last().unwrap_or(deciding_line))
+        .line_facts(simultaneous_lines.last().unwrap_or(deciding_line))
         .faults;
 
-    if let Some(stop) = faults_after.find(&FaultKind::Down(server)) {
-        let faults_at_request = &story.meaning(request_line).faults;
+    if let Some(stop) = faults_after.find_active(&FaultKind::Down(server)) {
+        let faults_at_request = &story.line_facts(request_line).faults;
         chain.add_cause(stop.origin);
         chain.add_cause(faults_at_request.origin_of(&FaultKind::Frozen(server)));
     } else {

@@ -7,7 +7,7 @@ use raft_simulator::__private::story::TrackedRequest;
 use raft_simulator::playground::Command;
 
 use super::chain::CauseChain;
-use super::subject::wins_before;
+use super::subject::election_wins_before;
 use crate::cluster::story::Story;
 
 /// Adds the steps that have led to the stale read reported in `violation_line`. Adds nothing if
@@ -27,27 +27,27 @@ pub(super) fn explain_stale_read(chain: &mut CauseChain<'_>, violation_line: usi
 
     // The server's last step before its answer tells why it thought that it still leads.
     let leadership_check_line = (request_line..answer_line).rfind(|&line| {
-        story[line].node == Some(server) && story.meaning(line).event == StoryEvent::OfRequest(None)
+        story[line].node == Some(server) && story.line_facts(line).event == StoryEvent::RequestStep(None)
     });
     chain.add_step(leadership_check_line.unwrap_or(answer_line));
 
     // Add the first election that the server has missed.
-    let lifelines = &story.meaning(answer_line).lifelines;
+    let lifelines = &story.line_facts(answer_line).lifelines;
     let Some(server_state) = lifelines.iter().find(|lifeline| lifeline.id == server) else {
         return;
     };
     let missed_wins =
-        wins_before(story, request_line).take_while(|(winner, _)| winner.term > server_state.term);
+        election_wins_before(story, request_line).take_while(|(winner, _)| winner.term > server_state.term);
     let Some((_, first_win_line)) = missed_wins.last() else {
         return;
     };
     chain.add_step_with_root_cause(first_win_line);
 
     // These faults have kept the server from learning of the later term.
-    let request_facts = story.meaning(request_line);
+    let request_facts = story.line_facts(request_line);
     let reach = request_facts
         .faults
-        .reach(server, &read.voters(&request_facts.lifelines));
+        .find_reachable_voters(server, &read.effective_configuration(&request_facts.lifelines));
     if !reach.is_enough {
         chain.add_causes(reach.origins);
     }
@@ -75,13 +75,13 @@ fn find_success_line(story: &Story, request: &TrackedRequest) -> Option<usize> {
     if !matches!(request.answer, Some(RequestAnswer::Done(_))) {
         return None;
     }
-    story.history().line_of(request.lines.answered?)
+    story.history().find_line_index(request.lines.answered?)
 }
 
 /// Returns the last read that has succeeded at the time of a violation, with the line of its
 /// answer.
 fn find_offending_read(story: &Story, violation_line: usize) -> Option<(usize, &TrackedRequest)> {
-    let requests = story.history().requests(violation_line + 1);
+    let requests = story.history().recent_requests(violation_line + 1);
     requests
         .filter(|request| matches!(request.content, RequestContent::Read(..)))
         .filter_map(|read| Some((find_success_line(story, read)?, read)))
@@ -98,7 +98,7 @@ fn find_last_confirmed_write(
     violation_line: usize,
 ) -> Option<(usize, &str)> {
     let mut confirmed_writes = Vec::new();
-    for write in story.history().requests(violation_line + 1) {
+    for write in story.history().recent_requests(violation_line + 1) {
         if let Some(entry) = &write.entry
             && entry.position.term > after_term
             && let Some(confirmation_line) = find_success_line(story, write)
@@ -114,7 +114,7 @@ fn find_last_confirmed_write(
 /// slow.
 fn find_clock_slowdown(story: &Story, server: NodeId, before_line: usize) -> Option<usize> {
     for line in (0..before_line).rev() {
-        if let StoryEvent::Action(Command::Drift { node, ppm }) = story.meaning(line).event
+        if let StoryEvent::Action(Command::Drift { node, ppm }) = story.line_facts(line).event
             && node == server
         {
             let is_slow = ppm < 0;

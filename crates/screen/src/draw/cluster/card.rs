@@ -7,11 +7,11 @@ use ratatui::layout::{Margin, Rect, Size};
 use ratatui::style::{Modifier, Style};
 
 use crate::describe::card_texts::ServerCardTexts;
-use crate::describe::election::campaigns;
+use crate::describe::election::is_campaigning;
 use crate::describe::faults::{FaultLabel, FaultSite};
 use crate::describe::server::ServerStatus;
-use crate::draw::label::{NameColumnWidths, ORDINARY_NAME};
-use crate::draw::text::{Pen, digits, longest, width};
+use crate::draw::label::{NameColumnWidths, ORDINARY_NAME_WIDTH};
+use crate::draw::text::{Pen, choose_longest_fitting, count_digits, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{label, pane};
 use crate::state::view::PaneInput;
@@ -30,15 +30,15 @@ const TIMER_WARNING_PERMILLE: u64 = 200;
 fn top_row_width_without_name(input: &PaneInput<'_>) -> u16 {
     let terms = input.snapshot.nodes.iter().map(|node| node.term.number());
     let highest_term = terms.max().unwrap_or(0);
-    MARKER_AND_CORNERS_WIDTH + width(" t") + digits(highest_term)
+    MARKER_AND_CORNERS_WIDTH + width(" t") + count_digits(highest_term)
 }
 
 /// Returns the card sizes to try, widest first. Each is `min_size`, widened to fit the server
 /// names.
 pub(super) fn candidate_sizes(input: &PaneInput<'_>, min_size: Size) -> Vec<Size> {
     let width_without_name = top_row_width_without_name(input);
-    let long_names = NameColumnWidths::of(input, MAX_NAME_WIDTH);
-    let ordinary_names = NameColumnWidths::of(input, ORDINARY_NAME);
+    let long_names = NameColumnWidths::measure(input, MAX_NAME_WIDTH);
+    let ordinary_names = NameColumnWidths::measure(input, ORDINARY_NAME_WIDTH);
     let mut card_widths = vec![
         long_names.width() + width_without_name,
         ordinary_names.width() + width_without_name,
@@ -68,11 +68,11 @@ struct TopRowLayout {
 
 impl TopRowLayout {
     fn new(input: &PaneInput<'_>, card: Rect) -> Self {
-        let full_name_column = NameColumnWidths::of(input, MAX_NAME_WIDTH);
+        let full_name_column = NameColumnWidths::measure(input, MAX_NAME_WIDTH);
         let room_beside_term = card.width.saturating_sub(top_row_width_without_name(input));
 
         // A single-row card has no bottom edge to move the term to.
-        let min_name_width = full_name_column.name.min(ORDINARY_NAME);
+        let min_name_width = full_name_column.name.min(ORDINARY_NAME_WIDTH);
         let has_room_for_term = card.height == 1 || min_name_width <= room_beside_term;
         let name_room = if has_room_for_term {
             room_beside_term
@@ -98,7 +98,7 @@ pub(super) fn draw_server_card(
 ) {
     let card = ServerCard {
         node,
-        texts: input.face(node),
+        texts: input.server_card_texts(node),
         top_row: TopRowLayout::new(input, area),
         theme,
     };
@@ -107,7 +107,7 @@ pub(super) fn draw_server_card(
         card.draw_as_single_row(input, area, buffer);
     } else {
         card.draw_frame(input, area, buffer);
-        card.draw_contents(fault, pane::inner(area), buffer);
+        card.draw_contents(fault, pane::area_inside_frame(area), buffer);
     }
 }
 
@@ -131,7 +131,7 @@ impl ServerCard<'_> {
     fn role_style(&self) -> Style {
         if self.is_leader() {
             self.theme
-                .term_tinted(self.node.term)
+                .tinted_term_style(self.node.term)
                 .add_modifier(Modifier::BOLD)
         } else {
             label::status_style(self.texts.status, self.node.term, self.theme)
@@ -157,8 +157,8 @@ impl ServerCard<'_> {
         let name_style = if self.is_down() { theme.faint } else { theme.strong };
 
         pen.put(marker, theme.accent)
-            .write(&name_column.number_of(id), theme.faint)
-            .write(&name_column.name_of(id, input.story.names()), name_style);
+            .write(&name_column.format_number(id), theme.faint)
+            .write(&name_column.format_name(id, input.story.names()), name_style);
     }
 
     /// Draws a card without a frame: the name, the role symbol, and the vote or the term.
@@ -178,7 +178,7 @@ impl ServerCard<'_> {
     /// Draws the frame, with the name, the term and the election timer on its edges.
     fn draw_frame(&self, input: &PaneInput<'_>, area: Rect, buffer: &mut Buffer) {
         let term_style = self.term_style();
-        let frame_style = if self.texts.status.is_active() {
+        let frame_style = if self.texts.status.is_leader_or_candidate() {
             term_style
         } else {
             self.theme.faint
@@ -188,7 +188,7 @@ impl ServerCard<'_> {
         } else {
             pane::ROUND
         };
-        pane::outline(border, frame_style, area, buffer);
+        pane::draw_border(border, frame_style, area, buffer);
 
         let between_corners = Rect {
             x: area.x + 1,
@@ -214,13 +214,17 @@ impl ServerCard<'_> {
             }
         }
 
-        if let Some(permille_left) = self.texts.time_left {
+        if let Some(permille_left) = self.texts.timer_permille {
             let timer_style = if permille_left < TIMER_WARNING_PERMILLE {
                 self.theme.warn
             } else {
                 term_style
             };
-            Pen::new(buffer, timer_area, bottom_row).bar(permille_left, timer_area.width, timer_style);
+            Pen::new(buffer, timer_area, bottom_row).draw_progress_bar(
+                permille_left,
+                timer_area.width,
+                timer_style,
+            );
         }
     }
 
@@ -241,7 +245,7 @@ impl ServerCard<'_> {
             format!("t{term} "),
             format!("t{term}"),
         ];
-        let term_text = longest(&wordings, room);
+        let term_text = choose_longest_fitting(&wordings, room);
         pen.align_right(width(&term_text))
             .write(&term_text, self.term_style());
     }
@@ -251,7 +255,7 @@ impl ServerCard<'_> {
         let texts = &self.texts;
         let role_style = self.role_style();
         let details_style = match texts.status {
-            ServerStatus::Leader => self.theme.term_tinted(self.node.term),
+            ServerStatus::Leader => self.theme.tinted_term_style(self.node.term),
             ServerStatus::Down => self.theme.faint,
             _ => Style::new(),
         };
@@ -271,7 +275,7 @@ impl ServerCard<'_> {
         let mut pen = Pen::new(buffer, text_area, 0);
         let padded_symbol_width = 3;
         let is_too_wide = |word: &&str| width(word) + padded_symbol_width > text_area.width;
-        let is_tight = texts.is_changing && texts.words.iter().all(is_too_wide);
+        let is_tight = texts.has_special_membership && texts.role_names.iter().all(is_too_wide);
         if !is_tight {
             pen.skip(1);
         }
@@ -279,12 +283,12 @@ impl ServerCard<'_> {
 
         // With two rows, the role's word completes the first one, and the rest goes in the second.
         if text_area.height > 1 {
-            pen.write(&longest(&texts.words, pen.left()), role_style);
+            pen.write(&choose_longest_fitting(&texts.role_names, pen.left()), role_style);
             pen = Pen::new(buffer, text_area, 1);
             pen.skip(1);
         }
 
-        let details = longest(&texts.details, pen.left());
+        let details = choose_longest_fitting(&texts.details, pen.left());
         if let Some(fault) = fault
             && !self.is_down()
         {
@@ -294,10 +298,10 @@ impl ServerCard<'_> {
 
         // A single row shows either the role's word or the details.
         let prefers_role_word =
-            details.is_empty() || texts.is_changing || texts.status == ServerStatus::Frozen;
+            details.is_empty() || texts.has_special_membership || texts.status == ServerStatus::Frozen;
         if text_area.height == 1
             && prefers_role_word
-            && let Some(role_word) = texts.words.iter().find(|word| width(word) <= pen.left())
+            && let Some(role_word) = texts.role_names.iter().find(|word| width(word) <= pen.left())
         {
             pen.write(role_word, role_style);
         } else {
@@ -309,9 +313,9 @@ impl ServerCard<'_> {
 /// Formats a server's vote for a single-row card, e.g. `→S2` or `→2`. Returns `None` if the
 /// candidate isn't campaigning, or if the vote doesn't fit.
 fn format_campaign_vote(input: &PaneInput<'_>, voter: &NodeView, max_width: u16) -> Option<String> {
-    let candidate_id = input.shown_vote(voter)?;
+    let candidate_id = input.vote_shown_on_card(voter)?;
     let candidate = input.snapshot.node(candidate_id)?;
-    if !campaigns(candidate) {
+    if !is_campaigning(candidate) {
         return None;
     }
 
@@ -339,7 +343,7 @@ fn write_details_and_fault(
     }
 
     if min_fault_width <= pen.left() {
-        let fault_text = longest(&fault.words, pen.left());
+        let fault_text = choose_longest_fitting(&fault.words, pen.left());
         pen.write(&fault_text, theme.bad);
     }
 }

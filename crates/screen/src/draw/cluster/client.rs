@@ -116,7 +116,7 @@ impl ClientCardAreas {
             self.draw_verdicts_below_card(input, theme, buffer)
         };
 
-        if shows_progress && let Some(wordings) = status::progress(input) {
+        if shows_progress && let Some(wordings) = status::describe_leader_progress(input) {
             write_first_fitting(&wordings, theme.base, &mut progress_area, buffer);
         }
     }
@@ -124,7 +124,7 @@ impl ClientCardAreas {
     /// Returns the latest requests, as many as the card has rows for.
     fn visible_requests<'a>(&self, input: &PaneInput<'a>) -> &'a [ClientBar] {
         let requests = input.view.shown_requests();
-        let row_count = usize::from(pane::inner(self.card).height);
+        let row_count = usize::from(pane::area_inside_frame(self.card).height);
         &requests[requests.len().saturating_sub(row_count)..]
     }
 
@@ -132,8 +132,8 @@ impl ClientCardAreas {
     fn draw_verdicts_below_card(&self, input: &PaneInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
         let mut free_area = self.verdicts;
         for request in self.visible_requests(input) {
-            if let Some(verdict) = input.verdict_on_request(request) {
-                write_first_fitting(verdict.forms(), theme.verdict(), &mut free_area, buffer);
+            if let Some(verdict) = input.hidden_fact_about_request(request) {
+                write_first_fitting(verdict.forms(), theme.hidden_fact_style(), &mut free_area, buffer);
             }
         }
 
@@ -153,8 +153,13 @@ impl ClientCardAreas {
             let area_from_this_row = free_area;
             let mut row = take_top(&mut free_area, 1);
 
-            if let Some(verdict) = input.verdict_on_request(request) {
-                write_first_fitting(&[verdict.brief().to_owned()], theme.verdict(), &mut row, buffer);
+            if let Some(verdict) = input.hidden_fact_about_request(request) {
+                write_first_fitting(
+                    &[verdict.without_subject().to_owned()],
+                    theme.hidden_fact_style(),
+                    &mut row,
+                    buffer,
+                );
                 // The progress must not overwrite this verdict.
                 progress_area = None;
             } else if request.end == BarEnd::Waiting && progress_area.is_none() {
@@ -181,19 +186,21 @@ impl ClientCardAreas {
         };
 
         let frame_style = theme.accent.remove_modifier(Modifier::BOLD);
-        pane::outline(pane::ROUND, frame_style, self.card, buffer);
-        Pen::new(buffer, pane::edge(self.card, self.card.y), 0).write(" client ", theme.accent);
+        pane::draw_border(pane::ROUND, frame_style, self.card, buffer);
+        Pen::new(buffer, pane::edge_row(self.card, self.card.y), 0).write(" client ", theme.accent);
 
         for (row, request) in (0..).zip(requests) {
-            draw_request_row(request, theme, pane::inner(self.card), row, buffer);
+            draw_request_row(request, theme, pane::area_inside_frame(self.card), row, buffer);
         }
 
         if latest_request.end == BarEnd::Waiting
-            && let Some(receiver) = request::receiver(latest_request)
+            && let Some(receiver) = request::last_receiver(latest_request)
             && let Some(server_card) = servers.find_card(receiver)
         {
             let is_covered = |cell| {
-                self.card.contains(cell) || self.progress.contains(cell) || servers.node_at(cell).is_some()
+                self.card.contains(cell)
+                    || self.progress.contains(cell)
+                    || servers.find_server_at(cell).is_some()
             };
             let route = route::find_route([self.card, server_card], pane_area, is_covered);
             draw_dotted_link(&route, pane_area, theme, buffer);
@@ -205,12 +212,12 @@ impl ClientCardAreas {
 fn draw_request_row(request: &ClientBar, theme: &Theme, area: Rect, row: u16, buffer: &mut Buffer) {
     // One space before, between and after the two texts.
     let spacing = 3;
-    let request_text = request::sent(request);
+    let request_text = request::describe_request(request);
 
     // A long request is truncated, so that the outcome keeps more than half of the row.
     let room_after_request = area.width.saturating_sub(width(&request_text) + spacing);
     let outcome_room = room_after_request.max(area.width / 2 + 4);
-    let (outcome, outcome_style) = status::outcome(request, theme, outcome_room);
+    let (outcome, outcome_style) = status::format_request_outcome(request, theme, outcome_room);
     let request_room = area.width.saturating_sub(width(&outcome) + spacing);
 
     Pen::new(buffer, area, row)

@@ -7,7 +7,7 @@ use raft_simulator::playground::{NodeView, Place};
 use ratatui::style::{Modifier, Style};
 
 use super::seating::PartitionGroupLayout;
-use crate::describe::election::{self, campaigns};
+use crate::describe::election::{self, is_campaigning};
 use crate::describe::server::ServerStatus;
 use crate::draw::theme::Theme;
 use crate::state::view::{Host, PaneInput};
@@ -52,7 +52,7 @@ pub(super) fn working_links_if_mostly_cut(input: &PaneInput<'_>) -> Option<Vec<U
     }
 
     let is_mostly_cut = cut_count > MAX_DISTINGUISHABLE_CUTS && cut_count >= working_links.len();
-    if is_mostly_cut && input.groups().len() < 2 {
+    if is_mostly_cut && input.partition_groups().len() < 2 {
         Some(working_links)
     } else {
         None
@@ -97,7 +97,7 @@ pub(super) fn collect_leader_and_vote_lines(
     };
 
     // With rival leaders, draw only their votes, which show which server has voted for both.
-    let rival_votes = input.votes_for_rivals();
+    let rival_votes = input.votes_for_rival_leaders();
     if !rival_votes.is_empty() {
         for vote in rival_votes {
             add_line(vote.voter, vote.candidate, vote_style(vote.candidate));
@@ -107,8 +107,10 @@ pub(super) fn collect_leader_and_vote_lines(
 
     // Beginners take the lines for cables, so in the course a candidate has all its lines too.
     let is_course = input.view.course.is_some();
-    let has_lines_to_all =
-        |node: &&NodeView| ServerStatus::of(node, cluster).is_active() && (is_course || !campaigns(node));
+    let has_lines_to_all = |node: &&NodeView| {
+        ServerStatus::from_node(node, cluster).is_leader_or_candidate()
+            && (is_course || !is_campaigning(node))
+    };
     for node in cluster.nodes.iter().filter(has_lines_to_all) {
         let is_member = |id| cluster.place_in(id, node) != Place::Outsider;
         for peer in &cluster.nodes {
@@ -118,7 +120,7 @@ pub(super) fn collect_leader_and_vote_lines(
         }
     }
 
-    for vote in election::votes(cluster) {
+    for vote in election::collect_candidate_votes(cluster) {
         add_line(vote.voter, vote.candidate, vote_style(vote.candidate));
     }
     lines

@@ -68,8 +68,8 @@ impl PartitionGroupLayout {
 impl ServerLayout {
     /// Lays out the servers with the largest cards that fit. Returns `None` if even the smallest
     /// cards don't fit.
-    pub(in crate::draw) fn of(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
-        let groups = input.groups();
+    pub(in crate::draw) fn new(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
+        let groups = input.partition_groups();
         let group_sizes: Vec<u16> = groups
             .iter()
             .map(|group| saturate_to_u16(group.servers.len()))
@@ -90,7 +90,7 @@ impl ServerLayout {
     }
 
     /// Returns the server whose card is at this position.
-    pub(in crate::draw) fn node_at(&self, position: Position) -> Option<NodeId> {
+    pub(in crate::draw) fn find_server_at(&self, position: Position) -> Option<NodeId> {
         let (server, _) = self.all_cards().find(|(_, card)| card.contains(position))?;
         Some(server)
     }
@@ -102,13 +102,13 @@ impl ServerLayout {
     }
 
     /// True if the cards have frames.
-    pub(in crate::draw) fn has_frames(&self) -> bool {
+    pub(in crate::draw) fn has_framed_cards(&self) -> bool {
         self.all_cards()
             .all(|(_, card)| card.height > SINGLE_ROW_CARD_SIZE.height)
     }
 
     /// True if the cards have a separate row for the name of a role, such as `leader`.
-    pub(in crate::draw) fn names_roles(&self) -> bool {
+    pub(in crate::draw) fn has_room_for_role_names(&self) -> bool {
         self.all_cards().all(|(_, card)| card.height > FRAME_EDGES + 1)
     }
 }
@@ -226,7 +226,7 @@ fn place_islands_side_by_side(
         let width = min_width(column_count) + spare_after - spare_before;
 
         let frame = Rect::new(x, area.y, width, area.height);
-        let inner = pane::inner(frame);
+        let inner = pane::area_inside_frame(frame);
         islands.push(IslandAreas {
             frame: Some(frame),
             inner,

@@ -19,7 +19,8 @@ use super::lines::{
 use super::route::{self, LinkRouteCell};
 use super::seating::PartitionGroupLayout;
 use crate::describe::election::{
-    ElectionContention, ElectionMessageRole, VoteTally, campaigns, is_about_votes, link_of,
+    ElectionContention, ElectionMessageRole, VoteTally, is_campaigning, is_election_message,
+    undirected_link_of,
 };
 use crate::describe::faults::{FaultLabel, FaultSite};
 use crate::draw::text::{Pen, width};
@@ -69,9 +70,9 @@ pub(super) fn draw_links_and_labels(
         max_label_rise: if input.view.course.is_some() { 2 } else { 0 },
         buffer,
     };
-    let mut messages = input.messages();
-    messages.retain(|message| island.contains_link(link_of(message)));
-    let is_contested = input.contest(&island.group.servers) != ElectionContention::None;
+    let mut messages = input.visible_messages();
+    messages.retain(|message| island.contains_link(undirected_link_of(message)));
+    let is_contested = input.election_contention(&island.group.servers) != ElectionContention::None;
 
     // Choose the lines. If most links are cut, a line means that its link works.
     let working_links = working_links_if_mostly_cut(input);
@@ -107,14 +108,14 @@ fn has_line(
     shows_working_links: bool,
 ) -> bool {
     // The requests of several candidates would connect all servers, and hide the votes' lines.
-    if is_contested && is_about_votes(message) && !input.is_chosen(message) {
+    if is_contested && is_election_message(message) && !input.is_message_selected(message) {
         return false;
     }
     if !shows_working_links {
         return true;
     }
 
-    let (from, to) = link_of(message);
+    let (from, to) = undirected_link_of(message);
     let cuts = &input.snapshot.cut;
     let is_cut_both_ways = cuts.contains(&(from, to)) && cuts.contains(&(to, from));
     !is_cut_both_ways
@@ -123,12 +124,12 @@ fn has_line(
 /// Adds the line that a message travels on. An election message doesn't restyle an existing line,
 /// unless it is selected.
 fn add_message_line(input: &PaneInput<'_>, message: &MessageView, lines: &mut LinkLines, theme: &Theme) {
-    let link = link_of(message);
+    let link = undirected_link_of(message);
     let style = faint_line_style(message.envelope.term, input, theme);
 
-    if input.is_chosen(message) {
+    if input.is_message_selected(message) {
         lines.insert(link, theme.accent);
-    } else if is_about_votes(message) {
+    } else if is_election_message(message) {
         lines.entry(link).or_insert(style);
     } else {
         lines.insert(link, style);
@@ -189,11 +190,11 @@ fn choose_detail_level(
 ) -> MessageDetailLevel {
     // Only one copy of a broadcast gets a full label. Beginners can't know that, so the course
     // labels all copies.
-    let has_full_label = is_first_copy || input.is_chosen(message) || input.view.course.is_some();
+    let has_full_label = is_first_copy || input.is_message_selected(message) || input.view.course.is_some();
 
     if !has_full_label {
         MessageDetailLevel::OneCharacter
-    } else if is_contested && ElectionMessageRole::of(message) == ElectionMessageRole::Request {
+    } else if is_contested && ElectionMessageRole::from_message(message) == ElectionMessageRole::Request {
         MessageDetailLevel::SenderAndContent
     } else {
         MessageDetailLevel::Content
@@ -207,7 +208,7 @@ fn format_message_labels(
     detail: MessageDetailLevel,
     direction: Direction,
 ) -> Vec<String> {
-    let content = input.carried(message);
+    let content = input.message_label(message);
     let arrow = direction.message_arrow();
     // Returns a padded and a compact wording.
     let with_arrow = |text: &str| {
@@ -244,14 +245,14 @@ fn format_message_labels(
 
 fn message_label_style(input: &PaneInput<'_>, message: &MessageView, theme: &Theme) -> Style {
     let envelope = &message.envelope;
-    let style = if input.is_chosen(message) {
+    let style = if input.is_message_selected(message) {
         theme.chosen
-    } else if ElectionMessageRole::of(message) == ElectionMessageRole::Refusal {
+    } else if ElectionMessageRole::from_message(message) == ElectionMessageRole::Refusal {
         // Only granted votes decide an election, so a refusal must not stand out like one.
         theme.term(envelope.term)
     } else if matches!(envelope.message, Message::AppendEntries(_)) {
         // A filled `x=1` would look committed.
-        theme.term_tinted(envelope.term)
+        theme.tinted_term_style(envelope.term)
     } else {
         theme.term_block(envelope.term)
     };
@@ -264,7 +265,7 @@ fn message_progress_permille(message: &MessageView, input: &PaneInput<'_>, theme
         Motion::Smooth => {
             // The animation can start later than the message was sent, if the message was stuck.
             let mut animated_message = message.clone();
-            animated_message.sent = input.departure(message);
+            animated_message.sent = input.drawn_departure_time(message);
             animated_message.travelled_permille(input.snapshot.now)
         }
         Motion::Reduced => REDUCED_MOTION_PERMILLE,
@@ -327,18 +328,18 @@ impl NetworkLinkCanvas<'_> {
                 continue;
             };
 
-            for verdict in input.verdicts(node) {
-                let is_drawn = self.try_draw_card_label(id, verdict.forms(), true, theme.verdict());
-                if is_drawn && input.verdict_on_role(node) == Some(verdict) {
+            for verdict in input.hidden_facts_about_server(node) {
+                let is_drawn = self.try_draw_card_label(id, verdict.forms(), true, theme.hidden_fact_style());
+                if is_drawn && input.hidden_fact_about_role(node) == Some(verdict) {
                     servers_with_remark.insert(id);
                 }
             }
 
             if card.height == 1
-                && campaigns(node)
-                && let Some(tally) = VoteTally::of(node, input.snapshot)
+                && is_campaigning(node)
+                && let Some(tally) = VoteTally::for_candidate(node, input.snapshot)
             {
-                let voter_lists = tally.lists(input.story.names());
+                let voter_lists = tally.format_voter_labels(input.story.names());
                 let style = theme.term(node.term).add_modifier(Modifier::BOLD);
                 self.try_draw_card_label(id, &voter_lists, false, style);
             }
@@ -424,8 +425,8 @@ impl NetworkLinkCanvas<'_> {
         // In an election, a link has only one label: its message. The header still names the fault.
         let election_links: BTreeSet<UndirectedLink> = messages
             .iter()
-            .filter(|message| is_about_votes(message))
-            .map(|message| link_of(message))
+            .filter(|message| is_election_message(message))
+            .map(|message| undirected_link_of(message))
             .collect();
 
         for fault in faults {
@@ -460,29 +461,29 @@ impl NetworkLinkCanvas<'_> {
         is_contested: bool,
         theme: &Theme,
     ) {
-        let unlabelled_ids = input.yielding(&self.island.group.servers);
+        let unlabelled_ids = input.unlabelled_messages_in_election(&self.island.group.servers);
         let mut labelled_broadcasts = BTreeSet::new();
         for message in messages {
             // In a contested election, an election message without a label isn't drawn at all.
             let is_unlabelled = unlabelled_ids.contains(&message.id);
-            if is_unlabelled && is_contested && is_about_votes(message) {
+            if is_unlabelled && is_contested && is_election_message(message) {
                 continue;
             }
 
             let detail = if is_unlabelled {
                 MessageDetailLevel::ArrowOnly
             } else {
-                let broadcast = (message.envelope.from, input.carried(message));
+                let broadcast = (message.envelope.from, input.message_label(message));
                 let is_first_copy = labelled_broadcasts.insert(broadcast);
                 choose_detail_level(input, message, is_first_copy, is_contested)
             };
-            if input.is_dot(message) {
+            if input.is_drawn_as_dot(message) {
                 self.draw_heartbeat_dot(input, message, theme);
             } else {
                 self.draw_message_label(input, message, detail, theme);
             }
 
-            if is_contested && !lines.contains_key(&link_of(message)) {
+            if is_contested && !lines.contains_key(&undirected_link_of(message)) {
                 self.add_trail(input, message, theme);
             }
         }
@@ -513,7 +514,7 @@ impl NetworkLinkCanvas<'_> {
             glyph::HEARTBEAT
         };
 
-        if input.is_chosen(message) {
+        if input.is_message_selected(message) {
             self.draw_label_on_route(&route, permille, &[dot.to_string()], theme.chosen);
             return;
         }

@@ -120,9 +120,9 @@ fn draw_question(drill: &DrillPanel, theme: &Theme, area: Rect, buffer: &mut Buf
 }
 
 fn draw_card(card: &DrillCard, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    pane::draw(&card.title, "", theme, area, buffer);
+    pane::draw_titled_frame(&card.title, "", theme, area, buffer);
 
-    let inner = pane::box_inner(area);
+    let inner = pane::area_inside_box(area);
     let mut row = 0;
     for field in &card.fields {
         // Entries with a commit index are a whole log, which gets a row of indices above it.
@@ -162,7 +162,7 @@ fn draw_value(value: &DrillCardValue, theme: &Theme, pen: &mut Pen<'_>) {
         let style = if is_committed {
             theme.committed(term)
         } else {
-            theme.term_tinted(term)
+            theme.tinted_term_style(term)
         };
         pen.write(&format!("[{term}]"), style).skip(1);
     }
@@ -185,10 +185,10 @@ fn draw_explanation(
             lines.insert(drill.steps.len(), (String::new(), theme.base));
         }
         area.height = area.height.min(to_height(lines.len() + 2));
-        pane::draw("Figure 2, for this case", "", theme, area, buffer);
+        pane::draw_titled_frame("Figure 2, for this case", "", theme, area, buffer);
     }
 
-    let inner = pane::box_inner(area);
+    let inner = pane::area_inside_box(area);
     for (row, (text, style)) in (0..inner.height).zip(&lines) {
         Pen::new(buffer, inner, row).write(text, *style);
     }

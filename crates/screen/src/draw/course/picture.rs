@@ -7,7 +7,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
 use crate::describe::beginner::IntroducedVocabulary;
-use crate::describe::server::time_left;
+use crate::describe::server::election_timer_permille;
 use crate::draw::cluster::{self, ServerLayout};
 use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::draw::text::{Pen, fill};
@@ -45,7 +45,7 @@ fn lay_out_picture(
         area.width - SIDE_WIDTH_WITHOUT_LOGS
     };
     let servers_area = take_left(&mut area, servers_width);
-    (ServerLayout::of(input, servers_area), area)
+    (ServerLayout::new(input, servers_area), area)
 }
 
 /// Draws the servers on the left, and the logs, the client's requests and the legend on the right.
@@ -58,7 +58,7 @@ pub(super) fn draw(
 ) {
     let (server_layout, mut side) = lay_out_picture(input, vocabulary, area);
     if let Some(server_layout) = &server_layout {
-        cluster::draw_seating(input, server_layout, &[], theme, buffer);
+        cluster::draw_islands(input, server_layout, &[], theme, buffer);
     }
 
     // Look for a message before drawing the logs, because their pointer is also an arrow.
@@ -66,13 +66,13 @@ pub(super) fn draw(
         .into_iter()
         .find(|arrow| is_symbol_drawn(*arrow, buffer));
 
-    let log_rows = if input.has_logs() {
-        logs::table::rows(input, 1) + 2
+    let log_rows = if input.shows_logs() {
+        logs::table::height_in_blocks(input, 1) + 2
     } else {
         1
     };
     let logs_area = take_top(&mut side, log_rows);
-    if input.has_logs() {
+    if input.shows_logs() {
         logs::draw_pane(input, BTreeSet::new(), theme, logs_area, buffer);
     }
     let has_fold = logs_area
@@ -81,14 +81,14 @@ pub(super) fn draw(
         .any(|cell| cell.symbol().starts_with(glyph::ELLIPSIS));
 
     let requests_area = take_top(&mut side, status::MAX_ROWS);
-    if input.has_client() && input.view.requests.is_empty() {
+    if input.shows_client() && input.view.requests.is_empty() {
         Pen::new(buffer, requests_area, 0)
             .skip(1)
             .write("client", theme.faint);
     }
     status::draw(input, theme, requests_area, buffer);
 
-    let cards_name_roles = server_layout.is_none_or(|layout| layout.names_roles());
+    let cards_name_roles = server_layout.is_none_or(|layout| layout.has_room_for_role_names());
     let legend_items = build_legend(
         input,
         vocabulary,
@@ -126,13 +126,13 @@ fn build_legend(
     let roles: Vec<&str> = cluster
         .nodes
         .iter()
-        .map(|node| vocabulary.role(node, cluster))
+        .map(|node| vocabulary.role_name(node, cluster))
         .collect();
     let has_heartbeats = roles.len() > 1 && roles.contains(&"leader");
     let has_timers = cluster
         .nodes
         .iter()
-        .any(|node| time_left(node, cluster).is_some());
+        .any(|node| election_timer_permille(node, cluster).is_some());
 
     let mut items = Vec::new();
     let mut explain = |symbol: char, meaning: &str| items.push(format!("{symbol} {meaning}"));
@@ -164,7 +164,7 @@ fn build_legend(
     if is_symbol_drawn('×', buffer) {
         explain('×', "counts entries that lack room here");
     }
-    if has_fold && input.is_level() {
+    if has_fold && input.is_course_level() {
         explain(glyph::ELLIPSIS, "entries not shown");
     }
     if let Some(arrow) = message_arrow {
@@ -181,5 +181,5 @@ pub(super) fn server_at(
     position: Position,
 ) -> Option<NodeId> {
     let (server_layout, _) = lay_out_picture(input, vocabulary, area);
-    server_layout?.node_at(position)
+    server_layout?.find_server_at(position)
 }

@@ -60,11 +60,11 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buff
     }
 
     // The remaining rows describe the latest requests in words.
-    for (row, (lane, bar)) in (next_row..inner.height).zip(requests(clients)) {
+    for (row, (lane, bar)) in (next_row..inner.height).zip(list_requests_newest_first(clients)) {
         let (_, style) = bar_fill_and_style(bar, theme);
         let mut pen = Pen::new(buffer, inner, row);
         pen.write(&format!(" {:>8} s  ", bar.called), theme.faint);
-        pen.prose(&in_words(lane, bar, input.story.names()), style, theme);
+        pen.prose(&describe_request(lane, bar, input.story.names()), style, theme);
     }
 }
 
@@ -76,7 +76,7 @@ fn draw_verdict(
     inner: Rect,
     buffer: &mut Buffer,
 ) {
-    let (symbol, wordings, style) = verdict(clients, input, theme);
+    let (symbol, wordings, style) = describe_linearizability(clients, input, theme);
     let longest_fitting = wordings
         .iter()
         .find(|wording| width(wording) + VERDICT_SYMBOL_WIDTH <= inner.width);
@@ -88,7 +88,7 @@ fn draw_verdict(
 }
 
 /// Returns the requests of all clients, the latest first.
-pub(in crate::draw) fn requests(clients: &ClientsView) -> Vec<(&ClientLane, &ClientBar)> {
+pub(in crate::draw) fn list_requests_newest_first(clients: &ClientsView) -> Vec<(&ClientLane, &ClientBar)> {
     let mut all_requests = Vec::new();
     for lane in &clients.lanes {
         for bar in &lane.bars {
@@ -104,7 +104,7 @@ pub(in crate::draw) fn requests(clients: &ClientsView) -> Vec<(&ClientLane, &Cli
 ///
 /// Returns a symbol, the wordings from longest to shortest, and a style. A wording is e.g.
 /// `linearizable so far   (3 requests)`.
-pub(in crate::draw) fn verdict(
+pub(in crate::draw) fn describe_linearizability(
     clients: &ClientsView,
     input: &PaneInput<'_>,
     theme: &Theme,
@@ -368,7 +368,7 @@ fn draw_time_axis(scale: TimeScale, theme: &Theme, pen: &mut Pen<'_>) {
 }
 
 /// Describes a request, e.g. `Client 2 sends x=1 to S3. Answer at 12.430 s: ok`.
-pub(in crate::draw) fn in_words(lane: &ClientLane, bar: &ClientBar, names: &ServerNames) -> String {
+pub(in crate::draw) fn describe_request(lane: &ClientLane, bar: &ClientBar, names: &ServerNames) -> String {
     let client = match lane.session {
         Some(session) => format!("Session {}", session.number()),
         None => format!("Client {}", lane.number),

@@ -62,7 +62,10 @@ impl DiskTabAreas {
 }
 
 /// Returns questions about a server's disk with their answers, the most important first.
-pub(in crate::draw) fn answers(node: &NodeView, cluster: &ClusterView) -> Vec<(&'static str, String)> {
+pub(in crate::draw) fn answer_disk_questions(
+    node: &NodeView,
+    cluster: &ClusterView,
+) -> Vec<(&'static str, String)> {
     let mut answers = vec![
         ("What would a power failure lose?", describe_unsynced_data(node)),
         ("What is being written?", describe_pending_writes(node, cluster)),
@@ -79,7 +82,7 @@ pub(in crate::draw) fn answers(node: &NodeView, cluster: &ClusterView) -> Vec<(&
 pub fn draw(input: &PaneInput<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     let areas = DiskTabAreas::split(inner, count_essential_answers(node));
 
-    let answers = answers(node, input.snapshot);
+    let answers = answer_disk_questions(node, input.snapshot);
     for (row, (question, answer)) in (0..areas.answers.height).zip(&answers) {
         let mut pen = Pen::new(buffer, areas.answers, row);
         pen.skip(1).write(question, theme.accent);
@@ -95,11 +98,11 @@ pub fn draw(input: &PaneInput<'_>, node: &NodeView, theme: &Theme, inner: Rect, 
 }
 
 /// Returns the first and the last visible write, counted from the start of the disk's log.
-pub fn writes_in_view(input: &PaneInput<'_>, inner: Rect) -> Option<(u64, u64)> {
+pub fn visible_write_range(input: &PaneInput<'_>, inner: Rect) -> Option<(u64, u64)> {
     let disk_records = input.disk?;
     let node = input.snapshot.node(disk_records.node)?;
     let areas = DiskTabAreas::split(inner, count_essential_answers(node));
-    records::writes_in_view(disk_records, input.view.disk_scroll, areas.records)
+    records::visible_write_range(disk_records, input.view.disk_scroll, areas.records)
 }
 
 /// True if the disk's syncs fail, or its space is limited.

@@ -8,7 +8,9 @@ use std::time::Duration;
 use raft_consensus::types::{LogIndex, NodeId};
 use raft_play_files::lesson::Step;
 use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::{ClusterOutlook, FaultKind, is_delayed, list_of};
+use raft_simulator::__private::explain::{
+    ClusterOutlook, FaultKind, format_server_list, is_slower_than_usual,
+};
 use raft_simulator::playground::{
     ClusterView, Condition, LinkSettings, NodeView, Place, RoleView, TimerView, Unknown,
 };
@@ -51,14 +53,14 @@ pub fn draw(
 ) -> usize {
     let facts = list_server_facts(node, input.story.names(), input.view.notes.hide_answer());
     let fact_lines = fill(&facts, FACT_GAP, inner.width.saturating_sub(2));
-    let answers = answers(node, input, "PgDn shows the answer");
+    let answers = answer_server_questions(node, input, "PgDn shows the answer");
 
     if inner.width < SIDE_BY_SIDE_MIN_WIDTH {
         return draw_answers_below_questions(&fact_lines, &answers, theme, inner, buffer);
     }
 
     // Some questions contain a server's name.
-    let name_width = NameColumnWidths::of(input, u16::MAX).name;
+    let name_width = NameColumnWidths::measure(input, u16::MAX).name;
     let question_width = QUESTION_WIDTH + name_width.saturating_sub(SHORT_NAME_WIDTH);
     draw_answers_beside_questions(&fact_lines, &answers, question_width, theme, inner, buffer)
 }
@@ -148,7 +150,11 @@ fn fit_lines_into_spare_rows(lines: &[String], separator: &str, spare_rows: &mut
 ///
 /// While a note asks for a prediction, the answers that would give it away are hidden.
 /// `reveal_hint` tells the user how to see the note's answer, e.g. `PgDn shows the answer`.
-pub(crate) fn answers(node: &NodeView, input: &PaneInput<'_>, reveal_hint: &str) -> Vec<QuestionAndAnswer> {
+pub(crate) fn answer_server_questions(
+    node: &NodeView,
+    input: &PaneInput<'_>,
+    reveal_hint: &str,
+) -> Vec<QuestionAndAnswer> {
     let outlook = input.outlook();
     if input.snapshot.is_observed {
         return answer_for_observed_server(node, &outlook, input.story.names());
@@ -371,8 +377,8 @@ fn describe_linearizable_reads(node: &NodeView, cluster: &ClusterView, names: &S
                 Round::Unconfirmed(count) => {
                     return format!(
                         "ReadIndex and the log give no answer: {} voters would confirm it, and it {}. {lease}",
-                        count.of_all(),
-                        count.goal()
+                        count.format_out_of_total(),
+                        count.format_needed_majority()
                     );
                 }
             };
@@ -381,7 +387,7 @@ fn describe_linearizable_reads(node: &NodeView, cluster: &ClusterView, names: &S
             if asked_peers.is_empty() {
                 format!("ReadIndex needs no other voter. {lease}. {log_read}")
             } else {
-                let peer_names = list_of(names, &asked_peers);
+                let peer_names = format_server_list(names, &asked_peers);
                 format!("ReadIndex first asks {peer_names}. {lease}. {log_read}")
             }
         }
@@ -491,7 +497,7 @@ fn describe_link_health(
 
     // A peer that is down or frozen doesn't count, because the link itself works.
     let is_blocked = |from, to| {
-        let mut faults = outlook.faults().blocking(from, to);
+        let mut faults = outlook.faults().blocking_faults(from, to);
         faults.any(|fault| !matches!(fault.kind, FaultKind::Down(_) | FaultKind::Frozen(_)))
     };
     let cluster = outlook.cluster;
@@ -530,7 +536,10 @@ fn describe_working_links(server: NodeId, peers: &[NodeId], cluster: &ClusterVie
 
     if links.iter().any(|link| link.loss_ppm > 0) {
         "yes, but messages can be lost"
-    } else if links.iter().any(|link| is_delayed(link.latency, default_latency)) {
+    } else if links
+        .iter()
+        .any(|link| is_slower_than_usual(link.latency, default_latency))
+    {
         "yes, but messages are slow"
     } else {
         "yes, all of them"
@@ -545,18 +554,21 @@ fn describe_blocked_links(
     names: &ServerNames,
 ) -> String {
     if blocked_senders == blocked_receivers {
-        return format!("cut off from {}", list_of(names, blocked_senders));
+        return format!("cut off from {}", format_server_list(names, blocked_senders));
     }
 
     let mut clauses = Vec::new();
     if !blocked_senders.is_empty() {
         clauses.push(format!(
             "does not receive from {}",
-            list_of(names, blocked_senders)
+            format_server_list(names, blocked_senders)
         ));
     }
     if !blocked_receivers.is_empty() {
-        clauses.push(format!("does not reach {}", list_of(names, blocked_receivers)));
+        clauses.push(format!(
+            "does not reach {}",
+            format_server_list(names, blocked_receivers)
+        ));
     }
     clauses.join(", ")
 }

@@ -64,10 +64,10 @@ impl Layout {
         // Otherwise, the explanation goes above the picture.
         let mut picture_area = area;
         let position = if let Some(chain) = frame.explanation {
-            let rows = opened::least_height(input, chain, area.width).max(area.height / 3);
+            let rows = opened::min_pane_height(input, chain, area.width).max(area.height / 3);
             ExplanationPosition::Chain(take_top(&mut picture_area, rows))
         } else {
-            let rows = why::rows_of_single(frame, area.width);
+            let rows = why::single_explanation_height(frame, area.width);
             ExplanationPosition::Single(take_top(&mut picture_area, rows))
         };
         Self {
@@ -88,7 +88,7 @@ impl Layout {
         includes_story: bool,
     ) -> Self {
         if input.story.machine_vtable().is_custom_machine() {
-            self.place_state_pane(input, frame.sides(), screen, &mut area);
+            self.place_state_pane(input, frame.diverging_machine_states(), screen, &mut area);
         }
         if area.height < MIN_PICTURE_ROWS {
             return self;
@@ -96,7 +96,7 @@ impl Layout {
 
         if includes_story || self.is_large || input.view.zoom.is_some() {
             self.place_panes(input, screen, area);
-        } else if area.height < table::rows(input, 1) + 2 + ROWS_ABOVE_LOGS {
+        } else if area.height < table::height_in_blocks(input, 1) + 2 + ROWS_ABOVE_LOGS {
             // Drop the cards: logs in two blocks, with one-line cards, would be hard to read.
             self.logs = Some(area);
         } else {
@@ -115,10 +115,10 @@ fn fit_explanation_into_story(
 ) -> Option<ExplanationPosition> {
     if let Some(chain) = frame.explanation {
         let is_zoomed = input.view.zoom.is_some();
-        let fits = is_zoomed || opened::least_height(input, chain, story_area.width) <= story_area.height;
+        let fits = is_zoomed || opened::min_pane_height(input, chain, story_area.width) <= story_area.height;
         fits.then_some(ExplanationPosition::Chain(story_area))
     } else {
-        let fits = why::rows_of_single(frame, story_area.width) <= story_area.height;
+        let fits = why::single_explanation_height(frame, story_area.width) <= story_area.height;
         fits.then_some(ExplanationPosition::Single(story_area))
     }
 }

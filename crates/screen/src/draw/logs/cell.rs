@@ -50,12 +50,14 @@ impl LogCell {
         } else {
             None
         };
-        let is_committed = input.commit(node).is_some_and(|commit| last_index <= commit);
+        let is_committed = input
+            .visible_commit_index(node)
+            .is_some_and(|commit| last_index <= commit);
 
         let mut short_value = abbreviate_payload(&last_entry.payload);
         let value = if !span.is_folded() {
             format_entry(input, node, last_index, last_entry)
-        } else if input.is_level() {
+        } else if input.is_course_level() {
             // A beginner would read `×2` as a write.
             glyph::ELLIPSIS.to_string()
         } else {
@@ -110,12 +112,12 @@ impl LogCell {
             return theme.term(self.term.unwrap_or_default());
         }
         if !self.is_committed {
-            return theme.term_tinted(self.term.unwrap_or_default());
+            return theme.tinted_term_style(self.term.unwrap_or_default());
         }
 
         match self.term {
             Some(term) => theme.committed(term),
-            None => theme.committed_terms(),
+            None => theme.committed_mixed_terms_style(),
         }
     }
 
@@ -207,13 +209,13 @@ impl LogCell {
 
 /// Formats the payload of an entry, e.g. `x=1` or `add S6`.
 fn format_entry(input: &PaneInput<'_>, node: &NodeView, index: LogIndex, entry: &Entry) -> String {
-    if let Some(course_vocabulary) = input.view.vocabulary() {
-        course_vocabulary.entry(&entry.payload)
-    } else if input.is_board() && entry.payload == Payload::Noop {
+    if let Some(course_vocabulary) = input.view.course_vocabulary() {
+        course_vocabulary.describe_entry(&entry.payload)
+    } else if input.uses_blackboard_notation() && entry.payload == Payload::Noop {
         // On a board, an entry without a command shows only its term.
         String::new()
     } else {
-        content::in_log(&node.log, index, entry, input.story)
+        content::format_entry_in_log(&node.log, index, entry, input.story)
     }
 }
 
@@ -230,7 +232,7 @@ fn abbreviate_payload(payload: &Payload) -> Option<String> {
 
 /// Returns e.g. `2`. The course writes `t2`, or nothing until it has introduced terms.
 fn format_term(input: &PaneInput<'_>, term: Term) -> String {
-    match input.view.vocabulary() {
+    match input.view.course_vocabulary() {
         None => term.to_string(),
         Some(course_vocabulary) if course_vocabulary.has("term") => format!("t{term}"),
         Some(_) => String::new(),
@@ -246,7 +248,7 @@ fn choose_marker(
     is_committed: bool,
 ) -> Option<char> {
     // The course marks only committed entries.
-    if input.view.vocabulary().is_some() {
+    if input.view.course_vocabulary().is_some() {
         return is_committed.then_some(glyph::CHECK);
     }
 
@@ -312,7 +314,7 @@ pub(super) fn draw_outline(style: Style, pitch: u16, widths: LogCellWidths, area
             height: 2 * overhang + 1,
             ..area
         };
-        pane::outline(pane::ROUND, style, frame.intersection(buffer.area), buffer);
+        pane::draw_border(pane::ROUND, style, frame.intersection(buffer.area), buffer);
     }
 
     if saved_marker.symbol() != " " {

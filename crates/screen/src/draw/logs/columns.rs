@@ -118,7 +118,7 @@ fn collect_important_indices(input: &PaneInput<'_>) -> ImportantIndices {
         highlighted_indices.push(index);
     }
     if let Some(annotations) = input.decision_annotations() {
-        highlighted_indices.extend(annotations.indices());
+        highlighted_indices.extend(annotations.annotated_indices());
     }
 
     // Entries that only carry the time would soon push the last command into a fold.
@@ -129,8 +129,12 @@ fn collect_important_indices(input: &PaneInput<'_>) -> ImportantIndices {
     }
 
     let nodes = &input.snapshot.nodes;
-    ImportantIndices::of(nodes, |node| input.commit(node), highlighted_indices.into_iter())
-        .omit_up_to(input.unwritten())
+    ImportantIndices::from_logs(
+        nodes,
+        |node| input.visible_commit_index(node),
+        highlighted_indices.into_iter(),
+    )
+    .omit_up_to(input.hidden_leading_entry_count())
 }
 
 /// Returns the index of the last command among the newest entries of the reference log.
@@ -205,7 +209,7 @@ impl LogColumnPlanner<'_, '_> {
         }
 
         // The narrowest column takes two characters with its gap.
-        let last_typed_index = self.input.typed();
+        let last_typed_index = self.input.last_typed_log_index();
         let important = important.with_typed_entries(last_typed_index, self.available_width / 2)?;
 
         // Deleted entries keep their room, so that the cells don't grow during a repair.
@@ -220,7 +224,7 @@ impl LogColumnPlanner<'_, '_> {
         let detail = [Value(16), Value(8), Value(5), Value(3), TermOnly, Minimal]
             .into_iter()
             .find(|detail| fits(&required_spans, *detail))?;
-        let spans = important.folded(|spans| fits(spans, detail));
+        let spans = important.fold_to_fit(|spans| fits(spans, detail));
         Some(self.build_columns(&spans, detail))
     }
 
@@ -269,7 +273,7 @@ impl LogColumnPlanner<'_, '_> {
             .find(|detail| self.has_room_for(&required_spans, *detail))
             .unwrap_or(Minimal);
 
-        let spans = important.folded(|spans| self.has_room_for(spans, detail));
+        let spans = important.fold_to_fit(|spans| self.has_room_for(spans, detail));
         self.build_columns(&spans, detail)
     }
 
@@ -394,7 +398,7 @@ impl LogColumnPlanner<'_, '_> {
 
         // Typed logs reserve room for their initial length and one more entry, so that no cell
         // moves while a new leader repairs them.
-        let mut planned_last_index = self.input.typed();
+        let mut planned_last_index = self.input.last_typed_log_index();
         if self.input.is_about_logs() {
             planned_last_index += 1;
         }

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_simulator::__private::explain::list_of;
+use raft_simulator::__private::explain::format_server_list;
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -13,8 +13,8 @@ use ratatui::style::Style;
 use super::columns::LogColumn;
 use super::table::LogTableLayout;
 use super::{cell_area, write_centred};
-use crate::describe::prediction::{Count, QuorumCount, copies};
-use crate::draw::text::{Pen, longest};
+use crate::describe::prediction::{Count, QuorumCount, count_copies_on_disk};
+use crate::draw::text::{Pen, choose_longest_fitting};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
@@ -79,7 +79,7 @@ pub(super) fn find_joint_voters<'a>(input: &PaneInput<'a>) -> Option<[&'a BTreeS
     }
 
     // The server that counts the replicas decides by its configuration which voters matter.
-    let (_, counting_server) = input.outlook().copies(node, node.log.last_index());
+    let (_, counting_server) = input.outlook().find_entry_copies(node, node.log.last_index());
     let configuration = counting_server.log.configuration();
     let old_voters = configuration.outgoing.as_ref()?;
     Some([old_voters, &configuration.voters])
@@ -101,7 +101,8 @@ pub(super) fn draw_replica_counts(
     // uncommitted.
     let is_question_open = input.view.notes.ask();
     let has_uncommitted_entries = node.log.last_index() > node.commit;
-    let is_shown = has_uncommitted_entries || is_question_open || input.inspected().is_some();
+    let is_shown =
+        has_uncommitted_entries || is_question_open || input.explicitly_selected_server().is_some();
     if !is_shown {
         return;
     }
@@ -130,7 +131,7 @@ impl<'t> ReplicaCounts<'t> {
         for column in &table.columns {
             let index = LogIndex::new(column.span.last);
             if node.log.entry(index).is_some() {
-                let count = copies(node, index, input.snapshot);
+                let count = count_copies_on_disk(node, index, input.snapshot);
                 columns.push(ColumnCount { column, index, count });
             }
         }
@@ -159,17 +160,17 @@ impl<'t> ReplicaCounts<'t> {
         // The label names the server, because its entries can differ from the leader's.
         let short_label = format!("{}'s copies", table.heading.format_name(self.node.id, input));
         let label = if is_question_open {
-            longest(&[short_label], self.label_width)
+            choose_longest_fitting(&[short_label], self.label_width)
         } else {
-            let long_label = format!("{short_label} ({})", self.newest_count.goal());
-            longest(&[long_label, short_label], self.label_width)
+            let long_label = format!("{short_label} ({})", self.newest_count.format_needed_majority());
+            choose_longest_fitting(&[long_label, short_label], self.label_width)
         };
         Pen::new(buffer, row, 0).skip(1).write(&label, theme.faint);
 
         for &ColumnCount { column, index, count } in &self.columns {
             // A joint count has two numbers, so show the total of all servers with the entry.
             let replica_count = if count.is_joint() {
-                let (holders, _) = input.outlook().copies(self.node, index);
+                let (holders, _) = input.outlook().find_entry_copies(self.node, index);
                 holders.len()
             } else {
                 count.has()
@@ -203,7 +204,7 @@ impl<'t> ReplicaCounts<'t> {
         let labels = [
             format!(
                 "{set_name}: {}, needs {majority}",
-                list_of(input.story.names(), voters)
+                format_server_list(input.story.names(), voters)
             ),
             format!("{set_name} voters: needs {majority} of {voter_count}"),
             format!("{set_name}: needs {majority}"),
@@ -218,7 +219,7 @@ impl<'t> ReplicaCounts<'t> {
         };
         Pen::new(buffer, row, 0)
             .skip(1)
-            .write(&longest(&labels, label_width), theme.base);
+            .write(&choose_longest_fitting(&labels, label_width), theme.base);
 
         for &ColumnCount { column, count, .. } in uncommitted_columns() {
             let quorum_count = voter_set.select_count(count);
@@ -230,7 +231,7 @@ impl<'t> ReplicaCounts<'t> {
             ];
 
             let area = cell_area(column, row);
-            let text = longest(&wordings, area.width);
+            let text = choose_longest_fitting(&wordings, area.width);
             write_centred(&text, majority_style(is_majority, theme), area, buffer);
         }
     }

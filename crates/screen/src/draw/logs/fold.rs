@@ -53,7 +53,7 @@ impl ImportantIndices {
     ///
     /// `visible_commit_index` returns a server's commit index, unless the screen must hide it.
     /// `highlighted` are the entries that are being explained or marked.
-    pub(in crate::draw) fn of(
+    pub(in crate::draw) fn from_logs(
         nodes: &[NodeView],
         visible_commit_index: impl Fn(&NodeView) -> Option<LogIndex>,
         highlighted: impl Iterator<Item = LogIndex>,
@@ -148,7 +148,7 @@ impl ImportantIndices {
 
     /// Returns spans that show as many indices as `fits` accepts, by importance, and fold the
     /// others. Returns no spans if even one fold of all entries doesn't fit.
-    pub(in crate::draw) fn folded(&self, fits: impl Fn(&[IndexSpan]) -> bool) -> Vec<IndexSpan> {
+    pub(in crate::draw) fn fold_to_fit(&self, fits: impl Fn(&[IndexSpan]) -> bool) -> Vec<IndexSpan> {
         let uncompacted = self.uncompacted_indices();
         let newest_first = || uncompacted.clone().rev();
         let neighbours = self

@@ -7,10 +7,10 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::table::ServerLogLane;
-use crate::describe::server::{ServerStatus, membership};
+use crate::describe::server::{ServerStatus, membership_role_names};
 use crate::draw::label::{self, NameColumnWidths};
 use crate::draw::layout::take_left;
-use crate::draw::text::{Pen, longest, width};
+use crate::draw::text::{Pen, choose_longest_fitting, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
@@ -60,7 +60,7 @@ impl LogHeadingColumn {
 
             // A server forgets its commit index when it stops.
             Self::Commit if node.condition == Condition::Down => "-".to_owned(),
-            Self::Commit => match input.commit(node) {
+            Self::Commit => match input.visible_commit_index(node) {
                 Some(commit_index) => commit_index.to_string(),
                 None => glyph::UNKNOWN.to_string(),
             },
@@ -85,7 +85,7 @@ impl LogHeadingColumn {
 
 /// Returns a peer's replication progress, as the leader that the user has selected knows it.
 fn find_peer_progress<'a>(input: &PaneInput<'a>, peer: NodeId) -> Option<&'a PeerView> {
-    match &input.inspected()?.role {
+    match &input.explicitly_selected_server()?.role {
         RoleView::Leader { peers, .. } => peers.get(&peer),
         _ => None,
     }
@@ -108,7 +108,7 @@ fn choose_leading_columns(input: &PaneInput<'_>, lane_width: u16) -> &'static [L
     }
 
     // In short typed logs, the end of each log is visible, and the entries need the room.
-    if (1..=MAX_SHORT_TYPED_LOG_LENGTH).contains(&input.typed()) {
+    if (1..=MAX_SHORT_TYPED_LOG_LENGTH).contains(&input.last_typed_log_index()) {
         return &[Term, Commit];
     }
 
@@ -125,7 +125,7 @@ fn choose_leading_columns(input: &PaneInput<'_>, lane_width: u16) -> &'static [L
 /// Chooses the numeric columns after the log entries: `match` and `next` if a leader is selected.
 fn choose_trailing_columns(input: &PaneInput<'_>, lane_width: u16) -> &'static [LogHeadingColumn] {
     let is_leader_selected = input
-        .inspected()
+        .explicitly_selected_server()
         .is_some_and(|node| matches!(node.role, RoleView::Leader { .. }));
 
     if is_leader_selected && input.view.course.is_none() && lane_width >= MIN_WIDE_LANE_WIDTH {
@@ -151,7 +151,7 @@ fn choose_role_width(input: &PaneInput<'_>, lane_width: u16) -> u16 {
     // The role of a server that is joining or leaving can have a longer name.
     let mut role_width = FULL_ROLE_WIDTH;
     for node in &input.snapshot.nodes {
-        if let Some([full_name, _]) = membership(node, input.snapshot) {
+        if let Some([full_name, _]) = membership_role_names(node, input.snapshot) {
             role_width = role_width.max(ROLE_SYMBOL_WIDTH + 1 + width(full_name));
         }
     }
@@ -181,9 +181,9 @@ impl LogHeadingLayout {
         };
 
         // A long name must not take the room of the entries.
-        let max_name_width = (lane_width / 8).max(label::ORDINARY_NAME);
-        let max_width_with_number = (lane_width / 5).max(label::ORDINARY_NAME);
-        let name_column = NameColumnWidths::of(input, max_name_width).shrink_to(max_width_with_number);
+        let max_name_width = (lane_width / 8).max(label::ORDINARY_NAME_WIDTH);
+        let max_width_with_number = (lane_width / 5).max(label::ORDINARY_NAME_WIDTH);
+        let name_column = NameColumnWidths::measure(input, max_name_width).shrink_to(max_width_with_number);
 
         Self {
             group_letter_width: u16::from(has_group_letters),
@@ -209,7 +209,7 @@ impl LogHeadingLayout {
 
     /// Returns the name of a server, truncated as in its heading.
     pub(super) fn format_name(&self, id: NodeId, input: &PaneInput<'_>) -> String {
-        self.name_column.name_of(id, input.story.names())
+        self.name_column.format_name(id, input.story.names())
     }
 
     /// Returns the width of a name with the selection marker before it, and the gap after it.
@@ -319,7 +319,7 @@ impl LogHeadingLayout {
         let has_cursor = is_selected && input.view.finger() == Some(None);
         let name_style = if has_cursor {
             theme.chosen
-        } else if ServerStatus::own(node, input.snapshot) == ServerStatus::Down {
+        } else if ServerStatus::as_believed_by(node, input.snapshot) == ServerStatus::Down {
             theme.faint
         } else {
             theme.strong
@@ -327,7 +327,7 @@ impl LogHeadingLayout {
 
         Pen::new(buffer, area, 0)
             .put(marker, theme.accent)
-            .write(&self.name_column.number_of(node.id), theme.faint)
+            .write(&self.name_column.format_number(node.id), theme.faint)
             .write(&self.format_name(node.id, input), name_style);
     }
 }
@@ -342,7 +342,7 @@ fn draw_role(
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let status = ServerStatus::own(node, input.snapshot);
+    let status = ServerStatus::as_believed_by(node, input.snapshot);
     let style = label::status_style(status, node.term, theme);
     let mut pen = Pen::new(buffer, area, 0);
     pen.put(label::status_symbol(status), style).put(' ', style);
@@ -350,13 +350,13 @@ fn draw_role(
     // The remark can replace the name, because the symbol shows the role that the server believes
     // in.
     if shows_remark
-        && let Some(verdict) = input.verdict_on_role(node)
-        && width(verdict.brief()) <= pen.left()
+        && let Some(verdict) = input.hidden_fact_about_role(node)
+        && width(verdict.without_subject()) <= pen.left()
     {
-        pen.write(verdict.brief(), theme.verdict());
+        pen.write(verdict.without_subject(), theme.hidden_fact_style());
     } else {
-        let role_names = membership(node, input.snapshot).unwrap_or(status.words());
-        pen.write(&longest(&role_names, pen.left()), style);
+        let role_names = membership_role_names(node, input.snapshot).unwrap_or(status.long_and_short_name());
+        pen.write(&choose_longest_fitting(&role_names, pen.left()), style);
     }
 }
 

@@ -11,7 +11,7 @@ use super::columns::LogColumn;
 use super::fold::IndexSpan;
 use super::table::{LogTableLayout, ServerLogLane};
 use crate::describe::decision::{DecisionAnnotations, LogColumnCaption, LogComparisonLabel};
-use crate::draw::text::{Pen, longest, width};
+use crate::draw::text::{Pen, choose_longest_fitting, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
@@ -89,7 +89,7 @@ pub(super) fn draw_comparison_on_edge(
     let wordings: Vec<String> = comparison_wordings(comparison, theme)
         .map(|text| format!(" {name}: {text} "))
         .collect();
-    let text = longest(&wordings, edge.width.saturating_sub(2));
+    let text = choose_longest_fitting(&wordings, edge.width.saturating_sub(2));
     Pen::new(buffer, edge, 0)
         .skip(1)
         .write(&text, comparison_style(comparison, theme));

@@ -16,10 +16,10 @@ use crate::describe::groups::PartitionGroup;
 use crate::state::view::PaneInput;
 
 /// Minimum width of a block of lanes.
-pub(in crate::draw) const BLOCK_MIN: u16 = 38;
+pub(in crate::draw) const MIN_BLOCK_WIDTH: u16 = 38;
 
 /// Maximum number of rows from one lane to the next.
-pub(in crate::draw) const PITCH_MAX: u16 = 5;
+pub(in crate::draw) const MAX_PITCH: u16 = 5;
 
 /// Height of the column titles above the lanes.
 const TITLE_HEIGHT: u16 = 1;
@@ -55,20 +55,20 @@ pub(in crate::draw) struct LogTableLayout<'a> {
 }
 
 /// Returns the height that the table needs with one row per lane, split into `block_count` blocks.
-pub(in crate::draw) fn rows(input: &PaneInput<'_>, block_count: u16) -> u16 {
+pub(in crate::draw) fn height_in_blocks(input: &PaneInput<'_>, block_count: u16) -> u16 {
     let server_count = saturate_to_u16(input.snapshot.nodes.len());
     let mut height = TITLE_HEIGHT + server_count.div_ceil(block_count);
 
     // Only a single block reserves rows for the separators and the footer.
     if block_count == 1 {
-        height += count_separators(&input.groups()) + footer_height(input);
+        height += count_separators(&input.partition_groups()) + footer_height(input);
     }
     height
 }
 
 /// Returns the height that the table needs in one block, with lanes that are `pitch` rows apart.
-pub(in crate::draw) fn rows_at(input: &PaneInput<'_>, pitch: u16) -> u16 {
-    height_with_separators(input, pitch, count_separators(&input.groups()))
+pub(in crate::draw) fn height_at_pitch(input: &PaneInput<'_>, pitch: u16) -> u16 {
+    height_with_separators(input, pitch, count_separators(&input.partition_groups()))
 }
 
 fn height_with_separators(input: &PaneInput<'_>, pitch: u16, separator_count: u16) -> u16 {
@@ -78,11 +78,11 @@ fn height_with_separators(input: &PaneInput<'_>, pitch: u16, separator_count: u1
     } else {
         separator_count
     };
-    rows_of_one_group(input, pitch).saturating_add(extra_rows)
+    height_without_separators(input, pitch).saturating_add(extra_rows)
 }
 
 /// Returns the height that the table needs in one block at this pitch, if there is no partition.
-pub(in crate::draw) fn rows_of_one_group(input: &PaneInput<'_>, pitch: u16) -> u16 {
+pub(in crate::draw) fn height_without_separators(input: &PaneInput<'_>, pitch: u16) -> u16 {
     // Each lane but the last takes `pitch` rows. The last one needs no gap below it.
     let upper_lane_count = saturate_to_u16(input.snapshot.nodes.len().saturating_sub(1));
     let lanes_height = upper_lane_count
@@ -114,10 +114,11 @@ fn choose_heading_and_columns(
     lane_width: u16,
     pitch: u16,
 ) -> (LogHeadingLayout, Vec<LogColumn>) {
-    let needs_values = columns::has_membership_changes_or_sessions(input) && !input.is_board();
+    let needs_values =
+        columns::has_membership_changes_or_sessions(input) && !input.uses_blackboard_notation();
     let hides_important_content = |column: &LogColumn| {
         if column.span.is_folded() {
-            column.span.first <= input.typed()
+            column.span.first <= input.last_typed_log_index()
         } else {
             needs_values && column.widths.value == 0
         }
@@ -171,7 +172,7 @@ fn list_servers_by_group<'a>(input: &PaneInput<'a>, groups: &[PartitionGroup]) -
 /// Returns the largest pitch at which the table fits into `max_height` rows, or 1 if none does.
 fn find_largest_pitch(input: &PaneInput<'_>, separator_count: u16, max_height: u16) -> u16 {
     let fits = |pitch: &u16| height_with_separators(input, *pitch, separator_count) <= max_height;
-    (2..=PITCH_MAX).rfind(fits).unwrap_or(1)
+    (2..=MAX_PITCH).rfind(fits).unwrap_or(1)
 }
 
 /// How the table's area is divided into blocks and lanes.
@@ -199,7 +200,7 @@ impl LaneGrid {
         // Use as few blocks as possible. If the area is too narrow for them, some servers get no
         // lane.
         let needed_block_count = server_count.div_ceil(rows_below_titles);
-        let block_count = needed_block_count.min(area.width / BLOCK_MIN).max(1);
+        let block_count = needed_block_count.min(area.width / MIN_BLOCK_WIDTH).max(1);
 
         Self {
             area,
@@ -276,7 +277,7 @@ impl LaneGrid {
 impl<'a> LogTableLayout<'a> {
     /// Removes the footer if `shows_counts` is false, unless a decision may need it for its
     /// pointer.
-    pub(in crate::draw) fn with_counts(mut self, shows_counts: bool) -> Self {
+    pub(in crate::draw) fn with_replica_counts(mut self, shows_counts: bool) -> Self {
         if !shows_counts && self.decision_annotations.is_none() {
             self.footer = None;
         }
@@ -293,8 +294,8 @@ impl<'a> LogTableLayout<'a> {
 
     /// Lays out the table. With `spreads_lanes`, the lanes are as high and as far apart as `area`
     /// allows.
-    pub(in crate::draw) fn of(input: &PaneInput<'a>, area: Rect, spreads_lanes: bool) -> Self {
-        let groups = input.groups();
+    pub(in crate::draw) fn new(input: &PaneInput<'a>, area: Rect, spreads_lanes: bool) -> Self {
+        let groups = input.partition_groups();
         let servers = list_servers_by_group(input, &groups);
         let separator_count = count_separators(&groups);
         let pitch = if spreads_lanes {

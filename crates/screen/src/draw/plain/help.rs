@@ -1,7 +1,7 @@
 //! The greeting and the help of the prompt.
 
 use super::PlainPrintout;
-use crate::describe::situation::servers;
+use crate::describe::situation::format_server_count;
 use crate::draw::search::NOTHING_FOUND;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
@@ -45,16 +45,16 @@ const BASIC_COMMANDS: [(&str, &str); 15] = [
 ];
 
 /// The additional help for a homework task.
-pub(crate) const FOR_TASKS: &str = "`grade` lists your goals, `answer 1 TEXT` answers a question, and `hand-in` saves \
+pub(crate) const TASK_HELP: &str = "`grade` lists your goals, `answer 1 TEXT` answers a question, and `hand-in` saves \
     your solution. Unless you `pause`, each command uses up to 2 s of the task's time.";
 
 /// Introduces a cluster that has just been opened, e.g. `5 servers, seed 1.` The first cluster of a
 /// session also gets advice on what to type.
-pub(crate) fn greet(frame: &FrameInput<'_>, is_first_cluster: bool, out: &mut PlainPrintout) {
+pub(crate) fn print_greeting(frame: &FrameInput<'_>, is_first_cluster: bool, out: &mut PlainPrintout) {
     let input = &frame.pane_input;
     let size_and_seed = format!(
         "{}, seed {}",
-        servers(input.snapshot.nodes.len()),
+        format_server_count(input.snapshot.nodes.len()),
         input.snapshot.seed
     );
     let introduction = match &input.view.title {
@@ -71,21 +71,21 @@ pub(crate) fn greet(frame: &FrameInput<'_>, is_first_cluster: bool, out: &mut Pl
         let example = (input.story.machine_vtable().example)(1);
         format!("Try `write {example}`, `crash leader`, `status` or `help`.")
     };
-    out.say(&format!("{introduction} {advice}"));
+    out.push_text(&format!("{introduction} {advice}"));
 }
 
 /// Prints the response to the `help` command. `query` is the text after `help`, if there is any.
-pub(crate) fn print(query: Option<&str>, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
+pub(crate) fn print_help(query: Option<&str>, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
     match query {
         None => print_basic_commands(scope, out),
-        Some(query) if palette::asks_for_commands(query) => print_all_commands(scope, out),
+        Some(query) if palette::is_command_list_query(query) => print_all_commands(scope, out),
         Some(query) => print_search_results(query, scope, out),
     }
 }
 
 /// Prints a table of the commands that a first session needs.
 fn print_basic_commands(scope: &CommandScope<'_>, out: &mut PlainPrintout) {
-    out.say("After each command, time runs until the cluster has settled, for up to 2 s.");
+    out.push_text("After each command, time runs until the cluster has settled, for up to 2 s.");
 
     // The example of a write depends on the state machine.
     let write_command = format!("write {}", (scope.machine_vtable.example)(1));
@@ -100,8 +100,8 @@ fn print_basic_commands(scope: &CommandScope<'_>, out: &mut PlainPrintout) {
 /// Prints a table of all commands that work without the full screen.
 fn print_all_commands(scope: &CommandScope<'_>, out: &mut PlainPrintout) {
     let mut rows = Vec::new();
-    for hint in palette::all_commands(scope) {
-        if !palette::needs_screen(&hint.keys) {
+    for hint in palette::list_commands_by_topic(scope) {
+        if !palette::needs_full_screen(&hint.keys) {
             rows.push(vec![hint.keys.trim_start_matches(':').to_owned(), hint.what]);
         }
     }
@@ -110,17 +110,17 @@ fn print_all_commands(scope: &CommandScope<'_>, out: &mut PlainPrintout) {
 
 /// Prints the best matches for `query` among the glossary, the commands and the lectures.
 fn print_search_results(query: &str, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
-    if let Some(notice) = palette::search_notice(query, &[]) {
-        out.say(&notice);
+    if let Some(notice) = palette::format_query_notice(query, &[]) {
+        out.push_text(&notice);
     }
 
     // A command that needs the full screen is worth naming only if it is the best match.
-    let mut results = palette::found(query, &[], scope);
+    let mut results = palette::search_help(query, &[], scope);
     let best_match = results.first().cloned();
     results.retain(|result| !is_full_screen_command(result) || Some(result) == best_match.as_ref());
 
     if results.is_empty() {
-        out.say(NOTHING_FOUND);
+        out.push_text(NOTHING_FOUND);
     }
     for result in results.iter().take(MAX_SEARCH_RESULTS) {
         print_search_result(result, scope, out);
@@ -129,12 +129,12 @@ fn print_search_results(query: &str, scope: &CommandScope<'_>, out: &mut PlainPr
 
 /// True if the result is a command that doesn't work at the prompt.
 fn is_full_screen_command(result: &SearchResult) -> bool {
-    matches!(&result.link, Some(SearchResultAction::Types(line)) if palette::needs_screen(line))
+    matches!(&result.link, Some(SearchResultAction::Types(line)) if palette::needs_full_screen(line))
 }
 
 /// Prints a result's title and text, followed by its source or the way to open it.
 fn print_search_result(result: &SearchResult, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
-    out.say(result.title.trim_start_matches(':'));
+    out.push_text(result.title.trim_start_matches(':'));
     out.push_indented(&result.text);
     for detail in &result.details {
         out.push_indented(detail);
@@ -146,7 +146,7 @@ fn print_search_result(result: &SearchResult, scope: &CommandScope<'_>, out: &mu
         out.push_indented(&format!("From the lecture {}", result.source));
     } else if let Some(SearchResultAction::Opens(command)) = &result.link {
         let opens_at_prompt = matches!(
-            palette::intent(command, scope),
+            palette::parse_intent(command, scope),
             Ok(PaletteIntent::Action(Action::Open(_)) | PaletteIntent::Open(Opening::Lecture(..)))
         );
         if opens_at_prompt {

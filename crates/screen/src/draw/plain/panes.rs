@@ -1,7 +1,7 @@
 //! The inspector, the notes and the windows as plain text.
 
 use raft_consensus::types::LogIndex;
-use raft_play_files::__private::language::{condition_with_names, time_of};
+use raft_play_files::__private::language::{awaited_clock_time, format_condition_with_names};
 use raft_play_files::lesson::Step;
 use raft_simulator::playground::{NodeView, RoleView};
 
@@ -13,8 +13,8 @@ use crate::describe::server::ServerStatus;
 use crate::draw::inspector::{clients, disk, node};
 use crate::draw::theme::Theme;
 use crate::draw::{fields, links, messages};
-use crate::input::keymap::command_for;
-use crate::input::palette::needs_screen;
+use crate::input::keymap::find_command_for_key;
+use crate::input::palette::needs_full_screen;
 use crate::state::frame::FrameInput;
 use crate::state::message_list::MessageList;
 use crate::state::overlay::TaskProgress;
@@ -26,11 +26,11 @@ const MAX_LISTED_ITEMS: u16 = 50;
 const CONTINUE_HINT: &str = "`notes on` continues.";
 
 /// Prints a tab of the inspector.
-pub(crate) fn tab(tab: Tab, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
+pub(crate) fn print_inspector_tab(tab: Tab, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     let input = &frame.pane_input;
     let selected_id = input.view.selected(input.snapshot);
     let Some(server) = selected_id.and_then(|id| input.snapshot.node(id)) else {
-        out.say("There is no server");
+        out.push_text("There is no server");
         return;
     };
 
@@ -45,10 +45,10 @@ pub(crate) fn tab(tab: Tab, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
 /// Prints a server's fields, its log and its state machine, followed by questions and answers.
 fn print_server_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
     let hides_commits = input.view.notes.hide_answer();
-    let field_group = fields::fields_of(server, input.story.names(), hides_commits);
-    out.say(&field_group.heading);
+    let field_group = fields::collect_server_fields(server, input.story.names(), hides_commits);
+    out.push_text(&field_group.heading);
 
-    let role = ServerStatus::own(server, input.snapshot).words()[0].to_owned();
+    let role = ServerStatus::as_believed_by(server, input.snapshot).long_and_short_name()[0].to_owned();
     let mut rows = vec![vec!["role".to_owned(), role]];
     for (name, value) in field_group.fields {
         rows.push(vec![name.to_owned(), value]);
@@ -66,7 +66,7 @@ fn print_server_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPri
     }
     out.push_table(rows);
 
-    let answers = node::answers(server, input, "`notes on` shows the answer").into_iter();
+    let answers = node::answer_server_questions(server, input, "`notes on` shows the answer").into_iter();
     out.push_table(answers.map(|(question, answer)| vec![question, answer]));
 }
 
@@ -89,7 +89,7 @@ fn format_log_rows(server: &NodeView, input: &PaneInput<'_>) -> Vec<Vec<String>>
     let first_listed_index = last_index.saturating_sub(MAX_LISTED_ITEMS.into()) + 1;
     for index in (first_listed_index..=last_index).map(LogIndex::new) {
         if let Some(entry) = log.entry(index) {
-            let command = content::in_log(log, index, entry, input.story);
+            let command = content::format_entry_in_log(log, index, entry, input.story);
             rows.push(vec![
                 format!("log[{index}]"),
                 format!("term {}: {command}", entry.term),
@@ -101,8 +101,8 @@ fn format_log_rows(server: &NodeView, input: &PaneInput<'_>) -> Vec<Vec<String>>
 
 /// Prints the questions and answers about a server's disk.
 fn print_disk_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
-    out.say(&format!("Disk of {}", input.story.names().of(server.id)));
-    let answers = disk::answers(server, input.snapshot).into_iter();
+    out.push_text(&format!("Disk of {}", input.story.names().of(server.id)));
+    let answers = disk::answer_disk_questions(server, input.snapshot).into_iter();
     out.push_table(answers.map(|(question, answer)| vec![question.to_owned(), answer]));
 }
 
@@ -110,11 +110,11 @@ fn print_disk_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrint
 fn print_branches_tab(input: &PaneInput<'_>, out: &mut PlainPrintout) {
     let journey = input.journey;
     if journey.branches.is_empty() {
-        out.say("There is one branch. `undo` and another command begin a second one");
+        out.push_text("There is one branch. `undo` and another command begin a second one");
         return;
     }
 
-    out.say(&format!(
+    out.push_text(&format!(
         "This is branch {}. `branch NAME` and `compare NAME` show another one",
         journey.branch
     ));
@@ -125,20 +125,23 @@ fn print_branches_tab(input: &PaneInput<'_>, out: &mut PlainPrintout) {
 /// Prints the clients' requests, oldest first, and whether their history is linearizable.
 fn print_clients_tab(input: &PaneInput<'_>, out: &mut PlainPrintout) {
     let Some(history) = input.clients.filter(|history| !history.lanes.is_empty()) else {
-        out.say("No requests are recorded");
+        out.push_text("No requests are recorded");
         return;
     };
-    for (lane, bar) in clients::requests(history).into_iter().rev() {
-        out.push_with_time(bar.called, &clients::in_words(lane, bar, input.story.names()));
+    for (lane, bar) in clients::list_requests_newest_first(history).into_iter().rev() {
+        out.push_with_time(
+            bar.called,
+            &clients::describe_request(lane, bar, input.story.names()),
+        );
     }
 
-    let (_, wordings, _) = clients::verdict(history, input, &Theme::of(input.view));
+    let (_, wordings, _) = clients::describe_linearizability(history, input, &Theme::of(input.view));
     let longest_wording = &wordings[0];
-    out.say(longest_wording);
+    out.push_text(longest_wording);
 }
 
 /// Returns the current note, with hints on how to continue. It is empty if no note is shown.
-pub(crate) fn note(frame: &FrameInput<'_>) -> PlainPrintout {
+pub(crate) fn format_current_note(frame: &FrameInput<'_>) -> PlainPrintout {
     let mut out = PlainPrintout::default();
     let notes = &frame.pane_input.view.notes;
     if notes.hidden {
@@ -149,7 +152,7 @@ pub(crate) fn note(frame: &FrameInput<'_>) -> PlainPrintout {
     };
 
     let text = step.shown(notes.is_answered);
-    out.say(&format!(
+    out.push_text(&format!(
         "Note {} of {}: {text}",
         notes.current + 1,
         notes.steps.len()
@@ -172,8 +175,8 @@ fn list_commands_for_mentioned_keys(note_text: &str) -> Vec<String> {
 
     let mut hints = Vec::new();
     for key in keys {
-        let command = if let Some(command) = command_for(key)
-            && !needs_screen(command)
+        let command = if let Some(command) = find_command_for_key(key)
+            && !needs_full_screen(command)
         {
             command.to_owned()
         } else if let Ok(server_number) = key.parse::<u8>() {
@@ -206,9 +209,9 @@ fn describe_how_to_continue(step: &Step, frame: &FrameInput<'_>) -> Option<Strin
         if step.is_question() {
             return Some("`run` lets time pass, and `notes on` skips this note.".to_owned());
         }
-        let waits_for_time = time_of(condition).is_some();
+        let waits_for_time = awaited_clock_time(condition).is_some();
         if !waits_for_time {
-            let description = condition_with_names(condition, input.story.names());
+            let description = format_condition_with_names(condition, input.story.names());
             return Some(format!("It waits for: {description}."));
         }
     }
@@ -218,8 +221,8 @@ fn describe_how_to_continue(step: &Step, frame: &FrameInput<'_>) -> Option<Strin
 }
 
 /// Prints the goals of a task, each marked as `done` or `open`.
-pub(crate) fn task(progress: &TaskProgress, out: &mut PlainPrintout) {
-    out.say(&progress.title);
+pub(crate) fn print_task_progress(progress: &TaskProgress, out: &mut PlainPrintout) {
+    out.push_text(&progress.title);
     for goal in &progress.rows {
         let status = if goal.is_done { "  done  " } else { "  open  " };
         out.push_with_margin(status, &goal.text);
@@ -230,16 +233,16 @@ pub(crate) fn task(progress: &TaskProgress, out: &mut PlainPrintout) {
 }
 
 /// Prints the open overlay, if there is one and it has a plain form.
-pub(crate) fn window(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
+pub(crate) fn print_open_overlay(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     let input = &frame.pane_input;
     match &input.view.overlay {
         Some(Overlay::Why(_) | Overlay::Because(_)) => story::print_explanation(frame, out),
-        Some(Overlay::Task(progress)) => task(progress, out),
+        Some(Overlay::Task(progress)) => print_task_progress(progress, out),
         Some(Overlay::Compare(comparison)) => print_branch_comparison(frame, comparison, out),
         Some(Overlay::Open(dialog)) => {
-            out.say("`open NAME` opens one of these:");
+            out.push_text("`open NAME` opens one of these:");
             out.push_table(dialog.rows.iter().map(|row| {
-                let description = format!("{} ({})", row.title, row.shown_origin());
+                let description = format!("{} ({})", row.title, row.origin_label());
                 vec![row.name.clone(), description]
             }));
         }
@@ -258,13 +261,13 @@ fn print_message_list(list: &MessageList, input: &PaneInput<'_>, out: &mut Plain
     let cluster = input.snapshot;
     let events = list.rows(cluster);
     if cluster.settings.manual {
-        out.say("What can happen next. `deliver ID`, `fire-timer N` and `finish-write N` execute it");
+        out.push_text("What can happen next. `deliver ID`, `fire-timer N` and `finish-write N` execute it");
     } else {
-        out.say(&messages::title(cluster, events.len()));
+        out.push_text(&messages::format_list_title(cluster, events.len()));
     }
 
     for event in events {
-        out.push_indented(&messages::cells(cluster, input.story.names(), event).join("  "));
+        out.push_indented(&messages::format_event_cells(cluster, input.story.names(), event).join("  "));
     }
 }
 
@@ -277,24 +280,24 @@ fn print_all_links(input: &PaneInput<'_>, out: &mut PlainPrintout) {
                 from: sender.id,
                 to: receiver.id,
             };
-            out.push_indented(&links::in_words(cluster, input.story.names(), link));
+            out.push_indented(&links::describe_link(cluster, input.story.names(), link));
         }
     }
 }
 
 /// Prints the Story rows and the status of each compared branch.
 fn print_branch_comparison(frame: &FrameInput<'_>, comparison: &Comparison, out: &mut PlainPrintout) {
-    let Some(branches) = frame.compared else {
+    let Some(branches) = frame.compared_branches else {
         return;
     };
 
     for (side, branch) in comparison.sides.iter().zip(branches) {
-        out.say(&format!("Branch {} at {} s", side.branch, side.snapshot.now));
-        for row_index in branch.shown(comparison.parted_at(), MAX_LISTED_ITEMS.into()) {
+        out.push_text(&format!("Branch {} at {} s", side.branch, side.snapshot.now));
+        for row_index in branch.select_rows_to_show(comparison.parted_at(), MAX_LISTED_ITEMS.into()) {
             // The row is shown in its final state, after all lines of the run.
             let row = &branch.story.rows().all()[row_index];
-            let (time, _) = row.place(usize::MAX);
-            out.push_with_time(time, &row.text());
+            let (time, _) = row.time_and_server(usize::MAX);
+            out.push_with_time(time, &row.describe_final_state());
         }
 
         let branch_input = PaneInput {
@@ -303,6 +306,6 @@ fn print_branch_comparison(frame: &FrameInput<'_>, comparison: &Comparison, out:
             journey: &PRESENT,
             ..frame.pane_input
         };
-        status::print(&FrameInput::plain(branch_input), out);
+        status::print_cluster_status(&FrameInput::from_pane_input(branch_input), out);
     }
 }

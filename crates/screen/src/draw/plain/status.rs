@@ -3,9 +3,9 @@
 use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{LogIndex, Payload};
 use raft_play_files::__private::LogTableLabels;
-use raft_play_files::__private::language::{ParseContext, ServerNameResolver, spell_changed_settings};
+use raft_play_files::__private::language::{ParseContext, ServerNameResolver, format_changed_settings};
 use raft_server::machine::Inspect;
-use raft_simulator::__private::explain::list_of;
+use raft_simulator::__private::explain::format_server_list;
 use raft_simulator::__private::{own_disks, played_in};
 use raft_simulator::playground::{NodeView, World};
 
@@ -29,31 +29,31 @@ const FOLDED_CELL: &str = "...";
 const MAX_COMMAND_WIDTH: u16 = 20;
 
 /// Returns the output of the `status` command for a cluster without a screen.
-pub fn status_of<M: Inspect + Default>(
+pub fn format_cluster_status<M: Inspect + Default>(
     world: &mut World<M>,
     labels: Option<&LogTableLabels>,
 ) -> PlainPrintout {
     let input = PaneInput {
         snapshot: &world.snapshot(),
-        story: &Story::of(played_in(world), labels),
+        story: &Story::for_state_machine(played_in(world), labels),
         journey: &PRESENT,
         view: &View::default(),
         clients: None,
         disk: None,
     };
     let frame = FrameInput {
-        disks: &own_disks(world),
-        ..FrameInput::plain(input)
+        disk_overrides: &own_disks(world),
+        ..FrameInput::from_pane_input(input)
     };
 
     let mut out = PlainPrintout::default();
     out.push_with_time(input.snapshot.now, "status:");
-    print(&frame, &mut out);
+    print_cluster_status(&frame, &mut out);
     out
 }
 
 /// Prints a table of the servers and their logs, followed by the faults and the changed settings.
-pub(crate) fn print(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
+pub(crate) fn print_cluster_status(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     let input = &frame.pane_input;
     let headings = ["id", "role", "term", "commit"];
     let mut rows = vec![headings.map(str::to_owned).to_vec()];
@@ -86,8 +86,8 @@ pub(crate) fn print(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
 /// Returns a server's name, role, term and commit index. The last is `-` if it is not shown.
 fn format_server_cells(input: &PaneInput<'_>, node: &NodeView) -> Vec<String> {
     let name = input.story.names().of(node.id).to_string();
-    let role = ServerStatus::own(node, input.snapshot).words()[0].to_owned();
-    let commit = match input.commit(node) {
+    let role = ServerStatus::as_believed_by(node, input.snapshot).long_and_short_name()[0].to_owned();
+    let commit = match input.visible_commit_index(node) {
         Some(index) => index.to_string(),
         None => "-".to_owned(),
     };
@@ -111,8 +111,8 @@ fn choose_log_columns(input: &PaneInput<'_>, max_width: u16) -> Vec<IndexSpan> {
         total_width <= u32::from(max_width)
     };
 
-    let commit_index = |node: &NodeView| input.commit(node);
-    ImportantIndices::of(&input.snapshot.nodes, commit_index, std::iter::empty()).folded(fits)
+    let commit_index = |node: &NodeView| input.visible_commit_index(node);
+    ImportantIndices::from_logs(&input.snapshot.nodes, commit_index, std::iter::empty()).fold_to_fit(fits)
 }
 
 /// Returns the heading of a column, e.g. `#4` or `#1-3`, followed by its cell for each server.
@@ -140,7 +140,11 @@ fn format_log_column(input: &PaneInput<'_>, span: IndexSpan) -> Vec<String> {
 
 /// Returns e.g. `Each entry is term:command. * means not known to be committed.`
 fn format_legend(input: &PaneInput<'_>, has_folds: bool) -> String {
-    let term_only_form = if input.is_board() { "a term, or " } else { "" };
+    let term_only_form = if input.uses_blackboard_notation() {
+        "a term, or "
+    } else {
+        ""
+    };
     let mut legend = format!("Each entry is {term_only_form}term:command.");
     if !input.view.shows_values() {
         legend += " The note hides what is committed.";
@@ -158,7 +162,7 @@ fn format_legend(input: &PaneInput<'_>, has_folds: bool) -> String {
 
 /// True if a server's entry gets the `*` that means "not known to be committed".
 fn is_marked_as_uncommitted(input: &PaneInput<'_>, node: &NodeView, index: LogIndex) -> bool {
-    if let Some(commit_index) = input.commit(node) {
+    if let Some(commit_index) = input.visible_commit_index(node) {
         return index > commit_index;
     }
 
@@ -180,12 +184,12 @@ fn format_entry_cell(input: &PaneInput<'_>, node: &NodeView, index: LogIndex) ->
     } else {
         ""
     };
-    let shows_only_term = entry.payload == Payload::Noop && input.is_board();
+    let shows_only_term = entry.payload == Payload::Noop && input.uses_blackboard_notation();
     if shows_only_term {
         return format!("{}{mark}", entry.term);
     }
 
-    let command = content::in_log(&node.log, index, entry, input.story);
+    let command = content::format_entry_in_log(&node.log, index, entry, input.story);
     format!("{}:{}{mark}", entry.term, fit(&command, MAX_COMMAND_WIDTH))
 }
 
@@ -201,7 +205,10 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
         }
     };
 
-    let groups = cluster.partition.iter().map(|group| list_of(names, group));
+    let groups = cluster
+        .partition
+        .iter()
+        .map(|group| format_server_list(names, group));
     print_list("Partition", groups.collect(), " | ");
 
     let cuts = input.cut_links().into_iter().map(|cut| {
@@ -210,17 +217,20 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     });
     print_list("Cut links", cuts.collect(), ", ");
 
-    let faults = frame.faults().into_iter().map(|fault| fault.with_site(names));
+    let faults = frame
+        .active_fault_labels()
+        .into_iter()
+        .map(|fault| fault.format_with_site(names));
     print_list("Faults", faults.collect(), ", ");
 
     let context = ParseContext {
         cluster,
         selected: None,
-        disks: frame.disks,
-        names: ServerNameResolver::on_screen(names),
+        disks: frame.disk_overrides,
+        names: ServerNameResolver::for_screen(names),
         machine_vtable: input.story.machine_vtable(),
     };
-    print_list("Settings", spell_changed_settings(&context), ", ");
+    print_list("Settings", format_changed_settings(&context), ", ");
 
     let disabled_rules = AnyRule::broken_in(cluster.settings.rules).map(|rule| rule.word().to_owned());
     print_list("Rules that are off", disabled_rules.collect(), ", ");

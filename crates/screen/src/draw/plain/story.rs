@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use raft_consensus::types::{Message, VirtualTime};
 use raft_simulator::__private::explain::{
-    AppendPurpose, ConsistencyCheckResult, ServerDecision, StoryEvent, list_of,
+    AppendPurpose, ConsistencyCheckResult, ServerDecision, StoryEvent, format_server_list,
 };
 use raft_simulator::__private::story::{
-    RequestStatus, RowContent, StoryRow, TrackedRequest, of_event, text_of,
+    RequestStatus, RowContent, StoryRow, TrackedRequest, line_sentence_variants, unstyled_sentence_text,
 };
 use raft_simulator::playground::{MessageId, MessageView, Weight};
 
@@ -15,7 +15,7 @@ use super::PlainPrintout;
 use crate::cluster::story::Story;
 use crate::describe::decision::explain_acceptance;
 use crate::describe::message;
-use crate::describe::situation::leadership;
+use crate::describe::situation::describe_who_leads;
 use crate::describe::why::{self, RowExplanation};
 use crate::draw::why::sheet;
 use crate::state::frame::FrameInput;
@@ -23,33 +23,33 @@ use crate::state::view::PaneInput;
 
 /// Returns the number of Story lines that the run has produced up to the shown moment. Unlike an
 /// index, this number stays valid when the Story is shortened.
-pub(crate) fn lines_passed(input: &PaneInput<'_>) -> u64 {
+pub(crate) fn count_lines_so_far(input: &PaneInput<'_>) -> u64 {
     let first_future_line = input.journey.passed(input.story.len());
-    input.story.history().number_of(first_future_line)
+    input.story.history().line_number_in_run(first_future_line)
 }
 
 /// Prints the time and the situation, e.g. `Now: S3 leads term 4.`
-pub(crate) fn now(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+pub(crate) fn print_current_situation(input: &PaneInput<'_>, out: &mut PlainPrintout) {
     // The full situation could give away the answer to a note's question.
     let situation = if input.view.notes.ask() {
-        leadership(input.snapshot, input.story.names(), true)
+        describe_who_leads(input.snapshot, input.story.names(), true)
     } else {
-        text_of(&input.situation())
+        unstyled_sentence_text(&input.describe_situation())
     };
     out.push_with_time(input.snapshot.now, &format!("Now: {situation}"));
 }
 
 /// Prints one Story line with its time. If the line is the first effect of an AppendEntries, it is
 /// preceded by the reason why the server accepted that request.
-pub(crate) fn event(input: &PaneInput<'_>, line_index: usize, out: &mut PlainPrintout) {
+pub(crate) fn print_event(input: &PaneInput<'_>, line_index: usize, out: &mut PlainPrintout) {
     let story = input.story;
     let line = &story[line_index];
 
     // Neither the deletion nor the appending says why the server has accepted the request. One
     // request can do both, and then only the deletion gets the reason.
     let follows_deletion =
-        || line_index > 0 && matches!(story.meaning(line_index - 1).event, StoryEvent::Deleted(_));
-    let passed_check = match &story.meaning(line_index).decision {
+        || line_index > 0 && matches!(story.line_facts(line_index - 1).event, StoryEvent::Deleted(_));
+    let passed_check = match &story.line_facts(line_index).decision {
         Some(ServerDecision::Check(check, ConsistencyCheckResult::Deleted(..))) => Some(check),
         Some(ServerDecision::Check(check, ConsistencyCheckResult::Appended(_))) if !follows_deletion() => {
             Some(check)
@@ -69,15 +69,15 @@ pub(crate) fn event(input: &PaneInput<'_>, line_index: usize, out: &mut PlainPri
 /// Returns the sentence for a Story line, e.g. `S1 appends x=1 as entry 2. It is not on disk yet`.
 fn describe_event(story: &Story, line_index: usize) -> String {
     let line = &story[line_index];
-    let meaning = story.meaning(line_index);
+    let meaning = story.line_facts(line_index);
 
     // A request has the same words as in its row, such as "write" for "propose".
     if matches!(meaning.event, StoryEvent::Request { .. })
         && let Some(row_index) = story.history().row_of_line(line_index)
     {
         let row = &story.rows().all()[row_index];
-        if row.first == line_index {
-            return row.action();
+        if row.first_line_index == line_index {
+            return row.describe_command();
         }
     }
 
@@ -99,15 +99,15 @@ fn describe_event(story: &Story, line_index: usize) -> String {
         );
     }
 
-    let longest_wording = &of_event(line, meaning)[0];
-    text_of(longest_wording)
+    let longest_wording = &line_sentence_variants(line, meaning)[0];
+    unstyled_sentence_text(longest_wording)
 }
 
 /// Prints all that a single step has caused: its events, the sent messages and the lost requests.
 ///
 /// `printed_lines` is the number of lines in the run before the step, and `newest_old_message` is
 /// the newest message that was in flight then.
-pub(crate) fn step(
+pub(crate) fn print_step_effects(
     input: &PaneInput<'_>,
     printed_lines: u64,
     newest_old_message: Option<MessageId>,
@@ -119,7 +119,7 @@ pub(crate) fn step(
     }
 
     for line_index in new_lines.clone() {
-        event(input, line_index, out);
+        print_event(input, line_index, out);
     }
     print_sent_messages(input, newest_old_message, out);
     if !input.view.notes.ask() {
@@ -131,7 +131,7 @@ pub(crate) fn step(
 fn print_lost_requests(input: &PaneInput<'_>, new_lines: &Range<usize>, out: &mut PlainPrintout) {
     for (_, row) in find_changed_rows(input, new_lines) {
         let status_after = |line_count| {
-            row.after(line_count)
+            row.content_after(line_count)
                 .requests()
                 .last()
                 .map(TrackedRequest::status)
@@ -139,10 +139,10 @@ fn print_lost_requests(input: &PaneInput<'_>, new_lines: &Range<usize>, out: &mu
         let status = status_after(new_lines.end);
         let is_lost = matches!(status, Some(RequestStatus::Doomed | RequestStatus::Lost));
 
-        let is_new_row = row.first >= new_lines.start;
+        let is_new_row = row.first_line_index >= new_lines.start;
         let is_new_status = is_new_row || status != status_after(new_lines.start);
         if is_lost && is_new_status {
-            out.push_with_time(input.snapshot.now, &row.follow_up(new_lines.end));
+            out.push_with_time(input.snapshot.now, &row.describe_without_command(new_lines.end));
         }
     }
 }
@@ -171,15 +171,19 @@ fn print_sent_messages(
     }
     new_messages.sort_by_key(|message| message.id);
 
-    let sender_and_kind =
-        |message: &MessageView| (message.envelope.from, message::name(&message.envelope.message));
+    let sender_and_kind = |message: &MessageView| {
+        (
+            message.envelope.from,
+            message::display_name(&message.envelope.message),
+        )
+    };
     for group in new_messages.chunk_by(|message, next| sender_and_kind(message) == sender_and_kind(next)) {
         let (sender, kind) = sender_and_kind(group[0]);
         let receivers: Vec<_> = group.iter().map(|message| message.envelope.to).collect();
         let text = format!(
             "{} sends “{kind}” to {}",
             names.of(sender),
-            list_of(names, &receivers)
+            format_server_list(names, &receivers)
         );
         out.push_with_time(now, &text);
     }
@@ -188,7 +192,7 @@ fn print_sent_messages(
 /// Returns the indices of the Story lines after the first `printed_lines` of the run, up to the
 /// shown moment.
 fn unprinted_line_range(input: &PaneInput<'_>, printed_lines: u64) -> Range<usize> {
-    let start = input.story.history().passed(printed_lines);
+    let start = input.story.history().count_retained_lines(printed_lines);
     let end = input.journey.passed(input.story.len());
     start..end
 }
@@ -197,16 +201,19 @@ fn unprinted_line_range(input: &PaneInput<'_>, printed_lines: u64) -> Range<usiz
 /// must not be empty.
 fn find_changed_rows<'a>(input: &PaneInput<'a>, new_lines: &Range<usize>) -> Vec<(usize, &'a StoryRow)> {
     let Range { start, end } = *new_lines;
-    let begun_rows = &input.story.rows().all()[..input.story.history().begun(end)];
+    let begun_rows = &input.story.rows().all()[..input.story.history().count_begun_rows(end)];
 
     // A row that was closed before the new lines can't have changed.
     let closed_count = begun_rows.partition_point(|row| !row.is_open_after(start));
 
     let mut changed_rows = Vec::new();
     for (row_index, row) in begun_rows.iter().enumerate().skip(closed_count) {
-        let is_new = row.first >= start;
+        let is_new = row.first_line_index >= start;
         // A new state counts only if its description differs, too.
-        let has_changed = || row.after(start) != row.after(end) && row.follow_up(start) != row.follow_up(end);
+        let has_changed = || {
+            row.content_after(start) != row.content_after(end)
+                && row.describe_without_command(start) != row.describe_without_command(end)
+        };
         if is_new || has_changed() {
             changed_rows.push((row_index, row));
         }
@@ -215,14 +222,14 @@ fn find_changed_rows<'a>(input: &PaneInput<'a>, new_lines: &Range<usize>) -> Vec
 }
 
 /// Prints the Story from its beginning, followed by the current situation.
-pub(crate) fn whole(input: &PaneInput<'_>, out: &mut PlainPrintout) {
-    news(input, 0, out);
-    now(input, out);
+pub(crate) fn print_whole_story(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    print_story_updates(input, 0, out);
+    print_current_situation(input, out);
 }
 
 /// Prints the rows that have begun or changed after the first `printed_lines` lines of the run.
 /// With a filter, prints the new events that match it instead.
-pub(crate) fn news(input: &PaneInput<'_>, printed_lines: u64, out: &mut PlainPrintout) {
+pub(crate) fn print_story_updates(input: &PaneInput<'_>, printed_lines: u64, out: &mut PlainPrintout) {
     let story = input.story;
     let new_lines = unprinted_line_range(input, printed_lines);
     if new_lines.is_empty() {
@@ -232,7 +239,7 @@ pub(crate) fn news(input: &PaneInput<'_>, printed_lines: u64, out: &mut PlainPri
     if story.filter().is_some() {
         let new_matches = story.shown_before(new_lines.start)..story.shown_before(new_lines.end);
         for line_index in story.shown(new_matches) {
-            event(input, line_index, out);
+            print_event(input, line_index, out);
         }
         return;
     }
@@ -258,24 +265,24 @@ fn describe_row_change(
 ) -> Vec<(VirtualTime, String)> {
     let story = input.story;
     let Range { start, end } = *new_lines;
-    let is_new_row = row.first >= start;
+    let is_new_row = row.first_line_index >= start;
 
     // The sentence for a whole row of commands would name the earlier commands again.
-    if !is_new_row && matches!(row.after(end), RowContent::Actions(_)) {
+    if !is_new_row && matches!(row.content_after(end), RowContent::Actions(_)) {
         return describe_new_commands(story, row, new_lines);
     }
 
     // A new row is described in full, and an older one only by its new state.
     let (time, mut text) = if is_new_row {
-        let (time, _) = row.place(end);
-        (time, text_of(&row.sentences(end)[0]))
+        let (time, _) = row.time_and_server(end);
+        (time, unstyled_sentence_text(&row.sentence_variants(end)[0]))
     } else {
         let deciding_line = row.deciding_line(end).clamp(start, end - 1);
-        (story[deciding_line].at, row.follow_up(end))
+        (story[deciding_line].at, row.describe_without_command(end))
     };
 
     // Add why the row is stuck or has failed, unless a note asks the user for a prediction.
-    if let Some(reason) = why::reason(story, row_index, end, &input.outlook())
+    if let Some(reason) = why::describe_row_problem(story, row_index, end, &input.outlook())
         && !input.view.notes.ask()
         && !text.contains(&reason)
     {
@@ -291,7 +298,7 @@ fn describe_new_commands(
     new_lines: &Range<usize>,
 ) -> Vec<(VirtualTime, String)> {
     let mut sentences = Vec::new();
-    for &line_index in &row.lines {
+    for &line_index in &row.line_indices {
         if new_lines.contains(&line_index) && story[line_index].weight == Weight::Act {
             sentences.push((story[line_index].at, describe_event(story, line_index)));
         }
@@ -315,7 +322,7 @@ pub(super) fn print_explanation(frame: &FrameInput<'_>, out: &mut PlainPrintout)
 /// Prints the steps that led to an outcome, followed by the verdict or the rule of the last step.
 fn print_cause_chain(input: &PaneInput<'_>, explanation: &RowExplanation, out: &mut PlainPrintout) {
     if let Some(title) = explanation.titles.first() {
-        out.say(&format!("Why? {title}"));
+        out.push_text(&format!("Why? {title}"));
     }
     for step in &explanation.steps {
         let text = match step.section.as_str() {
@@ -327,8 +334,8 @@ fn print_cause_chain(input: &PaneInput<'_>, explanation: &RowExplanation, out: &
 
     let last_rule = &input.story[explanation.last_line()].why.rule;
     if let Some(verdict) = &explanation.verdict {
-        out.say(verdict);
+        out.push_text(verdict);
     } else if !last_rule.is_empty() {
-        out.say(&format!("About the last step: {last_rule}"));
+        out.push_text(&format!("About the last step: {last_rule}"));
     }
 }

@@ -6,7 +6,7 @@ use textwrap::core::Fragment;
 use textwrap::wrap_algorithms::wrap_first_fit;
 use unicode_width::UnicodeWidthChar;
 
-use crate::draw::text::{pieces_of, width};
+use crate::draw::text::{split_at_width, width};
 
 /// Chinese and Japanese punctuation that must not begin a line.
 const CLOSING_PUNCTUATION: &str = "、。，．：；？！）」』】》";
@@ -81,7 +81,7 @@ impl SlideSpanStyle {
         let mut modifier = Modifier::empty();
         modifier.set(Modifier::ITALIC, style.is_italic);
         modifier.set(Modifier::CROSSED_OUT, style.is_struck);
-        modifier.set(Modifier::UNDERLINED, style.address.is_some());
+        modifier.set(Modifier::UNDERLINED, style.link_url.is_some());
         Self { role, modifier }
     }
 }
@@ -177,7 +177,7 @@ impl WordCollector {
                 self.is_word_finished = false;
             }
 
-            for piece in pieces_of(segment, self.max_width) {
+            for piece in split_at_width(segment, self.max_width) {
                 self.extend_or_start_word(piece, style);
             }
             self.is_word_finished = segment.ends_with(is_wide);

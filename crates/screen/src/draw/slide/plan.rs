@@ -57,11 +57,11 @@ struct TextPlacement {
 
 impl SlideLayout {
     /// Lays out a slide on a screen of this size, and splits its text into screenfuls.
-    pub(crate) fn of(slide: &ShownSlide, visibility: ClusterVisibility, screen: Rect) -> Self {
+    pub(crate) fn new(slide: &ShownSlide, visibility: ClusterVisibility, screen: Rect) -> Self {
         let has_wide_margins = screen.width >= MIN_WIDTH_FOR_WIDE_MARGINS;
         let margin = if has_wide_margins { 4 } else { 2 };
         // If the text is revealed in steps, reserve the room for all of it.
-        let blocks = slide.whole.as_ref().unwrap_or(&slide.blocks);
+        let blocks = slide.fully_revealed_blocks.as_ref().unwrap_or(&slide.blocks);
 
         // The row above the footer is kept free for the timeline.
         let mut rest = screen;
@@ -153,12 +153,12 @@ impl SlideLayout {
     }
 
     /// Returns the number of screens that the text needs. It is at least 1.
-    pub(crate) const fn screenfuls(&self) -> usize {
+    pub(crate) const fn screenful_count(&self) -> usize {
         self.screenful_ranges.len()
     }
 
     /// Returns the number of rows that the text needs, and the number that fit on the screen.
-    pub(crate) const fn rows(&self) -> (usize, u16) {
+    pub(crate) const fn needed_and_available_rows(&self) -> (usize, u16) {
         (self.text_rows.len(), self.text_area.height)
     }
 
@@ -353,7 +353,7 @@ fn measure_caption_height(slide: &ShownSlide, blocks: &[TextBlock], width: u16) 
         return None;
     }
 
-    for neighbour in &slide.neighbours {
+    for neighbour in &slide.neighbour_captions {
         let neighbour_rows = count_rows(neighbour);
         if neighbour_rows <= MAX_CAPTION_ROWS {
             rows = rows.max(neighbour_rows);

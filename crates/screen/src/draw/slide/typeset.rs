@@ -5,7 +5,7 @@ use raft_play_files::__private::slides::{
 };
 
 use super::lines::{ColourRole, SlideTextRow, wrap_spans};
-use crate::draw::text::{pieces_of, width};
+use crate::draw::text::{split_at_width, width};
 use crate::draw::theme::glyph;
 
 /// Columns between two cells of a table.
@@ -106,7 +106,7 @@ impl Typesetter {
                 None if list_depth.is_multiple_of(2) => "• ".to_owned(),
                 None => "– ".to_owned(),
             };
-            if let Some(is_checked) = item.is_crossed {
+            if let Some(is_checked) = item.is_checked {
                 marker.push_str(if is_checked { "[x] " } else { "[ ] " });
             }
 
@@ -183,7 +183,7 @@ impl Typesetter {
         let mut rows = Vec::new();
         for line in lines {
             // An empty line has no pieces, but still gets a row.
-            let mut pieces = pieces_of(line, code_width);
+            let mut pieces = split_at_width(line, code_width);
             rows.push(build_row(glyph::DIVIDER, pieces.next().unwrap_or_default()));
             for piece in pieces {
                 rows.push(build_row(glyph::MORE_RIGHT, piece));

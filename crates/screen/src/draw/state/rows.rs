@@ -4,7 +4,7 @@
 use raft_server::machine::plain;
 
 use crate::describe::values::{NestedValueDiff, ValueDiff};
-use crate::draw::text::{fit, pieces_of, width};
+use crate::draw::text::{fit, split_at_width, width};
 
 /// Indentation of the parts of an expanded value.
 const INDENT: u16 = 2;
@@ -97,7 +97,7 @@ impl StateDiffSpans {
             // A word that is wider than a row is broken into several pieces.
             for piece in text
                 .split_inclusive(' ')
-                .flat_map(|word| pieces_of(word, max_width))
+                .flat_map(|word| split_at_width(word, max_width))
             {
                 if current_row.width() + width(piece) > max_width {
                     rows.push(current_row);
@@ -179,7 +179,7 @@ impl ShownDiffSides {
             return vec![single_row];
         }
 
-        let Some(nested) = diff.nested() else {
+        let Some(nested) = diff.split_into_parts() else {
             return single_row.wrap(max_width);
         };
         let has_parts = nested.pairs.iter().any(|part| self.has_value(part));
@@ -276,7 +276,7 @@ impl ShownDiffSides {
 
     /// Appends a value to `row`, however wide that gets, e.g. `L { a: 1, b: Some(2 → 3) }`.
     fn write_value(self, diff: &ValueDiff<'_>, row: &mut StateDiffSpans) {
-        let Some(nested) = diff.nested() else {
+        let Some(nested) = diff.split_into_parts() else {
             self.write_leaf_value(diff, row);
             return;
         };
@@ -321,7 +321,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::describe::values::pairs_of;
+    use crate::describe::values::diff_states;
 
     fn state_with_value(value: &str) -> [(String, String); 1] {
         [("v".to_owned(), value.to_owned())]
@@ -329,7 +329,7 @@ mod tests {
 
     fn render_diff(side: ShownDiffSides, old: &str, new: &str, max_width: u16) -> Vec<StateDiffSpans> {
         side.render_all_rows(
-            &pairs_of(&state_with_value(old), &state_with_value(new))[0],
+            &diff_states(&state_with_value(old), &state_with_value(new))[0],
             max_width,
         )
     }
@@ -410,7 +410,7 @@ mod tests {
             max_width in 5_u16..60,
         ) {
             let truncated_row = ShownDiffSides::Change
-                .render_truncated_row(&pairs_of(&state_with_value(&old), &state_with_value(&new))[0], max_width);
+                .render_truncated_row(&diff_states(&state_with_value(&old), &state_with_value(&new))[0], max_width);
             prop_assert!(truncated_row.width() <= max_width);
 
             for (side, expected) in [(ShownDiffSides::Old, &old), (ShownDiffSides::New, &new)] {

@@ -200,7 +200,7 @@ fn render_collapsed_value(
     max_width: u16,
 ) -> Vec<StateDiffLine> {
     // An empty path means that the value differs as a whole, which the first line already shows.
-    let mut differing_parts = diff.differences();
+    let mut differing_parts = diff.find_innermost_differences();
     let is_replaced_entirely = differing_parts.first().is_some_and(|(path, _)| path.is_empty());
     if is_replaced_entirely {
         differing_parts.clear();
@@ -298,7 +298,7 @@ fn diff_text_style(role: DiffTextRole, theme: &Theme) -> Style {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::describe::values::pairs_of;
+    use crate::describe::values::diff_states;
     use crate::state::view::ThemeName;
 
     fn state_with_ten_locks(last_token: u64) -> Vec<(String, String)> {
@@ -319,7 +319,7 @@ mod tests {
     fn draw_lock_change(sides: &[ShownDiffSides], area: Rect) -> (Vec<String>, usize) {
         let old = state_with_ten_locks(9);
         let new = state_with_ten_locks(12);
-        let table = StateDiffTable::new(&pairs_of(&old, &new), sides, area.as_size());
+        let table = StateDiffTable::new(&diff_states(&old, &new), sides, area.as_size());
         let mut buffer = Buffer::empty(area);
         let hidden_count = table.draw_lines(&[area], &Theme::named(ThemeName::Dark), &mut buffer);
 
@@ -364,7 +364,11 @@ mod tests {
                 .map(|(text, _)| &text[..])
                 .collect::<String>()
         };
-        let table = StateDiffTable::new(&pairs_of(&old, &new), &[ShownDiffSides::Change], Size::new(36, 4));
+        let table = StateDiffTable::new(
+            &diff_states(&old, &new),
+            &[ShownDiffSides::Change],
+            Size::new(36, 4),
+        );
         let expected = [
             "Queue { ready: [Job(1), …",
             "− .ready[1]: Job(2)",

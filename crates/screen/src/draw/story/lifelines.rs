@@ -27,7 +27,7 @@ fn sign_glyph_and_style(
     match sign {
         LifelineSign::Vote => (glyph::VOTE, connector_style),
         LifelineSign::Copy => (glyph::COPY, connector_style),
-        LifelineSign::OpenCopy => (glyph::OPEN_COPY, connector_style),
+        LifelineSign::OpenCopy => (glyph::UNCOMMITTED_COPY, connector_style),
         LifelineSign::Win => (glyph::LEADER, connector_style),
         LifelineSign::Stop => (glyph::DOWN, Some(theme.bad)),
         LifelineSign::Commit => (glyph::CHECK, Some(theme.good)),
@@ -59,7 +59,7 @@ pub(in crate::draw) struct LifelineColumns {
 impl LifelineColumns {
     /// Fits the lifelines into an area of the Story, with gaps if there is room for them. Returns
     /// `None` if they would leave too little width for the sentences.
-    pub(in crate::draw) fn of(cluster: &ClusterView, area: Rect) -> Option<Self> {
+    pub(in crate::draw) fn fit_into_area(cluster: &ClusterView, area: Rect) -> Option<Self> {
         let servers: Vec<NodeId> = cluster.nodes.iter().map(|node| node.id).collect();
         let server_count = u16::try_from(servers.len()).ok()?;
         let min_width_with_gaps = 1 + 2 * server_count + MIN_TEXT_WIDTH_WITH_GAPS;
@@ -80,7 +80,7 @@ impl LifelineColumns {
     }
 
     /// Draws the heading of each lifeline: the last digit of its server's number.
-    pub(in crate::draw) fn draw_numbers(&self, theme: &Theme, pen: &mut Pen<'_>) {
+    pub(in crate::draw) fn draw_server_numbers(&self, theme: &Theme, pen: &mut Pen<'_>) {
         pen.skip(1);
         for id in &self.servers {
             let last_digit = id.number() % 10;
@@ -107,7 +107,7 @@ impl LifelineColumns {
             let vertical_line = state.and_then(|state| lifeline_glyph(state.role, theme));
 
             // The background is the horizontal line that joins the signs, if it passes here.
-            let (background, background_style) = match signs.line_after(id) {
+            let (background, background_style) = match signs.connecting_line_term_after(id) {
                 Some(term) => ('─', theme.term(term)),
                 None => (' ', lifeline_style),
             };

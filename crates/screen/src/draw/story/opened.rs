@@ -75,7 +75,7 @@ fn lay_out_pane_lines(
 
 /// Returns the height that a pane needs for the user's commands and the selected step, whichever
 /// step that is. The height includes the frame.
-pub(in crate::draw) fn least_height(
+pub(in crate::draw) fn min_pane_height(
     input: &PaneInput<'_>,
     explanation: &RowExplanation,
     pane_width: u16,
@@ -100,16 +100,16 @@ pub(in crate::draw) fn draw(
 ) {
     let selected_step = ChainLayout::new(input, explanation, area.width).selected_step();
     let step_counter = format!("step {} of {}", selected_step + 1, explanation.steps.len());
-    let inner = pane::draw("Story", &step_counter, theme, area, buffer);
-    pane::foot("↑↓ step · Esc back", theme, area, buffer);
+    let inner = pane::draw_titled_frame("Story", &step_counter, theme, area, buffer);
+    pane::draw_footer("↑↓ step · Esc back", theme, area, buffer);
 
     let (lifelines, list_area) = lay_out_lifelines_and_list(input, area);
     if let Some(lifelines) = &lifelines {
-        lifelines.draw_numbers(theme, &mut Pen::new(buffer, inner, 0));
+        lifelines.draw_server_numbers(theme, &mut Pen::new(buffer, inner, 0));
     }
 
     let history = input.story.history();
-    let server_states = history.lifelines(explanation.row, explanation.passed);
+    let server_states = history.lifelines_beside_row(explanation.row, explanation.passed_lines);
     for (y, pane_line) in (0..).zip(lay_out_pane_lines(input, explanation, area)) {
         let pen = &mut Pen::new(buffer, list_area, y);
         match pane_line {
@@ -121,7 +121,7 @@ pub(in crate::draw) fn draw(
             ExpandedStoryLine::Title { line, is_first } => {
                 if let Some(lifelines) = &lifelines {
                     let signs = if is_first {
-                        RowLifelineSigns::of(history, explanation.row, explanation.passed)
+                        RowLifelineSigns::for_row(history, explanation.row, explanation.passed_lines)
                     } else {
                         RowLifelineSigns::default()
                     };
@@ -166,7 +166,7 @@ pub(in crate::draw) fn step_line_at_position(
 }
 
 /// Returns the index of the closed row that is drawn at a position on the screen.
-pub(in crate::draw) fn row_at(
+pub(in crate::draw) fn closed_row_at_position(
     input: &PaneInput<'_>,
     explanation: &RowExplanation,
     area: Rect,

@@ -112,7 +112,7 @@ fn find_main_reason(input: &PaneInput<'_>, reason_width: u16) -> Option<MainReas
     let row = match selected_row(input) {
         Some(row) => row,
         None if is_browsing(input) => return None,
-        None => subject::latest(input.story, input.journey.passed(input.story.len()))?,
+        None => subject::choose_default_row_to_explain(input.story, input.journey.passed(input.story.len()))?,
     };
 
     let lines = lay_out_reason(input, row, reason_width);
@@ -128,9 +128,10 @@ fn lay_out_reason(input: &PaneInput<'_>, row: usize, reason_width: u16) -> Vec<S
     let story = input.story;
     let passed_lines = input.journey.passed(story.len());
 
-    let mut reason = why::reason(story, row, passed_lines, &input.outlook());
+    let mut reason = why::describe_row_problem(story, row, passed_lines, &input.outlook());
     if reason.is_none() && selected_row(input) == Some(row) {
-        reason = RowExplanation::of(story, row, passed_lines, &input.outlook()).brief(story);
+        reason =
+            RowExplanation::for_row(story, row, passed_lines, &input.outlook()).format_blamed_command(story);
     }
     let Some(reason) = reason else {
         return Vec::new();
@@ -220,7 +221,7 @@ fn choose_anchor_row(input: &PaneInput<'_>, max_items: usize) -> (usize, usize) 
     let has_scrolled = input.view.story_scroll.is_some();
     let anchor_row = match (selected_row(input), anchor_line) {
         (Some(row), _) if !has_scrolled => row,
-        (_, Some(line)) => input.story.row_at(line),
+        (_, Some(line)) => input.story.row_of_line(line),
         (_, None) => input.story.row_count() - 1,
     };
     (anchor_row, items_below)
@@ -235,7 +236,7 @@ fn choose_important_recent_items(input: &PaneInput<'_>, max_items: usize) -> Vec
     // The newest row is always shown, and so is the row that the user steps through.
     let mut required_rows = BTreeSet::from([row_count - 1]);
     if is_cursor_shown(input) {
-        required_rows.insert(input.story.row_at(input.story.len() - 1));
+        required_rows.insert(input.story.row_of_line(input.story.len() - 1));
     }
 
     // A required row can be unfolded. Each other row takes one item.
@@ -249,7 +250,7 @@ fn choose_important_recent_items(input: &PaneInput<'_>, max_items: usize) -> Vec
     // until all of them fit together.
     let mut chosen_rows = BTreeSet::new();
     for important_count in (0..=max_rows).rev() {
-        let important_rows = rows.most_important(0..row_count, important_count);
+        let important_rows = rows.select_most_important(0..row_count, important_count);
         chosen_rows = required_rows.iter().copied().chain(important_rows).collect();
         if chosen_rows.len() <= max_rows {
             break;
@@ -276,7 +277,7 @@ fn expand_row(input: &PaneInput<'_>, row: usize, max_items: usize) -> Vec<StoryP
     }
 
     let mut items = vec![StoryPaneItem::Row(row)];
-    let row_lines = &story.rows().all()[row].lines;
+    let row_lines = &story.rows().all()[row].line_indices;
     let can_unfold = is_cursor_shown(input) && selected_row(input).is_none() && row_lines.len() > 1;
     if !can_unfold {
         return items;

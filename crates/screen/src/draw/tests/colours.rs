@@ -84,7 +84,7 @@ fn perceived_distance(first: &str, second: &str, vision: &Matrix) -> f64 {
 /// Returns a style's foreground as `#rrggbb`, as terminals, the page's text screen and exports
 /// show it.
 fn foreground_hex(style: Style) -> String {
-    picture::colour(style.fg.unwrap(), "")
+    picture::to_css_colour(style.fg.unwrap(), "")
 }
 
 /// Returns the colours of the terms from term 1 on, until they repeat.
@@ -161,7 +161,7 @@ fn no_term_has_the_colour_of_a_status() {
 fn no_term_has_the_colour_of_a_status_in_a_terminal_with_16_colours() {
     let nearest = |colour: &String| {
         let distance_to = |index: &u8| {
-            let terminal_colour = picture::colour(Color::Indexed(*index), "");
+            let terminal_colour = picture::to_css_colour(Color::Indexed(*index), "");
             euclidean_distance(parse_rgb(colour), parse_rgb(&terminal_colour))
         };
         let nearest_index = (0..16).min_by(|a, b| distance_to(a).total_cmp(&distance_to(b)));
@@ -187,8 +187,8 @@ fn colour_blind_people_tell_successive_terms_apart() {
 fn uncommitted_entry_has_grey_background() {
     for name in THEMES {
         for term in 1..=8 {
-            let style = Theme::named(name).term_tinted(Term::new(term));
-            let background = picture::colour(style.bg.unwrap(), "");
+            let style = Theme::named(name).tinted_term_style(Term::new(term));
+            let background = picture::to_css_colour(style.bg.unwrap(), "");
             assert_eq!(
                 background[1..],
                 background[1..3].repeat(3),

@@ -31,7 +31,7 @@ const VIEWS: [(ThemeName, (u16, u16), bool); 4] = [
 fn assert_only_committed_entries_are_filled(keyboard: &Keyboard, situation: &str) -> usize {
     let mut checked_count = 0;
     for (theme, (width, height), presents) in VIEWS {
-        let app_frame = keyboard.app.frame();
+        let app_frame = keyboard.app.frame_input();
         let view = View {
             theme,
             presents,
@@ -51,16 +51,16 @@ fn assert_only_committed_entries_are_filled(keyboard: &Keyboard, situation: &str
         terminal
             .draw(|canvas| draw_frame(&frame, &[], &[], canvas))
             .unwrap();
-        let layout = Layout::of_frame(Rect::new(0, 0, width, height), &frame).unwrap();
+        let layout = Layout::from_frame(Rect::new(0, 0, width, height), &frame).unwrap();
         let Some(table) = lay_out_log_table(&input, &layout) else {
             continue;
         };
 
-        let colours = Theme::of(&view).for_terms_of(input.snapshot);
+        let colours = Theme::of(&view).with_distinct_term_colours(input.snapshot);
         // An entry has several cells. It is filled if any of them has the term's colour.
         let mut entries = BTreeMap::new();
         for position in layout.logs.unwrap().positions() {
-            if let Hit::Entry { node, index } = logs::hit(&table, position) {
+            if let Hit::Entry { node, index } = logs::hit_test(&table, position) {
                 let term = input.snapshot.node(node).unwrap().log.term_at(index).unwrap();
                 let is_filled = Some(terminal.backend().buffer()[position].bg) == colours.term(term).fg;
                 *entries.entry((node, index)).or_insert(false) |= is_filled;
@@ -70,7 +70,7 @@ fn assert_only_committed_entries_are_filled(keyboard: &Keyboard, situation: &str
         checked_count += entries.len();
         for ((id, index), is_filled) in entries {
             let node = input.snapshot.node(id).unwrap();
-            let is_known_committed = input.commit(node).is_some() && index <= node.commit;
+            let is_known_committed = input.visible_commit_index(node).is_some() && index <= node.commit;
             assert_eq!(
                 is_filled,
                 is_known_committed,
@@ -85,7 +85,7 @@ fn assert_only_committed_entries_are_filled(keyboard: &Keyboard, situation: &str
 #[test]
 fn each_included_scene_fills_only_committed_entries() {
     let checked_count: usize = shipped_names()
-        .map(|name| assert_only_committed_entries_are_filled(&Keyboard::opens(name), name))
+        .map(|name| assert_only_committed_entries_are_filled(&Keyboard::open_by_name(name), name))
         .sum();
     assert!(checked_count > 500, "{checked_count}");
 }

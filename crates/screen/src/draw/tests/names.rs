@@ -16,7 +16,7 @@ const WRITE: &str = "owner=S1";
 /// Types each command into the palette, and asserts that it is accepted.
 fn run_commands(keyboard: &mut Keyboard, commands: &[&str]) {
     for command in commands {
-        keyboard.type_in(":").type_in(command).press("Enter");
+        keyboard.type_text(":").type_text(command).press("Enter");
         if keyboard.app.runs() {
             keyboard.wait(3_000);
         }
@@ -48,14 +48,14 @@ fn open_named_cluster(names: &[&str]) -> Keyboard {
 
 /// Draws the screen without its toast.
 fn render_without_toast(keyboard: &Keyboard, size: (u16, u16)) -> Buffer {
-    let mut frame = keyboard.app.frame();
+    let mut frame = keyboard.app.frame_input();
     let view = View {
         toast: None,
         ..frame.pane_input.view.clone()
     };
     frame.pane_input.view = &view;
 
-    render_frame(&frame, &fixture::keys(), &fixture::bar(), size)
+    render_frame(&frame, &fixture::help_hints(), &fixture::key_bar_hints(), size)
 }
 
 /// Returns the page's facts as JSON, without its toast, and without the table of the names.
@@ -167,7 +167,7 @@ fn violation_banner_uses_custom_names() {
         &mut keyboard,
         &[logs, "speed 1", "break up-to-date-check", "elect 3"],
     );
-    keyboard.type_in(":wait 100ms").press("Enter").wait(3_000);
+    keyboard.type_text(":wait 100ms").press("Enter").wait(3_000);
 
     assert!(keyboard.app.scene().view.violation.is_some());
     assert_no_default_name(&keyboard, "the banner");
@@ -212,7 +212,7 @@ fn a_name_is_bold_in_prose_but_a_value_is_not() {
 fn the_filter_finds_a_server_by_its_name_and_by_its_number() {
     let mut keyboard = open_named_cluster(&FIVE_NAMES);
     let mut lines_for = |word: &str| -> Vec<usize> {
-        keyboard.press("/").type_in(word).press("Enter");
+        keyboard.press("/").type_text(word).press("Enter");
         let story = keyboard.app.scene().story;
         assert_eq!(story.filter().unwrap().text(), word);
         let lines = story.shown(0..story.shown_len()).collect();

@@ -421,7 +421,7 @@ fn log_ends_and_conflicts_are_never_folded() {
 #[test]
 fn each_included_scene_is_read_back() {
     for (index, name) in shipped_names().enumerate() {
-        let keyboard = Keyboard::opens(name);
+        let keyboard = Keyboard::open_by_name(name);
         let input = keyboard.app.scene();
         for (presents, size) in [(false, SIZES[index % 2]), (true, SIZES[0])] {
             let view = View {

@@ -15,7 +15,7 @@ use raft_simulator::playground::Weight;
 
 use super::sheet::{ExplanationLine, ExplanationTextRole, lay_out_event_details, wrap_paragraph};
 use crate::describe::why::{CauseStep, RowExplanation};
-use crate::draw::text::{fit, longest, width, wrap_rows};
+use crate::draw::text::{choose_longest_fitting, fit, width, wrap_rows};
 use crate::draw::theme::glyph;
 use crate::state::view::PaneInput;
 
@@ -59,7 +59,7 @@ impl<'a> ChainLayout<'a> {
     pub(in crate::draw) fn selected_step(&self) -> usize {
         let explained_line = self.input.view.explained();
         explained_line
-            .and_then(|line| self.explanation.place_of(line))
+            .and_then(|line| self.explanation.step_index_of_line(line))
             .unwrap_or(0)
     }
 
@@ -256,11 +256,11 @@ impl<'a> ChainLayout<'a> {
         let line_index = self.explanation.steps[step].line;
         let is_command = self.step_weight(step) == Weight::Act;
 
-        match row.latest() {
+        match row.latest_content() {
             // The title already names the command that began a request's row.
-            RowContent::Request(_) => is_command && line_index != row.first,
+            RowContent::Request(_) => is_command && line_index != row.first_line_index,
             RowContent::Violation(violation) => {
-                let broken_rule_line = || story.history().line_of(violation.line?);
+                let broken_rule_line = || story.history().find_line_index(violation.line?);
                 is_command || broken_rule_line() == Some(line_index)
             }
             _ => is_command,
@@ -332,7 +332,7 @@ fn format_step_text(cause: &CauseStep, detail: StepDetail, text_width: u16) -> S
         StepDetail::MaxRows(1) => {
             let mut wordings = vec![sentence];
             wordings.extend(cause.short_texts.iter().map(|text| with_full_stop(text)));
-            longest(&wordings, text_width)
+            choose_longest_fitting(&wordings, text_width)
         }
         // The last line holds all remaining text, so it can need truncating.
         StepDetail::MaxRows(max_rows) => {

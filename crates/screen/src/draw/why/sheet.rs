@@ -183,7 +183,7 @@ fn lay_out_object_explanation(
         Cause::Line(line_index) => {
             let mut event_paragraphs = lay_out_event_explanation(input, *line_index, columns);
             // The steps of Figure 2 take the place of the details, so only the headline stays.
-            if frame.arrival.is_some() {
+            if frame.arrival_preview.is_some() {
                 event_paragraphs.truncate(1);
             }
             paragraphs.extend(event_paragraphs);
@@ -195,8 +195,8 @@ fn lay_out_object_explanation(
         }
     }
 
-    if let Some(arrival) = &frame.arrival {
-        for (text, is_deciding_step) in arrival.lines(input.story.names()) {
+    if let Some(arrival) = &frame.arrival_preview {
+        for (text, is_deciding_step) in arrival.format_lines(input.story.names()) {
             let role = if is_deciding_step {
                 ExplanationTextRole::Main
             } else {

@@ -31,8 +31,8 @@ impl Request {
         };
 
         Self {
-            sent: request::sent(bar),
-            to: request::receiver(bar),
+            sent: request::describe_request(bar),
+            to: request::last_receiver(bar),
             at: latest_attempt_time.into(),
             state: match bar.end {
                 BarEnd::Waiting => "waiting",
@@ -40,7 +40,7 @@ impl Request {
                 BarEnd::Refused(_) => "failed",
                 BarEnd::Unknown(_) => "unanswered",
             },
-            outcome: request::outcome(bar),
+            outcome: request::describe_outcome(bar),
         }
     }
 }

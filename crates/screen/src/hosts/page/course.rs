@@ -45,7 +45,12 @@ pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &PaneInput<'_>) {
     let captions = cluster
         .nodes
         .iter()
-        .map(|node| (vocabulary.role(node, cluster), input.activity(node, vocabulary)))
+        .map(|node| {
+            (
+                vocabulary.role_name(node, cluster),
+                input.describe_activity_for_learner(node, vocabulary),
+            )
+        })
         .collect();
     stage.course = Some(Course {
         panel: panel.clone(),
@@ -61,8 +66,8 @@ fn simplify_messages(stage: &mut Stage, input: &PaneInput<'_>, vocabulary: &Intr
     // The stage has one parcel for each of the cluster's messages, in the same order.
     let parcels = std::mem::take(&mut stage.messages);
     for (mut parcel, message) in parcels.into_iter().zip(&cluster.messages) {
-        if vocabulary.shows(message, cluster) {
-            parcel.sent = input.departure(message).into();
+        if vocabulary.shows_message(message, cluster) {
+            parcel.sent = input.drawn_departure_time(message).into();
             stage.messages.push(parcel);
         }
     }
@@ -74,11 +79,11 @@ fn simplify_messages(stage: &mut Stage, input: &PaneInput<'_>, vocabulary: &Intr
 
 /// Describes a server's values and log entries with the words that the course has introduced.
 fn simplify_values_and_entries(server: &mut Server, node: &NodeView, vocabulary: &IntroducedVocabulary) {
-    server.values = vocabulary.values(node);
+    server.values = vocabulary.format_applied_values(node);
 
     let simplify_cell = |cell: &mut Cell| {
         if let Some(entry) = node.log.entry(LogIndex::new(cell.index)) {
-            cell.value = vocabulary.entry(&entry.payload);
+            cell.value = vocabulary.describe_entry(&entry.payload);
         }
     };
     for cell in &mut server.log {

@@ -8,7 +8,7 @@ use tui_input::Input;
 use crate::draw::messages;
 use crate::draw::theme::glyph;
 use crate::input::keymap;
-use crate::input::palette::instructions;
+use crate::input::palette::format_highlighted_usage;
 use crate::state::message_list::MessageList;
 use crate::state::overlay::{ProgressRow, TaskProgress};
 use crate::state::search::{SearchResult, SearchSession};
@@ -59,7 +59,7 @@ impl PageSearch {
             input: search.input.value().to_owned(),
             found: results,
             notice: search.notice.clone(),
-            chosen: search.chosen,
+            chosen: search.selected_index,
         }
     }
 }
@@ -67,7 +67,9 @@ impl PageSearch {
 /// Returns the heading under which the Open dialog lists a row, e.g. `Tasks`.
 fn group_heading(row: &OpenRow) -> &'static str {
     match row.origin.as_str() {
-        "included" => row.about().map_or("Scenes", |about| about.topic),
+        "included" => row
+            .included_scene_description()
+            .map_or("Scenes", |about| about.topic),
         "exercise" => "Tasks",
         "upload" => "Files",
         _ => "Your clusters",
@@ -81,10 +83,10 @@ fn format_open_row(row: &OpenRow) -> (String, String) {
     }
 
     // The user's saves are listed by name, and all others by title.
-    if row.is_own() {
+    if row.is_user_save() {
         return (row.name.clone(), format!("{} · {}", row.title, row.origin));
     }
-    let description = row.about().map_or("", |about| about.shows);
+    let description = row.included_scene_description().map_or("", |about| about.shows);
     (row.title.clone(), description.to_owned())
 }
 
@@ -109,7 +111,7 @@ impl Dialog {
         Self {
             choices,
             chosen: palette.highlighted(),
-            details: instructions(palette, vtable).into_iter().collect(),
+            details: format_highlighted_usage(palette, vtable).into_iter().collect(),
             error: palette.error.clone(),
             ..Self::with_text_field("All commands", &palette.input)
         }
@@ -196,15 +198,15 @@ impl Dialog {
         let rows = list.rows(cluster);
         let selection = list.chosen(&rows);
         let details = match selection {
-            Some((_, row)) => vec![messages::in_words(cluster, names, row)],
+            Some((_, row)) => vec![messages::describe_event(cluster, names, row)],
             None => Vec::new(),
         };
 
         Self {
-            title: messages::title(cluster, rows.len()),
+            title: messages::format_list_title(cluster, rows.len()),
             choices: rows
                 .iter()
-                .map(|row| messages::summary(cluster, names, *row))
+                .map(|row| messages::summarize_event(cluster, names, *row))
                 .collect(),
             chosen: selection.map(|(row_index, _)| row_index),
             details,

@@ -2,7 +2,9 @@
 
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::__private::explain::{LifelineRole, LifelineServerState, StoryEvent};
-use raft_simulator::__private::story::{RowContent, StyledSentence, of_event, plain, text_of};
+use raft_simulator::__private::story::{
+    RowContent, StyledSentence, line_sentence_variants, plain_part, unstyled_sentence_text,
+};
 use raft_simulator::playground::{Mark, StoryLine, Weight};
 use serde::Serialize;
 
@@ -68,7 +70,7 @@ impl PageCauseChain {
         let title_forms = explanation
             .titles
             .iter()
-            .map(|title| vec![plain(title)])
+            .map(|title| vec![plain_part(title)])
             .collect();
         let title = choose_longest_fitting(title_forms, LINE_LENGTH);
 
@@ -84,7 +86,7 @@ impl PageCauseChain {
         };
 
         Self {
-            title: text_of(&title),
+            title: unstyled_sentence_text(&title),
             steps: explanation.steps.iter().map(convert_step).collect(),
             verdict: explanation.verdict.clone(),
         }
@@ -139,12 +141,12 @@ impl PageStory {
             rows,
             filter: story.filter().map(|filter| filter.text().to_owned()),
             wins: collect_election_wins(story),
-            is_at_event: input.subject().is_none(),
+            is_at_event: input.row_to_explain().is_none(),
             chain: frame
                 .explanation
                 .map(|explanation| PageCauseChain::from_explanation(explanation, story)),
             compared: frame
-                .compared
+                .compared_branches
                 .and_then(|branches| build_comparison_rows(input, branches)),
         }
     }
@@ -157,16 +159,19 @@ impl PageStory {
 
         let mut rows = Vec::new();
         for (row_index, row) in story.rows().all().iter().enumerate() {
-            if row.first < setup_line_count {
+            if row.first_line_index < setup_line_count {
                 continue;
             }
 
             let build_row = || PageStoryRow::from_story_row(story, row_index, line_count, None);
-            let is_commit = matches!(story.meaning(row.first).event, StoryEvent::Committed(_));
-            match row.after(line_count) {
+            let is_commit = matches!(
+                story.line_facts(row.first_line_index).event,
+                StoryEvent::Committed(_)
+            );
+            match row.content_after(line_count) {
                 // In Figure 8, the entry is older than the level, so its commit has no other row.
                 RowContent::Event(..) if is_commit && row.weight() == Weight::Turn => {
-                    let shortest_sentence = row.sentences(line_count).pop();
+                    let shortest_sentence = row.sentence_variants(line_count).pop();
                     if let Some(sentence) = shortest_sentence {
                         rows.push(PageStoryRow {
                             sentence,
@@ -215,7 +220,7 @@ fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<Pag
 
         // A reason could give away the answer to a note's question.
         if !input.view.notes.ask() {
-            row.reason = why::reason(story, row_index, past_line_count, &input.outlook());
+            row.reason = why::describe_row_problem(story, row_index, past_line_count, &input.outlook());
         }
         if let Some(selected_row) = selected_row {
             row.is_explained = row_index == selected_row;
@@ -237,7 +242,7 @@ fn select_visible_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<us
         let past_row_count = match frame.explanation {
             // The explained row stays visible, however long ago its selected step happened.
             Some(explanation) => explanation.row + 1,
-            None => input.story.history().begun(past_line_count),
+            None => input.story.history().count_begun_rows(past_line_count),
         };
         let start = past_row_count.saturating_sub(MAX_PAST_ROWS);
         let end = row_count.min(past_row_count + MAX_FUTURE_ROWS);
@@ -249,12 +254,12 @@ fn select_visible_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<us
     let Some(last_row) = row_count.checked_sub(1) else {
         return Vec::new();
     };
-    let candidates = rows.most_important(0..last_row, MAX_PAST_ROWS);
+    let candidates = rows.select_most_important(0..last_row, MAX_PAST_ROWS);
     let essential_count = candidates
         .into_iter()
         .filter(|row| rows.is_essential(*row))
         .count();
-    let mut visible_rows = rows.most_important(0..last_row, essential_count.max(ROWS_IN_VIEW - 1));
+    let mut visible_rows = rows.select_most_important(0..last_row, essential_count.max(ROWS_IN_VIEW - 1));
 
     // The last row is always shown, because it says what is happening now.
     visible_rows.push(last_row);
@@ -271,11 +276,11 @@ fn build_comparison_rows(
     };
 
     let build_rows = |branch: &ComparedBranch, other_branch: &ComparedBranch| {
-        let row_indices = branch.shown(comparison.parted_at(), MAX_PAST_ROWS);
+        let row_indices = branch.select_rows_to_show(comparison.parted_at(), MAX_PAST_ROWS);
         row_indices
             .into_iter()
             .map(|row_index| PageStoryRow {
-                is_shared: branch.shares(row_index, other_branch),
+                is_shared: branch.is_row_shared_with(row_index, other_branch),
                 ..PageStoryRow::from_story_row(&branch.story, row_index, branch.story.len(), None)
             })
             .collect()
@@ -298,12 +303,15 @@ impl PageStoryRow {
         let row = &story.rows().all()[row_index];
 
         // A row that has not begun yet is shown with its final outcome.
-        let is_future = row.first >= past_line_count;
+        let is_future = row.first_line_index >= past_line_count;
         let deciding_line = row.deciding_line(if is_future { story.len() } else { past_line_count });
         let belongs_to_row =
             |line: usize| line == deciding_line || history.row_of_line(line) == Some(row_index);
 
-        let is_single_event = matches!(row.latest(), RowContent::Actions(_) | RowContent::Event(..));
+        let is_single_event = matches!(
+            row.latest_content(),
+            RowContent::Actions(_) | RowContent::Event(..)
+        );
         let max_length = if is_single_event {
             SINGLE_EVENT_LENGTH
         } else {
@@ -311,28 +319,28 @@ impl PageStoryRow {
         };
 
         Self {
-            id: row.head.ordinal,
-            part: row_index - history.begun(row.first),
+            id: row.head_line.ordinal,
+            part: row_index - history.count_begun_rows(row.first_line_index),
             decided_by: story[deciding_line].ordinal,
-            sentence: choose_longest_fitting(row.sentences_in_list(past_line_count), max_length),
+            sentence: choose_longest_fitting(row.sentence_variants_for_list(past_line_count), max_length),
             reason: None,
-            weight: weight_name(row.weight(), &row.head),
+            weight: weight_name(row.weight(), &row.head_line),
             is_future,
             is_explained: explained_line.is_some_and(belongs_to_row),
             is_shared: false,
-            lifelines: list_running_servers(history.lifelines(row_index, past_line_count)),
-            signs: RowLifelineSigns::of(history, row_index, past_line_count),
+            lifelines: list_running_servers(history.lifelines_beside_row(row_index, past_line_count)),
+            signs: RowLifelineSigns::for_row(history, row_index, past_line_count),
         }
     }
 
     /// Builds a row for the single event at `line_index` in the story.
     fn from_event(input: &PaneInput<'_>, line_index: usize, past_line_count: usize) -> Self {
         let line = &input.story[line_index];
-        let facts = input.story.meaning(line_index);
+        let facts = input.story.line_facts(line_index);
         Self {
             id: line.ordinal,
             decided_by: line.ordinal,
-            sentence: choose_longest_fitting(of_event(line, facts), SINGLE_EVENT_LENGTH),
+            sentence: choose_longest_fitting(line_sentence_variants(line, facts), SINGLE_EVENT_LENGTH),
             reason: None,
             weight: weight_name(line.weight, line),
             part: 0,
@@ -340,7 +348,7 @@ impl PageStoryRow {
             is_future: line_index >= past_line_count,
             is_explained: input.view.explained() == Some(line_index),
             lifelines: list_running_servers(&facts.lifelines),
-            signs: RowLifelineSigns::of_event(line.node),
+            signs: RowLifelineSigns::for_event(line.node),
         }
     }
 }
@@ -348,7 +356,7 @@ impl PageStoryRow {
 /// Returns the longest form of a sentence that has up to `max_length` characters, or else the
 /// shortest form. `forms` must be ordered longest first.
 fn choose_longest_fitting(mut forms: Vec<StyledSentence>, max_length: usize) -> StyledSentence {
-    let fits = |form: &StyledSentence| text_of(form).chars().count() <= max_length;
+    let fits = |form: &StyledSentence| unstyled_sentence_text(form).chars().count() <= max_length;
     match forms.iter().position(fits) {
         Some(index) => forms.swap_remove(index),
         None => forms.pop().unwrap_or_default(),
@@ -383,7 +391,7 @@ fn collect_election_wins(story: &Story) -> Vec<(Millis, Term)> {
         }
 
         // The line names the winner, and the winner's lifeline has the term.
-        let servers = &story.meaning(line_index).lifelines;
+        let servers = &story.line_facts(line_index).lifelines;
         if let Some(winner) = servers.iter().find(|server| Some(server.id) == line.node) {
             wins.push((line.at.into(), winner.term));
         }

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{Entry, LogIndex, NodeId, Payload, Term};
 use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::story::{RequestStatus, SentenceTone, StyledSentence, piece, plain};
+use raft_simulator::__private::story::{
+    RequestStatus, SentenceTone, StyledSentence, plain_part, styled_part,
+};
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, MessageId, NodeView, RoleView};
 use serde::Serialize;
 
@@ -162,26 +164,26 @@ impl PageClusterDiagram {
     /// Builds the diagram. `first_column` is the first visible log index.
     pub(super) fn new(input: &PaneInput<'_>, faults: Vec<FaultLabel>, first_column: u64) -> Self {
         let cluster = input.snapshot;
-        let vocabulary = input.view.vocabulary();
+        let vocabulary = input.view.course_vocabulary();
         let is_in_course = vocabulary.is_some();
 
-        let groups = input.groups();
+        let groups = input.partition_groups();
         let unlabelled_messages = groups
             .iter()
-            .flat_map(|group| input.yielding(&group.servers))
+            .flat_map(|group| input.unlabelled_messages_in_election(&group.servers))
             .collect();
         let islands = groups
             .into_iter()
             .map(|group| PagePartitionGroup {
-                titles: group.titles(),
+                titles: group.format_titles(),
                 servers: group.servers.into_iter().collect(),
             })
             .collect();
 
         // If a term has two leaders, show who elected them instead of the votes for candidates.
-        let mut votes = input.votes_for_rivals();
+        let mut votes = input.votes_for_rival_leaders();
         if votes.is_empty() {
-            votes = election::votes(cluster);
+            votes = election::collect_candidate_votes(cluster);
         }
 
         let has_commits = match vocabulary {
@@ -205,18 +207,18 @@ impl PageClusterDiagram {
             client: build_request_cards(input),
             // The course describes its faults in its own words.
             faults: if is_in_course { Vec::new() } else { faults },
-            has_logs: input.has_logs(),
+            has_logs: input.shows_logs(),
             has_commits,
             is_safe: cluster.broken.is_empty(),
-            inspected: input.inspected().map(|node| node.id),
+            inspected: input.explicitly_selected_server().map(|node| node.id),
             deciding: input.decision_annotations(),
             shows_client: is_in_course || !input.view.requests.is_empty(),
-            is_board: input.is_board(),
+            is_board: input.uses_blackboard_notation(),
             is_figure: false,
             entries: label_special_entries(input, first_column),
-            unwritten: input.unwritten(),
-            typed: input.typed(),
-            is_untouched: input.is_untouched(),
+            unwritten: input.hidden_leading_entry_count(),
+            typed: input.last_typed_log_index(),
+            is_untouched: input.is_run_untouched(),
             names: map_default_to_custom_names(cluster, input.story.names()),
         }
     }
@@ -225,19 +227,19 @@ impl PageClusterDiagram {
 /// Returns a label for each message of the stage, in the same order.
 fn label_messages(input: &PaneInput<'_>) -> Vec<String> {
     let cluster = input.snapshot;
-    let vocabulary = input.view.vocabulary();
+    let vocabulary = input.view.course_vocabulary();
 
     let mut labels = Vec::new();
     for message in &cluster.messages {
         // The stage leaves out the messages that the course hides.
-        if vocabulary.is_some_and(|vocabulary| !vocabulary.shows(message, cluster)) {
+        if vocabulary.is_some_and(|vocabulary| !vocabulary.shows_message(message, cluster)) {
             continue;
         }
 
-        let label = if input.is_dot(message) {
+        let label = if input.is_drawn_as_dot(message) {
             String::new()
         } else {
-            input.carried(message)
+            input.message_label(message)
         };
         labels.push(label);
     }
@@ -248,9 +250,9 @@ fn label_messages(input: &PaneInput<'_>) -> Vec<String> {
 fn build_request_cards(input: &PaneInput<'_>) -> Option<Vec<PageRequestCard>> {
     let is_quiz = input
         .view
-        .vocabulary()
+        .course_vocabulary()
         .is_some_and(|vocabulary| vocabulary.has_only_terms);
-    if !input.has_client() || is_quiz {
+    if !input.shows_client() || is_quiz {
         return None;
     }
 
@@ -303,7 +305,7 @@ fn label_special_entries(input: &PaneInput<'_>, first_column: u64) -> BTreeMap<S
                 continue;
             }
 
-            let full_label = content::in_log(&node.log, index, entry, input.story);
+            let full_label = content::format_entry_in_log(&node.log, index, entry, input.story);
             let is_too_long = input.view.presents && full_label.chars().count() > MAX_LENGTH_ON_SLIDE;
             let label = match entry.payload {
                 Payload::Configuration(_) if is_too_long => "members".to_owned(),
@@ -320,33 +322,33 @@ fn label_special_entries(input: &PaneInput<'_>, first_column: u64) -> BTreeMap<S
 /// describes the cluster as far as the course or a note's question allows.
 fn build_headline(input: &PaneInput<'_>) -> StyledSentence {
     if let Some(violation) = describe_violation(input) {
-        return vec![piece(violation, SentenceTone::Bad)];
+        return vec![styled_part(violation, SentenceTone::Bad)];
     }
 
     let cluster = input.snapshot;
     let names = input.story.names();
-    let text = match input.view.vocabulary() {
+    let text = match input.view.course_vocabulary() {
         Some(vocabulary) if vocabulary.has("leader") && cluster.nodes.len() > 1 => {
-            situation::leadership(cluster, names, vocabulary.has("term"))
+            situation::describe_who_leads(cluster, names, vocabulary.has("term"))
         }
-        Some(_) => format!("{}.", situation::servers(cluster.nodes.len())),
+        Some(_) => format!("{}.", situation::format_server_count(cluster.nodes.len())),
         // The full headline could give away the answer.
-        None if input.view.notes.ask() => situation::leadership(cluster, names, true),
+        None if input.view.notes.ask() => situation::describe_who_leads(cluster, names, true),
         // The first headline is the longest.
-        None => return input.headlines().swap_remove(0),
+        None => return input.headline_forms().swap_remove(0),
     };
-    vec![plain(text)]
+    vec![plain_part(text)]
 }
 
 /// Describes the current safety violation, preferably by its harm to clients, e.g.
 /// `A client has got a wrong answer.`
 fn describe_violation(input: &PaneInput<'_>) -> Option<String> {
     if let Some(panel) = &input.view.course {
-        return panel.harm().map(str::to_owned);
+        return panel.harm_paragraph_text().map(str::to_owned);
     }
 
-    let violation = input.violation()?;
-    match input.harm() {
+    let violation = input.visible_violation()?;
+    match input.describe_violation_harm() {
         Some(harm) => Some(format!("{harm}.")),
         None => Some(format!("Violated: {}.", violation.property)),
     }
@@ -354,24 +356,24 @@ fn describe_violation(input: &PaneInput<'_>) -> Option<String> {
 
 impl PageServer {
     fn from_node(node: &NodeView, input: &PaneInput<'_>) -> Self {
-        let card = input.face(node);
+        let card = input.server_card_texts(node);
 
         // A count of votes or copies takes precedence over any other activity.
         let count = describe_votes_or_copies(node, input).unwrap_or_else(|| VoteOrCopyCount {
             remark: describe_activity(node, input),
             ..VoteOrCopyCount::default()
         });
-        let mut verdicts = input.verdicts(node);
+        let mut verdicts = input.hidden_facts_about_server(node);
         if let Some(verdict) = count.verdict {
             verdicts.push(verdict);
         }
 
         // The course shows only the card's simplified status, and never the real one.
         let (status, status_names) = if input.view.course.is_some() {
-            (card.status, card.words.clone())
+            (card.status, card.role_names.clone())
         } else {
-            let status = ServerStatus::of(node, input.snapshot);
-            (status, status.words().to_vec())
+            let status = ServerStatus::from_node(node, input.snapshot);
+            (status, status.long_and_short_name().to_vec())
         };
 
         Self {
@@ -379,16 +381,16 @@ impl PageServer {
             standing: status,
             words: status_names,
             role: PageRole {
-                is_changing: card.is_changing,
+                is_changing: card.has_special_membership,
                 standing: card.status,
-                words: card.words,
+                words: card.role_names,
             },
-            role_verdict: input.verdict_on_role(node),
+            role_verdict: input.hidden_fact_about_role(node),
             verdicts,
             has_term: card.term.is_some(),
-            has_timer: card.time_left.is_some(),
-            commit: input.commit(node),
-            is_saving: server::is_saving(node, input.snapshot),
+            has_timer: card.timer_permille.is_some(),
+            commit: input.visible_commit_index(node),
+            is_saving: server::is_waiting_for_slow_write(node, input.snapshot),
             remark: count.remark,
             tally: count.tally,
             values: format_values_if_relevant(node, input),
@@ -400,8 +402,8 @@ impl PageServer {
 /// leaves them out.
 fn format_values_if_relevant(node: &NodeView, input: &PaneInput<'_>) -> String {
     let view = input.view;
-    if let Some(vocabulary) = view.vocabulary() {
-        return vocabulary.values(node);
+    if let Some(vocabulary) = view.course_vocabulary() {
+        return vocabulary.format_applied_values(node);
     }
 
     // A scene shows the values. In the playground, the logs say enough until the user sends a read.
@@ -411,7 +413,7 @@ fn format_values_if_relevant(node: &NodeView, input: &PaneInput<'_>) -> String {
     let has_user_read = !has_workload && view.requests.iter().any(is_read);
 
     if view.shows_values() && (has_user_read || is_scene) {
-        content::values(node)
+        content::format_applied_values(node)
     } else {
         String::new()
     }
@@ -458,9 +460,9 @@ fn describe_candidate_votes(
         });
     }
 
-    let tally = election::VoteTally::of(node, cluster)?;
-    let votes = tally.count.with_noun("vote", "votes");
-    let phrases = match tally.names(input.story.names()) {
+    let tally = election::VoteTally::for_candidate(node, cluster)?;
+    let votes = tally.count.format_with_noun("vote", "votes");
+    let phrases = match tally.format_voter_names(input.story.names()) {
         Some(voter_names) => [format!("{votes}: {voter_names}"), format!("✓ {voter_names}")],
         None => [votes.clone(), votes],
     };
@@ -476,7 +478,7 @@ fn describe_leader_copies(leader: &NodeView, input: &PaneInput<'_>) -> Option<Vo
 
     let cluster = input.snapshot;
     let counted = prediction::counted(leader, cluster)?;
-    let is_entry_hidden = counted.index.number() <= input.unwritten();
+    let is_entry_hidden = counted.index.number() <= input.hidden_leading_entry_count();
     if is_entry_hidden {
         return None;
     }
@@ -484,15 +486,15 @@ fn describe_leader_copies(leader: &NodeView, input: &PaneInput<'_>) -> Option<Vo
     let known_copies = counted.known;
 
     // A beginner counts the copies in the picture, so don't show a different number.
-    let vocabulary = input.view.vocabulary();
+    let vocabulary = input.view.course_vocabulary();
     let is_in_course = vocabulary.is_some();
     if is_in_course && count_logs_with_same_payload(entry, cluster) != known_copies.has() {
         return None;
     }
 
     let entry_name = match vocabulary {
-        Some(vocabulary) => vocabulary.entry(&entry.payload),
-        None => counted.name(leader, entry, input.story),
+        Some(vocabulary) => vocabulary.describe_entry(&entry.payload),
+        None => counted.format_entry_name(leader, entry, input.story),
     };
     let short_phrase = format_known_copies(known_copies, is_in_course);
     let long_phrase = if known_copies.is_joint() {
@@ -507,10 +509,10 @@ fn describe_leader_copies(leader: &NodeView, input: &PaneInput<'_>) -> Option<Vo
         .then(|| format!("but of term {}", entry.term));
     let mut description = VoteOrCopyCount::new(known_copies, [long_phrase, short_phrase], caveat, input);
 
-    let real_copies = prediction::copies(leader, counted.index, cluster);
-    if input.shows_verdicts() && real_copies != known_copies {
-        let real_phrase = real_copies.with_noun("copy", "copies");
-        description.verdict = Some(HiddenFactRemark::of_copies(&entry_name, &real_phrase));
+    let real_copies = prediction::count_copies_on_disk(leader, counted.index, cluster);
+    if input.may_reveal_hidden_facts() && real_copies != known_copies {
+        let real_phrase = real_copies.format_with_noun("copy", "copies");
+        description.verdict = Some(HiddenFactRemark::for_copies_on_disk(&entry_name, &real_phrase));
     }
     Some(description)
 }
@@ -520,19 +522,19 @@ fn should_show_copies(leader: &NodeView, input: &PaneInput<'_>) -> bool {
     let view = input.view;
 
     // If a term has two leaders, their voters matter more than their copies.
-    let has_rival_leaders = !input.votes_for_rivals().is_empty();
+    let has_rival_leaders = !input.votes_for_rival_leaders().is_empty();
     if has_rival_leaders || view.notes.hide_answer() || input.decision_annotations().is_some() {
         return false;
     }
 
-    let Some(vocabulary) = view.vocabulary() else {
+    let Some(vocabulary) = view.course_vocabulary() else {
         return true;
     };
 
     // In the course, copies matter only once majorities are known, and only while a write waits.
     let is_quiz = vocabulary.has_only_terms;
     let waits_at_leader =
-        |bar: &ClientBar| bar.end == BarEnd::Waiting && request::receiver(bar) == Some(leader.id);
+        |bar: &ClientBar| bar.end == BarEnd::Waiting && request::last_receiver(bar) == Some(leader.id);
     vocabulary.has("majority") && !is_quiz && view.requests.iter().any(waits_at_leader)
 }
 
@@ -551,9 +553,9 @@ fn format_known_copies(copies: Count, is_in_course: bool) -> String {
         // "0 copies" would contradict the entry in the leader's log.
         0 if is_in_course => "no saved copy".to_owned(),
         0 => "no copy is confirmed yet".to_owned(),
-        _ if is_in_course => copies.with_noun("copy", "copies"),
+        _ if is_in_course => copies.format_with_noun("copy", "copies"),
         // More disks can have the entry than the leader has heard of.
-        _ => format!("knows of {}", copies.with_noun("copy", "copies")),
+        _ => format!("knows of {}", copies.format_with_noun("copy", "copies")),
     }
 }
 
@@ -578,13 +580,13 @@ impl VoteOrCopyCount {
         } else if count.is_joint() {
             String::new()
         } else {
-            format!(", {}", count.goal())
+            format!(", {}", count.format_needed_majority())
         };
 
         let mut remark = vec![format!("{long}{suffix}"), format!("{short}{suffix}"), short];
         // A bare `1/3` tells a beginner nothing.
         if !is_in_course {
-            remark.push(count.brief());
+            remark.push(count.format_compact());
         }
 
         let tally = if count.is_joint() || is_in_course {
@@ -607,19 +609,19 @@ impl VoteOrCopyCount {
 /// Describes what a server without a count of votes or copies is doing, in several lengths, e.g.
 /// `voted for S1` and `for S1`. The list is empty if there is nothing to say.
 fn describe_activity(node: &NodeView, input: &PaneInput<'_>) -> Vec<String> {
-    if let Some(vocabulary) = input.view.vocabulary() {
+    if let Some(vocabulary) = input.view.course_vocabulary() {
         return describe_activity_in_course(node, vocabulary, input);
     }
 
     // One of two leaders of a term names its voters.
-    if let Some(elector_texts) = input.electors(node) {
+    if let Some(elector_texts) = input.describe_voters_of_rival_leader(node) {
         return elector_texts;
     }
 
     let cluster = input.snapshot;
     let names = input.story.names();
-    let is_saving = node.is_up() && server::is_saving(node, cluster);
-    if let Some(candidate_id) = server::deciding_vote(node, cluster) {
+    let is_saving = node.is_up() && server::is_waiting_for_slow_write(node, cluster);
+    if let Some(candidate_id) = server::find_vote_in_open_election(node, cluster) {
         let candidate = names.of(candidate_id);
         return if is_saving {
             vec![
@@ -632,12 +634,12 @@ fn describe_activity(node: &NodeView, input: &PaneInput<'_>) -> Vec<String> {
     }
 
     // A server that is down gets a remark only if it has failed.
-    let is_down = ServerStatus::of(node, cluster) == ServerStatus::Down;
+    let is_down = ServerStatus::from_node(node, cluster) == ServerStatus::Down;
     if is_down && node.failure.is_none() {
         return Vec::new();
     }
 
-    let activity = server::activity(node, cluster, names);
+    let activity = server::describe_activity(node, cluster, names);
     let has_lease = matches!(node.role, RoleView::Leader { lease_end: Some(end), .. } if end > cluster.now);
     if !activity.is_empty() {
         activity
@@ -657,13 +659,13 @@ fn describe_activity_in_course(
     vocabulary: &IntroducedVocabulary,
     input: &PaneInput<'_>,
 ) -> Vec<String> {
-    let long_text = input.activity(node, vocabulary);
+    let long_text = input.describe_activity_for_learner(node, vocabulary);
     if long_text.is_empty() {
         return Vec::new();
     }
 
     // For one of two leaders of a term, the text is e.g. `elected by S2`, which is not shortened.
-    let short_text = if input.electors(node).is_some() {
+    let short_text = if input.describe_voters_of_rival_leader(node).is_some() {
         long_text.clone()
     } else {
         vocabulary.classify_activity(node, input.snapshot).to_short_text()
@@ -673,15 +675,17 @@ fn describe_activity_in_course(
 
 impl PageRequestCard {
     fn from_client_bar(bar: &ClientBar, input: &PaneInput<'_>) -> Self {
-        let entry = input.write_of(bar).and_then(|write| write.entry.as_ref());
-        let status = input.status_of(bar);
+        let entry = input
+            .find_tracked_write(bar)
+            .and_then(|write| write.entry.as_ref());
+        let status = input.visible_write_status(bar);
         Self {
             term: entry.map(|entry| entry.position.term),
             is_committed: status == Some(RequestStatus::Committed),
             is_lost: matches!(status, Some(RequestStatus::Doomed | RequestStatus::Lost)),
             fate: describe_request_fate(bar, status),
-            mistake: input.mistake(bar).map(str::to_owned),
-            verdict: input.verdict_on_request(bar),
+            mistake: input.wrong_answer_reason(bar).map(str::to_owned),
+            verdict: input.hidden_fact_about_request(bar),
         }
     }
 }
@@ -693,17 +697,17 @@ fn describe_request_fate(bar: &ClientBar, status: Option<RequestStatus>) -> Vec<
         return Vec::new();
     };
 
-    let word = status.word().text;
+    let word = status.styled_label().text;
     match (&bar.end, status) {
         (BarEnd::Answered { .. }, RequestStatus::Lost) => {
-            vec![format!("{}, but {word}", request::outcome(bar)), word]
+            vec![format!("{}, but {word}", request::describe_outcome(bar)), word]
         }
         // `committed` alone would look like an answer.
         (BarEnd::Waiting | BarEnd::Unknown(_), RequestStatus::Committed) => {
             vec![format!("{word}, no answer"), "no answer".to_owned()]
         }
         (BarEnd::Waiting | BarEnd::Unknown(_), RequestStatus::Doomed | RequestStatus::Lost)
-        | (BarEnd::Unknown(_), RequestStatus::Waits) => vec![format!("{word}, no answer"), word],
+        | (BarEnd::Unknown(_), RequestStatus::Pending) => vec![format!("{word}, no answer"), word],
         (BarEnd::Refused(_), RequestStatus::Doomed | RequestStatus::Lost) => vec![word],
         _ => Vec::new(),
     }

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::Millis;
 use crate::cluster::story::Story;
-use crate::describe::why::without_section;
+use crate::describe::why::strip_section_reference;
 use crate::state::explanation::Cause;
 use crate::state::view::{Overlay, PaneInput};
 
@@ -81,7 +81,7 @@ pub(super) fn collect_nearby_events(
 impl Sentence {
     fn from_story_line(line: &StoryLine) -> Self {
         // Prefer the long text if it fits, or if the short one is cut off.
-        let long_text = without_section(&line.long);
+        let long_text = strip_section_reference(&line.long);
         let uses_long_text = long_text.chars().count() <= MAX_HEADLINE_LENGTH || line.short.ends_with('…');
         let headline = if uses_long_text { long_text } else { &line.short };
 

@@ -173,7 +173,7 @@ impl Server {
             .collect();
         let last_write_end = node.writes.iter().map(|&(_, end)| end).max();
         let values = if shows_values {
-            content::values(node)
+            content::format_applied_values(node)
         } else {
             String::new()
         };

@@ -4,7 +4,7 @@ use raft_play_files::__private::slides::ClusterVisibility;
 use raft_play_files::digest::digest;
 use serde::Serialize;
 
-use crate::draw::layout::backdrop_of;
+use crate::draw::layout::effective_cluster_visibility;
 use crate::export::html::{self, PictureExportMode};
 use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
@@ -41,17 +41,17 @@ pub(super) struct PageSlide {
 impl PageSlide {
     pub(super) fn new(slide: &ShownSlide, frame: &FrameInput<'_>) -> Self {
         let view = frame.pane_input.view;
-        let visibility = backdrop_of(slide, view);
+        let visibility = effective_cluster_visibility(slide, view);
         let version = if slide.is_note {
             None
         } else {
-            let html = html::of_slide(slide, PictureExportMode::Counted);
+            let html = html::render_slide_text(slide, PictureExportMode::SizeOnly);
             Some(format!("{:x}", digest(&html)))
         };
 
         Self {
             title: slide.title.clone(),
-            lecture: slide.lecture.clone(),
+            lecture: slide.lecture_title.clone(),
             number: slide.number,
             labels: [slide.label.clone(), slide.last_label.clone()],
             version,
@@ -61,11 +61,11 @@ impl PageSlide {
                 ClusterVisibility::Shown => "shown",
             },
             is_cover: slide.is_cover && visibility == ClusterVisibility::Hidden,
-            is_bare: slide.is_bare(view),
+            is_bare: slide.is_presented_without_controls(view),
             is_about_logs: slide.is_about_logs(&frame.pane_input),
             hides_story: slide.hides_story(&frame.pane_input),
-            hides_counts: slide.is_bare(view) && slide.hides_counts,
-            choices: slide.choices,
+            hides_counts: slide.is_presented_without_controls(view) && slide.hides_counts,
+            choices: slide.open_choice_count,
         }
     }
 }

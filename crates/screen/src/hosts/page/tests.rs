@@ -44,7 +44,7 @@ fn assert_stage_matches_cluster(stage: &Stage, cluster: &ClusterView) {
 #[test]
 fn stage_matches_cluster_at_every_frame_of_a_run() {
     let mut keyboard = Keyboard::new(5, 42);
-    keyboard.press("Space").type_in(":speed 1/4").press("Enter");
+    keyboard.press("Space").type_text(":speed 1/4").press("Enter");
     let mut lost_count = 0;
 
     for frame in 0..400 {
@@ -52,7 +52,7 @@ fn stage_matches_cluster_at_every_frame_of_a_run() {
             100 => keyboard.press("n"),
             120 => keyboard.press("c"),
             220 => keyboard.press("r n"),
-            260 => keyboard.type_in(":partition 1,2|3,4,5").press("Enter"),
+            260 => keyboard.type_text(":partition 1,2|3,4,5").press("Enter"),
             350 => keyboard.press("h"),
             _ => &mut keyboard,
         };
@@ -85,18 +85,18 @@ fn stage_is_unchanged_after_going_back_and_returning() {
 /// Figure 8 (c): the entry is on three disks, but is not committed (§5.4.2).
 #[test]
 fn stage_distinguishes_copies_on_disk_from_acknowledged_copies() {
-    let keyboard = Keyboard::opens("figure-8");
+    let keyboard = Keyboard::open_by_name("figure-8");
     let stage = keyboard.app.stage(None);
     let leader = stage.servers.iter().find(|server| server.role == Role::Leader);
     let pending = leader.unwrap().pending.as_ref().unwrap();
     assert_eq!(pending.entry.value, "x=2");
     assert!(pending.is_of_earlier_term);
-    assert_eq!(pending.on_disk.brief(), "3/5");
+    assert_eq!(pending.on_disk.format_compact(), "3/5");
     assert!(
         stage
             .copies
             .iter()
-            .any(|(index, disks)| *index == 3 && disks.brief() == "1/5")
+            .any(|(index, disks)| *index == 3 && disks.format_compact() == "1/5")
     );
     let note = stage.note.unwrap();
     assert!(note.asks && note.text.contains("Predict"));
@@ -106,7 +106,7 @@ fn stage_distinguishes_copies_on_disk_from_acknowledged_copies() {
 fn palette_dialog_shows_typed_text_and_matching_commands() {
     let mut keyboard = Keyboard::new(3, 1);
     assert!(keyboard.app.stage(None).open.is_none());
-    keyboard.type_in(":crash");
+    keyboard.type_text(":crash");
     match keyboard.app.stage(None).open {
         Some(Open::Dialog(dialog)) => {
             assert_eq!(dialog.input, "crash");
@@ -141,7 +141,7 @@ fn each_overlay_lists_its_keys() {
 fn two_branches_are_shown_at_the_same_time() {
     let mut keyboard = Keyboard::with_leader(3, 42);
     keyboard.press("c").wait(500).press("u n").wait(500);
-    keyboard.type_in(":compare main").press("Enter");
+    keyboard.type_text(":compare main").press("Enter");
     let Some(Open::Compare(branches)) = keyboard.app.stage(None).open else {
         panic!("{:?}", keyboard.app.stage(None).open);
     };
@@ -186,7 +186,7 @@ fn a_committed_entry_stays_committed_if_no_running_server_knows_it() {
 /// The successor of a superseded leader crashes. Only its entry is committed.
 #[test]
 fn an_entry_of_a_superseded_leader_is_not_drawn_as_committed() {
-    let mut keyboard = Keyboard::opens("minority-leader");
+    let mut keyboard = Keyboard::open_by_name("minority-leader");
     let committed_terms = |stage: &Stage| -> Vec<Vec<u64>> {
         let terms_in_log = |server: &Server| {
             let cells = server.log.iter().filter(|cell| cell.is_committed);

@@ -82,7 +82,7 @@ fn build_course_buttons(input: &PaneInput<'_>, panel: &Panel) -> Vec<PageActionB
 /// Returns why a button of the course is disabled, e.g. `Choose an answer first.`, or `None` if it
 /// is enabled.
 fn explain_disabled_course_button(button: &Button, panel: &Panel, input: &PaneInput<'_>) -> Option<String> {
-    let Some(tool) = button.key.chars().next().and_then(Tool::of_key) else {
+    let Some(tool) = button.key.chars().next().and_then(Tool::from_key) else {
         // The only button without a tool is Undo.
         return match &panel.level {
             Some(level) if level.moves == 0 => Some(NOTHING_TO_UNDO.to_owned()),
@@ -99,7 +99,7 @@ fn explain_disabled_course_button(button: &Button, panel: &Panel, input: &PaneIn
 
     let cluster = input.snapshot;
     let selected_server = input.view.selected(cluster)?;
-    tool.refusal(selected_server, cluster)
+    tool.explain_refusal_with_advice(selected_server, cluster)
 }
 
 /// Returns why a tool is disabled outside the course, e.g. `S1 is down. Click another server.`, or
@@ -120,7 +120,7 @@ fn explain_disabled_tool(tool: Tool, command_kind: CommandKind, input: &PaneInpu
     let is_down = node.condition == Condition::Down;
     let name = input.story.names().of(node.id);
     let reason = match tool {
-        Tool::Write if cluster.leaders().is_empty() && input.receiver_without_leader().is_none() => {
+        Tool::Write if cluster.leaders().is_empty() && input.write_target_without_leader().is_none() => {
             "Only a leader accepts writes, and there is no leader now.".to_owned()
         }
         Tool::Crash | Tool::Timer if is_down => format!("{name} is down. Click another server."),

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crossbeam_channel::{Sender, bounded};
 use raft_play_files::save::scalar::neutralised;
-use raft_play_system::__private::{accept_resize_signal, hold_typed_input};
+use raft_play_system::__private::{disable_echo_and_line_buffering, set_resize_signal_accepted};
 use rustyline::completion::Completer;
 use rustyline::error::ReadlineError;
 use rustyline::highlight::Highlighter;
@@ -60,7 +60,7 @@ impl LineEditor {
             }
         }
 
-        accept_resize_signal(true);
+        set_resize_signal_accepted(true);
         Ok(Self { editor, history_file })
     }
 
@@ -98,7 +98,7 @@ impl LineEditor {
 pub(super) fn disable_terminal_echo() {
     let terminal_type = std::env::var("TERM").unwrap_or_default().to_lowercase();
     if !PLAIN_TERMINALS.contains(&terminal_type.as_str()) {
-        hold_typed_input();
+        disable_echo_and_line_buffering();
     }
 }
 

@@ -3,8 +3,8 @@ use std::collections::BTreeSet;
 use raft_simulator::playground::Command;
 
 use super::*;
-use crate::input::palette::action_in;
-use crate::testing::{Keyboard, key};
+use crate::input::palette::parse_action;
+use crate::testing::{Keyboard, key_press_from_name};
 
 const MODES: [Mode; 16] = [
     Mode::Main,
@@ -49,7 +49,11 @@ fn every_row_has_a_binding_and_esc_leaves_every_mode() {
         assert!(!row.bindings.is_empty(), "{}", row.what);
     }
     for mode in MODES {
-        assert_eq!(action(mode, key("Esc")), Some(Action::Back), "{mode:?}");
+        assert_eq!(
+            action(mode, key_press_from_name("Esc")),
+            Some(Action::Back),
+            "{mode:?}"
+        );
     }
 }
 
@@ -57,18 +61,18 @@ fn every_row_has_a_binding_and_esc_leaves_every_mode() {
 fn every_main_screen_key_has_an_equivalent_palette_command() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("1");
-    let scope = keyboard.app.scope();
+    let scope = keyboard.app.command_scope();
     let mut keys_without_command = Vec::new();
     for binding in bindings_in(Mode::Main) {
         match &binding.effect {
             // Space is a toggle, so it corresponds to two commands.
             Effect::Does(Action::ToggleRun) => {
-                assert_eq!(action_in("run", &scope), Ok(Action::Run));
-                assert_eq!(action_in("pause", &scope), Ok(Action::Pause));
+                assert_eq!(parse_action("run", &scope), Ok(Action::Run));
+                assert_eq!(parse_action("pause", &scope), Ok(Action::Pause));
             }
             Effect::Does(expected) if !binding.words.is_empty() => {
                 assert_eq!(
-                    action_in(binding.words, &scope).as_ref(),
+                    parse_action(binding.words, &scope).as_ref(),
                     Ok(expected),
                     "{}",
                     binding.words
@@ -127,7 +131,7 @@ fn ignores_alt_gr_but_not_alt_or_ctrl() {
 #[test]
 fn letters_edit_text_only_in_modes_with_a_text_input() {
     for mode in MODES {
-        let is_typed = matches!(action(mode, key("e")), Some(Action::Edit(_)));
+        let is_typed = matches!(action(mode, key_press_from_name("e")), Some(Action::Edit(_)));
         assert_eq!(is_typed, mode.types(), "{mode:?}");
     }
 }
@@ -149,7 +153,7 @@ fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
         initial_hints.join(", ").starts_with(expected),
         "{initial_hints:?}"
     );
-    assert_eq!(idle_keys(&keyboard.app.scene()), ["n", "r", "h"]);
+    assert_eq!(list_inactive_bar_keys(&keyboard.app.scene()), ["n", "r", "h"]);
 
     keyboard = Keyboard::with_leader(5, 1);
     for (keys, idle) in [
@@ -160,7 +164,7 @@ fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
         ("r h", "r h"),
     ] {
         let input = keyboard.press(keys).app.scene();
-        assert_eq!(idle_keys(&input).join(" "), idle, "{keys}");
+        assert_eq!(list_inactive_bar_keys(&input).join(" "), idle, "{keys}");
         assert_eq!(format_hints(&bar(&input, 120)), initial_hints, "{keys}");
     }
 }
@@ -185,7 +189,10 @@ fn the_bar_fits_and_keeps_what_matters_most() {
 
 #[test]
 fn heal_key_gives_the_same_command_as_a_script() {
-    assert_eq!(action(Mode::Main, key("h")), Some(Action::Do(Command::Heal)));
+    assert_eq!(
+        action(Mode::Main, key_press_from_name("h")),
+        Some(Action::Do(Command::Heal))
+    );
 }
 
 #[test]
@@ -196,5 +203,8 @@ fn the_bar_dims_what_a_task_does_not_permit() {
         permitted: Some(vec![raft_play_files::lesson::CommandKind::Crash]),
         ..input.view.clone()
     };
-    assert_eq!(idle_keys(&PaneInput { view, ..input }), ["n", "r", "g", "p", "h"]);
+    assert_eq!(
+        list_inactive_bar_keys(&PaneInput { view, ..input }),
+        ["n", "r", "g", "p", "h"]
+    );
 }

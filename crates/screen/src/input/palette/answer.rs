@@ -1,27 +1,27 @@
 //! Feedback on a typed line: its canonical form, or the command that a newcomer may have meant.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::{CanonicalLine, command_in};
-use raft_play_syntax::__private::plain;
+use raft_play_files::__private::language::{CanonicalLine, split_command_and_arguments};
+use raft_play_syntax::__private::normalize_name;
 use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::NodeView;
 
 use super::commands::PaletteCommand;
 use super::lookup::identify_command;
-use super::{CommandScope, ResolvedPaletteLine, needs_screen, resolve_line, split_command_line};
+use super::{CommandScope, ResolvedPaletteLine, needs_full_screen, resolve_line, split_command_line};
 use crate::state::view::PaletteRow;
 
 /// The remarks to show after a typed line has run, depending on its outcome.
 #[derive(Debug, Default)]
 pub(crate) struct CommandFeedback {
     /// The remark if the command succeeds.
-    pub(crate) done: Option<String>,
+    pub(crate) on_success: Option<String>,
     /// The remark if the command is refused.
-    pub(crate) refused: Option<String>,
+    pub(crate) on_refusal: Option<String>,
 }
 
 /// Returns the feedback for a line that is about to run, e.g. `That was :restart 2` for `revive 2`.
-pub(crate) fn answer_to(typed: &str, scope: &CommandScope<'_>) -> CommandFeedback {
+pub(crate) fn prepare_command_feedback(typed: &str, scope: &CommandScope<'_>) -> CommandFeedback {
     let Ok((command, line)) = identify_command(typed, scope) else {
         return CommandFeedback::default();
     };
@@ -36,8 +36,8 @@ pub(crate) fn answer_to(typed: &str, scope: &CommandScope<'_>) -> CommandFeedbac
     };
 
     CommandFeedback {
-        done: success_remark,
-        refused: suggest_crash_before_restart(&line, scope),
+        on_success: success_remark,
+        on_refusal: suggest_crash_before_restart(&line, scope),
     }
 }
 
@@ -57,13 +57,13 @@ fn suggest_crash_before_restart(line: &CanonicalLine, scope: &CommandScope<'_>) 
 /// Describes what Enter would do at the prompt, e.g. `run: let time run` for the synonym `play`.
 ///
 /// Returns `None` if the line is invalid, or if it does exactly what it says.
-pub(crate) fn preview_surprise(typed: &str, scope: &CommandScope<'_>) -> Option<String> {
+pub(crate) fn preview_surprising_line(typed: &str, scope: &CommandScope<'_>) -> Option<String> {
     let (command, line) = identify_command(typed, scope).ok()?;
     let ResolvedPaletteLine::Runnable(row, _) = resolve_line(typed, scope) else {
         return None;
     };
 
-    if needs_screen(command.name) {
+    if needs_full_screen(command.name) {
         return Some(format!("{} needs the full screen", command.name));
     }
     if command.name == "propose" && line.arguments.contains(';') {
@@ -84,8 +84,8 @@ pub(crate) fn preview_surprise(typed: &str, scope: &CommandScope<'_>) -> Option<
 
 /// Returns the first word of a line in lower case and without hyphens.
 fn normalize_first_word(typed: &str) -> String {
-    let (first_word, _) = command_in(typed);
-    plain(first_word)
+    let (first_word, _) = split_command_and_arguments(typed);
+    normalize_name(first_word)
 }
 
 /// True if the user has typed a synonym, or arguments that are not in their canonical form.

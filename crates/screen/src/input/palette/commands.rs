@@ -95,7 +95,7 @@ const fn action_command(
 }
 
 /// Defines a command that no [`Action`] can express, so that it needs a [`PaletteIntent`].
-const fn intent(
+const fn intent_command(
     name: &'static str,
     usage: &'static str,
     description: &'static str,
@@ -111,10 +111,15 @@ fn cluster_command(name: &str) -> PaletteCommand {
         .find(|spec| spec.name == name)
         .expect("the palette lists only verbs that exist");
 
-    PaletteCommand::new(spec.name, spec.usage, spec.what, CommandParser::Cluster(spec))
-        .with_aliases(spec.aliases)
-        .with_syntax(spec.syntax)
-        .with_example(spec.example)
+    PaletteCommand::new(
+        spec.name,
+        spec.usage,
+        spec.description,
+        CommandParser::Cluster(spec),
+    )
+    .with_aliases(spec.aliases)
+    .with_syntax(spec.syntax)
+    .with_example(spec.example)
 }
 
 /// Wraps the cluster commands that one line was parsed into. A single command becomes an action.
@@ -174,7 +179,7 @@ impl PaletteCommand {
             CommandParser::Action(parse) => parse(arguments, scope).map(PaletteIntent::Action),
             CommandParser::Intent(parse) => parse(arguments, scope),
             CommandParser::Cluster(spec) => {
-                let parsed = spec.read(arguments, &scope.context())?;
+                let parsed = spec.parse_and_normalize(arguments, &scope.to_parse_context())?;
 
                 // Rewording can yield arguments for the screen: `heal everything` is `heal all`.
                 if let Some(reworded_line) = &parsed.reworded
@@ -192,7 +197,11 @@ impl PaletteCommand {
     /// `nodes 2 and 3`. Returns `None` if the arguments are canonical already, or invalid.
     pub(super) fn reword_line(&self, arguments: &str, scope: &CommandScope<'_>) -> Option<String> {
         match self.parser {
-            CommandParser::Cluster(spec) => spec.read(arguments, &scope.context()).ok()?.reworded,
+            CommandParser::Cluster(spec) => {
+                spec.parse_and_normalize(arguments, &scope.to_parse_context())
+                    .ok()?
+                    .reworded
+            }
             CommandParser::Action(_) | CommandParser::Intent(_) => None,
         }
     }
@@ -229,7 +238,7 @@ impl PaletteCommand {
                 name: self.name,
                 aliases: self.aliases,
                 takes_text: self.takes_free_text(),
-                has_prefixes: ![NOTE, STATUS].contains(&self.name),
+                allows_abbreviation: ![NOTE, STATUS].contains(&self.name),
             },
         }
     }

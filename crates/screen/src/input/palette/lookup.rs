@@ -1,11 +1,11 @@
 //! The vocabulary of the screen: its commands, and the synonyms that only it has.
 
 use raft_play_files::__private::language::{
-    CanonicalLine, CommandLookupError, CommandSynonym, CommandVocabulary, means, unclear,
+    CanonicalLine, CommandLookupError, CommandSynonym, CommandVocabulary, means, unclear_phrase,
 };
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::shipped_names;
-use raft_play_syntax::__private::plain;
+use raft_play_syntax::__private::normalize_name;
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::NodeView;
 
@@ -29,7 +29,7 @@ static SYNONYMS: &[CommandSynonym] = &[
     means("rewind|back|go-back|step-back [by] TIME", "go back TIME"),
     means("goto|jump|seek [to] X", "go X"),
     means("rewind|back to X", "go X"),
-    unclear(
+    unclear_phrase(
         "rewind X",
         "`go back 2s` goes back by two seconds, and `go 2` goes to that time",
     ),
@@ -76,7 +76,7 @@ static SYNONYMS: &[CommandSynonym] = &[
     means("?|keys …", "help …"),
     means("commands", "help commands"),
     means("bye|wq|logout", "quit"),
-    unclear(
+    unclear_phrase(
         "clear",
         "`heal all` ends all faults, and `nodes 5` begins a new cluster",
     ),
@@ -89,7 +89,7 @@ pub(super) fn build_vocabulary(vtable: &'static MachineVtable) -> CommandVocabul
             .map(PaletteCommand::to_lookup_entry)
             .collect(),
         synonyms: SYNONYMS,
-        reserved: &[],
+        reserved_names: &[],
         machine_vtable: vtable,
     }
 }
@@ -100,7 +100,7 @@ pub(super) fn find_command_by_name(
     name: &str,
     vtable: &'static MachineVtable,
 ) -> Option<&'static PaletteCommand> {
-    let main_name = build_vocabulary(vtable).called(name)?.name;
+    let main_name = build_vocabulary(vtable).find_by_name(name)?.name;
     commands_for_machine(vtable).find(|command| command.name == main_name)
 }
 
@@ -111,7 +111,7 @@ pub(super) fn find_command_by_prefix(
 ) -> Result<&'static PaletteCommand, String> {
     let vocabulary = build_vocabulary(vtable);
     let lookup_entry = vocabulary
-        .find(prefix)
+        .find_by_name_or_prefix(prefix)
         .map_err(|error| format_lookup_error(error, PALETTE_ADVICE))?;
 
     let command = find_command_by_name(lookup_entry.name, vtable);
@@ -123,7 +123,7 @@ pub(super) fn identify_command(
     typed: &str,
     scope: &CommandScope<'_>,
 ) -> Result<(&'static PaletteCommand, CanonicalLine), String> {
-    let line = our_line(typed, scope, PALETTE_ADVICE)?;
+    let line = canonicalize_line(typed, scope, PALETTE_ADVICE)?;
     let command = find_command_by_name(line.name, scope.machine_vtable)
         .expect("the vocabulary consists of these words");
     Ok((command, line))
@@ -132,7 +132,11 @@ pub(super) fn identify_command(
 /// Resolves the alias, abbreviation or synonym in a typed line, e.g. `kill 2` to `crash 2`.
 ///
 /// `advice` is appended to the error for an unknown command.
-pub(crate) fn our_line(typed: &str, scope: &CommandScope<'_>, advice: &str) -> Result<CanonicalLine, String> {
+pub(crate) fn canonicalize_line(
+    typed: &str,
+    scope: &CommandScope<'_>,
+    advice: &str,
+) -> Result<CanonicalLine, String> {
     let translate_to = |name, arguments: &str| CanonicalLine {
         name,
         arguments: arguments.to_owned(),
@@ -140,9 +144,9 @@ pub(crate) fn our_line(typed: &str, scope: &CommandScope<'_>, advice: &str) -> R
     };
     let trimmed = typed.trim();
 
-    match build_vocabulary(scope.machine_vtable).read(typed) {
+    match build_vocabulary(scope.machine_vtable).resolve_line(typed) {
         // `start` is an alias of `restart`. But if all servers are up, it can only mean time.
-        Ok(_) if plain(trimmed) == "start" && scope.cluster.nodes.iter().all(NodeView::is_up) => {
+        Ok(_) if normalize_name(trimmed) == "start" && scope.cluster.nodes.iter().all(NodeView::is_up) => {
             Ok(translate_to("run", ""))
         }
         Ok(line) => Ok(line),
@@ -155,8 +159,8 @@ pub(crate) fn our_line(typed: &str, scope: &CommandScope<'_>, advice: &str) -> R
 /// Resolves the alias, abbreviation or synonym in a line without a cluster, e.g. in a lesson file.
 ///
 /// `advice` is appended to the error for an unknown command.
-pub(crate) fn line_in(typed: &str, advice: &str) -> Result<CanonicalLine, String> {
-    let line = build_vocabulary(MachineVtable::key_value()).read(typed);
+pub(crate) fn canonicalize_line_without_scope(typed: &str, advice: &str) -> Result<CanonicalLine, String> {
+    let line = build_vocabulary(MachineVtable::key_value()).resolve_line(typed);
     line.map_err(|error| format_lookup_error(error, advice))
 }
 

@@ -7,7 +7,7 @@ use raft_simulator::playground::ClusterView;
 
 use super::commands::{PaletteCommand, iter_commands};
 use crate::cluster::position::Journey;
-use crate::state::servers::{KEY_VALUE_WORDS, Servers};
+use crate::state::servers::{KEY_VALUE_COMMANDS, Servers};
 use crate::state::view::Host;
 
 /// Everything that a typed command can refer to.
@@ -29,25 +29,25 @@ impl<'a> CommandScope<'a> {
     /// Returns the context for parsing cluster commands.
     ///
     /// It has no disk overrides. Only `heal all` needs them, and the application executes that.
-    pub(crate) const fn context(&self) -> ParseContext<'a> {
+    pub(crate) const fn to_parse_context(&self) -> ParseContext<'a> {
         static NO_DISK_OVERRIDES: DiskOverrides = DiskOverrides::new();
         ParseContext {
             cluster: self.cluster,
             selected: self.selected,
             disks: &NO_DISK_OVERRIDES,
-            names: ServerNameResolver::on_screen(self.names),
+            names: ServerNameResolver::for_screen(self.names),
             machine_vtable: self.machine_vtable,
         }
     }
 
     /// Parses an existing server: `3`, `S3`, `node 3`, `leader` or its custom name.
     pub(super) fn parse_server(&self, text: &str) -> Result<NodeId, String> {
-        self.context().server(text)
+        self.to_parse_context().parse_node_leniently(text)
     }
 
     /// Formats a server as the argument of a command: its custom name, or else its number, e.g. `3`.
     pub(super) fn format_server_argument(&self, id: NodeId) -> String {
-        self.context().argument(id)
+        self.to_parse_context().format_node_argument(id)
     }
 }
 
@@ -57,7 +57,7 @@ pub(super) fn commands_for_machine(
 ) -> impl Iterator<Item = &'static PaletteCommand> + use<> {
     let has_key_value_store = !vtable.is_custom_machine();
     iter_commands().filter(move |command| {
-        let needs_key_value_store = KEY_VALUE_WORDS.contains(&command.name);
+        let needs_key_value_store = KEY_VALUE_COMMANDS.contains(&command.name);
         has_key_value_store || !needs_key_value_store
     })
 }

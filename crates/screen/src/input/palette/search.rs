@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use raft_play_files::__private::search::{
-    SearchArticle, SearchHit, SearchTarget, best, material, spelling_notice,
+    SearchArticle, SearchHit, SearchTarget, format_spelling_notice, search_articles, teaching_articles,
 };
 use raft_play_files::save::shipped_names;
 use raft_simulator::__private::MachineVtable;
@@ -40,11 +40,11 @@ static COMMAND_INDEX: LazyLock<Vec<IndexedCommand>> = LazyLock::new(|| {
     let mut index = Vec::new();
     for (topic, commands) in TOPICS.iter() {
         for command in commands {
-            let mut article = SearchArticle::control(command.name, command.description);
-            article.mention(&format!("{topic}, {}", command.syntax));
+            let mut article = SearchArticle::for_key_or_command(command.name, command.description);
+            article.add_hidden_text(&format!("{topic}, {}", command.syntax));
 
             let aliases = command.aliases.iter().copied();
-            for name in aliases.chain(vocabulary.synonyms_of(command.name)) {
+            for name in aliases.chain(vocabulary.list_synonym_keywords(command.name)) {
                 article.add_name(name);
             }
             index.push(IndexedCommand { command, article });
@@ -56,7 +56,7 @@ static COMMAND_INDEX: LazyLock<Vec<IndexedCommand>> = LazyLock::new(|| {
 /// Searches the keys, the commands and the teaching material. Returns the best result first.
 ///
 /// `keys` are the keys of the host. The prompt has none.
-pub(crate) fn found(query: &str, keys: &[KeyHint], scope: &CommandScope<'_>) -> Vec<SearchResult> {
+pub(crate) fn search_help(query: &str, keys: &[KeyHint], scope: &CommandScope<'_>) -> Vec<SearchResult> {
     let query = query.trim();
     let available_commands = list_available_commands(scope);
     let result_for_command = |name: &str| {
@@ -71,7 +71,7 @@ pub(crate) fn found(query: &str, keys: &[KeyHint], scope: &CommandScope<'_>) -> 
     if query.chars().count() < MIN_QUERY_CHARS {
         // The prompt has no keys, so it gets the key's command instead.
         if keys.is_empty()
-            && let Some(result) = keymap::command_for(query).and_then(result_for_command)
+            && let Some(result) = keymap::find_command_for_key(query).and_then(result_for_command)
         {
             results.push(result);
         }
@@ -94,7 +94,7 @@ pub(crate) fn found(query: &str, keys: &[KeyHint], scope: &CommandScope<'_>) -> 
 
     // As a last resort, offer a command with a similar name.
     if results.is_empty() {
-        let similar_name = build_vocabulary(scope.machine_vtable).nearest(&line);
+        let similar_name = build_vocabulary(scope.machine_vtable).suggest_command(&line);
         if let Some(result) = similar_name.and_then(result_for_command) {
             results.push(result);
         }
@@ -121,7 +121,9 @@ fn promote_exact_matches(results: &mut [SearchResult], query: &str, line: &str, 
 
     // A title beats a synonym, but not a command's name. `split vote` is a synonym of `tie-timers`,
     // but the user more likely means the article with that title.
-    let is_command_name = build_vocabulary(scope.machine_vtable).called(line).is_some();
+    let is_command_name = build_vocabulary(scope.machine_vtable)
+        .find_by_name(line)
+        .is_some();
     if !is_command_name {
         move_first_match_to_front(results, |result| result.title.eq_ignore_ascii_case(query));
     }
@@ -134,7 +136,7 @@ fn move_first_match_to_front(results: &mut [SearchResult], is_match: impl Fn(&Se
 }
 
 /// Returns a notice that says which words of a query were corrected, and which are unknown.
-pub(crate) fn search_notice(query: &str, keys: &[KeyHint]) -> Option<String> {
+pub(crate) fn format_query_notice(query: &str, keys: &[KeyHint]) -> Option<String> {
     let query = query.trim();
     if query.chars().count() < MIN_QUERY_CHARS {
         return None;
@@ -148,17 +150,17 @@ pub(crate) fn search_notice(query: &str, keys: &[KeyHint]) -> Option<String> {
 
     let key_articles = keys_to_articles(keys);
     let command_articles = COMMAND_INDEX.iter().map(|indexed| &indexed.article);
-    let articles: Vec<&SearchArticle> = material()
+    let articles: Vec<&SearchArticle> = teaching_articles()
         .iter()
         .chain(command_articles)
         .chain(&key_articles)
         .collect();
-    spelling_notice(query, &articles)
+    format_spelling_notice(query, &articles)
 }
 
 fn keys_to_articles(keys: &[KeyHint]) -> Vec<SearchArticle> {
     keys.iter()
-        .map(|hint| SearchArticle::control("", &hint.what))
+        .map(|hint| SearchArticle::for_key_or_command("", &hint.what))
         .collect()
 }
 
@@ -167,19 +169,19 @@ fn keys_to_articles(keys: &[KeyHint]) -> Vec<SearchArticle> {
 /// A command with arguments does not count, because a question can start with one, such as `why`.
 fn find_command_named_by(query: &str, scope: &CommandScope<'_>) -> Option<&'static str> {
     let vocabulary = build_vocabulary(scope.machine_vtable);
-    if let Some(lookup_entry) = vocabulary.called(query) {
+    if let Some(lookup_entry) = vocabulary.find_by_name(query) {
         return Some(lookup_entry.name);
     }
 
     // An abbreviation, or a complete synonym.
-    if let Ok(canonical_line) = vocabulary.read(query)
+    if let Ok(canonical_line) = vocabulary.resolve_line(query)
         && canonical_line.arguments.is_empty()
     {
         return Some(canonical_line.name);
     }
 
     // One word of a synonym.
-    vocabulary.meant_by(query).first().copied()
+    vocabulary.find_commands_by_keyword(query).first().copied()
 }
 
 /// Returns the best matches in the texts of the commands, the keys and the teaching material.
@@ -205,11 +207,11 @@ fn search_full_text(
         .iter()
         .map(|indexed| &indexed.article)
         .chain(&key_articles)
-        .chain(material())
+        .chain(teaching_articles())
         .collect();
 
     let hit_to_result = |hit: SearchHit<'_>| {
-        let index = hit.article;
+        let index = hit.article_index;
         if let Some(indexed) = commands.get(index) {
             command_to_result(indexed.command, scope)
         } else if let Some(hint) = keys.get(index - commands.len()) {
@@ -218,7 +220,7 @@ fn search_full_text(
             material_hit_to_result(articles[index], hit, scope)
         }
     };
-    best(query, &articles)
+    search_articles(query, &articles)
         .take(MAX_TEXT_RESULTS)
         .map(hit_to_result)
         .collect()
@@ -335,7 +337,7 @@ fn list_available_commands(scope: &CommandScope<'_>) -> Vec<AvailableCommand> {
 }
 
 /// True if the query is `commands`, which asks for the list of all commands.
-pub(crate) fn asks_for_commands(query: &str) -> bool {
+pub(crate) fn is_command_list_query(query: &str) -> bool {
     query
         .trim()
         .trim_start_matches(':')
@@ -344,7 +346,7 @@ pub(crate) fn asks_for_commands(query: &str) -> bool {
 
 /// Returns all available commands as rows of the help. Each topic starts with a heading, which is a
 /// row without an explanation.
-pub(crate) fn all_commands(scope: &CommandScope<'_>) -> Vec<KeyHint> {
+pub(crate) fn list_commands_by_topic(scope: &CommandScope<'_>) -> Vec<KeyHint> {
     let new_hint = |label, explanation| KeyHint {
         keys: label,
         what: explanation,

@@ -19,11 +19,11 @@ use crate::testing::Keyboard;
 fn with_scope<T>(test_body: impl FnOnce(&CommandScope<'_>) -> T) -> T {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.press("3");
-    test_body(&keyboard.app.scope())
+    test_body(&keyboard.app.command_scope())
 }
 
 fn parse_line(line: &str) -> Result<Action, String> {
-    with_scope(|scope| action_in(line, scope))
+    with_scope(|scope| parse_action(line, scope))
 }
 
 fn node(number: u64) -> NodeId {
@@ -294,21 +294,21 @@ fn latency_keeps_other_link_settings_before_and_after_loading() {
         ..settings
     };
     let assert_loss_is_kept = |keyboard: &Keyboard| {
-        let scope = keyboard.app.scope();
+        let scope = keyboard.app.command_scope();
         let expected = link_settings_action(Some(1), Some(4), with_high_latency(lossy));
-        assert_eq!(action_in("latency 1>4 99", &scope), Ok(expected));
+        assert_eq!(parse_action("latency 1>4 99", &scope), Ok(expected));
         let expected = link_settings_action(Some(4), Some(1), with_high_latency(LinkSettings::default()));
-        assert_eq!(action_in("latency 4>1 99", &scope), Ok(expected));
+        assert_eq!(parse_action("latency 4>1 99", &scope), Ok(expected));
     };
 
     let mut keyboard = Keyboard::new(5, 1);
-    keyboard.type_in(":loss 1>4 30%").press("Enter");
+    keyboard.type_text(":loss 1>4 30%").press("Enter");
     assert_loss_is_kept(&keyboard);
 
     keyboard
-        .type_in(":save it")
+        .type_text(":save it")
         .press("Enter")
-        .type_in(":open it")
+        .type_text(":open it")
         .press("Enter");
     assert_eq!(keyboard.app.scene().view.title.as_deref(), Some("it"));
     assert_loss_is_kept(&keyboard);
@@ -323,16 +323,16 @@ fn candidates_for(line: &str) -> Vec<String> {
 }
 
 fn palette_with_line(line: &str, scope: &CommandScope<'_>) -> Palette {
-    let mut palette = begun_with("", scope);
+    let mut palette = open_with_text("", scope);
     palette.input = Input::new(line.to_owned());
-    list_candidates(&mut palette, scope);
+    refresh_candidates(&mut palette, scope);
     palette
 }
 
 #[test]
 fn the_selected_node_comes_first_and_keys_are_shown() {
     with_scope(|scope| {
-        let palette = begun_with("", scope);
+        let palette = open_with_text("", scope);
         let first_rows: Vec<_> = palette.candidates[..3]
             .iter()
             .map(|row| (row.words.as_str(), row.key.as_deref()))
@@ -346,7 +346,7 @@ fn the_selected_node_comes_first_and_keys_are_shown() {
             ]
         );
         assert_eq!(palette.candidates.len(), 10);
-        assert_eq!(begun_with("freez", scope).candidates[0].words, "freeze 3");
+        assert_eq!(open_with_text("freez", scope).candidates[0].words, "freeze 3");
     });
 }
 
@@ -372,7 +372,7 @@ fn lists_a_runnable_typed_line_first() {
 #[test]
 fn rules_are_listed_with_their_sentences() {
     with_scope(|scope| {
-        let palette = begun_with("break ", scope);
+        let palette = open_with_text("break ", scope);
         assert_eq!(
             palette.candidates.len(),
             raft_consensus::__private::AnyRule::all().count()
@@ -391,11 +391,11 @@ fn rules_are_listed_with_their_sentences() {
 fn tab_completes_up_to_the_first_placeholder() {
     with_scope(|scope| {
         let mut palette = palette_with_line("parti", scope);
-        fill_in(&mut palette, scope);
+        complete_typed_line(&mut palette, scope);
         assert_eq!(palette.input.value(), "partition ");
 
         let mut palette = palette_with_line("freez", scope);
-        fill_in(&mut palette, scope);
+        complete_typed_line(&mut palette, scope);
         assert_eq!(palette.input.value(), "freeze 3");
     });
 }
@@ -405,23 +405,23 @@ fn enter_runs_or_asks_for_what_is_missing() {
     with_scope(|scope| {
         let mut palette = palette_with_line("cra", scope);
         assert_eq!(
-            confirm(&mut palette, scope),
+            handle_enter(&mut palette, scope),
             Entered::Run(Action::Do(Command::Crash(node(3))))
         );
 
         let mut palette = palette_with_line("timeo", scope);
-        assert_eq!(confirm(&mut palette, scope), Entered::Stay);
+        assert_eq!(handle_enter(&mut palette, scope), Entered::Stay);
         assert_eq!(palette.input.value(), "election-timeout ");
 
         let mut palette = palette_with_line("crash 9", scope);
-        assert_eq!(confirm(&mut palette, scope), Entered::Stay);
+        assert_eq!(handle_enter(&mut palette, scope), Entered::Stay);
         assert_eq!(
             palette.error.as_deref(),
             Some("There is no S9. The servers are S1 to S5")
         );
 
         let mut palette = palette_with_line("zzzz", scope);
-        assert_eq!(confirm(&mut palette, scope), Entered::Stay);
+        assert_eq!(handle_enter(&mut palette, scope), Entered::Stay);
         assert!(palette.error.is_some());
     });
 }
@@ -430,7 +430,8 @@ fn enter_runs_or_asks_for_what_is_missing() {
 #[test]
 fn no_guess_is_ever_run() {
     let run_command = |command| Entered::Run(Action::Do(command));
-    let press_enter = |line: &str| with_scope(|scope| confirm(&mut palette_with_line(line, scope), scope));
+    let press_enter =
+        |line: &str| with_scope(|scope| handle_enter(&mut palette_with_line(line, scope), scope));
     let others = [1, 2, 4, 5].map(node).to_vec();
     let table = [
         ("restart 3", run_command(Command::Restart(node(3)))),
@@ -470,7 +471,7 @@ fn no_guess_is_ever_run() {
     for line in lines_that_must_not_run {
         with_scope(|scope| {
             let mut palette = palette_with_line(line, scope);
-            assert_eq!(confirm(&mut palette, scope), Entered::Stay, "{line}");
+            assert_eq!(handle_enter(&mut palette, scope), Entered::Stay, "{line}");
             assert!(palette.error.is_some() || palette.input.value() != line, "{line}");
         });
     }
@@ -484,15 +485,15 @@ fn a_fuzzy_match_runs_once_it_is_selected() {
         let mut palette = palette_with_line("dies", scope);
         assert_eq!(palette.highlighted(), None);
         assert!(select(&mut palette, Step::Forward));
-        assert_eq!(confirm(&mut palette, scope), crash);
+        assert_eq!(handle_enter(&mut palette, scope), crash);
 
         let mut palette = palette_with_line("dies", scope);
-        fill_in(&mut palette, scope);
+        complete_typed_line(&mut palette, scope);
         assert_eq!(
             (palette.input.value(), palette.highlighted()),
             ("crash 3", Some(0))
         );
-        assert_eq!(confirm(&mut palette, scope), crash);
+        assert_eq!(handle_enter(&mut palette, scope), crash);
 
         // The typed command is highlighted but not selected, so ↓ selects the next one.
         let mut palette = palette_with_line("crash", scope);
@@ -644,7 +645,7 @@ fn every_command_has_a_syntax_a_description_and_an_example() {
         );
 
         // The examples of verbs can need an earlier command. The tests of the program play them.
-        if raft_play_files::__private::language::verb_called(command.name).is_none() {
+        if raft_play_files::__private::language::find_verb_by_name(command.name).is_none() {
             assert_eq!(parse_line(command.example).err(), None, "{}", command.example);
         }
     }
@@ -703,7 +704,7 @@ fn every_completion_is_accepted() {
         for command in iter_commands() {
             for completion in (command.list_completions)(scope) {
                 let line = format!("{} {}", command.name, completion.argument);
-                assert!(action_in(&line, scope).is_ok(), "{line}");
+                assert!(parse_action(&line, scope).is_ok(), "{line}");
             }
         }
     });
@@ -713,9 +714,9 @@ fn every_completion_is_accepted() {
 fn messages_in_flight_are_listed_and_named_by_their_numbers() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n");
-    let scope = keyboard.app.scope();
+    let scope = keyboard.app.command_scope();
     let append = scope.cluster.messages.last().expect("it is on its way").id;
-    let palette = begun_with("drop ", &scope);
+    let palette = open_with_text("drop ", &scope);
     let candidates = palette.candidates.iter().map(|row| row.words.as_str());
     let expected_prefix = format!("drop {append} append ");
     let line = candidates
@@ -724,15 +725,15 @@ fn messages_in_flight_are_listed_and_named_by_their_numbers() {
     let line = line.unwrap_or_else(|| panic!("{expected_prefix}: {:?}", candidates.collect::<Vec<_>>()));
 
     let drop = Ok(Action::Do(Command::Drop(append)));
-    assert_eq!(action_in(line, &scope), drop);
-    assert_eq!(action_in(&format!("drop {append}"), &scope), drop);
+    assert_eq!(parse_action(line, &scope), drop);
+    assert_eq!(parse_action(&format!("drop {append}"), &scope), drop);
 
-    let error = |line: &str| action_in(line, &scope).unwrap_err();
+    let error = |line: &str| parse_action(line, &scope).unwrap_err();
     assert!(error(&format!("hold {append} vote S1→S2")).contains("is append"));
     assert_eq!(error("deliver 99999"), "Message 99999 has already arrived");
     assert!(error("hold it").contains("is not the number of a message"));
 
-    let held = begun_with("release ", &scope).candidates;
+    let held = open_with_text("release ", &scope).candidates;
     assert!(held.iter().all(|row| !row.words.contains('→')), "nothing is held");
 }
 
@@ -749,7 +750,7 @@ fn proposes_an_assignment_with_or_without_a_command_name() {
             to: None,
             command: "x=5".to_owned(),
         };
-        let entered = with_scope(|scope| confirm(&mut palette_with_line(line, scope), scope));
+        let entered = with_scope(|scope| handle_enter(&mut palette_with_line(line, scope), scope));
         assert_eq!(entered, Entered::Run(proposal), "{line}");
     }
 }

@@ -96,7 +96,7 @@ fn save_numbered_run(
     continued_version: Option<SaveHash>,
 ) -> Option<SaveHash> {
     slots
-        .keep(&numbered_run(number, continued_version))
+        .save_as_last(&numbered_run(number, continued_version))
         .unwrap()
         .version
 }
@@ -104,7 +104,7 @@ fn save_numbered_run(
 /// Returns the numbers of the saved runs, the latest first.
 fn list_saved_numbers(slots: &(dyn Slots + 'static)) -> Vec<usize> {
     slots
-        .rows()
+        .list_open_rows()
         .iter()
         .map(|row| row.title.parse().unwrap())
         .collect()
@@ -121,9 +121,9 @@ fn deletes_oldest_saves_at_count_limit_and_size_limit() {
         (2..PIECES_MAX + 3).rev().collect::<Vec<_>>()
     );
 
-    slots.promote(versions[2].unwrap()).unwrap();
+    slots.promote_to_previous(versions[2].unwrap()).unwrap();
     assert_eq!(list_saved_numbers(slots)[..3], [102, 2, 101]);
-    assert_eq!(slots.rows().len(), PIECES_MAX + 1);
+    assert_eq!(slots.list_open_rows().len(), PIECES_MAX + 1);
 
     let small: &dyn Slots = &MemorySlots::new(slots.size("previous").unwrap() * 5 / 2);
     for number in 0..9 {
@@ -150,7 +150,7 @@ fn watched_run_never_replaces_saved_work() {
             is_work: false,
             ..numbered_run(number, None)
         };
-        slots.keep(&watched_run).unwrap().name
+        slots.save_as_last(&watched_run).unwrap().name
     };
     assert_eq!(save_watched_run(1), Some(LAST));
     assert_eq!(save_watched_run(2), Some(LAST));
@@ -170,7 +170,10 @@ fn keeps_last_save_of_newer_format_and_writes_spare() {
         .replace("version: 2", "version: 99");
     slots.write(LAST, &later_text).unwrap();
 
-    assert_eq!(slots.keep(&numbered_run(2, None)).unwrap().name, Some(SPARE));
+    assert_eq!(
+        slots.save_as_last(&numbered_run(2, None)).unwrap().name,
+        Some(SPARE)
+    );
     assert_eq!(slots.read(LAST, usize::MAX), Some(later_text));
 }
 
@@ -185,15 +188,15 @@ fn kill_at_any_step_of_saving_loses_no_work() {
 
         memory.kill_after_changes(steps);
         if promotes {
-            let _ = slots.promote(versions[1].unwrap());
+            let _ = slots.promote_to_previous(versions[1].unwrap());
         } else {
-            let _ = slots.keep(&numbered_run(10, versions[2]));
+            let _ = slots.save_as_last(&numbered_run(10, versions[2]));
         }
 
         // The program starts again, and goes on saving.
         memory.kill_after_changes(usize::MAX);
         save_numbered_run(slots, 11, None);
-        slots.promote(versions[0].unwrap()).unwrap();
+        slots.promote_to_previous(versions[0].unwrap()).unwrap();
 
         // Run 10 continues run 2, so it may have replaced it.
         let saved = list_saved_numbers(slots);

@@ -1,14 +1,14 @@
 //! Turns a lecture, a lesson or a save with bookmarks into slides.
 
 use raft_play_files::__private::slides::{
-    AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem, has_marks,
-    lecture_names, write_lesson,
+    AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem,
+    has_exportable_bookmarks, lecture_names, write_lesson,
 };
 use raft_play_files::lecture::{Lecture, LectureScene, notes_of};
 use raft_play_files::lesson::LectureNote;
 
 use super::{ActivityAfterOpen, LectureClusterOpener, ResolvedOpenRequest};
-use crate::cluster::details::labels_of;
+use crate::cluster::details::log_table_labels_of;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::store::error::FileError;
@@ -37,12 +37,15 @@ pub(crate) fn open_part<W: Playable>(
     (part, played_count): (usize, usize),
 ) -> Result<OpenedCluster<W>, FileError> {
     // A compiled lesson contains its clusters. For other parts, the source knows where they are.
-    let Some(setup) = parts[part].beginning_after(played_count) else {
+    let Some(setup) = parts[part].find_latest_cluster_setup(played_count) else {
         return source.open_part_cluster(files, part, played_count);
     };
 
     let start = &setup.start;
-    let mut opened = files.open(ClusterSource::state(start.save.clone(), start.labels.clone()))?;
+    let mut opened = files.open_cluster(ClusterSource::from_state(
+        start.save.clone(),
+        start.labels.clone(),
+    ))?;
     opened.title = Some(parts[part].title.clone());
     Ok(opened)
 }
@@ -50,7 +53,7 @@ pub(crate) fn open_part<W: Playable>(
 impl<W: Playable> dyn ScreenFiles<W> + '_ {
     /// Opens a lecture that is a list of scenes. `first_slide` is the scene number and the note number
     /// to start at.
-    pub(crate) fn find_lecture(
+    pub(crate) fn open_lecture(
         &mut self,
         lecture: Lecture,
         first_slide: (usize, usize),
@@ -80,15 +83,15 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     ) -> Result<LecturePart, FileError> {
         // Fall back to the plain name, because an application's store may not know scene revisions.
         let mut opened = self
-            .peek(&lecture.source_of(scene))
-            .or_else(|_| self.peek(&scene.name))
+            .peek_save(&lecture.source_of(scene))
+            .or_else(|_| self.peek_save(&scene.name))
             .map_err(|error| add_lecture_suggestions(error, lecture))?;
         let title = opened.title.unwrap_or_else(|| scene.name.clone());
 
         // The saved story of a rule gets the same slides as `without RULE` in a lesson.
         let first_note_waits = opened.notes.first().is_some_and(|note| note.until.is_some());
-        if first_note_waits && let Some(rule) = self.story_in(&scene.name) {
-            let compiled = lesson::read_shared(&format!("```raft\nwithout {rule}\n```"));
+        if first_note_waits && let Some(rule) = self.find_story_rule(&scene.name) {
+            let compiled = lesson::compile_shared_lesson(&format!("```raft\nwithout {rule}\n```"));
             return Ok(LecturePart {
                 title,
                 ..into_first_part(compiled)
@@ -97,10 +100,11 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
 
         // A run with bookmarks is exported as a lesson of one part.
         let past = opened.world.replace_past(None);
-        if let Some(past) = past.filter(has_marks) {
-            let labels = labels_of(&mut opened.world);
+        if let Some(past) = past.filter(has_exportable_bookmarks) {
+            let labels = log_table_labels_of(&mut opened.world);
             let exported = write_lesson(&past, labels.as_ref(), &scene.name, FirstSlideMoment::Start)?;
-            let compiled = lesson::read_written(&exported, &scene.name).map_err(FileError::Invalid)?;
+            let compiled =
+                lesson::compile_exported_lesson(&exported, &scene.name).map_err(FileError::Invalid)?;
             return Ok(into_first_part(compiled));
         }
 
@@ -112,7 +116,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
                 ..LectureNote::default()
             });
         }
-        Ok(LecturePart::of(title, notes))
+        Ok(LecturePart::from_notes(title, notes))
     }
 
     /// Compiles a lesson, and opens the cluster of the slide that `opening` names.
@@ -129,16 +133,23 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     pub(crate) fn prepare_lesson(&self, mut file: OpenLessonFile) -> Result<PreparedLecture, FileError> {
         let (name, compiled) = match &file.origin {
             LessonOrigin::Name(name) => (name.clone(), self.compile_lesson(name, &file.text)),
-            LessonOrigin::Code(_) => ("this lecture".to_owned(), lesson::read_shared(&file.text)),
+            LessonOrigin::Code(_) => (
+                "this lecture".to_owned(),
+                lesson::compile_shared_lesson(&file.text),
+            ),
         };
         lesson::check_for_mistakes(&compiled, &name)?;
 
-        let warnings = [compiled.findings.clone(), lesson::overflows(&compiled)].concat();
-        file.opens_file = compiled.opens_file;
+        let warnings = [
+            compiled.findings.clone(),
+            lesson::find_overflowing_slides(&compiled),
+        ]
+        .concat();
+        file.first_line_opening_file = compiled.first_file_opening_line;
         // Each picture causes a warning, because a terminal shows only its description.
         file.reads_pictures = warnings
             .iter()
-            .any(|warning| warning.loss == Some(SlideContentProblem::Picture));
+            .any(|warning| warning.content_problem == Some(SlideContentProblem::Picture));
 
         // The playback needs a `Lecture` with one scene per part.
         let scene = LectureScene {
@@ -175,7 +186,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         Ok(ResolvedOpenRequest {
             opened,
             opening,
-            purpose: ActivityAfterOpen::Lecture(Box::new(prepared)),
+            activity: ActivityAfterOpen::Lecture(Box::new(prepared)),
         })
     }
 }
@@ -192,7 +203,7 @@ pub(crate) fn find_slide_indices(
     let part_index = parts
         .iter()
         .zip(1..)
-        .take_while(|(part, position)| part.number_at(*position) < scene)
+        .take_while(|(part, position)| part.number_in_links(*position) < scene)
         .count();
     let Some(part) = parts.get(part_index) else {
         let count = parts.len();

@@ -71,7 +71,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         encode_save_as_share_code(self.build_save(world)?)
     }
 
-    fn script(
+    fn write_script(
         &mut self,
         name: &str,
         recording: Recording<'_>,
@@ -106,11 +106,11 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         Ok(self.store.write(&path, &text, overwrite)?)
     }
 
-    fn text(&mut self, name: &str, text: &str) -> Result<PathBuf, FileError> {
+    fn write_text(&mut self, name: &str, text: &str) -> Result<PathBuf, FileError> {
         write_new_export(&mut self.store, name, ExportKind::Text, text)
     }
 
-    fn lesson(
+    fn write_lesson(
         &mut self,
         name: &str,
         exported: &ExportedLecture,
@@ -120,7 +120,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         let written_path = self.store.write(&path, &exported.text, overwrite)?;
 
         // If the lesson starts from a save, that save must be next to it.
-        if let Some((save_name, start)) = &exported.start {
+        if let Some((save_name, start)) = &exported.start_save {
             let save_text = start.text(BYTES_MAX)?;
             self.store
                 .write(&path.with_file_name(save_name), &save_text, overwrite)?;
@@ -128,7 +128,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         Ok(written_path)
     }
 
-    fn screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
+    fn write_screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
         // The browser converts the SVG to a PNG file, so the name is used as it is.
         if screenshot.becomes_png {
             return Ok(self.store.write(Path::new(name), screenshot.svg, Overwrite::No)?);
@@ -136,7 +136,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         write_new_export(&mut self.store, name, ExportKind::Picture, screenshot.svg)
     }
 
-    fn diagram(
+    fn write_diagram(
         &mut self,
         name: &str,
         run: RunToReplay<'_>,
@@ -159,7 +159,12 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         write_new_export(&mut self.store, name, ExportKind::Picture, &svg)
     }
 
-    fn animation(&mut self, name: &str, run: RunToReplay<'_>, shot: Shot) -> Result<PathBuf, FileError> {
+    fn write_animation(
+        &mut self,
+        name: &str,
+        run: RunToReplay<'_>,
+        shot: Shot,
+    ) -> Result<PathBuf, FileError> {
         if self.runs_user_programs() {
             return Err(UnsupportedError::RecordingPrograms.into());
         }
@@ -169,14 +174,15 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
 
         // The frames are recorded while a second cluster replays the run.
         let world = self.create_replay_cluster::<M>(run)?.world;
-        let mut session = Session::new(world.repeating(run.recording.commands));
+        let mut session = Session::new(world.with_scheduled_user_commands(run.recording.commands));
         session.watch(self.watcher.clone());
 
-        let text = animation::record_on(run.slide, session, &shot, format).map_err(FileError::Replay)?;
+        let text =
+            animation::record_with_slide(run.slide, session, &shot, format).map_err(FileError::Replay)?;
         Ok(self.store.write(&path, &text, Overwrite::No)?)
     }
 
-    fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), FileError> {
+    fn send_speaker_notes(&mut self, notes: &SpeakerNotes) -> Result<(), FileError> {
         self.store.inform_speaker(notes).map_err(FileError::Host)
     }
 }
@@ -188,7 +194,7 @@ impl<S: Store> Desk<S> {
         run: RunToReplay<'_>,
     ) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
         let mut opened = self.create_cluster(&self.begun, HostKind::Inline)?;
-        opened.world.label(run.labels.cloned());
+        opened.world.set_labels(run.labels.cloned());
         Ok(opened)
     }
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use raft_play_files::__private::{goal_with_names, labels_of_task};
+use raft_play_files::__private::{describe_goal, labels_of_task};
 use raft_play_files::homework;
 use raft_play_files::homework::{Task, TaskText};
 use raft_play_files::lesson::Step;
@@ -280,7 +280,7 @@ impl Homework {
         let server_names = labels_of_task(&self.task).shown_names();
         let mut goals = Vec::new();
         for (goal, goal_grade) in self.task.goals.iter().zip(&grade.goals) {
-            goals.push((goal_with_names(goal, &server_names), goal_grade.is_met));
+            goals.push((describe_goal(goal, &server_names), goal_grade.is_met));
         }
 
         Ok(Assignment {
@@ -306,7 +306,7 @@ impl Homework {
                 choices: question.choices.clone(),
                 answer: answer.trim().to_owned(),
                 is_number: raft_play_files::__private::asks_for_number(question),
-                has_letters: raft_play_files::__private::offers_letters(question),
+                has_letters: raft_play_files::__private::has_lettered_choices(question),
                 question: question.clone(),
             })
             .collect()

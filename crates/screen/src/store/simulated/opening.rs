@@ -18,11 +18,11 @@ use super::{Desk, Homework, Store};
 use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
-use crate::state::opening::TASK;
-use crate::store::begin::{ClusterDataFolder, headless_of, restore_cluster};
+use crate::state::opening::TASK_NAME_PREFIX;
+use crate::store::begin::{ClusterDataFolder, format_headless_command, restore_cluster};
 use crate::store::error::{FileError, TaskActionError};
 use crate::store::files::OpenedCluster;
-use crate::store::open::{NODES, OpenError};
+use crate::store::open::{DEFAULT_NODE_COUNT, OpenError};
 
 type OpenClusterResult<M> = Result<OpenedCluster<NarratedWorld<M>>, FileError>;
 
@@ -36,7 +36,7 @@ impl<S: Store> Desk<S> {
 
     /// Records that the current run begins at `start`, with the title and notes of `opened` and no task.
     fn set_current_start<W>(&mut self, start: Begun, opened: &OpenedCluster<W>) {
-        self.headless = headless_of(self.machine_vtable(), &start);
+        self.headless = format_headless_command(self.machine_vtable(), &start);
         self.begun = start;
         // The options depend on `self.begun`.
         self.headless += &self.program_options().unwrap_or_default();
@@ -49,7 +49,7 @@ impl<S: Store> Desk<S> {
     /// Opens a row of the list of saves, such as `figure-8` or `task grow`, or a file with a save or
     /// a task.
     pub(super) fn open_by_name<M: Inspect + Default>(&mut self, name: &str) -> OpenClusterResult<M> {
-        let included_task = name.strip_prefix(TASK);
+        let included_task = name.strip_prefix(TASK_NAME_PREFIX);
         self.store
             .check_ready(included_task.unwrap_or(name))
             .map_err(FileError::Host)?;
@@ -72,11 +72,11 @@ impl<S: Store> Desk<S> {
             .load_run(name, &self.watcher)
             .map_err(FileError::Host)?;
         self.store.remember(name);
-        self.continue_run(run, name)
+        self.open_saved_run(run, name)
     }
 
     /// Opens a run that was loaded under `name`. If it is a solution, the user continues its task.
-    pub(crate) fn continue_run<M: Inspect + Default>(
+    pub(crate) fn open_saved_run<M: Inspect + Default>(
         &mut self,
         run: SavedRun,
         name: &str,
@@ -94,7 +94,7 @@ impl<S: Store> Desk<S> {
         } else {
             let headless = format!("{} run {name}", self.machine_vtable().program);
             let mut opened = self.restore_as_current(run.save, name, headless, None)?;
-            opened.world.label(labels);
+            opened.world.set_labels(labels);
             opened
         };
 
@@ -135,10 +135,10 @@ impl<S: Store> Desk<S> {
             homework.task.solution_file()
         );
         let student = homework.student().map(str::to_owned);
-        let labels = labels_of_task(&homework.task).for_run();
+        let labels = labels_of_task(&homework.task).to_run_labels();
 
         let mut opened = self.restore_as_current(save, "", headless, Some(homework))?;
-        opened.world.label(labels);
+        opened.world.set_labels(labels);
 
         // Tasks that are opened later get this student's variant, too.
         if student.is_some() {
@@ -168,7 +168,7 @@ impl<S: Store> Desk<S> {
     }
 
     /// Opens the cluster in a data folder, or creates one there.
-    pub(crate) fn open_folder<M: Inspect + Default>(
+    pub(crate) fn open_data_folder<M: Inspect + Default>(
         &mut self,
         folder: ClusterDataFolder,
         node_count: Option<u64>,
@@ -177,7 +177,7 @@ impl<S: Store> Desk<S> {
         let ClusterDataFolder { path, rules, labels } = folder;
         let stored_node_count = stored_nodes_of(self.machine_vtable(), &path).map_err(WorldError::from)?;
         let options = WorldOptions {
-            nodes: node_count.or(stored_node_count).unwrap_or(NODES),
+            nodes: node_count.or(stored_node_count).unwrap_or(DEFAULT_NODE_COUNT),
             seed,
             settings: Settings {
                 rules,
@@ -188,8 +188,9 @@ impl<S: Store> Desk<S> {
         };
 
         let world = begin_world(self.machine_vtable(), options, BTreeMap::new())?;
-        let mut opened = OpenedCluster::bare(NarratedWorld::from_the_start(world).in_data_folder());
-        opened.world.label(labels);
+        let mut opened =
+            OpenedCluster::from_world(NarratedWorld::from_the_start(world).with_files_in_data_folder());
+        opened.world.set_labels(labels);
 
         // Saves and share codes can't refer to a folder, so the run starts from a save of this state.
         // That save must not get the title, notes or task of the previous cluster.

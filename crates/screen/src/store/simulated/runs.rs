@@ -1,6 +1,6 @@
 //! Turns a saved run into the current cluster, and back.
 
-use raft_play_files::__private::{labelled, with_machine};
+use raft_play_files::__private::{labelled, run_with_machine};
 use raft_play_files::save;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
@@ -102,7 +102,7 @@ impl<S: Store> Desk<S> {
             (None, _) => {}
         }
 
-        let run = with_machine(SavedRun::new(save, past), self.machine_vtable());
+        let run = run_with_machine(SavedRun::new(save, past), self.machine_vtable());
         Ok(labelled(run, world.labels().cloned()))
     }
 }

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::lookup::{check_scene_files, warning_about_name};
+use raft_play_files::__private::identify_story_rule;
+use raft_play_files::__private::lookup::{check_scene_files, find_ambiguous_name_warning};
 use raft_play_files::__private::slides::{AuthorFinding, CompiledLecture};
-use raft_play_files::__private::story_in;
 use raft_play_files::homework as tasks;
 use raft_play_files::lecture::Lecture;
 use raft_play_files::lesson::Step;
@@ -23,9 +23,9 @@ use super::{Desk, Homework, Store, recording_to_script};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
-use crate::state::opening::{Opening, TASK};
+use crate::state::opening::{Opening, TASK_NAME_PREFIX};
 use crate::state::view::OpenRow;
-use crate::store::begin::{begin_with, headless_of};
+use crate::store::begin::{create_cluster_at_start, format_headless_command};
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
 use crate::store::files::{ClusterSource, OpenedCluster, SaveFiles, UserNamedSave};
 use crate::store::host::Overwrite;
@@ -34,11 +34,11 @@ use crate::store::lookup::{resolve_name, unambiguous_save_name};
 use crate::store::preview::format_preview;
 
 impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
-    fn played(&self) -> &'static MachineVtable {
+    fn state_machine_vtable(&self) -> &'static MachineVtable {
         Self::machine_vtable(self)
     }
 
-    fn list(&self) -> Vec<OpenRow> {
+    fn list_saves(&self) -> Vec<OpenRow> {
         let mut rows = self.store.list();
 
         // The included tasks only work with the key-value store.
@@ -52,7 +52,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
                 Err(error) => error.to_string(),
             };
             rows.push(OpenRow {
-                name: format!("{TASK}{name}"),
+                name: format!("{TASK_NAME_PREFIX}{name}"),
                 title,
                 origin: "exercise".to_owned(),
             });
@@ -60,8 +60,8 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         rows
     }
 
-    fn preview(&self, name: &str) -> Vec<String> {
-        if !name.starts_with(TASK) && self.store.is_large(name) {
+    fn preview_save(&self, name: &str) -> Vec<String> {
+        if !name.starts_with(TASK_NAME_PREFIX) && self.store.is_large(name) {
             return vec!["a large save, without a preview".to_owned()];
         }
 
@@ -71,7 +71,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         }
     }
 
-    fn open(&mut self, source: ClusterSource) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
+    fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
         match source {
             ClusterSource::New { nodes, seed } => {
                 let seed = seed.unwrap_or_else(|| self.store.seed());
@@ -79,13 +79,13 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
             }
             ClusterSource::Start(begun) => self.open_start(begun),
             ClusterSource::Name(name) => self.open_by_name(&name),
-            ClusterSource::Run(run) => self.continue_run(*run, "SAVE"),
+            ClusterSource::Run(run) => self.open_saved_run(*run, "SAVE"),
             ClusterSource::Task(text) => self.open_task_text(text),
             ClusterSource::Student(name) => self.restart_task_for_student(&name),
         }
     }
 
-    fn peek(&mut self, name: &str) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
+    fn peek_save(&mut self, name: &str) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
         // Opening overwrites the description of the current cluster, so restore it afterwards.
         let begun = self.begun.clone();
         let headless = self.headless.clone();
@@ -105,9 +105,12 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         opened
     }
 
-    fn begin_past(&self, past: &Past) -> Result<NarratedWorld<M>, FileError> {
-        let start = self.find_start_of_past(past).ok_or(TaskActionError::Missing)?;
-        let opened = begin_with(self.machine_vtable(), &start, BTreeMap::new(), HostKind::Inline)?;
+    fn create_cluster_at_start_of_past(&self, past: &Past) -> Result<NarratedWorld<M>, FileError> {
+        let start = self
+            .find_start_of_past(past)
+            .ok_or(TaskActionError::TaskNotIncluded)?;
+        let opened =
+            create_cluster_at_start(self.machine_vtable(), &start, BTreeMap::new(), HostKind::Inline)?;
         Ok(opened.world)
     }
 
@@ -118,7 +121,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
             return;
         };
         if self.task.is_none() {
-            self.headless = headless_of(self.machine_vtable(), &start);
+            self.headless = format_headless_command(self.machine_vtable(), &start);
         }
 
         // The user's programs run in every new cluster. This run had none, so its start must be stored
@@ -146,7 +149,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         }
     }
 
-    fn current_run(&mut self, world: &mut NarratedWorld<M>) -> Option<SavedRun> {
+    fn capture_run(&mut self, world: &mut NarratedWorld<M>) -> Option<SavedRun> {
         if self.runs_user_programs() {
             return None;
         }
@@ -158,7 +161,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         Some(run)
     }
 
-    fn save(
+    fn write_named_save(
         &mut self,
         world: &mut NarratedWorld<M>,
         pose: Pose,
@@ -170,7 +173,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         Ok(self.store.save_run(name, &run, overwrite)?)
     }
 
-    fn own_save(&self, name: &str) -> Option<UserNamedSave> {
+    fn find_user_save(&self, name: &str) -> Option<UserNamedSave> {
         let (name, stamp) = self.store.__private_stamp(name)?;
         Some(UserNamedSave {
             name,
@@ -178,11 +181,11 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         })
     }
 
-    fn saves_last(&self) -> bool {
+    fn can_save_last(&self) -> bool {
         !self.runs_user_programs()
     }
 
-    fn has_last(&self) -> bool {
+    fn has_last_save(&self) -> bool {
         self.store.load_automatic(LAST).is_some()
     }
 
@@ -204,7 +207,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         self.store_previous(run)
     }
 
-    fn farewell(&self) -> String {
+    fn farewell_message(&self) -> String {
         if let Some(name) = self.find_saved_task_name() {
             return format!("To continue your task: raft-play --load {name}");
         }
@@ -223,7 +226,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn warning_about_name(&self, name: &str) -> Option<String> {
-        warning_about_name(self.store.__private_shelf()?, name)
+        find_ambiguous_name_warning(self.store.__private_shelf()?, name)
     }
 
     fn check_scene_files(&self, lecture: &Lecture) -> Vec<AuthorFinding> {
@@ -233,12 +236,12 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         }
     }
 
-    fn lecture(&self, name: &str) -> Option<Result<Lecture, FileError>> {
+    fn load_lecture(&self, name: &str) -> Option<Result<Lecture, FileError>> {
         let lecture = self.store.lecture(name)?;
         Some(lecture.map_err(FileError::from))
     }
 
-    fn lesson_text(&self, name: &str) -> Option<Result<String, FileError>> {
+    fn load_lesson_text(&self, name: &str) -> Option<Result<String, FileError>> {
         let text = lesson::text_of(&self.store, name)?;
         Some(text.map_err(FileError::Host))
     }
@@ -247,12 +250,12 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         lesson::read_file(&self.store, name, text)
     }
 
-    fn story_in(&self, name: &str) -> Option<AnyRule> {
+    fn find_story_rule(&self, name: &str) -> Option<AnyRule> {
         let run = self.store.load_run(name, &self.watcher).ok()?;
-        story_in(&run.save)
+        identify_story_rule(&run.save)
     }
 
-    fn watch(&mut self, watcher: &Watcher) {
+    fn set_watcher(&mut self, watcher: &Watcher) {
         self.watcher = watcher.clone();
     }
 }
@@ -260,7 +263,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
 impl<S: Store> Desk<S> {
     /// Loads a save, or the start of an included task. A task gets the notes that the user will see.
     fn load_run_for_preview(&self, name: &str) -> Result<SavedRun, FileError> {
-        if let Some(task_name) = name.strip_prefix(TASK) {
+        if let Some(task_name) = name.strip_prefix(TASK_NAME_PREFIX) {
             let task = tasks::named(task_name)?;
             let notes = build_task_notes(&task);
             return Ok(Save { notes, ..task.start }.into());
@@ -286,7 +289,8 @@ impl<S: Store> Desk<S> {
 
     /// Creates the cluster at `start` without the user's programs, and returns it as a save.
     fn start_to_save<M: Inspect + Default>(&self, start: &Begun) -> Result<Save, FileError> {
-        let mut opened = begin_with::<M>(self.machine_vtable(), start, BTreeMap::new(), HostKind::Inline)?;
+        let mut opened =
+            create_cluster_at_start::<M>(self.machine_vtable(), start, BTreeMap::new(), HostKind::Inline)?;
         self.build_save(&mut opened.world)
     }
 

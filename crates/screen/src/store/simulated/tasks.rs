@@ -13,17 +13,17 @@ use crate::store::error::{FileError, TaskActionError};
 use crate::store::files::{Repeat, TaskFiles};
 
 impl<S: Store> TaskFiles for Desk<S> {
-    fn ends_at(&self) -> Option<VirtualTime> {
+    fn task_end_time(&self) -> Option<VirtualTime> {
         let task = &self.task.as_ref()?.task;
         let start_time = task.start.image.now;
         Some(start_time.after(task.time))
     }
 
-    fn take_run(&mut self) -> Option<Repeat> {
+    fn take_run_to_repeat(&mut self) -> Option<Repeat> {
         self.task.as_mut()?.run_to_repeat.take()
     }
 
-    fn permitted(&self) -> Option<Vec<CommandKind>> {
+    fn permitted_command_kinds(&self) -> Option<Vec<CommandKind>> {
         // A log describes a run that has already happened, so no command can change it.
         if self.is_replaying_log() && self.runs_user_programs() {
             return Some(Vec::new());
@@ -33,7 +33,11 @@ impl<S: Store> TaskFiles for Desk<S> {
         Some(homework.task.permit.clone())
     }
 
-    fn permits(&self, attempt: AttemptedCommands<'_>, used_count: usize) -> Result<(), FileError> {
+    fn check_commands_permitted(
+        &self,
+        attempt: AttemptedCommands<'_>,
+        used_count: usize,
+    ) -> Result<(), FileError> {
         let Some(Homework { task, .. }) = &self.task else {
             return Ok(());
         };
@@ -42,29 +46,29 @@ impl<S: Store> TaskFiles for Desk<S> {
         if used_count >= limit {
             return Err(TaskActionError::NoCommandsLeft { limit }.into());
         }
-        if let Some(reason) = attempt.refusal(task) {
+        if let Some(reason) = attempt.explain_refusal(task) {
             return Err(FileError::Invalid(reason));
         }
 
         // One line can stand for several commands, and so exceed the limit.
-        if let Some(reason) = attempt.excess(task, used_count) {
+        if let Some(reason) = attempt.explain_exceeded_limit(task, used_count) {
             return Err(FileError::Invalid(reason));
         }
         Ok(())
     }
 
-    fn assignment(&mut self, recording: Recording<'_>) -> Option<Assignment> {
+    fn grade_for_task_panel(&mut self, recording: Recording<'_>) -> Option<Assignment> {
         let homework = self.task.as_ref()?;
         homework.grade_recording(recording, &self.watcher).ok()
     }
 
-    fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, FileError> {
+    fn grade_run(&mut self, recording: Recording<'_>) -> Result<TaskProgress, FileError> {
         let homework = self.task.as_ref().ok_or(TaskActionError::NothingToGrade)?;
         let assignment = homework.grade_recording(recording, &self.watcher)?;
-        Ok(assignment.progress())
+        Ok(assignment.to_task_progress())
     }
 
-    fn answer(&mut self, number: usize, text: &str) -> Result<String, FileError> {
+    fn store_answer(&mut self, number: usize, text: &str) -> Result<String, FileError> {
         let homework = self.task.as_mut().ok_or(TaskActionError::NothingToAnswer)?;
         let count = homework.answers.len();
         if count == 0 {
@@ -96,12 +100,12 @@ impl<S: Store> TaskFiles for Desk<S> {
         Ok(format!("Answer {number} is stored"))
     }
 
-    fn course_progress(&self) -> Option<Result<String, FileError>> {
+    fn load_course_progress(&self) -> Option<Result<String, FileError>> {
         let text = self.store.course_progress()?;
         Some(text.map_err(FileError::Host))
     }
 
-    fn keep_course_progress(&mut self, text: &str) -> Result<(), FileError> {
+    fn save_course_progress(&mut self, text: &str) -> Result<(), FileError> {
         self.store.keep_course_progress(text).map_err(FileError::Host)
     }
 }

@@ -146,7 +146,7 @@ impl ElectionTriggers {
 
     /// Records the end of a leadership, if the stopped server was a leader.
     pub(super) fn on_server_stopped(&mut self, context: CauseContext<'_>, id: NodeId) {
-        if context.memory.node(id).role() != RoleName::Leader {
+        if context.memory.node(id).role_name() != RoleName::Leader {
             return;
         }
 
@@ -231,12 +231,12 @@ impl ElectionTriggers {
 
             // A leader hands over after a transfer command, and also when it has removed itself.
             // The later of the two is the cause.
-            let old_leader = node.received.as_ref().map(|envelope| envelope.from);
+            let old_leader = node.last_received.as_ref().map(|envelope| envelope.from);
             let step_down_line = old_leader.and_then(|leader| self.leadership_end(leader)?.line);
             return StoryLineCause::from_lines([step_down_line.max(context.commands.transfer)]);
         }
 
-        if node.role() == RoleName::PreCandidate {
+        if node.role_name() == RoleName::PreCandidate {
             return StoryLineCause::from_lines([context.campaign_start_line(id)]);
         }
 
@@ -291,7 +291,7 @@ impl ElectionTriggers {
         let restart_line = self.server_mut(id).restart.take();
 
         let reasons = ElectionTimeoutReasons {
-            waited: node.waited,
+            waited: node.expired_timer_length,
             silence: silence_reason,
             failure,
             obstacle: failure_lines.first().copied(),
@@ -323,7 +323,7 @@ impl ElectionTriggers {
         let node = context.memory.node(id);
         let elections = &context.memory.elections;
 
-        let was_campaigning = matches!(node.role(), RoleName::Candidate | RoleName::PreCandidate);
+        let was_campaigning = matches!(node.role_name(), RoleName::Candidate | RoleName::PreCandidate);
         let (failure, fault_lines) = if was_campaigning {
             let attempt = elections.latest_attempt(id)?;
             attempt.explain_failure(context.memory, Some(context.now))?
@@ -363,7 +363,11 @@ impl ElectionTriggers {
         let last_repair_line = tally
             .granted
             .iter()
-            .filter_map(|voter| context.faults.repair(winner, *voter, leaderless_since))
+            .filter_map(|voter| {
+                context
+                    .faults
+                    .find_repaired_fault(winner, *voter, leaderless_since)
+            })
             .map(|(_, repair_line)| repair_line)
             .max();
         StoryLineCause::from_lines([campaign_line, deposal_line, last_repair_line])
@@ -390,7 +394,9 @@ impl ElectionTriggers {
     ) -> StoryLineCause {
         self.on_leader_stepped_down(context, leader);
 
-        let reach = context.faults.reach(leader, &responders.configuration);
+        let reach = context
+            .faults
+            .find_reachable_voters(leader, &responders.configuration);
         let fault_lines = if reach.is_enough {
             // A majority is reachable, so look at what has held up each silent voter.
             let silent_voters = &responders.configuration.all_voters() - &responders.granted;
@@ -416,7 +422,7 @@ impl ElectionTriggers {
         sender: NodeId,
     ) -> StoryLineCause {
         let memory = context.memory;
-        let received = memory.node(id).received.as_ref();
+        let received = memory.node(id).last_received.as_ref();
         let term = received.map_or_else(|| memory.node(sender).term, |envelope| envelope.term);
         let was_leader = old_role == RoleName::Leader;
 
@@ -440,7 +446,7 @@ impl ElectionTriggers {
             server.leaderless_since = server.leaderless_since.or(term_origin);
         }
 
-        let repair = term_origin.and_then(|line| context.faults.repair(id, sender, line));
+        let repair = term_origin.and_then(|line| context.faults.find_repaired_fault(id, sender, line));
         let (fault_line, repair_line) = match repair {
             // The election is long over. The fault is the reason why the server hears of it so
             // late.

@@ -9,7 +9,7 @@ use raft_server::machine::readable;
 use super::{CauseContext, TraceRecordStoryLine};
 use crate::check::Property;
 use crate::explain::cause::{
-    EventReason, ExplainedViolation, StoryLineCause, StoryLineId, UnsafeStep, harm_of,
+    EventReason, ExplainedViolation, StoryLineCause, StoryLineId, UnsafeStep, describe_harm,
 };
 use crate::explain::election::ElectionTracker;
 use crate::explain::faults::{FaultHistory, FaultKind};
@@ -57,7 +57,7 @@ impl UnsafeStepTracker {
     /// Remembers a line if it quotes a rule that is off.
     pub(super) fn remember_quoted_rule(&mut self, line: TraceRecordStoryLine<'_>, memory: &NarratorMemory) {
         if let Some(rule) = line.rule
-            && !memory.keeps(rule)
+            && !memory.keeps_rule(rule)
         {
             self.latest_quote = Some((StoryLineId(line.words.ordinal), rule));
         }
@@ -91,7 +91,9 @@ impl UnsafeStepTracker {
                     });
                 }
             }
-            Event::CommittedByCounting { through, .. } if !context.memory.keeps(Rule::CommitOwnTermOnly) => {
+            Event::CommittedByCounting { through, .. }
+                if !context.memory.keeps_rule(Rule::CommitOwnTermOnly) =>
+            {
                 if let Some(entry) = context.memory.entry(server, through)
                     && entry.term < current_term
                 {
@@ -268,9 +270,9 @@ impl UnsafeStepTracker {
         // A violation that no client can notice yet can be the unsafe step behind a later one.
         let is_any_rule_off = context
             .faults
-            .on()
+            .active_faults()
             .any(|fault| matches!(fault.kind, FaultKind::RuleOff(_)));
-        let is_noticeable = property.and_then(harm_of).is_some();
+        let is_noticeable = property.and_then(describe_harm).is_some();
         let is_side_effect = is_any_rule_off && !is_program_failure && !is_noticeable;
         if is_side_effect && self.latest_step.is_none() {
             self.latest_step = Some(RecordedStep {
@@ -289,7 +291,7 @@ impl UnsafeStepTracker {
             property,
             title,
             detail,
-            rule: blamed_rule.map(|blamed| context.memory.restored_by(blamed.rule).word()),
+            rule: blamed_rule.map(|blamed| context.memory.find_broken_part_of_rule(blamed.rule).word()),
             unsafe_step: related_step.map(|related| related.step),
             line: step_line,
             is_side_effect,
@@ -311,8 +313,10 @@ impl UnsafeStepTracker {
 ///
 /// Restored rules are included, because the harm can come after a rule is restored.
 fn list_disabled_rules(faults: &FaultHistory) -> Vec<DisabledRule> {
-    let current_faults = faults.on().rev();
-    let ended_faults = faults.ended_after(StoryLineId::default()).map(|(fault, _)| fault);
+    let current_faults = faults.active_faults().rev();
+    let ended_faults = faults
+        .faults_ended_after(StoryLineId::default())
+        .map(|(fault, _)| fault);
 
     let mut disabled_rules = Vec::new();
     for fault in current_faults.chain(ended_faults) {

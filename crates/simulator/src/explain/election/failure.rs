@@ -42,7 +42,7 @@ impl ElectionAttempt {
         let candidate = self.candidate;
 
         // Only a crash or a freeze blocks a server from itself.
-        if let Some(stop) = memory.faults.blocking(candidate, candidate).next() {
+        if let Some(stop) = memory.faults.blocking_faults(candidate, candidate).next() {
             let kind = ElectionFailureKind::Stopped;
             return Some((ElectionFailure { candidate, kind }, Vec::from_iter(stop.origin)));
         }
@@ -67,7 +67,7 @@ impl ElectionAttempt {
         fault_lines.extend(origins_of_kind(ElectionFailureKind::WasCutOff));
 
         // The current state of the cluster can make the kind more specific.
-        let reach = memory.faults.reach(candidate, &self.members);
+        let reach = memory.faults.find_reachable_voters(candidate, &self.members);
         match kind {
             ElectionFailureKind::WasCutOff if !reach.is_enough => {
                 kind = ElectionFailureKind::TooFew {
@@ -184,8 +184,8 @@ impl ElectionAttempt {
         phase: VotePhase,
         faults: &'a FaultHistory,
     ) -> Option<&'a InjectedFault> {
-        let mut request_blockers = faults.blocking(self.candidate, voter);
-        let mut answer_blockers = faults.blocking(voter, self.candidate);
+        let mut request_blockers = faults.blocking_faults(self.candidate, voter);
+        let mut answer_blockers = faults.blocking_faults(voter, self.candidate);
         match phase {
             VotePhase::CandidateSaves => request_blockers.next().or_else(|| answer_blockers.next()),
             VotePhase::RequestInFlight | VotePhase::VoterSaves => answer_blockers.next(),
@@ -221,8 +221,8 @@ impl ElectionAttempt {
 
         // Otherwise, blame the timer if it was short and has expired without a command.
         let candidate = memory.node(self.candidate);
-        let timer_length = candidate.waited?;
-        if candidate.is_forced || timer_length > 2 * USUAL_ROUND_TRIP {
+        let timer_length = candidate.expired_timer_length?;
+        if candidate.is_timer_forced || timer_length > 2 * USUAL_ROUND_TRIP {
             return None;
         }
         let origin = memory.faults.origin_of_short_timer(self.candidate);
@@ -284,13 +284,13 @@ pub(super) fn predict_refusal(request: &Envelope, memory: &NarratorMemory) -> Op
 
     if let Some(vote) = voter.vote
         && voter.term == requested_term
-        && memory.keeps(Rule::OneVotePerTerm)
+        && memory.keeps_rule(Rule::OneVotePerTerm)
     {
         return Some(VoteRefusal::AlreadyVoted { vote });
     }
 
     let voter_last = voter.last_position();
-    if candidate_last < voter_last && memory.keeps(Rule::UpToDateCheck) {
+    if candidate_last < voter_last && memory.keeps_rule(Rule::UpToDateCheck) {
         return Some(VoteRefusal::LogBehind {
             theirs: candidate_last,
             own: voter_last,

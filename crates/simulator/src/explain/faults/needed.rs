@@ -95,7 +95,7 @@ impl FaultHistory {
     /// `waited`.
     ///
     /// Returns `None` if the active faults let a majority answer within that time.
-    pub fn needed_to_stall(
+    pub fn find_faults_stalling_leader(
         &self,
         leader: NodeId,
         members: &Configuration,
@@ -118,8 +118,8 @@ impl FaultHistory {
     /// Returns the faults that block either direction between a leader and a voter.
     pub(crate) fn find_blocking_obstacles(&self, leader: NodeId, voter: NodeId) -> Vec<VoterObstacle> {
         let is_voter_stopped = self.is_down_or_frozen(voter);
-        let outbound_faults = self.blocking(leader, voter);
-        let inbound_faults = self.blocking(voter, leader);
+        let outbound_faults = self.blocking_faults(leader, voter);
+        let inbound_faults = self.blocking_faults(voter, leader);
 
         let mut obstacles = Vec::new();
         for fault in outbound_faults.chain(inbound_faults) {
@@ -136,7 +136,7 @@ impl FaultHistory {
 
     fn is_down_or_frozen(&self, server: NodeId) -> bool {
         // No other fault blocks a server from itself.
-        !self.carries(server, server)
+        !self.can_deliver(server, server)
     }
 
     /// Returns the settings that slow down the round trip to a voter, oldest first.
@@ -152,7 +152,7 @@ impl FaultHistory {
         ];
 
         let mut obstacles: Vec<VoterObstacle> = Vec::new();
-        for fault in self.on() {
+        for fault in self.active_faults() {
             for (leg, from, to) in legs {
                 if !fault.kind.is_setting_for(from, to) {
                     continue;

@@ -62,25 +62,25 @@ pub(crate) fn find_decisive_obstacle<K: Copy + Ord>(
 impl FaultHistory {
     /// True if a message of `from` can have an effect on `to`: both run, and no fault blocks the
     /// link.
-    pub fn carries(&self, from: NodeId, to: NodeId) -> bool {
-        self.blocking(from, to).next().is_none()
+    pub fn can_deliver(&self, from: NodeId, to: NodeId) -> bool {
+        self.blocking_faults(from, to).next().is_none()
     }
 
     /// True if two servers can exchange messages in both directions.
-    pub fn connects(&self, server: NodeId, peer: NodeId) -> bool {
-        self.carries(server, peer) && self.carries(peer, server)
+    pub fn are_connected(&self, server: NodeId, peer: NodeId) -> bool {
+        self.can_deliver(server, peer) && self.can_deliver(peer, server)
     }
 
     /// Returns the voters that a server can exchange messages with, and the faults that block the
     /// rest.
-    pub fn reach(&self, server: NodeId, members: &Configuration) -> ReachableVoters {
+    pub fn find_reachable_voters(&self, server: NodeId, members: &Configuration) -> ReachableVoters {
         let voters = members.all_voters().into_iter();
         let (reached, unreached): (BTreeSet<_>, BTreeSet<_>) =
-            voters.partition(|voter| self.connects(server, *voter));
+            voters.partition(|voter| self.are_connected(server, *voter));
 
-        let direction = if !unreached.iter().any(|voter| self.carries(server, *voter)) {
+        let direction = if !unreached.iter().any(|voter| self.can_deliver(server, *voter)) {
             LostContactDirection::Out
-        } else if !unreached.iter().any(|voter| self.carries(*voter, server)) {
+        } else if !unreached.iter().any(|voter| self.can_deliver(*voter, server)) {
             LostContactDirection::In
         } else {
             LostContactDirection::Mixed

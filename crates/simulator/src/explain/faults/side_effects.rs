@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
 
-use super::{FaultHistory, FaultKind, SLOW_SYNC, is_delayed};
+use super::{FaultHistory, FaultKind, SLOW_SYNC, is_slower_than_usual};
 use crate::explain::cause::StoryLineId;
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
 
@@ -32,19 +32,19 @@ impl FaultHistory {
     /// one.
     ///
     /// Returns `None` if there are none.
-    pub(crate) fn reconnection(
+    pub(crate) fn find_reconnected_servers(
         &self,
         line: StoryLineId,
         all_servers: &[NodeId],
     ) -> Option<RepartitionSideEffect> {
         let is_partition = |kind: &&FaultKind| matches!(kind, FaultKind::Partition(_));
         let old_partition = self.faults_ended_at(line).find(is_partition)?;
-        let new_partition = self.on().map(|fault| &fault.kind).find(is_partition)?;
+        let new_partition = self.active_faults().map(|fault| &fault.kind).find(is_partition)?;
         let group_of = |partition: &FaultKind, server| -> Vec<NodeId> {
             all_servers
                 .iter()
                 .copied()
-                .filter(|other| !partition.blocks(server, *other))
+                .filter(|other| !partition.blocks_messages(server, *other))
                 .collect()
         };
 
@@ -61,7 +61,7 @@ impl FaultHistory {
             let largest_group_member = group_of(new_partition, server)
                 .into_iter()
                 .min_by_key(|member| Reverse(group_of(old_partition, *member).len()))?;
-            let was_separated = old_partition.blocks(server, largest_group_member);
+            let was_separated = old_partition.blocks_messages(server, largest_group_member);
             if was_separated && !self.is_cut(server, largest_group_member) {
                 servers.push(server);
             }
@@ -76,7 +76,7 @@ impl FaultHistory {
     }
 
     /// Returns the servers whose individual disk latency a line has replaced with a different one.
-    pub(crate) fn replaced_disks(&self, line: StoryLineId) -> Vec<NodeId> {
+    pub(crate) fn find_replaced_disk_settings(&self, line: StoryLineId) -> Vec<NodeId> {
         let mut servers = Vec::new();
         for kind in self.faults_ended_at(line) {
             if let FaultKind::DiskLatency(Some(server), old_latency) = *kind
@@ -97,20 +97,20 @@ impl FaultHistory {
     /// Describes what is still wrong after a command that sounds like a complete repair.
     ///
     /// Returns e.g. `links still lose messages` after `heal`.
-    pub(crate) fn left_by(&self, command: &Command) -> Option<&'static str> {
+    pub(crate) fn describe_remaining_fault(&self, command: &Command) -> Option<&'static str> {
         match *command {
             Command::Heal => {
                 let default_latency = LinkSettings::default().latency;
                 self.active.iter().find_map(|fault| match fault.kind {
                     FaultKind::Loss(_, loss_ppm) if loss_ppm > 0 => Some("links still lose messages"),
-                    FaultKind::Latency(_, latency) if is_delayed(latency, default_latency) => {
+                    FaultKind::Latency(_, latency) if is_slower_than_usual(latency, default_latency) => {
                         Some("delay stays")
                     }
                     _ => None,
                 })
             }
             Command::Mend { from, to } | Command::MendOneWay { from, to } => {
-                let mut blockers = self.blocking(from, to);
+                let mut blockers = self.blocking_faults(from, to);
                 let is_partitioned = blockers.any(|fault| matches!(fault.kind, FaultKind::Partition(_)));
                 is_partitioned.then_some("the partition stays")
             }
@@ -125,7 +125,7 @@ impl FaultHistory {
                 node: Some(id),
                 settings,
             } if settings == DiskSettings::default() => {
-                let is_broken = self.find(&FaultKind::BrokenDisk(id)).is_some();
+                let is_broken = self.find_active(&FaultKind::BrokenDisk(id)).is_some();
                 is_broken.then_some("it still fails")
             }
             _ => None,

@@ -43,19 +43,19 @@ pub(crate) struct NarratorNodeMemory {
     pub(crate) commit: LogIndex,
     pub(crate) durable: LogIndex,
     /// The last index of a snapshot that the server is writing to its disk.
-    pub(crate) installing: Option<LogIndex>,
+    pub(crate) installing_snapshot: Option<LogIndex>,
     /// The last received message. It caused the server's next events.
-    pub(crate) received: Option<Envelope>,
+    pub(crate) last_received: Option<Envelope>,
     /// The duration of the election timer that has just expired.
-    pub(crate) waited: Option<Duration>,
+    pub(crate) expired_timer_length: Option<Duration>,
     /// True if the user fired the timer.
-    pub(crate) is_forced: bool,
+    pub(crate) is_timer_forced: bool,
     /// The moment at which the user last made its election timer expire together with others.
     pub(super) timer_tied_at: Option<VirtualTime>,
     /// True if the server is not a voter in the last known configuration.
-    pub(crate) has_no_vote: bool,
+    pub(crate) is_non_voter: bool,
     /// True if the election timer expired without an election, and no message has arrived since.
-    pub(crate) has_stayed: bool,
+    pub(crate) has_skipped_election: bool,
     /// The consistency check that the first unsaved entries passed, unless a line has reported it.
     pub(crate) unreported_check: Option<ConsistencyCheck>,
     pub(super) last_repair_step: LastLogRepairStep,
@@ -132,8 +132,8 @@ impl NarratorNodeMemory {
             members: configuration_if_known(Arc::clone(view.log.configuration())),
             commit: view.commit,
             durable: view.durable,
-            has_no_vote: !view.log.configuration().is_voter(view.id),
-            installing: snapshot_index.filter(|index| *index > view.durable),
+            is_non_voter: !view.log.configuration().is_voter(view.id),
+            installing_snapshot: snapshot_index.filter(|index| *index > view.durable),
             ..Self::default()
         };
 
@@ -147,7 +147,7 @@ impl NarratorNodeMemory {
         node
     }
 
-    pub(crate) fn role(&self) -> RoleName {
+    pub(crate) fn role_name(&self) -> RoleName {
         match self.role {
             RoleDetails::Follower => RoleName::Follower,
             RoleDetails::PreCandidate => RoleName::PreCandidate,
@@ -160,7 +160,7 @@ impl NarratorNodeMemory {
     /// `leader`.
     ///
     /// Includes the leader itself if the entry is on its disk. Empty if this server does not lead.
-    pub(crate) fn holders_of(&self, leader: NodeId, index: LogIndex) -> BTreeSet<NodeId> {
+    pub(crate) fn find_acknowledged_holders(&self, leader: NodeId, index: LogIndex) -> BTreeSet<NodeId> {
         let RoleDetails::Leader { match_indices, .. } = &self.role else {
             return BTreeSet::new();
         };
@@ -178,7 +178,7 @@ impl NarratorNodeMemory {
     }
 
     /// Returns true if the story already says that this entry can't be committed yet.
-    pub(crate) fn is_withholding(&self, position: LogPosition) -> bool {
+    pub(crate) fn is_withheld_commit_reported(&self, position: LogPosition) -> bool {
         match self.role {
             RoleDetails::Leader { withheld, .. } => withheld == Some(position),
             RoleDetails::Follower | RoleDetails::PreCandidate | RoleDetails::Candidate { .. } => false,
@@ -187,7 +187,7 @@ impl NarratorNodeMemory {
 
     /// Returns the sender and the content of the last received message, if it is an AppendEntries.
     pub(crate) fn received_append_entries(&self) -> Option<(NodeId, &AppendEntries)> {
-        let envelope = self.received.as_ref()?;
+        let envelope = self.last_received.as_ref()?;
         match &envelope.message {
             Message::AppendEntries(request) => Some((envelope.from, request)),
             _ => None,
@@ -196,7 +196,7 @@ impl NarratorNodeMemory {
 
     /// Returns the hint in the last received message, if that rejects an AppendEntries.
     pub(crate) fn received_conflict_hint(&self) -> Option<LogPosition> {
-        match self.received.as_ref()?.message {
+        match self.last_received.as_ref()?.message {
             Message::AppendEntriesResponse(AppendEntriesResponse::Diverged { hint, .. }) => Some(hint),
             _ => None,
         }
@@ -214,7 +214,7 @@ impl NarratorNodeMemory {
 
     /// Returns when this server last heard a leader or, if it leads, a majority.
     pub(crate) fn last_contact_time(&self, own_id: NodeId) -> Option<VirtualTime> {
-        if self.role() != RoleName::Leader {
+        if self.role_name() != RoleName::Leader {
             return self.leader_heard_at;
         }
 
@@ -261,7 +261,7 @@ impl NarratorNodeMemory {
     }
 
     /// True if the server refuses a heartbeat for the same previous entry as in its last refusal.
-    pub(crate) fn repeats_refusal(&self, previous: LogPosition) -> bool {
+    pub(crate) fn is_repeated_heartbeat_refusal(&self, previous: LogPosition) -> bool {
         let is_heartbeat = self
             .received_append_entries()
             .is_some_and(|(_, request)| request.entries.is_empty());
@@ -269,13 +269,13 @@ impl NarratorNodeMemory {
     }
 
     /// True if the server has refused requests, and has neither deleted nor appended entries since.
-    pub(crate) fn ends_repair(&self) -> bool {
+    pub(crate) fn is_last_repair_step_refusal(&self) -> bool {
         matches!(self.last_repair_step, LastLogRepairStep::Refused(..))
     }
 
     /// True if `event` refuses a heartbeat for its old term, unless that was also the term of the
     /// last refused heartbeat.
-    pub(crate) fn refuses_new_stale_leader(&self, event: &Event) -> bool {
+    pub(crate) fn is_first_stale_heartbeat_of_term(&self, event: &Event) -> bool {
         stale_heartbeat_term(event).is_some_and(|term| Some(term) != self.last_stale_term)
     }
 
@@ -300,7 +300,7 @@ impl NarratorNodeMemory {
     }
 
     fn set_members(&mut self, own_id: NodeId, members: &Arc<Configuration>) {
-        self.has_no_vote = !members.is_voter(own_id);
+        self.is_non_voter = !members.is_voter(own_id);
         self.members = configuration_if_known(Arc::clone(members));
     }
 
@@ -316,8 +316,8 @@ impl NarratorNodeMemory {
     /// Remembers the length of an expired election timer, and whether a command has ended it.
     pub(super) fn on_timer_fired(&mut self, timer: Timer, length: Duration, now: VirtualTime) {
         // A tie also names servers without an election timer. Their next timeout is a natural one.
-        self.is_forced = timer == Timer::Election && self.timer_tied_at == Some(now);
-        self.waited = match timer {
+        self.is_timer_forced = timer == Timer::Election && self.timer_tied_at == Some(now);
+        self.expired_timer_length = match timer {
             Timer::Election => Some(length),
             Timer::Heartbeat => None,
         };
@@ -338,8 +338,8 @@ impl NarratorNodeMemory {
             }
             Event::PreVoteStarted { .. } => {
                 self.role = RoleDetails::PreCandidate;
-                self.waited = None;
-                self.is_forced = false;
+                self.expired_timer_length = None;
+                self.is_timer_forced = false;
             }
             Event::ElectionStarted { term, asked, .. } => {
                 self.term = *term;
@@ -348,12 +348,12 @@ impl NarratorNodeMemory {
                 self.role = RoleDetails::Candidate {
                     asking: Some(asked.clone()),
                 };
-                self.waited = None;
-                self.is_forced = false;
+                self.expired_timer_length = None;
+                self.is_timer_forced = false;
             }
             Event::Stayed { .. } => {
-                self.has_stayed = true;
-                self.is_forced = false;
+                self.has_skipped_election = true;
+                self.is_timer_forced = false;
             }
             Event::BecameLeader { tally, .. } => {
                 self.answer_times.clear();
@@ -364,7 +364,7 @@ impl NarratorNodeMemory {
                 };
             }
             Event::AdoptedTerm { .. } => {
-                if let Some(envelope) = &self.received {
+                if let Some(envelope) = &self.last_received {
                     self.term = envelope.term;
                 }
                 self.vote = None;
@@ -434,7 +434,9 @@ impl NarratorNodeMemory {
                     self.unreported_check = None;
                 }
                 self.durable = *through;
-                self.installing = self.installing.filter(|snapshot_index| snapshot_index > through);
+                self.installing_snapshot = self
+                    .installing_snapshot
+                    .filter(|snapshot_index| snapshot_index > through);
             }
             _ => {}
         }
@@ -455,7 +457,7 @@ impl NarratorNodeMemory {
         }
 
         let is_not_on_disk_yet = snapshot_index > self.durable;
-        self.installing = is_not_on_disk_yet.then_some(snapshot_index);
+        self.installing_snapshot = is_not_on_disk_yet.then_some(snapshot_index);
         self.commit = snapshot_index;
     }
 

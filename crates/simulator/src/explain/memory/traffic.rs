@@ -82,7 +82,7 @@ impl DeliveryIncident {
                 let fault = faults.find_fault_behind_loss(from, to, *reason);
 
                 // A link that loses all messages by chance counts as cut.
-                let is_link_dead = fault.is_some_and(|fault| fault.kind.blocks(from, to));
+                let is_link_dead = fault.is_some_and(|fault| fault.kind.blocks_messages(from, to));
                 let problem = match reason {
                     Loss::ReceiverDown => DeliveryProblem::Down,
                     Loss::Chance if !is_link_dead => DeliveryProblem::Lost,

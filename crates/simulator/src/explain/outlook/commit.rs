@@ -95,7 +95,7 @@ pub enum ReplicationDelayReason {
 /// Returns the servers whose copies of an entry a leader counts.
 ///
 /// The leader counts its own copy once that is on disk. Empty if `leader` does not lead.
-pub fn acknowledged(leader: &NodeView, index: LogIndex) -> BTreeSet<NodeId> {
+pub fn find_acknowledging_servers(leader: &NodeView, index: LogIndex) -> BTreeSet<NodeId> {
     let RoleView::Leader { peers, .. } = &leader.role else {
         return BTreeSet::new();
     };
@@ -126,7 +126,7 @@ const fn is_held(message: &MessageView) -> bool {
 
 impl<'a> ClusterOutlook<'a> {
     /// Returns the state of the first entry that a server does not know to be committed.
-    pub fn commit(&self, node: &'a NodeView) -> NextCommitStatus {
+    pub fn next_commit_status(&self, node: &'a NodeView) -> NextCommitStatus {
         let index = node.commit.next();
         if index > node.log.last_index() {
             return NextCommitStatus::Complete;
@@ -136,7 +136,7 @@ impl<'a> ClusterOutlook<'a> {
         }
 
         match node.role {
-            RoleView::Leader { .. } if self.counts_copies(node, index) => {
+            RoleView::Leader { .. } if self.can_commit_by_counting(node, index) => {
                 let stages = self
                     .awaited_acks(node, index)
                     .map(|ack| (ack.voter.id, ack.determine_stage()));
@@ -165,7 +165,7 @@ impl<'a> ClusterOutlook<'a> {
     }
 
     /// True if a leader commits this entry as soon as a majority has it (§5.4.2).
-    pub fn counts_copies(&self, leader: &NodeView, index: LogIndex) -> bool {
+    pub fn can_commit_by_counting(&self, leader: &NodeView, index: LogIndex) -> bool {
         leader.log.term_at(index) == Some(leader.term) || !self.is_rule_on(Rule::CommitOwnTermOnly)
     }
 
@@ -173,12 +173,12 @@ impl<'a> ClusterOutlook<'a> {
     ///
     /// That is its first uncommitted entry. If that is from an earlier term, it is usually the
     /// first entry of the leader's term instead, which commits both (§5.4.2).
-    pub fn counted(&self, leader: &'a NodeView) -> Option<LogIndex> {
+    pub fn find_entry_being_counted(&self, leader: &'a NodeView) -> Option<LogIndex> {
         let first_uncommitted = leader.commit.next();
         if first_uncommitted > leader.log.last_index() {
             return None;
         }
-        if self.counts_copies(leader, first_uncommitted) {
+        if self.can_commit_by_counting(leader, first_uncommitted) {
             return Some(first_uncommitted);
         }
 
@@ -188,8 +188,10 @@ impl<'a> ClusterOutlook<'a> {
         }
 
         // Prefer the old entry if it only looks committed, because a majority has it.
-        let holders = acknowledged(leader, first_uncommitted);
-        let is_on_majority = has_majority(&self.members(leader), |voter| holders.contains(&voter));
+        let holders = find_acknowledging_servers(leader, first_uncommitted);
+        let is_on_majority = has_majority(&self.effective_configuration(leader), |voter| {
+            holders.contains(&voter)
+        });
         if is_on_majority && !self.cluster.is_committed(leader, first_uncommitted) {
             return Some(first_uncommitted);
         }
@@ -201,7 +203,7 @@ impl<'a> ClusterOutlook<'a> {
     ///
     /// Servers can disagree about the voters (§6). A leader that has the entry decides, because it
     /// would commit it.
-    pub fn copies(&self, node: &'a NodeView, index: LogIndex) -> (BTreeSet<NodeId>, &'a NodeView) {
+    pub fn find_entry_copies(&self, node: &'a NodeView, index: LogIndex) -> (BTreeSet<NodeId>, &'a NodeView) {
         let has_entry = |leader: &&NodeView| leader.log.term_at(index) == node.log.term_at(index);
         let counting_server = match node.role {
             RoleView::Leader { .. } => node,
@@ -211,7 +213,7 @@ impl<'a> ClusterOutlook<'a> {
         // If the disks can't be seen, or only with a delay, an acknowledgement proves a copy.
         let mut holders = self.cluster.holders(node, index);
         if !self.is_fully_observable() {
-            holders.extend(acknowledged(counting_server, index));
+            holders.extend(find_acknowledging_servers(counting_server, index));
         }
         (holders, counting_server)
     }
@@ -222,8 +224,8 @@ impl<'a> ClusterOutlook<'a> {
         leader: &'a NodeView,
         index: LogIndex,
     ) -> impl Iterator<Item = AwaitedReplicationAck<'_>> {
-        let holders = acknowledged(leader, index);
-        let members = self.members(leader);
+        let holders = find_acknowledging_servers(leader, index);
+        let members = self.effective_configuration(leader);
         let is_awaited = move |node: &&NodeView| members.is_voter(node.id) && !holders.contains(&node.id);
 
         let awaited_voters = self.cluster.nodes.iter().filter(is_awaited);
@@ -406,7 +408,7 @@ impl<'a> AwaitedReplicationAck<'a> {
 
     /// True if no fault blocks a link. A frozen leader does not count as a fault of its links.
     fn is_link_open(&self, from: NodeId, to: NodeId) -> bool {
-        let mut blockers = self.outlook.faults().blocking(from, to);
+        let mut blockers = self.outlook.faults().blocking_faults(from, to);
         blockers.all(|fault| fault.kind == FaultKind::Frozen(self.leader.id))
     }
 

@@ -97,7 +97,7 @@ impl<'a> ClusterOutlook<'a> {
     /// Predicts a candidate's election. For another server, predicts the one after a timeout now.
     pub fn forecast_election(&self, candidate: &'a NodeView) -> ElectionForecast {
         let forecaster = VoteForecaster::new(self, candidate);
-        let members = self.members(candidate);
+        let members = self.effective_configuration(candidate);
 
         let mut prospects = BTreeMap::new();
         let mut vote_chances = BTreeMap::new();
@@ -166,13 +166,13 @@ impl<'a> ClusterOutlook<'a> {
     }
 
     /// True if a server's log is too old to get a majority of the votes, even if all servers run.
-    pub fn is_too_old(&self, node: &'a NodeView) -> bool {
+    pub fn is_log_too_old_to_win(&self, node: &'a NodeView) -> bool {
         let would_accept_log = |id| {
             self.cluster
                 .node(id)
                 .is_some_and(|voter| !self.would_refuse_log(voter, node))
         };
-        !has_majority(&self.members(node), would_accept_log)
+        !has_majority(&self.effective_configuration(node), would_accept_log)
     }
 
     /// True if a voter would refuse a candidate because the candidate's log is older (§5.4.1).

@@ -49,10 +49,10 @@ pub enum NoLeaderReason {
 impl<'a> ClusterOutlook<'a> {
     /// Returns which servers lead, or why none can, after the first `line_count` lines of the
     /// Story.
-    pub fn situation(&self, story: &StoryHistory, line_count: usize) -> LeadershipSituation<'a> {
+    pub fn assess_leadership(&self, story: &StoryHistory, line_count: usize) -> LeadershipSituation<'a> {
         let leaders = self.cluster.leaders();
         if leaders.is_empty() {
-            return LeadershipSituation::NoLeader(self.leaderless(story, line_count));
+            return LeadershipSituation::NoLeader(self.explain_missing_leader(story, line_count));
         }
 
         if let [leader] = leaders[..] {
@@ -71,14 +71,16 @@ impl<'a> ClusterOutlook<'a> {
             }
         }
 
-        let leaders_with_reach = leaders.into_iter().map(|leader| (leader, self.reach(leader)));
+        let leaders_with_reach = leaders
+            .into_iter()
+            .map(|leader| (leader, self.find_reachable_voters(leader)));
         LeadershipSituation::Led(leaders_with_reach.collect())
     }
 
     /// True if a leader can't commit its last entry, because it is frozen or reaches no majority.
     ///
     /// A leader is not stalled if enough acknowledgements are already under way.
-    pub fn is_stalled(&self, leader: &'a NodeView) -> bool {
+    pub fn is_leader_stalled(&self, leader: &'a NodeView) -> bool {
         let wait_reason = self.explain_missing_acks(leader, leader.log.last_index(), Duration::MAX);
         wait_reason.is_some_and(|reason| {
             matches!(
@@ -100,7 +102,7 @@ impl<'a> ClusterOutlook<'a> {
                 .node(voter)
                 .is_none_or(|node| node.term <= leader.term)
         };
-        if has_majority(&self.members(leader), accepts_term) {
+        if has_majority(&self.effective_configuration(leader), accepts_term) {
             return false;
         }
 
@@ -112,7 +114,7 @@ impl<'a> ClusterOutlook<'a> {
     /// Returns why waiting will bring no leader, or `None` if it may.
     ///
     /// Looks at the first `line_count` lines of the Story.
-    pub fn leaderless(&self, story: &StoryHistory, line_count: usize) -> Option<NoLeaderReason> {
+    pub fn explain_missing_leader(&self, story: &StoryHistory, line_count: usize) -> Option<NoLeaderReason> {
         let running_nodes = || self.cluster.nodes.iter().filter(|node| node.is_up());
         if running_nodes().next().is_none() {
             return Some(NoLeaderReason::NoneRuns);
@@ -174,12 +176,12 @@ fn find_repeated_election_failure(story: &StoryHistory, line_count: usize) -> Op
     use ElectionFailureKind::{IgnoredTerm, Lost, ShortTimeout, SlowDisk, SlowNetwork};
 
     // Search the latest rows backwards for an election, and stop at a command.
-    let begun_rows = &story.rows().all()[..story.begun(line_count)];
+    let begun_rows = &story.rows().all()[..story.count_begun_rows(line_count)];
     let latest_contents = begun_rows
         .iter()
         .rev()
         .take(SEARCHED_ROWS)
-        .map(|row| row.after(line_count));
+        .map(|row| row.content_after(line_count));
     let mut since_last_command =
         latest_contents.take_while(|content| !matches!(content, RowContent::Actions(_)));
     let election = since_last_command.find_map(|content| match content {
@@ -194,7 +196,7 @@ fn find_repeated_election_failure(story: &StoryHistory, line_count: usize) -> Op
     );
 
     // Failed pre-votes don't advance the term, so only real elections must span three terms.
-    let has_failed_often = election.last > election.first.next() || !election.is_real;
+    let has_failed_often = election.last_term > election.first_term.next() || !election.is_past_pre_vote;
     if affects_any_candidate && has_failed_often && election.winner.is_none() {
         return Some(failure);
     }

@@ -72,7 +72,7 @@ impl WaitReason {
     ///
     /// A line does not say where the messages were, so only an obstacle that has stopped all of
     /// them counts.
-    pub fn at_line(request: &TrackedRequest, line_facts: &LineFacts) -> Option<Self> {
+    pub fn find_at_past_line(request: &TrackedRequest, line_facts: &LineFacts) -> Option<Self> {
         let servers = &line_facts.lifelines;
 
         if request.is_withheld() {
@@ -90,7 +90,9 @@ impl WaitReason {
             return Some(Self::from_frozen_server(server.id, &line_facts.faults));
         }
 
-        let reach = line_facts.faults.reach(server.id, &request.voters(servers));
+        let reach = line_facts
+            .faults
+            .find_reachable_voters(server.id, &request.effective_configuration(servers));
         if server.role == LifelineRole::Leader && was_cut_off_before_request(&reach, request) {
             return Some(Self::from_unreachable_majority(server.id, reach));
         }
@@ -134,7 +136,7 @@ impl RankedHoldup {
 impl<'a> ClusterOutlook<'a> {
     /// Returns why a request is waiting now, or `None` if neither the cluster nor the trace shows
     /// why.
-    pub fn wait(&self, request: &TrackedRequest) -> Option<WaitReason> {
+    pub fn explain_waiting_request(&self, request: &TrackedRequest) -> Option<WaitReason> {
         if let Some(entry) = &request.entry {
             return self.explain_uncommitted_entry(entry.position, request);
         }
@@ -154,7 +156,7 @@ impl<'a> ClusterOutlook<'a> {
             return None;
         }
 
-        let reach = self.reach(server);
+        let reach = self.find_reachable_voters(server);
         if was_cut_off_before_request(&reach, request) {
             return Some(WaitReason::from_unreachable_majority(server.id, reach));
         }
@@ -211,7 +213,7 @@ impl<'a> ClusterOutlook<'a> {
         };
 
         let waited = self.cluster.now.since(request.at);
-        if self.counts_copies(leader, entry.index) {
+        if self.can_commit_by_counting(leader, entry.index) {
             return self.explain_missing_acks(leader, entry.index, waited);
         }
 
@@ -252,12 +254,12 @@ impl<'a> ClusterOutlook<'a> {
             }
         }
 
-        let members = self.members(leader);
+        let members = self.effective_configuration(leader);
         let decisive_holdup = find_decisive_obstacle(&members, &holdups).map(|ranked| ranked.holdup);
 
         // Unreachable voters are the reason if they cost the majority, or if the messages are
         // unknown.
-        let reach = self.reach(leader);
+        let reach = self.find_reachable_voters(leader);
         let is_blocked =
             decisive_holdup.is_some_and(|holdup| holdup.reason == ReplicationDelayReason::Blocked);
         if !reach.is_enough && (is_blocked || !self.is_fully_observable()) {

@@ -47,7 +47,7 @@ impl Extend<NarratedLine> for StoryHistory {
 
 impl StoryHistory {
     /// Creates a Story that continues from a shortened beginning.
-    pub fn after(summary: Arc<Self>) -> Self {
+    pub fn from_summary(summary: Arc<Self>) -> Self {
         let beginning = Self::clone(&summary);
         Self {
             summary: Some(summary),
@@ -61,13 +61,13 @@ impl StoryHistory {
     }
 
     /// Returns the number of lines of the run, including the dropped ones.
-    pub const fn told(&self) -> u64 {
+    pub const fn run_line_count(&self) -> u64 {
         self.run_line_count
     }
 
     /// Converts a line's index to its number in the run, which also counts the dropped lines.
     /// An index past the end gets the number that a future line at that index would have.
-    pub fn number_of(&self, line_index: usize) -> u64 {
+    pub fn line_number_in_run(&self, line_index: usize) -> u64 {
         if let Some(number) = self.line_numbers.get(line_index) {
             return *number;
         }
@@ -77,7 +77,7 @@ impl StoryHistory {
     }
 
     /// Returns how many of the first `run_line_count` lines of the run have not been dropped.
-    pub fn passed(&self, run_line_count: u64) -> usize {
+    pub fn count_retained_lines(&self, run_line_count: u64) -> usize {
         self.line_numbers
             .partition_point(|number| *number < run_line_count)
     }
@@ -103,9 +103,9 @@ impl StoryHistory {
     }
 
     /// Returns the index of the line with this ID, or `None` if the line was dropped.
-    pub fn line_of(&self, id: StoryLineId) -> Option<usize> {
+    pub fn find_line_index(&self, id: StoryLineId) -> Option<usize> {
         // A violation shares its ID with the next event. Prefer the line of that event.
-        let mut indices = self.lines_at(id);
+        let mut indices = self.line_indices_with_id(id);
         let first_index = indices.clone().next();
         let event_index = indices.find(|index| self.lines[*index].mark != Some(Mark::Violation));
         event_index.or(first_index)
@@ -113,21 +113,23 @@ impl StoryHistory {
 
     /// Returns the indices of the lines at a position of the trace. There can be several, because
     /// a violation shares its position with the next event.
-    pub fn lines_at(&self, StoryLineId(ordinal): StoryLineId) -> Range<usize> {
+    pub fn line_indices_with_id(&self, StoryLineId(ordinal): StoryLineId) -> Range<usize> {
         let start = self.lines.partition_point(|line| line.ordinal < ordinal);
         let end = self.lines.partition_point(|line| line.ordinal <= ordinal);
         start..end
     }
 
     /// Returns the number of rows that begin within the first `line_count` lines.
-    pub fn begun(&self, line_count: usize) -> usize {
-        self.rows.all().partition_point(|row| row.first < line_count)
+    pub fn count_begun_rows(&self, line_count: usize) -> usize {
+        self.rows
+            .all()
+            .partition_point(|row| row.first_line_index < line_count)
     }
 
     /// Returns the server states to draw beside a row when `line_count` lines have happened.
-    pub fn lifelines(&self, row_index: usize, line_count: usize) -> &[LifelineServerState] {
+    pub fn lifelines_beside_row(&self, row_index: usize, line_count: usize) -> &[LifelineServerState] {
         // A row stores the states at its end. For the newest row, that can be in the future.
-        let is_newest_row = row_index + 1 == self.begun(line_count);
+        let is_newest_row = row_index + 1 == self.count_begun_rows(line_count);
         if is_newest_row {
             return &self.line_facts[line_count - 1].lifelines;
         }
@@ -136,15 +138,15 @@ impl StoryHistory {
 
     /// Returns the requests in the recent rows after `line_count` lines, newest row first. If a
     /// request appears in several rows, its first occurrence has its current status.
-    pub fn requests(&self, line_count: usize) -> impl Iterator<Item = &TrackedRequest> {
-        let begun_rows = &self.rows.all()[..self.begun(line_count)];
+    pub fn recent_requests(&self, line_count: usize) -> impl Iterator<Item = &TrackedRequest> {
+        let begun_rows = &self.rows.all()[..self.count_begun_rows(line_count)];
         let recent_rows = begun_rows.iter().rev().take(SEARCHED_ROWS);
-        recent_rows.flat_map(move |row| row.after(line_count).requests())
+        recent_rows.flat_map(move |row| row.content_after(line_count).requests())
     }
 
     /// Appends a line, and sorts it into a row.
     pub fn push(&mut self, (line, facts): NarratedLine) {
-        let row_index = self.rows.add(&line, &facts);
+        let row_index = self.rows.add_line(&line, &facts);
         self.row_of_line.push(row_index);
 
         self.line_numbers.push(self.run_line_count);
@@ -161,7 +163,7 @@ impl StoryHistory {
         }
 
         // Cut off the complete lines, and also the summary if the new end lies within it.
-        let line_count = self.passed(run_line_count);
+        let line_count = self.count_retained_lines(run_line_count);
         let (mut summary, mut complete_lines) = std::mem::take(self).into_summary_and_complete_lines();
         complete_lines.truncate(line_count.saturating_sub(summary.lines.len()));
         if run_line_count < summary.run_line_count {
@@ -170,7 +172,7 @@ impl StoryHistory {
 
         // Rebuild the rows from what is left.
         if summary.run_line_count > 0 {
-            *self = Self::after(Arc::new(summary));
+            *self = Self::from_summary(Arc::new(summary));
         }
         self.extend(complete_lines);
     }

@@ -18,11 +18,11 @@ use crate::playground::names::ServerNames;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoryRow {
     /// Index of the line that began the row. One line can begin several rows.
-    pub first: usize,
+    pub first_line_index: usize,
     /// A copy of the line that began the row.
-    pub head: StoryLine,
+    pub head_line: StoryLine,
     /// Indices of the lines that are folded beneath the row. Each line is in exactly one row.
-    pub lines: Vec<usize>,
+    pub line_indices: Vec<usize>,
     /// The state of the servers when the next row begins.
     pub lifelines: Arc<[LifelineServerState]>,
     pub(super) names: Arc<ServerNames>,
@@ -39,10 +39,10 @@ pub struct StoryRow {
 impl StoryRow {
     /// Returns the row's content when `line_count` lines had happened. A row that had not begun by
     /// then returns its final content.
-    pub fn after(&self, line_count: usize) -> &RowContent {
+    pub fn content_after(&self, line_count: usize) -> &RowContent {
         let reached_state_count = self.states.partition_point(|(line, _)| *line < line_count);
         if reached_state_count == 0 {
-            return self.latest();
+            return self.latest_content();
         }
 
         let (_, content) = &self.states[reached_state_count - 1];
@@ -58,11 +58,12 @@ impl StoryRow {
     /// partition.
     pub(super) fn repartition_side_effect(&self) -> Option<RepartitionSideEffect> {
         let servers: Vec<NodeId> = self.lifelines.iter().map(|server| server.id).collect();
-        self.faults.reconnection(StoryLineId(self.head.ordinal), &servers)
+        self.faults
+            .find_reconnected_servers(StoryLineId(self.head_line.ordinal), &servers)
     }
 
     /// Returns the row's most recent content.
-    pub fn latest(&self) -> &RowContent {
+    pub fn latest_content(&self) -> &RowContent {
         let (_, content) = &self.states[self.states.len() - 1];
         content
     }
@@ -70,44 +71,46 @@ impl StoryRow {
     /// Returns the row's importance. It can differ from the weight of the first line, which may be
     /// a command that merely caused the row.
     pub fn weight(&self) -> Weight {
-        match self.latest() {
+        match self.latest_content() {
             RowContent::Results(_) => Weight::Turn,
             RowContent::Workload(_) | RowContent::Omitted(_) => Weight::Step,
-            _ => self.head.weight,
+            _ => self.head_line.weight,
         }
     }
 
     /// Returns the time and the server that the row is shown with after `line_count` lines.
-    pub fn place(&self, line_count: usize) -> (VirtualTime, Option<NodeId>) {
-        let content = self.after(line_count);
+    pub fn time_and_server(&self, line_count: usize) -> (VirtualTime, Option<NodeId>) {
+        let content = self.content_after(line_count);
         if let RowContent::Violation(violation) = content {
             return (violation.at, None);
         }
         if let Some(winner) = content.winner() {
             return (winner.at, Some(winner.id));
         }
-        (self.head.at, self.head.node)
+        (self.head_line.at, self.head_line.node)
     }
 
     /// Returns the index of the line that decided the row's state after `line_count` lines, e.g.
     /// the win of an election. If nothing is decided, returns the row's latest line until then.
     pub fn deciding_line(&self, line_count: usize) -> usize {
-        let has_deleted_entries = |state: &RowContent| matches!(state, RowContent::Repair(repair) if !repair.deleted.named.is_empty());
-        let deciding_line = match self.after(line_count) {
+        let has_deleted_entries = |state: &RowContent| matches!(state, RowContent::Repair(repair) if !repair.deleted.labelled_entries.is_empty());
+        let deciding_line = match self.content_after(line_count) {
             content if content.winner().is_some() => self.find_first_change(|state| state.winner().is_some()),
-            RowContent::Request(request) if request.status() != RequestStatus::Waits => {
+            RowContent::Request(request) if request.status() != RequestStatus::Pending => {
                 self.find_line_deciding_request(request)
             }
             content if has_deleted_entries(content) => self.find_first_change(has_deleted_entries),
             content @ (RowContent::Violation(_) | RowContent::Actions(_)) => {
                 self.find_first_change(|state| state == content)
             }
-            RowContent::Event(..) | RowContent::Results(_) | RowContent::Omitted(_) => Some(self.first),
+            RowContent::Event(..) | RowContent::Results(_) | RowContent::Omitted(_) => {
+                Some(self.first_line_index)
+            }
             _ => None,
         };
 
-        let latest_line = self.lines.iter().copied().rfind(|line| *line < line_count);
-        deciding_line.or(latest_line).unwrap_or(self.first)
+        let latest_line = self.line_indices.iter().copied().rfind(|line| *line < line_count);
+        deciding_line.or(latest_line).unwrap_or(self.first_line_index)
     }
 
     /// Returns the index of the line that explains the status of the row's `request`.
@@ -119,7 +122,11 @@ impl StoryRow {
 
         // A server that refuses a request gives its reason in the line before its answer.
         if status == RequestStatus::Refused && request.entry.is_none() {
-            return self.lines.iter().copied().rfind(|line| *line < status_line);
+            return self
+                .line_indices
+                .iter()
+                .copied()
+                .rfind(|line| *line < status_line);
         }
         Some(status_line)
     }

@@ -56,13 +56,13 @@ pub enum RowEventKind {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ElectionSummary {
     /// The lowest term that a candidate has asked for.
-    pub first: Term,
+    pub first_term: Term,
     /// The highest term that a candidate has asked for.
-    pub last: Term,
+    pub last_term: Term,
     /// Each candidate with its latest term.
     pub candidates: BTreeMap<NodeId, Term>,
     /// False while the candidates have asked only for pre-votes.
-    pub is_real: bool,
+    pub is_past_pre_vote: bool,
     /// True while a candidate is still asking for votes or pre-votes.
     pub is_pending: bool,
     /// The new leader.
@@ -158,7 +158,7 @@ pub(super) enum EntryFate {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestStatus {
     /// Nothing is decided.
-    Waits,
+    Pending,
     /// The request has no entry, and its server has given up.
     Unanswered,
     /// The request has no effect.
@@ -181,7 +181,7 @@ impl TrackedRequest {
 
     /// Returns the configuration whose majority can commit the request. If that is unknown, assumes
     /// that all `servers` are voters.
-    pub fn voters(&self, servers: &[LifelineServerState]) -> Configuration {
+    pub fn effective_configuration(&self, servers: &[LifelineServerState]) -> Configuration {
         match self.members.as_deref() {
             Some(configuration) => configuration.clone(),
             None => Configuration::of_voters(servers.iter().map(|server| server.id)),
@@ -201,14 +201,14 @@ impl TrackedRequest {
 
     /// Returns the voters that have the request's entry on disk. The copies of learners and of
     /// removed servers don't count toward a majority.
-    pub fn counted_holders(&self) -> impl Iterator<Item = NodeId> {
+    pub fn voters_with_copy(&self) -> impl Iterator<Item = NodeId> {
         let is_voter = |id: &NodeId| self.members.as_ref().is_none_or(|members| members.is_voter(*id));
         self.holders.iter().copied().filter(is_voter)
     }
 
     /// Returns the number of copies that form a majority. Returns `None` if the configuration is
     /// unknown, or if it is joint and so needs two majorities.
-    pub fn needs(&self) -> Option<usize> {
+    pub fn copies_needed(&self) -> Option<usize> {
         let configuration = self.members.as_ref()?;
         if configuration.is_joint() {
             return None;
@@ -227,7 +227,7 @@ impl TrackedRequest {
             (EntryFate::Committed, _) => RequestStatus::Committed,
             (_, Some(RequestAnswer::Done(_))) => RequestStatus::Done,
             (_, Some(RequestAnswer::Unknown)) if self.entry.is_none() => RequestStatus::Unanswered,
-            (EntryFate::Open | EntryFate::Withheld, _) => RequestStatus::Waits,
+            (EntryFate::Open | EntryFate::Withheld, _) => RequestStatus::Pending,
         }
     }
 }
@@ -288,7 +288,7 @@ impl RowContent {
 
 /// Splits a command on one server into its verb, e.g. `crash`, and that server. Returns `None` for
 /// a command that can't share a row with others of its kind.
-pub fn verb_and_server(command: &Command) -> Option<(&'static str, NodeId)> {
+pub fn command_verb_and_server(command: &Command) -> Option<(&'static str, NodeId)> {
     match *command {
         Command::Crash(id) => Some(("crash", id)),
         Command::CutPower(id) => Some(("cut the power of", id)),

@@ -26,7 +26,7 @@ use raft_consensus::types::{LogIndex, LogPosition, NodeId, ProposalId, Term, Vir
 
 use self::requests::TrackedRequests;
 use super::row::StoryRow;
-use super::row_content::{RowContent, RowEventKind, repaired_component, verb_and_server};
+use super::row_content::{RowContent, RowEventKind, command_verb_and_server, repaired_component};
 use super::{StoryLine, Weight};
 use crate::explain::cause::EventReason;
 use crate::explain::line_facts::{
@@ -115,7 +115,7 @@ pub struct StoryRows {
 impl StoryRows {
     /// Creates rows for a caller that never looks at earlier moments. If the caller also
     /// [takes](Self::take_closed) the closed rows, memory use does not grow during the run.
-    pub fn without_past() -> Self {
+    pub fn without_history() -> Self {
         Self {
             discards_history: true,
             ..Self::default()
@@ -128,7 +128,7 @@ impl StoryRows {
     }
 
     /// Closes all rows.
-    pub fn close(&mut self) {
+    pub fn close_all(&mut self) {
         self.close_rows_before(self.total_row_count());
     }
 
@@ -149,7 +149,7 @@ impl StoryRows {
     }
 
     /// Adds the next line, and returns the index of its row in [`all`](Self::all).
-    pub fn add(&mut self, line: &StoryLine, facts: &LineFacts) -> usize {
+    pub fn add_line(&mut self, line: &StoryLine, facts: &LineFacts) -> usize {
         let incoming = IncomingStoryLine { line, facts };
         let old_row_count = self.total_row_count();
 
@@ -186,7 +186,7 @@ impl StoryRows {
         };
         if !self.discards_history {
             self.rows[row_number - self.removed_count]
-                .lines
+                .line_indices
                 .push(self.line_count);
         }
         self.update_last_row_lifelines(incoming);
@@ -231,12 +231,12 @@ impl StoryRows {
             if self.continues_last_row(incoming) {
                 self.close_rows_before(self.total_row_count() - 1);
             } else {
-                self.close();
+                self.close_all();
             }
             self.update_last_row_lifelines(incoming);
 
             // An election step changes the leaders if a vote request deposes one.
-            let is_election_step = matches!(incoming.facts.event, StoryEvent::OfElection(_));
+            let is_election_step = matches!(incoming.facts.event, StoryEvent::ElectionStep(_));
             self.deposed_at = is_election_step.then_some(incoming.line.at);
         }
 
@@ -273,9 +273,9 @@ impl StoryRows {
         let Some((_, row)) = self.last_open_row() else {
             return false;
         };
-        let is_same_moment = row.head.at == incoming.line.at;
+        let is_same_moment = row.head_line.at == incoming.line.at;
 
-        match (row.latest(), &incoming.facts.event) {
+        match (row.latest_content(), &incoming.facts.event) {
             // A server starts because of the row's command.
             (RowContent::Actions(_), StoryEvent::Started { .. }) => is_same_moment,
             (RowContent::Actions(earlier_commands), StoryEvent::Action(command)) => {
@@ -289,7 +289,7 @@ impl StoryRows {
                 election.winner.is_none() && is_candidate
             }
             // The old leader steps down when it is asked for its vote.
-            (RowContent::Election(election), StoryEvent::OfElection(_)) => election.winner.is_none(),
+            (RowContent::Election(election), StoryEvent::ElectionStep(_)) => election.winner.is_none(),
             // The leader appends the membership change that the row requested.
             (RowContent::Request(request), StoryEvent::Appended { purpose, .. }) => {
                 *purpose == AppendPurpose::Members(Some(request.id))
@@ -321,14 +321,14 @@ impl StoryRows {
             StoryEvent::Other | StoryEvent::Failed => Some(self.record_standalone_event(incoming)),
             StoryEvent::Action(command) => Some(self.record_command(incoming, command)),
             StoryEvent::Request { id, content } => Some(self.record_request(incoming, *id, content)),
-            StoryEvent::OfWorkload(id) => Some(self.record_workload_request(incoming, *id)),
-            StoryEvent::OfRequest(Some(id)) => self.find_request_row(*id),
-            StoryEvent::OfRequest(None) => self.latest_request_row,
+            StoryEvent::WorkloadRequest(id) => Some(self.record_workload_request(incoming, *id)),
+            StoryEvent::RequestStep(Some(id)) => self.find_request_row(*id),
+            StoryEvent::RequestStep(None) => self.latest_request_row,
 
             StoryEvent::Campaign { term, is_pre_vote } => {
                 Some(self.record_campaign(incoming, server?, *term, *is_pre_vote))
             }
-            StoryEvent::OfElection(candidate) => self.election_row_by_candidate.get(candidate).copied(),
+            StoryEvent::ElectionStep(candidate) => self.election_row_by_candidate.get(candidate).copied(),
             StoryEvent::Vote { candidate, term } => self.record_vote(server?, *candidate, *term),
             StoryEvent::Won { term, votes } => {
                 Some(self.record_election_win(incoming, server?, *term, votes))
@@ -339,7 +339,7 @@ impl StoryRows {
                 purpose,
                 members,
             } => Some(self.record_appended_entry(incoming, server?, entry, *purpose, members.as_ref())),
-            StoryEvent::OfEntries(entries) => self.find_replication_row(None, entries),
+            StoryEvent::ReplicationStep(entries) => self.find_replication_row(None, entries),
             StoryEvent::Withheld(entries) => {
                 self.requests.mark_withheld(entries);
                 self.find_replication_row(None, entries)
@@ -360,7 +360,7 @@ impl StoryRows {
                 Some(self.record_server_start(incoming, server?, unsynced, *last))
             }
             StoryEvent::Behind(follower) => Some(self.update_repair_row(incoming, *follower, |_| {})),
-            StoryEvent::OfRepair(follower) => self.recovery_row_by_server.get(follower).copied(),
+            StoryEvent::RepairStep(follower) => self.recovery_row_by_server.get(follower).copied(),
             StoryEvent::Deleted(entries) => Some(self.record_deleted_entries(incoming, server?, entries)),
             StoryEvent::Installed { last, keeps_rest } => {
                 Some(self.record_snapshot_installed(incoming, server?, *last, *keeps_rest))
@@ -375,13 +375,13 @@ impl StoryRows {
         // read. The election's row is above it, so the election must not change any more.
         let deposed_at = self.deposed_at.take();
         if deposed_at == Some(incoming.line.at) {
-            self.close();
+            self.close_all();
         }
 
         self.rows.push(StoryRow {
-            first: self.line_count,
-            head: incoming.line.clone(),
-            lines: Vec::new(),
+            first_line_index: self.line_count,
+            head_line: incoming.line.clone(),
+            line_indices: Vec::new(),
             lifelines: Arc::clone(&incoming.facts.lifelines),
             names: Arc::clone(&incoming.facts.names),
             is_scripted: incoming.facts.is_scripted,
@@ -397,7 +397,7 @@ impl StoryRows {
         if row_number < self.closed_count {
             return None;
         }
-        Some(self.rows[row_number - self.removed_count].latest())
+        Some(self.rows[row_number - self.removed_count].latest_content())
     }
 
     /// Changes a row's content from the incoming line on. Does nothing if the row is closed.
@@ -408,7 +408,7 @@ impl StoryRows {
         update(&mut content);
 
         let row = &mut self.rows[row_number - self.removed_count];
-        if content == *row.latest() {
+        if content == *row.latest_content() {
             return;
         }
 
@@ -437,8 +437,8 @@ impl StoryRows {
     /// row, it only increases that row's count.
     fn record_standalone_event(&mut self, incoming: IncomingStoryLine<'_>) -> usize {
         if let Some((row_number, row)) = self.last_open_row()
-            && let &RowContent::Event(kind, count) = row.latest()
-            && row.head.long == incoming.line.long
+            && let &RowContent::Event(kind, count) = row.latest_content()
+            && row.head_line.long == incoming.line.long
         {
             self.update_row(row_number, |content| {
                 *content = RowContent::Event(kind, count + 1);
@@ -472,7 +472,8 @@ impl StoryRows {
 /// True if one sentence can describe both commands: they do the same thing to a server, such as
 /// crashing it, or they both end a fault.
 fn can_share_row(first: &Command, second: &Command) -> bool {
-    let have_same_verb = discriminant(first) == discriminant(second) && verb_and_server(second).is_some();
+    let have_same_verb =
+        discriminant(first) == discriminant(second) && command_verb_and_server(second).is_some();
     let are_both_repairs = repaired_component(first).is_some() && repaired_component(second).is_some();
     have_same_verb || are_both_repairs
 }

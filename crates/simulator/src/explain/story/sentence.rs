@@ -15,12 +15,12 @@ use self::request::{describe_request, describe_request_command, describe_results
 use super::row::StoryRow;
 use super::row_content::{
     ElectionSummary, ElectionWinner, EntriesWithoutRequests, LogRepairSummary, RequestStatus, RowContent,
-    RowEventKind, WorkloadSummary, repaired_component, verb_and_server,
+    RowEventKind, WorkloadSummary, command_verb_and_server, repaired_component,
 };
 use crate::explain::cause::ExplainedViolation;
 use crate::explain::line_facts::{LabelledLogEntry, LineFacts, RequestContent, StoryEvent};
-use crate::explain::words::list_of;
-use crate::explain::words::naming::by_position;
+use crate::explain::words::format_server_list;
+use crate::explain::words::naming::format_range_with_terms;
 use crate::playground::names::ServerNames;
 use crate::playground::{Command, StoryLine, Weight};
 
@@ -59,12 +59,12 @@ pub enum SentenceTone {
 pub type StyledSentence = Vec<SentencePart>;
 
 /// Returns the text of a sentence without its styles.
-pub fn text_of(sentence: &[SentencePart]) -> String {
+pub fn unstyled_sentence_text(sentence: &[SentencePart]) -> String {
     sentence.iter().map(|part| part.text.as_str()).collect()
 }
 
 /// Creates a part of a sentence with a style.
-pub fn piece(text: impl Into<String>, tone: SentenceTone) -> SentencePart {
+pub fn styled_part(text: impl Into<String>, tone: SentenceTone) -> SentencePart {
     SentencePart {
         text: text.into(),
         tone,
@@ -72,26 +72,26 @@ pub fn piece(text: impl Into<String>, tone: SentenceTone) -> SentencePart {
 }
 
 /// Creates a part of a sentence that has the style of its row.
-pub fn plain(text: impl Into<String>) -> SentencePart {
-    piece(text, SentenceTone::Plain)
+pub fn plain_part(text: impl Into<String>) -> SentencePart {
+    styled_part(text, SentenceTone::Plain)
 }
 
 /// Creates a part of a sentence that names an entry, in the style that the entry has in the logs.
 fn entry_part(entry: &LabelledLogEntry, is_committed: bool) -> SentencePart {
     let term = entry.position.term;
-    piece(&entry.name, SentenceTone::Entry { term, is_committed })
+    styled_part(&entry.name, SentenceTone::Entry { term, is_committed })
 }
 
 fn to_plain_sentences(texts: Vec<String>) -> Vec<StyledSentence> {
-    texts.into_iter().map(|text| vec![plain(text)]).collect()
+    texts.into_iter().map(|text| vec![plain_part(text)]).collect()
 }
 
 impl StoryRow {
     /// Describes the row after `line_count` lines in several lengths, longest first, e.g.
     /// `S1 wins term 3, after a failed election` and `S1 wins term 3`.
-    pub fn sentences(&self, line_count: usize) -> Vec<StyledSentence> {
+    pub fn sentence_variants(&self, line_count: usize) -> Vec<StyledSentence> {
         let names = &*self.names;
-        let texts = match self.after(line_count) {
+        let texts = match self.content_after(line_count) {
             // These rows have styled parts.
             RowContent::Request(request) => return describe_request(request, self),
             RowContent::Results(requests) => return describe_results(requests, self),
@@ -102,8 +102,8 @@ impl StoryRow {
             RowContent::Event(RowEventKind::NewServer(id), _) => {
                 vec![format!("{} starts as a new server", names.of(*id))]
             }
-            RowContent::Event(_, 1) => capitalized_line_texts(&self.head, names).to_vec(),
-            RowContent::Event(_, count) => capitalized_line_texts(&self.head, names)
+            RowContent::Event(_, 1) => capitalized_line_texts(&self.head_line, names).to_vec(),
+            RowContent::Event(_, count) => capitalized_line_texts(&self.head_line, names)
                 .map(|text| format!("{text} ({count} times)"))
                 .to_vec(),
             RowContent::Actions(commands) => describe_commands(commands, self),
@@ -131,26 +131,26 @@ impl StoryRow {
 
     /// Describes the row after `line_count` lines for a reader who has already seen its command,
     /// e.g. `x=4 is committed, 3 copies`.
-    pub fn follow_up(&self, line_count: usize) -> String {
-        let sentences = match self.after(line_count) {
+    pub fn describe_without_command(&self, line_count: usize) -> String {
+        let sentences = match self.content_after(line_count) {
             RowContent::Request(request) => match request.content {
                 // The answers to these requests have a special wording, which needs the command.
-                RequestContent::Other(_) | RequestContent::Transfer(_) => self.sentences(line_count),
+                RequestContent::Other(_) | RequestContent::Transfer(_) => self.sentence_variants(line_count),
                 _ => describe_results(std::slice::from_ref(request), self),
             },
-            _ => self.sentences(line_count),
+            _ => self.sentence_variants(line_count),
         };
-        text_of(&sentences[0])
+        unstyled_sentence_text(&sentences[0])
     }
 
     /// Returns why the row has gone wrong after `line_count` lines, if the row itself knows that,
     /// e.g. `S2 can't reach any other voter`.
-    pub fn reason(&self, line_count: usize) -> Option<String> {
+    pub fn explain_problem(&self, line_count: usize) -> Option<String> {
         let names = &*self.names;
-        match self.after(line_count) {
+        match self.content_after(line_count) {
             RowContent::Election(election) => explain_election_problem(election, names),
             RowContent::Violation(violation) => match &violation.unsafe_step {
-                Some(unsafe_step) if !violation.is_side_effect => Some(unsafe_step.words(names)),
+                Some(unsafe_step) if !violation.is_side_effect => Some(unsafe_step.describe_step(names)),
                 Some(_) | None => Some(violation.detail.clone()),
             },
             RowContent::Actions(commands) => self.suggest_partition_keeping_earlier_cut(commands),
@@ -187,26 +187,26 @@ impl StoryRow {
     }
 
     /// Describes the command that began the row, without its result, e.g. `You write x=4 at S3`.
-    pub fn action(&self) -> String {
-        let sentences = match self.latest() {
+    pub fn describe_command(&self) -> String {
+        let sentences = match self.latest_content() {
             RowContent::Request(request) => describe_request_command(request, self),
-            _ => self.sentences(usize::MAX),
+            _ => self.sentence_variants(usize::MAX),
         };
-        text_of(&sentences[0])
+        unstyled_sentence_text(&sentences[0])
     }
 
     /// Describes the row's final state in full, with the reason if something went wrong, e.g.
     /// `S2 fails to win term 3 (S2 can't reach any other voter)`.
-    pub fn text(&self) -> String {
-        let longest_text = text_of(&self.sentences(usize::MAX)[0]);
+    pub fn describe_final_state(&self) -> String {
+        let longest_text = unstyled_sentence_text(&self.sentence_variants(usize::MAX)[0]);
 
         // A violation is followed by whole sentences about the step and the rule that led to it.
-        if let RowContent::Violation(violation) = self.latest() {
+        if let RowContent::Violation(violation) = self.latest_content() {
             let mut sentences = vec![longest_text];
             if let Some(unsafe_step) = &violation.unsafe_step
                 && !violation.is_side_effect
             {
-                sentences.push(unsafe_step.words(&self.names));
+                sentences.push(unsafe_step.describe_step(&self.names));
             }
             if let Some(rule) = violation.rule {
                 sentences.push(format!("The rule {rule} was off"));
@@ -214,7 +214,7 @@ impl StoryRow {
             return sentences.join(". ");
         }
 
-        match self.reason(usize::MAX) {
+        match self.explain_problem(usize::MAX) {
             Some(reason) => format!("{longest_text} ({reason})"),
             None => longest_text,
         }
@@ -232,9 +232,9 @@ fn explain_election_problem(election: &ElectionSummary, names: &ServerNames) -> 
     }
 
     if let Some(second_vote) = &election.second_vote {
-        return Some(second_vote.words(names));
+        return Some(second_vote.describe_step(names));
     }
-    Some(election.failure?.words(names))
+    Some(election.failure?.format_reason(names))
 }
 
 /// Joins items into a list: `a`, `a and b`, `a, b and c`.
@@ -244,7 +244,7 @@ fn join_with_and(items: Vec<SentencePart>) -> StyledSentence {
     for (index, item) in items.into_iter().enumerate() {
         if index > 0 {
             let is_last = index + 1 == count;
-            sentence.push(plain(if is_last { " and " } else { ", " }));
+            sentence.push(plain_part(if is_last { " and " } else { ", " }));
         }
         sentence.push(item);
     }
@@ -256,12 +256,13 @@ fn describe_commands(commands: &[Command], row: &StoryRow) -> Vec<String> {
     let actor = if row.is_scripted { "Script:" } else { "You" };
     match commands {
         [Command::Partition(groups)] => return describe_partition(actor, groups, row),
-        [_] => return capitalized_line_texts(&row.head, &row.names).to_vec(),
+        [_] => return capitalized_line_texts(&row.head_line, &row.names).to_vec(),
         _ => {}
     }
 
     // Several commands share a row only if they all have the same verb, or all end faults.
-    let (verbs, servers): (BTreeSet<&str>, Vec<NodeId>) = commands.iter().filter_map(verb_and_server).unzip();
+    let (verbs, servers): (BTreeSet<&str>, Vec<NodeId>) =
+        commands.iter().filter_map(command_verb_and_server).unzip();
     let have_same_verb = verbs.len() == 1 && servers.len() == commands.len();
     match verbs.first() {
         Some(verb) if have_same_verb => describe_command_on_servers(actor, verb, &servers, &row.names),
@@ -278,11 +279,11 @@ fn describe_command_on_servers(
 ) -> Vec<String> {
     let server_names = servers
         .iter()
-        .map(|id| plain(names.of(*id).to_string()))
+        .map(|id| plain_part(names.of(*id).to_string()))
         .collect();
     let objects = [
-        text_of(&join_with_and(server_names)),
-        list_of(names, servers),
+        unstyled_sentence_text(&join_with_and(server_names)),
+        format_server_list(names, servers),
         format!("{} servers", servers.len()),
     ];
     objects.map(|object| format!("{actor} {verb} {object}")).to_vec()
@@ -291,7 +292,8 @@ fn describe_command_on_servers(
 /// Returns e.g. `You heal disks and links` and `You heal 2 faults`.
 fn describe_fault_repairs(actor: &str, commands: &[Command]) -> Vec<String> {
     let components: BTreeSet<&str> = commands.iter().filter_map(repaired_component).collect();
-    let component_list = text_of(&join_with_and(components.into_iter().map(plain).collect()));
+    let component_list =
+        unstyled_sentence_text(&join_with_and(components.into_iter().map(plain_part).collect()));
     vec![
         format!("{actor} heal {component_list}"),
         format!("{actor} heal {} faults", commands.len()),
@@ -308,7 +310,10 @@ fn describe_partition(actor: &str, named_groups: &[Vec<NodeId>], row: &StoryRow)
     let all_groups = named_groups.iter().chain(&single_groups);
     let groups: Vec<&Vec<NodeId>> = all_groups.filter(|group| !group.is_empty()).collect();
 
-    let member_lists: Vec<String> = groups.iter().map(|group| list_of(&row.names, *group)).collect();
+    let member_lists: Vec<String> = groups
+        .iter()
+        .map(|group| format_server_list(&row.names, *group))
+        .collect();
     let listing_all_groups = format!("{actor} partition {}", member_lists.join(" | "));
 
     // More than two groups, or a single one, can only be listed or counted.
@@ -341,12 +346,12 @@ fn describe_partition(actor: &str, named_groups: &[Vec<NodeId>], row: &StoryRow)
 /// Describes a partition that cuts `group` off from the rest, longest first, e.g.
 /// `You cut S2 off, which reconnects S1` and `You cut S2 off`.
 fn describe_cutting_off(actor: &str, group: &[NodeId], row: &StoryRow) -> Vec<String> {
-    let cut_off = format!("{actor} cut {} off", list_of(&row.names, group));
+    let cut_off = format!("{actor} cut {} off", format_server_list(&row.names, group));
     let Some(side_effect) = row.repartition_side_effect() else {
         return vec![cut_off];
     };
 
-    let reconnected = list_of(&row.names, &side_effect.servers);
+    let reconnected = format_server_list(&row.names, &side_effect.servers);
     vec![
         format!("{cut_off}, which reconnects {reconnected}"),
         format!("{cut_off}, reconnect {reconnected}"),
@@ -372,14 +377,14 @@ fn describe_violation(violation: &ExplainedViolation) -> Vec<String> {
 
 /// Returns the long and the short text of a single line, with the names of entries styled, e.g.
 /// `x=4` in `S3 appends entry 6 (x=4) and sends it`.
-pub fn of_event(line: &StoryLine, facts: &LineFacts) -> Vec<StyledSentence> {
+pub fn line_sentence_variants(line: &StoryLine, facts: &LineFacts) -> Vec<StyledSentence> {
     let entries = match &facts.event {
         StoryEvent::Appended { entry, .. } => std::slice::from_ref(entry),
-        StoryEvent::OfEntries(range)
+        StoryEvent::ReplicationStep(range)
         | StoryEvent::Saved { entries: range, .. }
         | StoryEvent::Withheld(range)
         | StoryEvent::Deleted(range)
-        | StoryEvent::Committed(range) => &range.named[..],
+        | StoryEvent::Committed(range) => &range.labelled_entries[..],
         _ => &[],
     };
     let are_committed = matches!(facts.event, StoryEvent::Committed(_));
@@ -396,13 +401,13 @@ fn style_entry_names(text: &str, entries: &[LabelledLogEntry], are_committed: bo
     for entry in entries {
         // A short command such as `1` also occurs inside other words.
         if let Some(start) = find_whole_word(rest, &entry.name) {
-            sentence.push(plain(&rest[..start]));
+            sentence.push(plain_part(&rest[..start]));
             sentence.push(entry_part(entry, are_committed));
             rest = &rest[start + entry.name.len()..];
         }
     }
 
-    sentence.push(plain(rest));
+    sentence.push(plain_part(rest));
     sentence
 }
 
@@ -453,7 +458,7 @@ fn format_servers_with_verb<'n>(
     match servers[..] {
         [server] => format!("{} {singular}", names.of(*server)),
         [first, second] => format!("{} and {} {plural}", names.of(*first), names.of(*second)),
-        _ => format!("{} {plural}", list_of(names, servers)),
+        _ => format!("{} {plural}", format_server_list(names, servers)),
     }
 }
 
@@ -493,7 +498,7 @@ fn describe_election_without_winner(election: &ElectionSummary, names: &ServerNa
         |singular, plural| format_servers_with_verb(names, election.candidates.keys(), singular, plural);
 
     // The candidates have asked only for pre-votes.
-    if !election.is_real {
+    if !election.is_past_pre_vote {
         if !election.is_pending {
             return vec![format!(
                 "{} too few pre-votes",
@@ -507,11 +512,11 @@ fn describe_election_without_winner(election: &ElectionSummary, names: &ServerNa
         ];
     }
 
-    let spans_several_terms = election.first < election.last;
+    let spans_several_terms = election.first_term < election.last_term;
     let terms = if spans_several_terms {
-        format!("terms {}–{}", election.first, election.last)
+        format!("terms {}–{}", election.first_term, election.last_term)
     } else {
-        format!("term {}", election.last)
+        format!("term {}", election.last_term)
     };
 
     // All candidates have given up.
@@ -581,8 +586,8 @@ fn describe_entries(entries: &EntriesWithoutRequests, names: &ServerNames) -> Ve
         ..
     } = *entries;
     let leader_appends = match entries.leader {
-        Some(leader) => plain(format!("{} appends ", names.of(leader))),
-        None => plain(String::new()),
+        Some(leader) => plain_part(format!("{} appends ", names.of(leader))),
+        None => plain_part(String::new()),
     };
     let first_entry = entry_part(&entries.first, committed > 0);
 
@@ -591,9 +596,9 @@ fn describe_entries(entries: &EntriesWithoutRequests, names: &ServerNames) -> Ve
         let status = match (committed, lost) {
             (1, _) => RequestStatus::Committed,
             (_, 1) => RequestStatus::Lost,
-            _ => RequestStatus::Waits,
+            _ => RequestStatus::Pending,
         };
-        let short = vec![first_entry, plain(": "), status.word()];
+        let short = vec![first_entry, plain_part(": "), status.styled_label()];
         let long = [&[leader_appends], &short[..]].concat();
         return vec![long, short];
     }
@@ -609,11 +614,11 @@ fn describe_entries(entries: &EntriesWithoutRequests, names: &ServerNames) -> Ve
         vec![
             leader_appends,
             first_entry,
-            plain(" … "),
+            plain_part(" … "),
             last_entry,
-            plain(format!(": {results}")),
+            plain_part(format!(": {results}")),
         ],
-        vec![plain(format!("{count} entries: {results}"))],
+        vec![plain_part(format!("{count} entries: {results}"))],
     ]
 }
 
@@ -627,22 +632,25 @@ fn describe_log_repair(repair: &LogRepairSummary, names: &ServerNames) -> Vec<St
         (false, true) => "installs a snapshot",
         (false, false) => "is behind the leader",
     };
-    if repair.deleted.named.is_empty() {
-        return vec![vec![plain(format!("{follower} {progress}"))]];
+    if repair.deleted.labelled_entries.is_empty() {
+        return vec![vec![plain_part(format!("{follower} {progress}"))]];
     }
 
-    let deleted_count = usize::try_from(repair.deleted.count()).unwrap_or(usize::MAX);
-    let mut deletion = vec![plain(format!("{follower} deletes"))];
-    deletion.extend(list_deleted_entries(&repair.deleted.named, deleted_count));
+    let deleted_count = usize::try_from(repair.deleted.entry_count()).unwrap_or(usize::MAX);
+    let mut deletion = vec![plain_part(format!("{follower} deletes"))];
+    deletion.extend(list_deleted_entries(
+        &repair.deleted.labelled_entries,
+        deleted_count,
+    ));
 
     let mut variants = Vec::new();
     if repair.is_done {
-        variants.push([&deletion[..], &[plain(format!(", and {progress}"))]].concat());
+        variants.push([&deletion[..], &[plain_part(format!(", and {progress}"))]].concat());
     }
     variants.push(deletion);
 
     let entry_count = format_count(deleted_count, "entry", "entries");
-    variants.push(vec![plain(format!("{follower} deletes {entry_count}"))]);
+    variants.push(vec![plain_part(format!("{follower} deletes {entry_count}"))]);
     variants
 }
 
@@ -651,9 +659,12 @@ fn describe_log_repair(repair: &LogRepairSummary, names: &ServerNames) -> Vec<St
 fn list_deleted_entries(entries: &[LabelledLogEntry], deleted_count: usize) -> Vec<SentencePart> {
     // No-ops have no command to show, so several of them become `entries 3–5 (term 2)`.
     if let [first, .., last] = entries
-        && entries.iter().all(|entry| entry.is_empty)
+        && entries.iter().all(|entry| entry.is_noop)
     {
-        return vec![plain(format!(" {}", by_position(first.position, last.position)))];
+        return vec![plain_part(format!(
+            " {}",
+            format_range_with_terms(first.position, last.position)
+        ))];
     }
 
     let separator = if deleted_count > entries.len() {
@@ -663,7 +674,7 @@ fn list_deleted_entries(entries: &[LabelledLogEntry], deleted_count: usize) -> V
     };
     let mut parts = Vec::new();
     for (index, entry) in entries.iter().enumerate() {
-        parts.push(plain(if index == 0 { " " } else { separator }));
+        parts.push(plain_part(if index == 0 { " " } else { separator }));
         parts.push(entry_part(entry, false));
     }
     parts

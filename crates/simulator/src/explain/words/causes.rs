@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_consensus::types::NodeId;
 
-use super::list_of;
+use super::format_server_list;
 use crate::explain::cause::{
     ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, MissedHeartbeatReason, UnsafeStep,
 };
@@ -24,7 +24,7 @@ impl ElectionTimeoutReasons {
     /// Says that the election timer of `server` expired, and why.
     ///
     /// Returns e.g. `S2 times out after 187 ms: a new cluster has no leader`.
-    pub fn words(&self, server: NodeId, names: &ServerNames) -> String {
+    pub fn describe_timeout(&self, server: NodeId, names: &ServerNames) -> String {
         let server = names.of(server);
         if self.silence == Some(MissedHeartbeatReason::Fired) {
             // A command ended the timer early, so its length doesn't matter.
@@ -37,9 +37,12 @@ impl ElectionTimeoutReasons {
         };
 
         if let Some(silence_reason) = self.silence {
-            format!("{event}: {}", silence_reason.words(names))
+            format!("{event}: {}", silence_reason.format_reason(names))
         } else if let Some(failure) = self.failure {
-            format!("{event}. The last election failed: {}", failure.words(names))
+            format!(
+                "{event}. The last election failed: {}",
+                failure.format_reason(names)
+            )
         } else {
             format!("{event} without a leader")
         }
@@ -50,7 +53,7 @@ impl MissedHeartbeatReason {
     /// Says why a server has not heard from a leader. The text calls that server `it`.
     ///
     /// Returns e.g. `the heartbeats of S1 can't reach it`.
-    pub fn words(self, names: &ServerNames) -> String {
+    pub fn format_reason(self, names: &ServerNames) -> String {
         let name = |id| names.of(id);
         match self {
             Self::NoLeaderYet => "a new cluster has no leader".to_owned(),
@@ -76,7 +79,7 @@ impl MissedHeartbeatReason {
 
 impl ElectionFailure {
     /// Says why the election had no winner. Returns e.g. `S2 can reach only 2 of 5 voters`.
-    pub fn words(self, names: &ServerNames) -> String {
+    pub fn format_reason(self, names: &ServerNames) -> String {
         let candidate = names.of(self.candidate);
         match self.kind {
             ElectionFailureKind::Removed => format!("{candidate} was removed, and its log is not up-to-date"),
@@ -92,7 +95,7 @@ impl ElectionFailure {
                 voters,
                 direction,
             } => {
-                let verb = direction.verb();
+                let verb = direction.contact_verb();
                 // More than half of all voters can only be too few in a joint configuration.
                 if 2 * reached > voters {
                     format!("{candidate} {verb} no majority of both the old and the new voters")
@@ -126,7 +129,7 @@ impl ElectionFailure {
 
 impl LostContactDirection {
     /// Returns the verb for a server's remaining contacts, e.g. `hears` in `S1 hears only S2`.
-    pub const fn verb(self) -> &'static str {
+    pub const fn contact_verb(self) -> &'static str {
         match self {
             Self::Out => "can reach",
             Self::In => "hears",
@@ -139,7 +142,7 @@ impl WaitReasonKind {
     /// Says why a client request is still pending. The text calls the request `it`.
     ///
     /// Returns e.g. `there is no leader to commit it`.
-    pub fn words(&self, names: &ServerNames) -> String {
+    pub fn format_reason(&self, names: &ServerNames) -> String {
         let name = |id: &NodeId| names.of(*id);
         match self {
             Self::Frozen(id) => format!("{} is frozen", name(id)),
@@ -148,8 +151,8 @@ impl WaitReasonKind {
                 format!("the new leader {} lacks it, so no server sends it", name(leader))
             }
             Self::OutOfReach(leader, reach) => {
-                let verb = reach.direction.verb();
-                let other_voters = list_of(names, reach.reached.iter().filter(|id| *id != leader));
+                let verb = reach.direction.contact_verb();
+                let other_voters = format_server_list(names, reach.reached.iter().filter(|id| *id != leader));
                 if other_voters.is_empty() {
                     format!("{} {verb} no other voter", name(leader))
                 } else {
@@ -192,7 +195,7 @@ impl UnsafeStep {
     /// Describes the step that a rule would have prevented.
     ///
     /// Returns e.g. `S2 voted for both S1 and S3 in term 4`.
-    pub fn words(&self, names: &ServerNames) -> String {
+    pub fn describe_step(&self, names: &ServerNames) -> String {
         match self {
             Self::TwoVotes {
                 voter,

@@ -4,16 +4,16 @@ use raft_consensus::types::{LogIndex, LogPosition, Payload};
 use raft_server::machine::Execution;
 use raft_server::node::ClientAnswer;
 
-use super::forwarding::refusal;
+use super::forwarding::format_refusal_reason;
 use super::line_draft::LineDraft;
-use super::naming::{answer_for, format_range_briefly};
-use super::{label, last_label, reads, session};
+use super::naming::{format_answer_to_entry, format_range_briefly};
+use super::{format_label, format_trailing_label, reads, session};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::playground::names::ServerName;
 
 /// Describes that a server applied a log entry: `S1 applies entry 3 (x=1)`.
-pub(crate) fn applied(
+pub(crate) fn describe_applied_entry(
     memory: &NarratorMemory,
     wording: Wording<'_>,
     server: ServerName<'_>,
@@ -48,8 +48,10 @@ pub(crate) fn applied(
     }
 
     let content = match payload {
-        Payload::Configuration(configuration) => label(&wording.change_at(position, configuration)),
-        _ => wording.entry(payload),
+        Payload::Configuration(configuration) => {
+            format_label(&wording.describe_membership_change_at(position, configuration))
+        }
+        _ => wording.describe_payload(payload),
     };
     let draft = LineDraft::new_routine(server, format!("{server} applies entry {index} ({content})"))
         .with_reason("Every server applies the committed entries in log order", "§5.3")
@@ -93,9 +95,12 @@ fn describe_unknown_outcome(server: ServerName<'_>, is_down: bool) -> LineDraft 
 
 /// Describes a refusal, or the confirmation that a transfer has begun: `S1 answers: refused`.
 ///
-/// [`answered`] has no line for these answers. The Story needs one, because the answer can leave
+/// [`describe_client_answer`] has no line for these answers. The Story needs one, because the answer can leave
 /// long after the server's decision, or when a deadline passes without any other event.
-pub(crate) fn decision_sent(server: ServerName<'_>, answer: &ClientAnswer) -> LineDraft {
+pub(crate) fn describe_refusal_or_transfer_answer(
+    server: ServerName<'_>,
+    answer: &ClientAnswer,
+) -> LineDraft {
     if matches!(answer, ClientAnswer::TransferStarted) {
         return LineDraft::new_step(server, format!("{server} answers: the transfer has begun"))
             .with_reason("The new leader must still win an election", "thesis §3.10");
@@ -109,7 +114,7 @@ pub(crate) fn decision_sent(server: ServerName<'_>, answer: &ClientAnswer) -> Li
             "§8",
         );
     match answer {
-        ClientAnswer::Refused(reason) => draft.with_fact(refusal(server.names, *reason)),
+        ClientAnswer::Refused(reason) => draft.with_fact(format_refusal_reason(server.names, *reason)),
         _ => draft,
     }
 }
@@ -117,7 +122,7 @@ pub(crate) fn decision_sent(server: ServerName<'_>, answer: &ClientAnswer) -> Li
 /// Describes a server's answer to its client: `S1 answers x=1: ok`.
 ///
 /// Returns `None` if the server's decision already has a line.
-pub(crate) fn answered(
+pub(crate) fn describe_client_answer(
     memory: &NarratorMemory,
     wording: Wording<'_>,
     server: ServerName<'_>,
@@ -164,19 +169,19 @@ fn describe_command_result(
     index: LogIndex,
     answer: &[u8],
 ) -> LineDraft {
-    let long_entry_name = match memory.request_at(server.id, index) {
-        Some(request) => format!("entry {index} ({})", wording.entry(request)),
+    let long_entry_name = match memory.client_request_at(server.id, index) {
+        Some(request) => format!("entry {index} ({})", wording.describe_payload(request)),
         None => format!("entry {index}"),
     };
     let entry = memory.entry(server.id, index);
-    let answer = answer_for(wording, entry, answer);
+    let answer = format_answer_to_entry(wording, entry, answer);
     let short_entry_name = format_range_briefly(wording, index, index, entry);
 
-    let short = format!("{server} answers {short_entry_name}: {}", label(&answer));
+    let short = format!("{server} answers {short_entry_name}: {}", format_label(&answer));
     LineDraft::new_step(server, short)
         .with_long_form(format!(
             "{server} has applied {long_entry_name}, and answers its client: {}",
-            last_label(&answer)
+            format_trailing_label(&answer)
         ))
         .with_reason(
             "The client gets the answer after its command was applied",

@@ -6,8 +6,8 @@ use raft_server::machine::readable;
 
 use super::line_draft::LineDraft;
 use super::{
-    SHORT_WIDTH, columns, format_ppm_as_percent, format_servers_or_count, gossip, label, manual_delivery,
-    session, to_amount_and_unit,
+    SHORT_WIDTH, format_label, format_ppm_as_percent, format_servers_or_count, gossip, manual_delivery,
+    max_display_width, session, to_amount_and_unit,
 };
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
@@ -23,7 +23,7 @@ const PROPOSAL_RULE: &str = "A client sends its commands to the leader, which re
 /// Describes a command of a user or script, e.g. `you crash S2`.
 ///
 /// Returns `None` if the command's effect is reported instead.
-pub(crate) fn commanded(
+pub(crate) fn describe_command(
     memory: &NarratorMemory,
     wording: Wording<'_>,
     command: &Command,
@@ -49,7 +49,7 @@ pub(crate) fn commanded(
         } => session::describe_session_proposal(wording, optional_name(to), *session, *serial, command),
         Command::Retry { to } => session::describe_retry(memory, wording, optional_name(to)),
         Command::Read { at, query, way } => describe_read_request(optional_name(at), query, *way),
-        Command::Via { node, command } => commanded(memory, wording, command)?.via_server(name(node)),
+        Command::Via { node, command } => describe_command(memory, wording, command)?.via_server(name(node)),
         Command::Load(load) => describe_workload(names, *load),
 
         // Servers, disks and clocks
@@ -247,7 +247,7 @@ fn describe_broken_rule(rule: Rule) -> LineDraft {
 /// Describes that the user switched a rule back on: `you restore one-vote-per-term`.
 fn describe_restored_rule(memory: &NarratorMemory, rule: Rule) -> LineDraft {
     // If only a part of the rule was off, the line names that part.
-    let restored_rule = memory.restored_by(rule);
+    let restored_rule = memory.find_broken_part_of_rule(rule);
     new_cluster_action_line(format!("you restore {restored_rule}"))
         .with_long_form(format!("you restore the rule {restored_rule}"))
         .with_reason(restored_rule.sentence(), restored_rule.section())
@@ -293,14 +293,17 @@ fn describe_reconfiguration(
 /// Describes a request of a simulated client: `a client proposes x=1 at S2`.
 ///
 /// Returns `None` unless the command is a proposal or a read for a specific server.
-pub(crate) fn client_asked(wording: Wording<'_>, command: &Command) -> Option<LineDraft> {
+pub(crate) fn describe_simulated_client_request(
+    wording: Wording<'_>,
+    command: &Command,
+) -> Option<LineDraft> {
     let draft = match command {
         Command::Propose {
             to: Some(server),
             command,
         } => {
             let server = wording.names.of(*server);
-            let command = wording.typed(command);
+            let command = wording.describe_typed_command(command);
             LineDraft::new_step(server, format!("a client proposes {command} at {server}"))
                 .with_reason(PROPOSAL_RULE, "§8")
                 .with_fact(format!("the command: {command}"))
@@ -314,7 +317,7 @@ pub(crate) fn client_asked(wording: Wording<'_>, command: &Command) -> Option<Li
             way,
         } => {
             let server = wording.names.of(*server);
-            let query = label(&readable(query.as_bytes()));
+            let query = format_label(&readable(query.as_bytes()));
             let (method, reason) = explain_read_method(*way);
             LineDraft::new_step(server, format!("a client reads {query} at {server}"))
                 .with_long_form(format!("a client reads {query} at {server}, {method}"))
@@ -382,7 +385,7 @@ fn explain_read_method(way: ReadWay) -> (&'static str, &'static str) {
 
 /// Returns e.g. the line `you read x at S2`. Without a `target`, the read goes to the leader.
 fn describe_read_request(target: Option<ServerName<'_>>, query: &str, way: ReadWay) -> LineDraft {
-    let query = label(&readable(query.as_bytes()));
+    let query = format_label(&readable(query.as_bytes()));
     let destination = match target {
         Some(server) => format!("at {server}"),
         None => "at the leader".to_owned(),
@@ -500,8 +503,8 @@ fn describe_proposal(
     target: Option<ServerName<'_>>,
     command: &str,
 ) -> LineDraft {
-    let command_label = wording.typed(command);
-    let receiver = target.or_else(|| memory.leader().map(|id| wording.names.of(id)));
+    let command_label = wording.describe_typed_command(command);
+    let receiver = target.or_else(|| memory.find_highest_term_leader().map(|id| wording.names.of(id)));
     let destination = match (target, receiver) {
         (Some(node), _) => format!("at {node}"),
         (None, Some(leader)) => format!("at {leader}, the leader"),
@@ -639,7 +642,7 @@ fn describe_partition(names: &ServerNames, groups: &[Vec<NodeId>]) -> LineDraft 
         }
         _ => format!("you partition {}", group_lists.join(" | ")),
     };
-    let short = if columns(&long) <= SHORT_WIDTH {
+    let short = if max_display_width(&long) <= SHORT_WIDTH {
         long.clone()
     } else {
         format!("you partition them into {} groups", groups.len())

@@ -2,14 +2,14 @@
 
 use raft_consensus::types::{Configuration, NodeId, Payload};
 
-use super::list_of;
+use super::format_server_list;
 use crate::playground::names::ServerNames;
 
 /// Names a membership change: `add S6`, or `old + new` and `new voters` for the start and the end
 /// of joint consensus.
 ///
 /// If `before` is unknown, or not exactly one server changes, lists the voters: `voters S3 S4`.
-pub fn change_of_members(
+pub fn format_membership_change(
     before: Option<&Configuration>,
     after: &Configuration,
     names: &ServerNames,
@@ -18,7 +18,7 @@ pub fn change_of_members(
         return "old + new".to_owned();
     }
 
-    let list_voters = || format!("voters {}", list_of(names, &after.voters));
+    let list_voters = || format!("voters {}", format_server_list(names, &after.voters));
     let Some(before) = before else {
         return list_voters();
     };
@@ -60,14 +60,14 @@ fn choose_change_verb(before: &Configuration, after: &Configuration, server: Nod
 }
 
 /// Names the content of any log entry, e.g. `x=1`, `no-op` or `end session 4`.
-pub fn content_of(
+pub fn format_entry_content(
     payload: &Payload,
     names: &ServerNames,
     describe_command: impl Fn(&[u8]) -> String,
 ) -> String {
     match payload {
         Payload::Noop | Payload::Command(_) => payload.brief(describe_command),
-        Payload::Configuration(after) => change_of_members(None, after, names),
+        Payload::Configuration(after) => format_membership_change(None, after, names),
         Payload::OpenSession { .. } => "new session".to_owned(),
         Payload::CloseSession(session) => format!("end session {}", session.number()),
         Payload::SessionCommand(request) => {
@@ -106,7 +106,10 @@ mod tests {
             (Some(&initial), configuration(&[3, 4], &[]), "voters S3 S4"),
             (None, configuration(&[1], &[]), "voters S1"),
         ] {
-            assert_eq!(change_of_members(before, &after, ServerNames::usual()), expected);
+            assert_eq!(
+                format_membership_change(before, &after, ServerNames::usual()),
+                expected
+            );
         }
     }
 }

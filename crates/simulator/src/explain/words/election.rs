@@ -22,7 +22,7 @@ pub(crate) fn describe_election_start(
     origin: ElectionOrigin,
     last_entry: LogPosition,
 ) -> LineDraft {
-    let was_pre_candidate = memory.node(candidate.id).role() == RoleName::PreCandidate;
+    let was_pre_candidate = memory.node(candidate.id).role_name() == RoleName::PreCandidate;
     match origin {
         ElectionOrigin::Transfer => describe_election_after_transfer(candidate, term, last_entry),
         ElectionOrigin::Timeout if was_pre_candidate => {
@@ -43,7 +43,7 @@ fn describe_election_after_timeout(
 
     // The log file of another implementation can report one candidacy twice, which is no retry.
     let is_foreign_log = memory.are_disks_unknown;
-    let is_retry = state.role() == RoleName::Candidate && !is_foreign_log;
+    let is_retry = state.role_name() == RoleName::Candidate && !is_foreign_log;
     let short = if is_retry {
         format!("{candidate} tries again in term {term}")
     } else {
@@ -60,17 +60,17 @@ fn describe_election_after_timeout(
         )
         .with_fact(format!("{candidate}'s term: {} before, {term} now", state.term))
         .with_fact(format!("{candidate}'s last entry: {last_entry}"));
-    if memory.keeps(Rule::PersistVoteBeforeAnswering) {
+    if memory.keeps_rule(Rule::PersistVoteBeforeAnswering) {
         draft = draft.with_fact(format!("{candidate}'s own vote counts once it is saved to disk"));
     }
 
     // Explain why the timer expired.
-    if state.is_forced {
+    if state.is_timer_forced {
         return draft
             .with_fact("its timer was made to expire".to_owned())
             .with_counterfactual("Without that command, its timer would still be running.");
     }
-    if let Some(timeout) = state.waited {
+    if let Some(timeout) = state.expired_timer_length {
         draft = draft.with_fact(format!("its election timeout was {}", format_duration(timeout)));
     }
 
@@ -127,11 +127,11 @@ fn format_timeout_long_form(
     term: Term,
     is_retry: bool,
 ) -> String {
-    if state.is_forced {
+    if state.is_timer_forced {
         return format!("{candidate} was made to time out, and is now a candidate in term {term}");
     }
 
-    match (state.waited, is_retry) {
+    match (state.expired_timer_length, is_retry) {
         (None, false) => format!("{candidate} timed out, and is now a candidate in term {term}"),
         (None, true) => format!("{candidate} did not win, so it tries again in term {term}"),
         (Some(timeout), false) => format!(
@@ -155,7 +155,11 @@ fn round_to_millis(exact: Duration) -> Duration {
 ///
 /// That line lists all voters, so only the first request of an election gets one. Returns `None`
 /// for any other message.
-pub(crate) fn asks(memory: &NarratorMemory, names: &ServerNames, envelope: &Envelope) -> Option<LineDraft> {
+pub(crate) fn describe_vote_requests(
+    memory: &NarratorMemory,
+    names: &ServerNames,
+    envelope: &Envelope,
+) -> Option<LineDraft> {
     let candidate = names.of(envelope.from);
     let Message::RequestVote(request) = &envelope.message else {
         return None;
@@ -166,7 +170,7 @@ pub(crate) fn asks(memory: &NarratorMemory, names: &ServerNames, envelope: &Enve
     };
 
     let term = envelope.term;
-    let (disk_status, counterfactual) = if memory.keeps(Rule::PersistVoteBeforeAnswering) {
+    let (disk_status, counterfactual) = if memory.keeps_rule(Rule::PersistVoteBeforeAnswering) {
         (
             "on disk",
             format!(
@@ -199,8 +203,8 @@ pub(crate) fn asks(memory: &NarratorMemory, names: &ServerNames, envelope: &Enve
         ))
         .with_unconditional_counterfactual(counterfactual);
 
-    let down = memory.down_among(voters);
-    let cut_off = &memory.unreachable_from(candidate.id, voters) - &down;
+    let down = memory.filter_down_servers(voters);
+    let cut_off = &memory.filter_cut_off_servers(candidate.id, voters) - &down;
     for (servers, status) in [(&cut_off, "cut off"), (&down, "down")] {
         if !servers.is_empty() {
             draft = draft.with_fact(format!("{status}: {}", format_servers_or_count(names, servers)));
@@ -280,7 +284,7 @@ pub(crate) fn describe_vote_granted(
 
     let voter_state = memory.node(voter.id);
     let earlier_vote = match voter_state.vote {
-        Some(vote) if vote != candidate.id && !memory.keeps(Rule::OneVotePerTerm) => {
+        Some(vote) if vote != candidate.id && !memory.keeps_rule(Rule::OneVotePerTerm) => {
             format!(
                 "{voter} had already voted for {} in term {}",
                 voter.names.of(vote),
@@ -487,7 +491,7 @@ pub(crate) fn describe_election_won(
     }
 
     let is_double_voting_prevented =
-        memory.keeps(Rule::OneVotePerTerm) && memory.keeps(Rule::PersistVoteBeforeAnswering);
+        memory.keeps_rule(Rule::OneVotePerTerm) && memory.keeps_rule(Rule::PersistVoteBeforeAnswering);
     let note_on_rivals = if is_double_voting_prevented {
         format!(
             "No other server can win term {term}: any two majorities share a server, and \
@@ -540,7 +544,7 @@ pub(crate) fn describe_higher_term_adopted(
 ) -> LineDraft {
     // The event lacks the new term. Take it from the message, or else use the lowest possible one.
     let state = memory.node(server.id);
-    let new_term = match &state.received {
+    let new_term = match &state.last_received {
         Some(envelope) => envelope.term,
         None => old_term.next().max(state.term),
     };

@@ -13,7 +13,7 @@ use crate::playground::names::ServerName;
 ///
 /// Events that only concern a timestamp entry are routine, because the leader appends one every
 /// second.
-pub(crate) fn line(
+pub(crate) fn describe_consensus_event(
     memory: &NarratorMemory,
     wording: Wording<'_>,
     server: ServerName<'_>,
@@ -24,7 +24,8 @@ pub(crate) fn line(
     let Some(index) = draft.entry_index() else {
         return Some(draft);
     };
-    let is_timestamp = memory.is_stamp(server.id, index) || memory.is_received_stamp(server.id, index);
+    let is_timestamp =
+        memory.is_time_stamp_entry(server.id, index) || memory.has_just_received_time_stamp(server.id, index);
     if is_timestamp && !affects_several_entries(memory, server, event) {
         return Some(draft.demote_to_routine());
     }
@@ -218,7 +219,7 @@ fn draft_event_line(
             let draft =
                 membership::describe_catch_up_round(server, name(learner), *round, *took_nanos, *verdict);
             // Without automatic promotion, the duration of later rounds has no effect.
-            let is_routine = *round > 1 && !memory.auto_promote();
+            let is_routine = *round > 1 && !memory.is_auto_promote_on();
             if is_routine {
                 draft.demote_to_routine()
             } else {
@@ -283,7 +284,7 @@ fn draft_event_line(
             return replication::describe_flush(memory, wording, server, *through);
         }
         Event::Ignored { from, what, reason } => {
-            let received = memory.node(server.id).received.as_ref();
+            let received = memory.node(server.id).last_received.as_ref();
             replication::describe_ignored_input(server, from.as_ref().map(name), *what, received, *reason)
         }
     };

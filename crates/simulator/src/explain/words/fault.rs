@@ -19,7 +19,7 @@ use crate::playground::{Loss, RecordedPrint, Stop};
 /// Describes a server's first start or a restart: `S2 restarts: term 3, last entry 7`.
 ///
 /// `torn_bytes` is the size of an incomplete write that the server removed from its log.
-pub(crate) fn started(
+pub(crate) fn describe_server_start(
     server: ServerName<'_>,
     term: Term,
     last_entry: LogPosition,
@@ -61,7 +61,7 @@ pub(crate) fn started(
 /// Describes how a server stopped, and what it lost: `S2 loses x=4: not synced`.
 ///
 /// Returns `None` if the line about the command already says everything.
-pub(crate) fn stopped(
+pub(crate) fn describe_server_stop(
     memory: &NarratorMemory,
     wording: Wording<'_>,
     server: ServerName<'_>,
@@ -135,13 +135,13 @@ fn describe_entries_lost_in_power_cut(
 /// Describes a lost message: `S1's x=5 to S2 is lost`.
 ///
 /// If a link delivers nothing, only the first important message is shown. The others are routine.
-pub(crate) fn message_lost(
+pub(crate) fn describe_lost_message(
     memory: &NarratorMemory,
     wording: Wording<'_>,
     envelope: &Envelope,
     reason: Loss,
 ) -> LineDraft {
-    let (from, to) = wording.ends(envelope);
+    let (from, to) = wording.sender_and_receiver_names(envelope);
     let (cause, is_redundant) = match reason {
         Loss::Cut => ("the link is cut", is_loss_already_reported(memory, envelope)),
         Loss::ReceiverDown => (
@@ -149,8 +149,14 @@ pub(crate) fn message_lost(
             is_loss_already_reported(memory, envelope) || is_resent_until_answered(&envelope.message),
         ),
         Loss::Chance => ("the network lost it", false),
-        Loss::NoRoute => ("the address is unknown", memory.is_told(from.id, to.id)),
-        Loss::NobodyThere => ("the address is outdated", memory.is_told(from.id, to.id)),
+        Loss::NoRoute => (
+            "the address is unknown",
+            memory.is_dead_link_reported(from.id, to.id),
+        ),
+        Loss::NobodyThere => (
+            "the address is outdated",
+            memory.is_dead_link_reported(from.id, to.id),
+        ),
         Loss::ByHand => return manual_delivery::describe_dropped_message(wording, envelope),
     };
 
@@ -158,7 +164,7 @@ pub(crate) fn message_lost(
     // messages that show the problem.
     let is_address_problem = matches!(reason, Loss::NoRoute | Loss::NobodyThere);
     let carries_nothing_new =
-        memory.is_idle(envelope) || acknowledges_only_committed_entries(memory, envelope);
+        memory.is_routine_message(envelope) || acknowledges_only_committed_entries(memory, envelope);
     let is_routine = is_redundant || (carries_nothing_new && !is_address_problem);
 
     let short = format!("{} to {to} is lost", format_message_briefly(wording, envelope));
@@ -178,7 +184,7 @@ pub(crate) fn message_lost(
             "§5.3, §5.5",
         )
         .with_fact(format!("{from} to {to}, term {}: {cause}", envelope.term));
-    gossip::add_address_problem_hint(draft, from, to, reason, memory.gossip())
+    gossip::add_address_problem_hint(draft, from, to, reason, memory.is_gossip_on())
 }
 
 /// Returns true if the leader keeps sending such messages until the follower answers.
@@ -190,7 +196,7 @@ fn is_resent_until_answered(message: &Message) -> bool {
 /// this is the line about the start of the election.
 fn is_loss_already_reported(memory: &NarratorMemory, envelope: &Envelope) -> bool {
     let is_vote_request = envelope.message.kind() == MessageKind::RequestVote;
-    is_vote_request || memory.is_told(envelope.from, envelope.to)
+    is_vote_request || memory.is_dead_link_reported(envelope.from, envelope.to)
 }
 
 /// Returns true for an acknowledgement of entries that the follower already knows to be committed.
@@ -275,7 +281,7 @@ pub(super) fn choose_received_message_noun(
 /// Describes a line that a user's program wrote to standard error: `S2 prints: hello`.
 ///
 /// A line that belongs to no server is shown without a prefix.
-pub(crate) fn printed(node: ServerName<'_>, text: &str) -> LineDraft {
+pub(crate) fn describe_program_output(node: ServerName<'_>, text: &str) -> LineDraft {
     if node.id == RecordedPrint::NOBODY {
         return LineDraft::new_user_action(None, plain(text));
     }
@@ -284,7 +290,7 @@ pub(crate) fn printed(node: ServerName<'_>, text: &str) -> LineDraft {
 }
 
 /// Describes a violated guarantee: `Violated: `, followed by the property's title.
-pub(crate) fn violated(wording: Wording<'_>, property_name: &str, detail: &str) -> LineDraft {
+pub(crate) fn describe_violation(wording: Wording<'_>, property_name: &str, detail: &str) -> LineDraft {
     let property = Property::of_name(property_name);
     let title = match property {
         Some(property) => property.title().to_owned(),

@@ -36,7 +36,7 @@ fn format_client_request(wording: Wording<'_>, request: &ClientRequest) -> Strin
         | ClientRequest::CloseSession(_)
         | ClientRequest::ProposeIn(_) => {
             let payload = request.payload();
-            payload.map_or_else(String::new, |payload| wording.entry(&payload))
+            payload.map_or_else(String::new, |payload| wording.describe_payload(&payload))
         }
         ClientRequest::Read(ReadWay::Log | ReadWay::Index | ReadWay::Lease) => "a read".to_owned(),
         ClientRequest::Reconfigure(MembershipChange::Join(_)) => "a request to join".to_owned(),
@@ -89,7 +89,7 @@ pub(crate) fn describe_leader_response(
             format!("{server} hears: {leader} transfers"),
             format!("{server} hears from {leader}: the transfer has begun"),
         ),
-        ProposalOutcome::Refused(reason) => format_refusal_forms(refusal(names, reason)),
+        ProposalOutcome::Refused(reason) => format_refusal_forms(format_refusal_reason(names, reason)),
         ProposalOutcome::ChangeRefused(reason) => {
             format_refusal_forms(names.replace_usual_names(&reason.to_string()))
         }
@@ -115,7 +115,7 @@ pub(crate) fn describe_leader_response(
 }
 
 /// Says why a server refused a proposal, e.g. `S1 leads` or `too many uncommitted entries`.
-pub(crate) fn refusal(names: &ServerNames, reason: ProposalRefusal) -> String {
+pub(crate) fn format_refusal_reason(names: &ServerNames, reason: ProposalRefusal) -> String {
     match reason {
         ProposalRefusal::NotLeader { leader: Some(leader) } => format!("{} leads", names.of(leader)),
         ProposalRefusal::NotLeader { leader: None } => "it can't confirm that it is the leader".to_owned(),

@@ -68,7 +68,7 @@ pub(crate) fn describe_join_via_seed(seed: ServerName<'_>) -> LineDraft {
 }
 
 /// Describes that `seed` sends a joining server to the leader: `S2 names S1 to the new server`.
-pub(crate) fn join_sent_on(seed: ServerName<'_>, leader: ServerName<'_>) -> LineDraft {
+pub(crate) fn describe_join_redirect(seed: ServerName<'_>, leader: ServerName<'_>) -> LineDraft {
     LineDraft::new_step(seed, format!("{seed} names {leader} to the new server"))
         .with_long_form(format!(
             "{seed} is not the leader and names {leader}. The new server asks there"
@@ -82,7 +82,7 @@ pub(crate) fn join_sent_on(seed: ServerName<'_>, leader: ServerName<'_>) -> Line
 }
 
 /// Describes how a server reacts to an address that it receives, or to a message that it rejects.
-pub(crate) fn event(server: ServerName<'_>, event: &RouteEvent) -> LineDraft {
+pub(crate) fn describe_route_event(server: ServerName<'_>, event: &RouteEvent) -> LineDraft {
     match event {
         RouteEvent::Learned { news, from, before } => {
             describe_learned_address(server, news, server.names.of(*from), before.as_ref())

@@ -4,7 +4,7 @@ use raft_consensus::types::{LogIndex, NodeId, majority_of};
 use raft_consensus::{Rule, Tally};
 
 use super::state_change::find_state_change;
-use super::{LONG_WIDTH, SHORT_WIDTH, fit, format_servers_or_count};
+use super::{LONG_WIDTH, SHORT_WIDTH, format_servers_or_count, truncate_to_width};
 use crate::explain::story::{Made, Mark, StoryLine, Weight, Why};
 use crate::playground::Record;
 use crate::playground::names::{ServerName, ServerNames};
@@ -93,7 +93,7 @@ impl LineDraft {
     }
 
     /// Makes a routine line a step, so that it is shown by default. Other lines don't change.
-    pub(crate) fn shown(self) -> Self {
+    pub(crate) fn promote_to_step(self) -> Self {
         Self {
             weight: self.weight.max(Weight::Step),
             ..self
@@ -193,7 +193,7 @@ impl LineDraft {
 
     /// Adapts the explanation to the rules that the user switched off: flags the quoted rule if it
     /// is off, and drops a counterfactual whose premise is off.
-    pub(crate) fn under_rules(mut self, is_enabled: impl Fn(Rule) -> bool) -> Self {
+    pub(crate) fn adjust_for_disabled_rules(mut self, is_enabled: impl Fn(Rule) -> bool) -> Self {
         if self.quoted_rule.is_some_and(|rule| !is_enabled(rule)) {
             self.why.rule = format!("This rule is off: {}", self.why.rule);
         }
@@ -217,13 +217,13 @@ impl LineDraft {
     }
 
     /// Completes the line with the time and position of its record, and truncates both forms.
-    pub(crate) fn of(self, record: &Record) -> StoryLine {
+    pub(crate) fn into_story_line(self, record: &Record) -> StoryLine {
         StoryLine {
             at: record.at,
             ordinal: record.ordinal,
             node: self.node,
-            short: fit(self.short, SHORT_WIDTH),
-            long: fit(self.long, LONG_WIDTH),
+            short: truncate_to_width(self.short, SHORT_WIDTH),
+            long: truncate_to_width(self.long, LONG_WIDTH),
             mark: self.mark,
             weight: self.weight,
             why: self.why,

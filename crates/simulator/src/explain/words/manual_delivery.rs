@@ -21,7 +21,7 @@ pub(crate) fn describe_dropped_message(wording: Wording<'_>, envelope: &Envelope
 
 /// Describes that the user held, released, delivered or duplicated a message at the time `now`:
 /// `you hold S1's heartbeat to S2`.
-pub(crate) fn handled(
+pub(crate) fn describe_message_handling(
     wording: Wording<'_>,
     now: VirtualTime,
     envelope: &Envelope,
@@ -94,7 +94,7 @@ fn describe_action_on_message(
     verb: &str,
     effect: &str,
 ) -> LineDraft {
-    let (from, to) = wording.ends(envelope);
+    let (from, to) = wording.sender_and_receiver_names(envelope);
     let term = envelope.term;
     let short = format!("you {verb} {} to {to}", format_message_briefly(wording, envelope));
     LineDraft::new_user_action(Some(from), short.clone())

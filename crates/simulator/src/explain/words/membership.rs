@@ -36,7 +36,7 @@ pub(crate) fn describe_configuration_appended(
 
     let required_majorities = format_required_majorities(leader.names, after);
     let members = format_members_with_roles(leader.names, after);
-    let change = wording.change(Some(before), after);
+    let change = wording.describe_membership_change(Some(before), after);
     let before = format_configuration(wording, before);
     let after = format_configuration(wording, after);
 
@@ -57,7 +57,7 @@ pub(crate) fn describe_configuration_appended(
 
 /// Formats a configuration in the style of `wording`: `voters S1 S2 S3` or `{1 2 3}`.
 fn format_configuration(wording: Wording<'_>, configuration: &Configuration) -> String {
-    if wording.has_words {
+    if wording.prefers_words_to_notation {
         format_members_with_roles(wording.names, configuration)
     } else {
         configuration_with_names(configuration, wording.names)
@@ -118,7 +118,7 @@ pub(crate) fn describe_configuration_changed(
     let required_majorities = format_required_majorities(server.names, after);
     let members = format_members_with_roles(server.names, after);
     let before = format_configuration(wording, before);
-    let short = if wording.has_words {
+    let short = if wording.prefers_words_to_notation {
         format!("{server} changes its list of members")
     } else {
         format!("{server} uses {} now", format_configuration(wording, after))

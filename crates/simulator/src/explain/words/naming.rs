@@ -17,18 +17,20 @@ pub(crate) const NAMED_MAX: usize = 3;
 /// Describes the content of an entry in a few characters, e.g. `x=4` or `add S6`.
 fn format_payload(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> String {
     match &entry.payload {
-        Payload::Configuration(after) => wording.change_at(LogPosition::new(index, entry.term), after),
-        _ => wording.entry(&entry.payload),
+        Payload::Configuration(after) => {
+            wording.describe_membership_change_at(LogPosition::new(index, entry.term), after)
+        }
+        _ => wording.describe_payload(&entry.payload),
     }
 }
 
 /// Returns true if `entry` is a no-op that `wording` calls e.g. `entry 3 (term 4)`, not `no-op`.
 pub(crate) fn is_named_by_term(wording: Wording<'_>, entry: &Entry) -> bool {
-    wording.names_terms && entry.payload == Payload::Noop
+    wording.names_noops_by_position && entry.payload == Payload::Noop
 }
 
 /// Names a range of entries by index and term: `entry 3 (term 4)`, `entries 3–5 (terms 2 to 4)`.
-pub fn by_position(first: LogPosition, last: LogPosition) -> String {
+pub fn format_range_with_terms(first: LogPosition, last: LogPosition) -> String {
     let range = format_entry_range(first.index, last.index);
     if first.term == last.term {
         format!("{range} (term {})", last.term)
@@ -38,11 +40,11 @@ pub fn by_position(first: LogPosition, last: LogPosition) -> String {
 }
 
 /// Labels an entry for the rows of the Story, e.g. with `x=4`, or `entry 3 (term 4)` for a no-op.
-pub(crate) fn named_entry(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> LabelledLogEntry {
+pub(crate) fn label_log_entry(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> LabelledLogEntry {
     let position = LogPosition::new(index, entry.term);
     let is_empty = is_named_by_term(wording, entry);
     let name = if is_empty {
-        by_position(position, position)
+        format_range_with_terms(position, position)
     } else {
         format_payload(wording, index, entry)
     };
@@ -50,7 +52,7 @@ pub(crate) fn named_entry(wording: Wording<'_>, index: LogIndex, entry: &Entry) 
     LabelledLogEntry {
         position,
         name,
-        is_empty,
+        is_noop: is_empty,
     }
 }
 
@@ -81,7 +83,7 @@ pub(crate) fn format_range_with_commands<'e>(
     if shown_entries.iter().all(|entry| is_named_by_term(wording, entry)) {
         let first_term = shown_entries[0].term;
         let last_term = shown_entries[shown_entries.len() - 1].term;
-        return by_position(
+        return format_range_with_terms(
             LogPosition::new(first, first_term),
             LogPosition::new(last, last_term),
         );
@@ -151,9 +153,9 @@ pub(crate) fn format_range_briefly(
 ///
 /// A server answers a membership change with the IDs of the members. That answer becomes `ok` if
 /// `wording` avoids notation, and otherwise gets the custom server names, if there are any.
-pub(crate) fn answer_for(wording: Wording<'_>, entry: Option<&Entry>, answer: &[u8]) -> String {
+pub(crate) fn format_answer_to_entry(wording: Wording<'_>, entry: Option<&Entry>, answer: &[u8]) -> String {
     match entry.map(|entry| &entry.payload) {
-        Some(Payload::Configuration(_)) if wording.has_words => "ok".to_owned(),
+        Some(Payload::Configuration(_)) if wording.prefers_words_to_notation => "ok".to_owned(),
         Some(Payload::Configuration(configuration)) if !wording.names.is_empty() => {
             configuration_with_names(configuration, wording.names)
         }

@@ -204,7 +204,7 @@ pub(crate) fn find_rule_behind_blocker(blocker: Quiet) -> Rule {
 /// user fired the timer.
 fn describe_non_voter_timeout(memory: &NarratorMemory, server: ServerName<'_>) -> LineDraft {
     let state = memory.node(server.id);
-    let is_repetition = state.has_stayed && !state.is_forced;
+    let is_repetition = state.has_skipped_election && !state.is_timer_forced;
 
     let short = format!("{server} is not a voter: no election");
     let draft = if is_repetition {

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use raft_consensus::types::{LogIndex, NodeId, Round};
 use raft_consensus::{ProposalRefusal, Rule};
 
-use super::forwarding::refusal;
+use super::forwarding::format_refusal_reason;
 use super::line_draft::LineDraft;
 use super::replication::describe_non_member_refusal;
-use super::{format_nanos, format_servers_or_count, label, last_label};
+use super::{format_label, format_nanos, format_servers_or_count, format_trailing_label};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::playground::names::ServerName;
@@ -35,7 +35,7 @@ pub(crate) fn describe_waiting_read(
     round: Round,
     read_index: Option<LogIndex>,
 ) -> LineDraft {
-    let checks_quorum = memory.keeps(Rule::ReadIndexQuorum);
+    let checks_quorum = memory.keeps_rule(Rule::ReadIndexQuorum);
     let draft = match read_index {
         None => LineDraft::new_step(leader, format!("{leader} delays a read: no commit yet"))
             .with_long_form(format!(
@@ -49,7 +49,7 @@ pub(crate) fn describe_waiting_read(
         return draft;
     }
 
-    let awaited_round = if wording.has_words {
+    let awaited_round = if wording.prefers_words_to_notation {
         "the next round".to_owned()
     } else {
         round.to_string()
@@ -69,7 +69,7 @@ fn describe_leadership_check(
     round: Round,
     read_index: LogIndex,
 ) -> LineDraft {
-    let long = if wording.has_words {
+    let long = if wording.prefers_words_to_notation {
         format!("{leader} asks the others if it still leads, before it answers the read")
     } else {
         format!(
@@ -105,7 +105,7 @@ pub(crate) fn describe_leadership_confirmed(
     responders: &BTreeSet<NodeId>,
 ) -> LineDraft {
     let responders = format_servers_or_count(leader.names, responders);
-    let (long, heartbeats_phrase) = if wording.has_words {
+    let (long, heartbeats_phrase) = if wording.prefers_words_to_notation {
         (
             format!("{responders} confirm that {leader} was still the leader when the read arrived"),
             "the heartbeats were".to_owned(),
@@ -178,7 +178,7 @@ pub(crate) fn describe_read_refused(server: ServerName<'_>, reason: ProposalRefu
     let explanation = match reason {
         ProposalRefusal::NotLeader { leader: None } => "it knows of no leader".to_owned(),
         ProposalRefusal::NotAMember => return describe_non_member_refusal(server, "the read"),
-        other => refusal(server.names, other),
+        other => format_refusal_reason(server.names, other),
     };
 
     LineDraft::new_step(server, format!("{server} refuses the read: {explanation}"))
@@ -210,8 +210,8 @@ pub(crate) fn describe_read_answer(
     answer: &[u8],
 ) -> LineDraft {
     let answer_text = wording.machine_vtable.answer_text(answer);
-    let short_answer = label(&answer_text);
-    let long_answer = last_label(&answer_text);
+    let short_answer = format_label(&answer_text);
+    let long_answer = format_trailing_label(&answer_text);
 
     LineDraft::new_step(server, format!("{server} answers the read: {short_answer}"))
         .with_long_form(format!(

@@ -32,9 +32,9 @@ pub(crate) fn describe_leader_append(
         // The entry itself is already known only if a real server was observed. Otherwise it is
         // the server's next pending proposal.
         let request = memory
-            .request_at(leader.id, index)
-            .or_else(|| memory.proposal_for(leader.id));
-        let command_label = request.map(|request| wording.entry(request));
+            .client_request_at(leader.id, index)
+            .or_else(|| memory.next_pending_proposal(leader.id));
+        let command_label = request.map(|request| wording.describe_payload(request));
         describe_command_appended(memory, leader, index, command_label)
     } else {
         describe_noop_appended(leader, index, term)
@@ -96,7 +96,7 @@ fn describe_command_appended(
 }
 
 /// Returns e.g. the line `S1 sends heartbeats`.
-pub(crate) fn heartbeat_due(leader: ServerName<'_>) -> LineDraft {
+pub(crate) fn describe_heartbeats_sent(leader: ServerName<'_>) -> LineDraft {
     LineDraft::new_routine(leader, format!("{leader} sends heartbeats"))
         .with_reason("Heartbeats keep the followers from starting an election", "§5.2")
 }
@@ -147,8 +147,8 @@ fn describe_non_leader_refusal(
     leader: Option<ServerName<'_>>,
 ) -> LineDraft {
     let state = memory.node(server.id);
-    let proposal = match memory.proposal_for(server.id) {
-        Some(request) => wording.entry(request),
+    let proposal = match memory.next_pending_proposal(server.id) {
+        Some(request) => wording.describe_payload(request),
         None => "a proposal".to_owned(),
     };
     let (short, leader_hint) = match leader {
@@ -169,7 +169,7 @@ fn describe_non_leader_refusal(
         .with_reason("Only the leader accepts commands from clients", "§8")
         .with_fact(format!(
             "{server}: {}, term {}",
-            format_role(state.role()),
+            format_role(state.role_name()),
             state.term
         ))
         .with_fact(leader_hint)
@@ -229,8 +229,8 @@ pub(crate) fn describe_follower_append(
     last: LogIndex,
 ) -> LineDraft {
     // The Story always names the commands. The output of `run` does so only for a single entry.
-    let shows_commands = first == last || wording.names_terms;
-    let range = if let Some(envelope) = &memory.node(follower.id).received
+    let shows_commands = first == last || wording.names_noops_by_position;
+    let range = if let Some(envelope) = &memory.node(follower.id).last_received
         && let Message::AppendEntries(request) = &envelope.message
         && shows_commands
     {
@@ -244,7 +244,7 @@ pub(crate) fn describe_follower_append(
     } else {
         "; not on disk yet"
     };
-    let comparison = if memory.keeps(Rule::CheckPreviousEntry) {
+    let comparison = if memory.keeps_rule(Rule::CheckPreviousEntry) {
         "of the same term in both logs"
     } else {
         "whose term was not compared"
@@ -275,7 +275,7 @@ pub(crate) fn describe_flush(
 
     // The write can include a snapshot that the server is installing.
     let first = previously_durable.next();
-    let long_name = match state.installing {
+    let long_name = match state.installing_snapshot {
         Some(snapshot_index) if snapshot_index == through => "the snapshot".to_owned(),
         Some(snapshot_index) if snapshot_index < through => {
             let later_entries = format_log_range(memory, wording, server.id, snapshot_index.next(), through);
@@ -283,12 +283,12 @@ pub(crate) fn describe_flush(
         }
         Some(_) | None => format_log_range(memory, wording, server.id, first, through),
     };
-    let short_name = match state.installing {
+    let short_name = match state.installing_snapshot {
         Some(_) => long_name.clone(),
         None => format_range_briefly(wording, first, through, memory.entry(server.id, through)),
     };
 
-    let draft = match state.role() {
+    let draft = match state.role_name() {
         RoleName::Leader => describe_leader_flush(memory, server, &short_name, &long_name, through),
         RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => {
             // The line about receiving the entries is routine, so this line must explain where
@@ -312,16 +312,16 @@ fn describe_leader_flush(
     through: LogIndex,
 ) -> LineDraft {
     let state = memory.node(leader.id);
-    let effect_on_majority = if state.has_no_vote {
+    let effect_on_majority = if state.is_non_voter {
         "its copy does not count, because it is not a voter"
-    } else if memory.keeps(Rule::LeaderCountsFlushedOnly) {
+    } else if memory.keeps_rule(Rule::LeaderCountsFlushedOnly) {
         "its copy counts now toward a majority"
     } else {
         "its copy was already counted"
     };
 
     // The memory does not include this flush yet.
-    let mut holders = state.holders_of(leader.id, through);
+    let mut holders = state.find_acknowledged_holders(leader.id, through);
     holders.insert(leader.id);
 
     LineDraft::new_step(leader, format!("{leader}'s own disk has {short_name}"))
@@ -343,7 +343,7 @@ fn describe_follower_flush(
     short_name: &str,
     long_name: &str,
 ) -> LineDraft {
-    let (acknowledgement, counterfactual) = if memory.keeps(Rule::PersistEntriesBeforeAcknowledging) {
+    let (acknowledgement, counterfactual) = if memory.keeps_rule(Rule::PersistEntriesBeforeAcknowledging) {
         (
             "it acknowledges the entries now",
             "If the power had failed earlier, the entry could be gone. That is safe, because it \
@@ -465,7 +465,9 @@ pub(crate) fn describe_match_index_advanced(
     match_index: LogIndex,
 ) -> LineDraft {
     // The memory does not include this acknowledgement yet.
-    let mut holders = memory.node(leader.id).holders_of(leader.id, match_index);
+    let mut holders = memory
+        .node(leader.id)
+        .find_acknowledged_holders(leader.id, match_index);
     holders.insert(follower.id);
     let short = format!("{leader} knows: {follower} has up to {match_index}");
     LineDraft::new_routine(leader, short)
@@ -640,7 +642,7 @@ fn format_acknowledgements(memory: &NarratorMemory, leader: ServerName<'_>, inde
     } else {
         "acknowledged, on disk or not, by"
     };
-    let holders = memory.node(leader.id).holders_of(leader.id, index);
+    let holders = memory.node(leader.id).find_acknowledged_holders(leader.id, index);
     format!("{caption}: {}", format_servers_or_count(leader.names, &holders))
 }
 
@@ -654,14 +656,14 @@ pub(crate) fn describe_withheld_commit(
     position: LogPosition,
 ) -> Option<LineDraft> {
     let state = memory.node(leader.id);
-    if state.is_withholding(position) {
+    if state.is_withheld_commit_reported(position) {
         return None;
     }
 
     let index = position.index;
     let entry_term = position.term;
     let leader_term = state.term;
-    let holders = format_servers_or_count(leader.names, &state.holders_of(leader.id, index));
+    let holders = format_servers_or_count(leader.names, &state.find_acknowledged_holders(leader.id, index));
 
     let long_name = format_log_range(memory, wording, leader.id, index, index);
     let short_name = match memory.entry(leader.id, index) {
@@ -824,12 +826,12 @@ fn format_role_with_article(role: RoleName) -> String {
 /// Describes a delivered message, e.g. `S2 hears S1's heartbeat`.
 ///
 /// Returns `None` if the receiver's reaction is reported instead.
-pub(crate) fn delivered(
+pub(crate) fn describe_delivered_message(
     memory: &NarratorMemory,
     wording: Wording<'_>,
     envelope: &Envelope,
 ) -> Option<LineDraft> {
-    let (from, to) = wording.ends(envelope);
+    let (from, to) = wording.sender_and_receiver_names(envelope);
     match &envelope.message {
         Message::AppendEntries(request) => {
             describe_append_without_new_entries(memory, wording, envelope, request)
@@ -852,7 +854,7 @@ fn describe_append_without_new_entries(
     envelope: &Envelope,
     request: &AppendEntries,
 ) -> Option<LineDraft> {
-    let (leader, follower) = wording.ends(envelope);
+    let (leader, follower) = wording.sender_and_receiver_names(envelope);
     let follower_has_entry = |position: LogPosition| {
         memory
             .entry(follower.id, position.index)
@@ -878,8 +880,8 @@ fn describe_append_without_new_entries(
 
 /// Describes a delayed AppendEntries that ends before the follower's log does:
 /// `S2 gets a late request`.
-pub(crate) fn late_request(wording: Wording<'_>, envelope: &Envelope) -> LineDraft {
-    let (leader, follower) = wording.ends(envelope);
+pub(crate) fn describe_late_append(wording: Wording<'_>, envelope: &Envelope) -> LineDraft {
+    let (leader, follower) = wording.sender_and_receiver_names(envelope);
     LineDraft::new_step(follower, format!("{follower} gets a late request"))
         .with_long_form(format!(
             "{follower} gets a late request from {leader}, and deletes nothing"
@@ -900,8 +902,8 @@ fn describe_repeated_acknowledgement(
     envelope: &Envelope,
     through: LogIndex,
 ) -> Option<LineDraft> {
-    let (follower, leader) = wording.ends(envelope);
-    if !memory.is_idle(envelope) {
+    let (follower, leader) = wording.sender_and_receiver_names(envelope);
+    if !memory.is_routine_message(envelope) {
         return None;
     }
 

@@ -34,7 +34,7 @@ pub(crate) fn describe_close_request(
     target: Option<ServerName<'_>>,
     session: SessionId,
 ) -> LineDraft {
-    let session = wording.session(session);
+    let session = wording.format_session_id(session);
     let short = format!("you close session {session} {}", format_destination(target));
     LineDraft::new_user_action(target, short)
         .with_reason(
@@ -55,11 +55,11 @@ pub(crate) fn describe_session_proposal(
     serial: Option<SerialNumber>,
     command: &str,
 ) -> LineDraft {
-    let command_label = wording.typed(command);
+    let command_label = wording.describe_typed_command(command);
     let serial = serial.map_or_else(String::new, |serial| serial.to_string());
-    let session = wording.session(session);
+    let session = wording.format_session_id(session);
 
-    let draft = if wording.has_words {
+    let draft = if wording.prefers_words_to_notation {
         LineDraft::new_user_action(target, format!("you send {command_label} in session {session}"))
             .with_long_form(format!(
                 "you send {command_label} as command {serial} of session {session}, {}",
@@ -94,7 +94,8 @@ pub(crate) fn describe_retry(
     target: Option<ServerName<'_>>,
 ) -> LineDraft {
     let last_proposal = memory.last_proposed();
-    let command_label = last_proposal.map_or_else(|| "it".to_owned(), |payload| wording.entry(payload));
+    let command_label =
+        last_proposal.map_or_else(|| "it".to_owned(), |payload| wording.describe_payload(payload));
     let duplicate_risk = match last_proposal {
         Some(Payload::SessionCommand(_)) => "it has the same session and serial number as before",
         Some(_) | None => "it is not a command of a session, so it can be executed twice",
@@ -140,7 +141,7 @@ pub(crate) fn describe_session_opened(
     index: LogIndex,
     session: SessionId,
 ) -> LineDraft {
-    let session = wording.session(session);
+    let session = wording.format_session_id(session);
     let short = format!("{server} applies entry {index}: session {session} is open");
     LineDraft::new_routine(server, short)
         .with_reason("A session is part of the replicated state", "thesis §6.3")
@@ -155,7 +156,7 @@ pub(crate) fn describe_session_closed(
     index: LogIndex,
     session: SessionId,
 ) -> LineDraft {
-    let session = wording.session(session);
+    let session = wording.format_session_id(session);
     let short = format!("{server} applies entry {index}: session {session} is closed");
     LineDraft::new_routine(server, short)
         .with_reason("A session is part of the replicated state", "thesis §6.3")
@@ -176,7 +177,7 @@ pub(crate) fn describe_sessions_expired(
     index: LogIndex,
     sessions: &[SessionId],
 ) -> LineDraft {
-    let session_ids: Vec<String> = sessions.iter().map(|id| wording.session(*id)).collect();
+    let session_ids: Vec<String> = sessions.iter().map(|id| wording.format_session_id(*id)).collect();
     let id_list = session_ids.join(" ");
     let short = if sessions.len() == 1 {
         format!("session {id_list} has expired")
@@ -185,7 +186,7 @@ pub(crate) fn describe_sessions_expired(
     };
     let long = format!("{short}, because no command came within the timeout");
 
-    let draft = match memory.node(server.id).role() {
+    let draft = match memory.node(server.id).role_name() {
         RoleName::Leader => LineDraft::new_step(server, short),
         RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => {
             LineDraft::new_routine(server, short)
@@ -210,7 +211,7 @@ pub(crate) fn describe_close_of_unknown_session(
     index: LogIndex,
     session: SessionId,
 ) -> LineDraft {
-    let session = wording.session(session);
+    let session = wording.format_session_id(session);
     let short = format!("{server} applies entry {index}: session {session} was not open");
     LineDraft::new_routine(server, short)
         .with_reason("A session is part of the replicated state", "thesis §6.3")
@@ -227,7 +228,7 @@ pub(crate) fn describe_duplicate_command(
     stored_answer: &[u8],
 ) -> LineDraft {
     let command_id = format_command_id(wording, request);
-    let command_label = wording.entry(&Payload::Command(request.command.clone()));
+    let command_label = wording.describe_payload(&Payload::Command(request.command.clone()));
 
     LineDraft::new_step(server, format!("{server} already executed {command_id}"))
         .with_long_form(format!(
@@ -238,7 +239,7 @@ pub(crate) fn describe_duplicate_command(
         .with_fact(format!(
             "the serial number: {} of session {}",
             request.serial,
-            wording.session(request.session)
+            wording.format_session_id(request.session)
         ))
         .with_fact(format!(
             "the stored answer: {}",
@@ -277,7 +278,7 @@ pub(crate) fn describe_refused_command(
 
 /// Returns e.g. `command #2`, or in notation `s4#2`.
 fn format_command_id(wording: Wording<'_>, request: &SessionCommand) -> String {
-    if wording.has_words {
+    if wording.prefers_words_to_notation {
         format!("command {}", request.serial)
     } else {
         format!("{}{}", request.session, request.serial)
@@ -290,7 +291,7 @@ pub(crate) fn describe_session_opened_answer(
     server: ServerName<'_>,
     session: SessionId,
 ) -> LineDraft {
-    let session = wording.session(session);
+    let session = wording.format_session_id(session);
     LineDraft::new_step(server, format!("{server} answers: session {session} is open"))
         .with_reason(
             "A session's ID is the index of the entry that opened it",
@@ -305,7 +306,7 @@ pub(crate) fn describe_session_closed_answer(
     server: ServerName<'_>,
     session: SessionId,
 ) -> LineDraft {
-    let session = wording.session(session);
+    let session = wording.format_session_id(session);
     LineDraft::new_step(server, format!("{server} answers: session {session} is closed"))
         .with_reason(
             "A client is answered when its request is applied",

@@ -8,7 +8,7 @@ use super::line_draft::LineDraft;
 use crate::playground::names::ServerName;
 
 /// Returns e.g. the line `S1 begins a snapshot up to 10`.
-pub(crate) fn begun(server: ServerName<'_>, index: LogIndex) -> LineDraft {
+pub(crate) fn describe_snapshot_begun(server: ServerName<'_>, index: LogIndex) -> LineDraft {
     LineDraft::new_routine(server, format!("{server} begins a snapshot up to {index}"))
         .with_reason("Each server takes snapshots of its own applied state", "§7")
         .with_fact(format!("applied: up to {index}"))
@@ -58,7 +58,7 @@ pub(crate) fn describe_outdated_snapshot(server: ServerName<'_>, index: LogIndex
 }
 
 /// Returns e.g. the line `S1 can't take a snapshot`.
-pub(crate) fn failed(server: ServerName<'_>, reason: &str) -> LineDraft {
+pub(crate) fn describe_snapshot_failure(server: ServerName<'_>, reason: &str) -> LineDraft {
     LineDraft::new_step(server, format!("{server} can't take a snapshot"))
         .with_long_form(format!("{server} can't take a snapshot: {reason}"))
         .with_reason("A server without a snapshot keeps its log", "§7")

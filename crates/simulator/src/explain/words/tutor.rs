@@ -10,7 +10,7 @@ use crate::playground::names::ServerName;
 /// Describes a step in which a user's program differs from the built-in algorithm.
 ///
 /// The long form starts with `Wrong:` if the step breaks a rule, and with `Allowed:` otherwise.
-pub(crate) fn compared(server: ServerName<'_>, difference: &Difference) -> LineDraft {
+pub(crate) fn describe_step_difference(server: ServerName<'_>, difference: &Difference) -> LineDraft {
     // The sentence comes from the trace, so it has the default server names. Replacing them is
     // safe, because it quotes no command.
     let sentence = server.names.replace_usual_names(&plain(&difference.sentence));

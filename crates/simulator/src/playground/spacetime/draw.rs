@@ -11,7 +11,7 @@ use super::{LifelineRole, LifelineSpan, MessageArrow, MessageArrowOutcome, Space
 use crate::explain::story::Mark;
 use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{RequestStatus, RowContent, TrackedRequest};
-use crate::explain::words::columns;
+use crate::explain::words::max_display_width;
 
 /// Horizontal position at which the lines start, unless the names of the servers need more room.
 const LEFT: f64 = 64.0;
@@ -63,20 +63,20 @@ struct DiagramEventCaption {
 
 impl DiagramEventCaption {
     fn from_row(row: &StoryRow) -> Self {
-        let content = row.latest();
+        let content = row.latest_content();
         let fill = match (content.requests().first().map(TrackedRequest::status), content) {
             (Some(RequestStatus::Committed), _) => Some(COMMITTED_COLOUR),
             (Some(RequestStatus::Doomed | RequestStatus::Lost), _) => Some(FAILURE_COLOUR),
             (_, RowContent::Actions(_) | RowContent::Event(..)) => {
-                matches!(row.head.mark, Some(Mark::Crash | Mark::Violation)).then_some(FAILURE_COLOUR)
+                matches!(row.head_line.mark, Some(Mark::Crash | Mark::Violation)).then_some(FAILURE_COLOUR)
             }
             _ => content.winner().map(|_| ELECTION_WON_COLOUR),
         };
-        let (at, node) = row.place(usize::MAX);
+        let (at, node) = row.time_and_server(usize::MAX);
         Self {
             at,
             node,
-            text: row.text(),
+            text: row.describe_final_state(),
             fill,
         }
     }
@@ -110,7 +110,7 @@ impl<'a> DiagramCanvas<'a> {
         let widest = diagram
             .lanes
             .keys()
-            .map(|id| columns(&names.of(*id).to_string()))
+            .map(|id| max_display_width(&names.of(*id).to_string()))
             .max();
         let names_end = MARGIN + NAME_COLUMN * as_f64(widest.unwrap_or(0) as u64);
         Self {
@@ -127,7 +127,7 @@ impl<'a> DiagramCanvas<'a> {
     pub(super) fn draw(mut self) -> String {
         let bottom = self.lane_y.values().copied().fold(TOP, f64::max);
         let story = &self.diagram.rows;
-        let shown_rows = story.most_important(0..story.all().len(), CAPTIONS_MOST);
+        let shown_rows = story.select_most_important(0..story.all().len(), CAPTIONS_MOST);
         let captions: Vec<DiagramEventCaption> = shown_rows
             .iter()
             .map(|row| DiagramEventCaption::from_row(&story.all()[*row]))

@@ -5,15 +5,16 @@ use raft_simulator::playground::{Command, NODES_MAX};
 
 use super::LectureCompiler;
 use crate::language::{
-    ClusterCommandSpec, WaitCommand, any_rule_named, command_in, count, required, seed, switch, verb_called,
+    ClusterCommandSpec, WaitCommand, find_verb_by_name, parse_count, parse_rule_or_part, parse_seed,
+    parse_switch, require_argument, split_command_and_arguments,
 };
 use crate::lesson::Step;
 use crate::rehearsal::RunSegment;
-use crate::save::scalar::is_unsafe;
+use crate::save::scalar::is_unsafe_to_print;
 use crate::save::{self, ron_options};
 use crate::teaching::possible;
 use crate::teaching::possible::State;
-use crate::teaching::possible::typed::remarks_on;
+use crate::teaching::possible::typed::list_parser_remarks;
 use crate::teaching::slides::included::build_story_recipe;
 use crate::teaching::slides::markdown::CommandBlockLine;
 use crate::teaching::slides::recipe::{ClusterOrigin, RunRecipe};
@@ -132,10 +133,10 @@ impl LectureCompiler<'_> {
         let setup = starts_cluster.then(|| self.cluster.to_slide_setup());
 
         // Compare the run before and after the body, to find out whether anything has happened.
-        let earlier_command_count = self.cluster.rehearsal.commands();
-        let empty_run = self.cluster.rehearsal.run_after(earlier_command_count);
+        let earlier_command_count = self.cluster.rehearsal.executed_command_count();
+        let empty_run = self.cluster.rehearsal.run_segment_after(earlier_command_count);
         let decider = self.execute_statements(body, is_offscreen);
-        let run = self.cluster.rehearsal.run_after(earlier_command_count);
+        let run = self.cluster.rehearsal.run_segment_after(earlier_command_count);
         if run == empty_run {
             return PlayedCommandBlock {
                 setup,
@@ -156,14 +157,14 @@ impl LectureCompiler<'_> {
     fn parse_statement(&mut self, line: &CommandBlockLine) -> Result<ScriptStatement, String> {
         const LOGS_KEYWORDS: [&str; 3] = ["term", "commit", "index"];
 
-        if line.text.contains(is_unsafe) {
+        if line.text.contains(is_unsafe_to_print) {
             return Err("This line has an invisible or control character. Delete it".to_owned());
         }
         if let Ok(command) = ron_options().from_str(&line.text) {
             return Ok(ScriptStatement::Ron(command));
         }
 
-        let (first_word, _) = command_in(&line.text);
+        let (first_word, _) = split_command_and_arguments(&line.text);
         if LOGS_KEYWORDS.contains(&first_word.trim_end_matches(':')) {
             return Err(
                 "This belongs in the line of `logs`, as in: logs index: 4 5 / 1 2 term 3 commit 4 / 1"
@@ -171,26 +172,28 @@ impl LectureCompiler<'_> {
             );
         }
 
-        let canonical = self.host.line_of(&line.text)?;
+        let canonical = self.host.canonicalize_line(&line.text)?;
         let arguments = canonical.arguments.as_str();
         Ok(match canonical.name {
             "nodes" => {
                 let max_nodes = u32::try_from(NODES_MAX).unwrap_or(u32::MAX);
-                let node_count = count(arguments, max_nodes)?;
+                let node_count = parse_count(arguments, max_nodes)?;
                 ScriptStatement::Origin(ClusterOrigin::Nodes(node_count.into()))
             }
             "logs" => {
-                let logs = required(arguments)
+                let logs = require_argument(arguments)
                     .map_err(|_| "Write all logs in this line, as in: logs 1 1 2 / 1 / 1 3")?;
                 ScriptStatement::Origin(ClusterOrigin::Logs(logs.parse::<State>()?))
             }
-            "open" => ScriptStatement::Origin(self.open_scene_or_file(required(arguments)?, line.number)?),
-            "without" => ScriptStatement::Story(any_rule_named(required(arguments)?)?),
-            "seed" => ScriptStatement::Seed(seed(arguments)?),
-            "figure-2" => ScriptStatement::Figure2(arguments.is_empty() || switch(arguments)?.is_on()),
+            "open" => {
+                ScriptStatement::Origin(self.open_scene_or_file(require_argument(arguments)?, line.number)?)
+            }
+            "without" => ScriptStatement::Story(parse_rule_or_part(require_argument(arguments)?)?),
+            "seed" => ScriptStatement::Seed(parse_seed(arguments)?),
+            "figure-2" => ScriptStatement::Figure2(arguments.is_empty() || parse_switch(arguments)?.is_on()),
             "until" => ScriptStatement::Until(arguments.to_owned()),
-            "wait" => ScriptStatement::Wait(WaitCommand::time(arguments)?),
-            name => match verb_called(name) {
+            "wait" => ScriptStatement::Wait(WaitCommand::parse_wait(arguments)?),
+            name => match find_verb_by_name(name) {
                 Some(verb) => ScriptStatement::Typed(verb, arguments.to_owned()),
                 None => ScriptStatement::View(format!("{name} {arguments}").trim_end().to_owned()),
             },
@@ -204,10 +207,10 @@ impl LectureCompiler<'_> {
             return Ok(ClusterOrigin::Scene(name.to_owned()));
         }
 
-        self.lecture.opens_file.get_or_insert(line);
-        let run = self.host.load(name)?;
-        if let Some(warning) = self.host.warning_about_save(name) {
-            let finding = AuthorFinding::of_loss(SlideContentProblem::OtherFile, line, warning);
+        self.lecture.first_file_opening_line.get_or_insert(line);
+        let run = self.host.load_save(name)?;
+        if let Some(warning) = self.host.check_save_location(name) {
+            let finding = AuthorFinding::from_content_problem(SlideContentProblem::OtherFile, line, warning);
             self.lecture.findings.push(finding);
         }
         Ok(ClusterOrigin::File(name.to_owned(), Box::new(run)))
@@ -251,7 +254,7 @@ impl LectureCompiler<'_> {
         recipe.is_figure_2 = setup.is_figure_2.or(recipe.is_figure_2);
 
         if let ClusterOrigin::Logs(state) = &recipe.origin {
-            for remark in remarks_on(state) {
+            for remark in list_parser_remarks(state) {
                 self.report_remark(first_line.number, remark);
             }
         }
@@ -274,7 +277,7 @@ impl LectureCompiler<'_> {
 
     /// Replaces the current cluster with that of `recipe`, and returns the notes of its scene.
     fn start_cluster_from_recipe(&mut self, recipe: RunRecipe) -> Result<Vec<Step>, String> {
-        let run = recipe.cluster()?;
+        let run = recipe.build_cluster()?;
         let scene_notes = run.save.notes.clone();
         self.replace_cluster(recipe, run, false)?;
         Ok(scene_notes)
@@ -283,7 +286,7 @@ impl LectureCompiler<'_> {
     /// Starts the cluster of the story about `rule`. Reports a failure as a mistake in `line`.
     fn start_story_cluster(&mut self, rule: AnyRule, line: &CommandBlockLine) -> ClusterSlideSource {
         let result = build_story_recipe(rule).and_then(|recipe| {
-            let run = recipe.cluster()?;
+            let run = recipe.build_cluster()?;
             self.replace_cluster(recipe, run, true)
         });
 

@@ -52,7 +52,7 @@ enum CommandBlockRecency {
 impl LecturePartDraft {
     pub(super) fn new(title: String) -> Self {
         Self {
-            part: LecturePart::of(title, []),
+            part: LecturePart::from_notes(title, []),
             first_line: 1,
             has_heading: false,
             has_lecture_title: false,
@@ -85,7 +85,7 @@ impl LecturePartDraft {
             slide_text.push_str(&line);
         }
 
-        if let Some(block_range) = &mut slide.blocks {
+        if let Some(block_range) = &mut slide.block_range {
             block_range.end = new_block_count;
         }
         self.part.blocks.push(block);
@@ -211,16 +211,16 @@ impl LectureCompiler<'_> {
             .part
             .slides
             .last()
-            .and_then(|slide| slide.blocks.clone());
+            .and_then(|slide| slide.block_range.clone());
         self.begin_slide_with(block, line);
 
         let slide = self.draft.last_slide_mut();
         if let Some(previous_range) = previous_range
-            && let Some(block_range) = &mut slide.blocks
+            && let Some(block_range) = &mut slide.block_range
         {
             block_range.start = previous_range.start;
             // The choices stay visible, so the right one is marked there instead of being repeated.
-            slide.solution = None;
+            slide.previous_solution = None;
         }
     }
 
@@ -237,8 +237,8 @@ impl LectureCompiler<'_> {
         self.draft.part.blocks.push(block);
 
         let slide = self.push_slide(slide_text, line);
-        slide.blocks = Some(block_index..block_index + 1);
-        slide.solution = solution;
+        slide.block_range = Some(block_index..block_index + 1);
+        slide.previous_solution = solution;
     }
 
     /// Adds a slide that shows the cluster, and a text that the lesson's author has not written.
@@ -256,8 +256,8 @@ impl LectureCompiler<'_> {
 
         // Keep the note's raw text instead of a block, because its second line can have choices.
         let slide = self.draft.last_slide_mut();
-        slide.blocks = None;
-        slide.note.show = match slide.solution.take() {
+        slide.block_range = None;
+        slide.note.show = match slide.previous_solution.take() {
             Some(solution) => format!("{solution} {text}"),
             None => text.to_owned(),
         };
@@ -280,7 +280,7 @@ impl LectureCompiler<'_> {
 
         // If the previous slide asks a question, this slide answers it.
         if let Some(previous) = draft.part.slides.last_mut() {
-            let asks_about_run = previous.plays() && previous.note.show.contains('?');
+            let asks_about_run = previous.changes_cluster() && previous.note.show.contains('?');
             if previous.answer.is_some() || asks_about_run {
                 previous.answer = Some(text.clone());
             }
@@ -301,10 +301,10 @@ impl LectureCompiler<'_> {
 
         let block_count = draft.part.blocks.len();
         let mut slide = LectureSlide {
-            view: self.view_commands.clone(),
+            view_commands: self.view_commands.clone(),
             line,
-            state: self.cluster.rehearsal.summary(),
-            blocks: Some(block_count..block_count),
+            cluster_summary: self.cluster.rehearsal.summarize_cluster(),
+            block_range: Some(block_count..block_count),
             visibility,
             is_authored: true,
             ..LectureSlide::default()
@@ -331,8 +331,8 @@ impl LectureCompiler<'_> {
         };
 
         let slide = self.push_slide(previous.note.show, line);
-        slide.blocks = previous.blocks;
-        slide.solution = previous.solution;
+        slide.block_range = previous.block_range;
+        slide.previous_solution = previous.previous_solution;
     }
 
     /// Makes sure that a slide is open before the next command block, or before the part ends.
@@ -426,7 +426,7 @@ impl LectureCompiler<'_> {
         slide.note.again = new_cluster.is_some();
         slide.setup = new_cluster;
         slide.run = run;
-        slide.ending = Some(self.cluster.rehearsal.summary());
+        slide.final_cluster_summary = Some(self.cluster.rehearsal.summarize_cluster());
         self.draft.last_block = CommandBlockRecency::OnLastSlide;
     }
 
@@ -450,7 +450,7 @@ impl LectureCompiler<'_> {
         draft.has_heading = false;
         let next_part = LecturePart {
             unused_numbers: draft.part.unused_numbers,
-            ..LecturePart::of(self.lecture.title.clone(), [])
+            ..LecturePart::from_notes(self.lecture.title.clone(), [])
         };
         let mut finished_part = std::mem::replace(&mut draft.part, next_part);
 

@@ -9,11 +9,12 @@ use raft_simulator::playground::{Command, NODES_MAX};
 use super::LectureCompiler;
 use super::block::{ScriptStatement, ScriptStatements};
 use super::script::{ScriptStatusRequest, StatusOutputFormat};
-use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, decider_of};
+use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, find_awaited_responder};
 use crate::lesson::{CommandKind, Condition};
 use crate::player::PlayableCluster as _;
 use crate::rehearsal::{
-    CommandPrerequisite, RehearsalError, RunSegment, awaits_elections, comes_first, takes_time,
+    CommandPrerequisite, RehearsalError, RunSegment, effect_includes_elections, has_delayed_effect,
+    must_finish_before_next,
 };
 use crate::save::scalar::brief;
 use crate::teaching::homework::permit::AttemptedCommands;
@@ -47,7 +48,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         statements: ScriptStatements<'_>,
         is_offscreen: bool,
     ) -> Option<NodeId> {
-        self.cluster.rehearsal.begin_block();
+        self.cluster.rehearsal.begin_command_block();
         let mut state = CommandBlockState::default();
 
         for (line, statement) in statements {
@@ -71,12 +72,13 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     fn settle_at_end_of_block(&mut self, unsettled: &UnsettledCommands, is_offscreen: bool) {
         // The answer to a question must not happen offscreen, so a fault that prepares a part lets
         // no time run.
-        if is_offscreen && !unsettled.commands.iter().any(takes_time) {
+        if is_offscreen && !unsettled.commands.iter().any(has_delayed_effect) {
             return;
         }
 
-        let may_elect = unsettled.had_leader && !is_offscreen && awaits_elections(unsettled.commands.iter());
-        if let Err(error) = self.cluster.rehearsal.settle(may_elect) {
+        let may_elect =
+            unsettled.had_leader && !is_offscreen && effect_includes_elections(unsettled.commands.iter());
+        if let Err(error) = self.cluster.rehearsal.run_until_settled(may_elect) {
             self.report_mistake(unsettled.first_line, error);
         }
     }
@@ -84,17 +86,17 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     /// Turns the pending `status` lines into requests for the current moment.
     fn flush_status_requests(&mut self, state: &mut CommandBlockState) {
         let rehearsal = &self.cluster.rehearsal;
-        let command_count = rehearsal.commands();
+        let command_count = rehearsal.executed_command_count();
         let RunSegment {
             until: now, events, ..
-        } = rehearsal.run_after(command_count);
+        } = rehearsal.run_segment_after(command_count);
 
         for format in state.pending_statuses.drain(..) {
             self.status_requests.push(ScriptStatusRequest {
-                form: format,
-                at: now,
+                format,
+                time: now,
                 events,
-                commands: command_count,
+                command_count,
             });
         }
     }
@@ -117,16 +119,16 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
             }
             ScriptStatement::Until(condition_text) => {
                 let wait = rehearsal
-                    .with_cluster(|context| WaitCommand::until(&condition_text, context))
+                    .with_parse_context(|context| WaitCommand::parse_until(&condition_text, context))
                     .map_err(RehearsalError::Unreadable)?;
                 self.execute_wait(&wait, line, state)
             }
             ScriptStatement::Wait(wait) => self.execute_wait(&wait, line, state),
             ScriptStatement::View(view_command) => {
-                let view_command =
-                    rehearsal.with_cluster(|context| replace_server_name_with_id(view_command, context));
+                let view_command = rehearsal
+                    .with_parse_context(|context| replace_server_name_with_id(view_command, context));
                 self.host
-                    .check_view(&view_command, &rehearsal.snapshot())
+                    .validate_view_command(&view_command, &rehearsal.snapshot())
                     .map_err(RehearsalError::Unreadable)?;
 
                 if let Some(format) = StatusOutputFormat::from_view_command(&view_command) {
@@ -153,10 +155,10 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     ) -> Result<(), RehearsalError> {
         if let Some(unsettled) = &state.unsettled
             && let Some(previous) = unsettled.commands.last()
-            && comes_first(previous, next_kind)
+            && must_finish_before_next(previous, next_kind)
         {
             state.unsettled = None;
-            self.cluster.rehearsal.settle(false)?;
+            self.cluster.rehearsal.run_until_settled(false)?;
         }
 
         self.flush_status_requests(state);
@@ -176,7 +178,10 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
 
         let command_text = format!("{} {arguments}", verb.name);
         let mut parse_and_execute = |compiler: &mut Self| {
-            let commands = compiler.cluster.rehearsal.read(command_text.trim_end())?;
+            let commands = compiler
+                .cluster
+                .rehearsal
+                .parse_command_line(command_text.trim_end())?;
             compiler.execute_commands(line, Some(verb.name), commands, state)
         };
 
@@ -196,14 +201,15 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         arguments: &str,
     ) -> Result<(), RehearsalError> {
         let rehearsal = &mut self.cluster.rehearsal;
-        let prerequisite =
-            rehearsal.with_cluster(|context| CommandPrerequisite::message(verb, arguments, context));
+        let prerequisite = rehearsal.with_parse_context(|context| {
+            CommandPrerequisite::for_message_in_flight(verb, arguments, context)
+        });
         let Some(prerequisite @ CommandPrerequisite::Message(sender, receiver)) = prerequisite else {
             return Ok(());
         };
 
-        let names = rehearsal.shown_names();
-        match rehearsal.wait(&prerequisite.wait()) {
+        let names = rehearsal.server_display_names();
+        match rehearsal.play_wait_command(&prerequisite.to_wait_command()) {
             Ok(()) => Ok(()),
             Err(RehearsalError::TooLong) => Err(RehearsalError::TooLong),
             Err(_) => Err(RehearsalError::Unreadable(format!(
@@ -216,7 +222,11 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
 
     /// Lets time run until the cluster has a leader.
     fn wait_for_leader(&mut self) -> Result<(), RehearsalError> {
-        match self.cluster.rehearsal.wait(&CommandPrerequisite::Leader.wait()) {
+        match self
+            .cluster
+            .rehearsal
+            .play_wait_command(&CommandPrerequisite::Leader.to_wait_command())
+        {
             Err(RehearsalError::Unmet { instead }) => Err(RehearsalError::Unreadable(format!(
                 "This needs a leader, but {instead}"
             ))),
@@ -244,7 +254,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         state.decider = None;
 
         for command in commands {
-            self.cluster.rehearsal.give(command.clone())?;
+            self.cluster.rehearsal.resume_and_execute(command.clone())?;
             self.report_command_remarks(line, &command);
 
             let unsettled = state.unsettled.get_or_insert_with(|| UnsettledCommands {
@@ -263,9 +273,9 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
             return Ok(());
         };
 
-        let earlier_command_count = self.cluster.rehearsal.commands();
-        let (now, _) = self.cluster.rehearsal.moment();
-        match enforcer.refusal(AttemptedCommands { verb, commands }, earlier_command_count, now) {
+        let earlier_command_count = self.cluster.rehearsal.executed_command_count();
+        let (now, _) = self.cluster.rehearsal.current_moment();
+        match enforcer.explain_refusal(AttemptedCommands { verb, commands }, earlier_command_count, now) {
             Some(refusal) => Err(RehearsalError::Refused(refusal)),
             None => Ok(()),
         }
@@ -274,7 +284,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     /// Adds remarks if the command that was just executed was refused, or is a suspicious write.
     fn report_command_remarks(&mut self, line: &CommandBlockLine, command: &Command) {
         // A slide can be about a refusal, so it is no mistake.
-        if let Some(refusal) = self.cluster.rehearsal.refusal() {
+        if let Some(refusal) = self.cluster.rehearsal.describe_latest_refusal() {
             self.report_remark(line.number, format!("`{}`: {refusal}", brief(&line.text)));
         }
 
@@ -284,7 +294,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
             // The warning is about the key-value store, so it doesn't apply to other state machines.
             let rehearsal = &mut self.cluster.rehearsal;
             let is_custom_machine =
-                rehearsal.with_cluster(|context| context.machine_vtable.is_custom_machine());
+                rehearsal.with_parse_context(|context| context.machine_vtable.is_custom_machine());
             if !is_custom_machine {
                 self.report_remark(line.number, warning);
             }
@@ -304,17 +314,17 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
 
         let WaitCommand::Until(condition) = wait else {
             state.decider = None;
-            return self.cluster.rehearsal.wait(wait);
+            return self.cluster.rehearsal.play_wait_command(wait);
         };
         self.check_condition_is_possible(condition)?;
 
-        let moment_before = self.cluster.rehearsal.moment();
-        self.cluster.rehearsal.wait(wait)?;
-        state.decider = decider_of(condition);
+        let moment_before = self.cluster.rehearsal.current_moment();
+        self.cluster.rehearsal.play_wait_command(wait)?;
+        state.decider = find_awaited_responder(condition);
 
         // Warn if the condition was already true. For example, the old leader still leads after a
         // partition, but authors expect a new one.
-        if follows_command && self.cluster.rehearsal.moment() == moment_before {
+        if follows_command && self.cluster.rehearsal.current_moment() == moment_before {
             let remark = format!(
                 "`{}` is true at once, so no time runs. `wait 0ms` says that",
                 brief(&line.text)
@@ -329,7 +339,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         let rehearsal = &mut self.cluster.rehearsal;
         let server_count = rehearsal.snapshot().nodes.len() as u64;
         // A server that has asked to join exists only later.
-        let max_server_count = if rehearsal.has_given(CommandKind::Join) {
+        let max_server_count = if rehearsal.has_executed(CommandKind::Join) {
             NODES_MAX
         } else {
             server_count
@@ -337,7 +347,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
 
         match condition.impossible_with(&(server_count..=max_server_count)) {
             Some(problem) => Err(RehearsalError::Unreadable(
-                rehearsal.shown_names().replace_usual_names(&problem),
+                rehearsal.server_display_names().replace_usual_names(&problem),
             )),
             None => Ok(()),
         }
@@ -351,8 +361,9 @@ fn replace_server_name_with_id(view_command: String, context: &ParseContext<'_>)
         return view_command;
     };
 
-    let needs_lookup = context.node_called(argument).is_some() || context.node(argument).is_err();
-    if needs_lookup && let Ok(id) = context.server(argument) {
+    let needs_lookup =
+        context.find_node_by_custom_name(argument).is_some() || context.parse_node(argument).is_err();
+    if needs_lookup && let Ok(id) = context.parse_node_leniently(argument) {
         return format!("node {id}");
     }
     view_command

@@ -23,7 +23,7 @@ pub struct ParsedCommandScript {
     /// The problems that were found while parsing.
     pub findings: Vec<AuthorFinding>,
     /// Enforces a task's limits on the script's commands.
-    pub referee: Option<Box<TaskLimitEnforcer>>,
+    pub limit_enforcer: Option<Box<TaskLimitEnforcer>>,
     /// The statements after the header, each with its source line.
     body: Vec<(CommandBlockLine, ScriptStatement)>,
 }
@@ -36,9 +36,9 @@ pub struct PlayedScript {
     /// The scheduled commands that are still to come.
     pub scheduled: Vec<TimedCommand>,
     /// Its view commands, such as `speed 2`.
-    pub view: Vec<String>,
+    pub view_commands: Vec<String>,
     /// Its `status` lines.
-    pub statuses: Vec<ScriptStatusRequest>,
+    pub status_requests: Vec<ScriptStatusRequest>,
     /// Mistakes and remarks, in the order of their lines.
     pub findings: Vec<AuthorFinding>,
 }
@@ -47,13 +47,13 @@ pub struct PlayedScript {
 #[derive(Clone, Copy, Debug)]
 pub struct ScriptStatusRequest {
     /// The output format.
-    pub form: StatusOutputFormat,
+    pub format: StatusOutputFormat,
     /// The time.
-    pub at: VirtualTime,
+    pub time: VirtualTime,
     /// Number of events that are executed at that time.
     pub events: u32,
     /// Number of commands that are executed before it.
-    pub commands: usize,
+    pub command_count: usize,
 }
 
 /// The output format of a `status` line.
@@ -81,7 +81,7 @@ impl ParsedCommandScript {
     pub const ADDED_LINE: usize = 0;
 
     /// Parses commands from the command line, and inserts them before those of the script.
-    pub fn begin_with(&mut self, text: &str, host: &dyn LectureCompileHost) {
+    pub fn prepend_commands(&mut self, text: &str, host: &dyn LectureCompileHost) {
         let mut lines = parse_command_lines(text, 1);
         for line in &mut lines {
             line.number = Self::ADDED_LINE;
@@ -102,7 +102,7 @@ impl ParsedCommandScript {
 
     /// Parses a script with one command per line, such as `nodes 3` and then `write x=1`.
     /// Errors are returned in `findings`.
-    pub fn read(text: &str, host: &dyn LectureCompileHost) -> Self {
+    pub fn parse(text: &str, host: &dyn LectureCompileHost) -> Self {
         let mut compiler = new_script_compiler(Vec::new(), host);
         let mut lines = parse_command_lines(text, 1);
         if let Some(first_excess_line) = lines.get(LINES_MAX) {
@@ -131,13 +131,13 @@ impl ParsedCommandScript {
         Self {
             setup,
             findings: compiler.lecture.findings,
-            referee: None,
+            limit_enforcer: None,
             body: clone_source_lines(body),
         }
     }
 
     /// True if any line of `text` starts or changes a cluster, or lets time run.
-    pub fn has_command(text: &str, host: &dyn LectureCompileHost) -> bool {
+    pub fn has_cluster_command(text: &str, host: &dyn LectureCompileHost) -> bool {
         // The row `d 1 1 2` of typed logs must not count as an abbreviated command.
         const MIN_COMMAND_NAME_LEN: usize = 3;
 
@@ -156,12 +156,12 @@ impl ParsedCommandScript {
     }
 
     /// True if all of the script's commands come from the command line.
-    pub fn is_only_added(&self) -> bool {
+    pub fn has_only_command_line_commands(&self) -> bool {
         self.body.iter().all(|(line, _)| line.number == Self::ADDED_LINE)
     }
 
     /// True if the script only starts a cluster, and has no findings.
-    pub fn is_only_start(&self) -> bool {
+    pub fn has_only_cluster_setup(&self) -> bool {
         self.body.is_empty() && self.findings.is_empty()
     }
 
@@ -172,7 +172,7 @@ impl ParsedCommandScript {
         host: &dyn LectureCompileHost,
     ) -> PlayedScript {
         let mut compiler = new_script_compiler(self.findings, host).with_rehearsal(rehearsal);
-        compiler.limit_enforcer = self.referee;
+        compiler.limit_enforcer = self.limit_enforcer;
 
         // The compiler borrows the source lines, but consumes the statements.
         let (lines, statements): (Vec<CommandBlockLine>, Vec<ScriptStatement>) =
@@ -183,10 +183,10 @@ impl ParsedCommandScript {
         let mut findings = compiler.lecture.findings;
         findings.sort_by_key(|finding| finding.line);
         PlayedScript {
-            run: compiler.cluster.rehearsal.run_after(0),
+            run: compiler.cluster.rehearsal.run_segment_after(0),
             scheduled: compiler.cluster.rehearsal.scheduled_commands(),
-            view: compiler.view_commands,
-            statuses: compiler.status_requests,
+            view_commands: compiler.view_commands,
+            status_requests: compiler.status_requests,
             findings,
         }
     }

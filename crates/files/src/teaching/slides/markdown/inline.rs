@@ -225,7 +225,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
             is_italic: is_open(InlineStyle::Italic),
             is_code: is_open(InlineStyle::Code),
             is_struck: is_open(InlineStyle::Strikethrough),
-            address: self.link_url.clone(),
+            link_url: self.link_url.clone(),
             verdict: None,
         }
     }
@@ -329,7 +329,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
         // Even a picture that loads gets a remark, because a terminal can't show it.
         let load_result = self.pictures.load_picture(url);
         let finding = match &load_result {
-            Ok(_) => AuthorFinding::of_loss(
+            Ok(_) => AuthorFinding::from_content_problem(
                 SlideContentProblem::Picture,
                 self.line,
                 "A terminal shows only the description of this picture. The web page shows the picture",

@@ -104,7 +104,7 @@ pub(super) fn exposed_content_remark(line: usize, mark: &str) -> AuthorFinding {
         "`{}` hides nothing here, so the audience sees this. Delete it, or put it in <!-- a comment -->",
         brief(mark)
     );
-    AuthorFinding::of_loss(SlideContentProblem::Exposed, line, problem)
+    AuthorFinding::from_content_problem(SlideContentProblem::Exposed, line, problem)
 }
 
 /// Creates the remark for a mark that should insert something, but has no effect here.
@@ -119,7 +119,7 @@ fn missing_content_remark(line: usize, mark: &str) -> AuthorFinding {
 /// Creates the remark for a malformed HTML comment, which appears on the slide as text.
 fn visible_comment_remark(line: usize) -> AuthorFinding {
     let problem = "The audience sees this comment. Begin it on a line of its own, and end it with `-->`";
-    AuthorFinding::of_loss(SlideContentProblem::Exposed, line, problem)
+    AuthorFinding::from_content_problem(SlideContentProblem::Exposed, line, problem)
 }
 
 /// True if `text` has an unescaped `<!--` at `offset`.

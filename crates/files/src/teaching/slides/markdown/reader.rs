@@ -81,7 +81,9 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
                 Some(MarkdownElement::SpeakerNotes(_) | MarkdownElement::FormerQuotation(_))
             );
             if is_notes {
-                self.inline.findings.retain(|finding| finding.loss.is_none());
+                self.inline
+                    .findings
+                    .retain(|finding| finding.content_problem.is_none());
             }
 
             if let Some(kind) = self.take_placeholder(&first_event, element.as_ref()) {
@@ -239,7 +241,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
             return MarkdownElement::Choices(choices);
         }
 
-        let has_checkbox = items.iter().any(|item| item.is_crossed.is_some());
+        let has_checkbox = items.iter().any(|item| item.is_checked.is_some());
         if has_checkbox {
             let remark = AuthorFinding::remark(self.line_number_at(range.start), NOT_CHOICES_REMARK);
             self.inline.findings.push(remark);
@@ -401,10 +403,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
             let checkbox = self.inline.checkbox.take();
             is_checked = is_checked.or(checkbox);
         }
-        ListItem {
-            is_crossed: is_checked,
-            blocks,
-        }
+        ListItem { is_checked, blocks }
     }
 
     /// Reads the open table. Returns `None` if all its rows are speaker notes.
@@ -665,7 +664,7 @@ fn count_cells(row_source: &str) -> usize {
 fn convert_items_to_choices(items: &[ListItem]) -> Option<Vec<ParsedChoice>> {
     let mut choices = Vec::new();
     for item in items {
-        let is_right = item.is_crossed?;
+        let is_right = item.is_checked?;
         let [TextBlock::Paragraph(text), nested_blocks @ ..] = &item.blocks[..] else {
             return None;
         };

@@ -40,24 +40,27 @@ pub(super) fn run_and_describe_wait(
     time: VirtualTime,
     events_at_time: u32,
 ) -> Result<Vec<WaitLine>, RehearsalError> {
-    let (start_time, _) = rehearsal.moment();
-    let start_checkpoint = rehearsal.mark();
+    let (start_time, _) = rehearsal.current_moment();
+    let start_checkpoint = rehearsal.create_checkpoint();
     let start_cluster = rehearsal.snapshot();
 
     let mut total_events = 0;
     let mut final_instant_events = 0;
-    rehearsal.play_while(CommandPlayer::to(time, events_at_time), |rehearsal, _| {
-        total_events += 1;
-        let (now, _) = rehearsal.moment();
-        if now == time {
-            final_instant_events += 1;
-        }
-        true
-    })?;
+    rehearsal.play_while(
+        CommandPlayer::until_moment(time, events_at_time),
+        |rehearsal, _| {
+            total_events += 1;
+            let (now, _) = rehearsal.current_moment();
+            if now == time {
+                final_instant_events += 1;
+            }
+            true
+        },
+    )?;
 
     // The fallback is to wait for a time, and then for the events of the final instant. Counting
     // all earlier events would make the count depend on every detail of the simulator.
-    let (end_time, _) = rehearsal.moment();
+    let (end_time, _) = rehearsal.current_moment();
     let mut timed_lines = Vec::new();
     if end_time > start_time {
         timed_lines.push(WaitLine::from(WaitCommand::For(end_time.since(start_time))));
@@ -68,13 +71,13 @@ pub(super) fn run_and_describe_wait(
 
     // If the user has stopped at an event, prefer a condition that this event makes true. Unlike a
     // time, a condition survives an edit of the lesson.
-    let end_checkpoint = rehearsal.mark();
+    let end_checkpoint = rehearsal.create_checkpoint();
     if final_instant_events > 0
         && let Some(start_checkpoint) = start_checkpoint
         && let Some(end_checkpoint) = end_checkpoint
     {
         let until_line = find_until_line(rehearsal, &start_checkpoint, &start_cluster, total_events)?;
-        rehearsal.return_to(&end_checkpoint);
+        rehearsal.restore_checkpoint(&end_checkpoint);
         if let Some(line) = until_line {
             return Ok(vec![line]);
         }
@@ -93,7 +96,7 @@ fn find_until_line(
     event_count: u32,
 ) -> Result<Option<WaitLine>, RehearsalError> {
     // Collect the conditions that have become true since the start.
-    let target_moment = rehearsal.moment();
+    let target_moment = rehearsal.current_moment();
     let end_cluster = rehearsal.snapshot();
     let mut conditions: Vec<Condition> = suggest_conditions(start_cluster, &end_cluster)
         .into_iter()
@@ -104,16 +107,16 @@ fn find_until_line(
     });
 
     // A condition that was already true before the last event would stop the run too early.
-    rehearsal.return_to(start_checkpoint);
-    rehearsal.wait(&WaitCommand::Events(event_count - 1))?;
+    rehearsal.restore_checkpoint(start_checkpoint);
+    rehearsal.play_wait_command(&WaitCommand::Events(event_count - 1))?;
     let before_last_event = rehearsal.snapshot();
     conditions.retain(|condition| !is_condition_met(condition, &before_last_event));
 
-    let candidates = rehearsal.with_cluster(|context| {
+    let candidates = rehearsal.with_parse_context(|context| {
         let mut candidates = Vec::new();
         for condition in conditions.into_iter().take(CONDITIONS_TO_TRY) {
             let command = WaitCommand::Until(condition);
-            if let Some(text) = command.spelled(context) {
+            if let Some(text) = command.to_command_line(context) {
                 candidates.push(WaitLine { text, command });
             }
         }
@@ -122,9 +125,9 @@ fn find_until_line(
 
     // A condition may also have been true for a while in between, so replay each candidate.
     for candidate in candidates {
-        rehearsal.return_to(start_checkpoint);
-        let result = rehearsal.wait(&candidate.command);
-        if result.is_ok() && rehearsal.moment() == target_moment {
+        rehearsal.restore_checkpoint(start_checkpoint);
+        let result = rehearsal.play_wait_command(&candidate.command);
+        if result.is_ok() && rehearsal.current_moment() == target_moment {
             return Ok(Some(candidate));
         }
     }

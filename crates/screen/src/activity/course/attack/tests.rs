@@ -22,7 +22,7 @@ type LevelSession = Session<NarratedWorld<KeyValue>>;
 fn load_all_levels() -> Vec<(Chapter, LevelSetup)> {
     let mut levels = Vec::new();
     for chapter in Course::included().chapters {
-        if CourseLevel::of(&chapter).is_some() {
+        if CourseLevel::from_chapter(&chapter).is_some() {
             let setup = LevelSetup::from_chapter(&chapter, false).unwrap();
             levels.push((chapter, setup));
         }
@@ -96,7 +96,10 @@ fn run_for(session: &mut LevelSession, milliseconds: u64) {
 /// simulator's checks, or what happens when the run continues.
 fn verify_harm_independently(chapter: &Chapter, session: &mut LevelSession) -> bool {
     let cluster = session.snapshot().clone();
-    match (CourseLevel::of(chapter).unwrap().promise, chapter.name.as_str()) {
+    match (
+        CourseLevel::from_chapter(chapter).unwrap().promise,
+        chapter.name.as_str(),
+    ) {
         (RaftGuarantee::Elects, _) => {
             // No server wins the current term or a later one.
             run_for(session, 3000);
@@ -131,7 +134,7 @@ fn verify_write_stays_blocked(cluster: &ClusterView, session: &mut LevelSession)
         }
     }
 
-    let last_request = session.requests(1).pop();
+    let last_request = session.latest_client_requests(1).pop();
     let is_answered = last_request.is_some_and(|request| matches!(request.end, BarEnd::Answered { .. }));
     let ends_with_leader = !session.snapshot().leaders().is_empty();
     !is_answered && ends_with_leader == had_leader
@@ -235,7 +238,7 @@ fn each_solution_does_its_harm_and_fails_with_the_rule() {
         assert!(image.settings.rules.broken().count() <= 1, "{}", chapter.name);
         assert!(setup.level.promise != RaftGuarantee::KeepsWrites || image.nodes.len() == 3);
         assert!(
-            Tool::OF_CORE
+            Tool::CORE_TOOLS
                 .iter()
                 .all(|tool| setup.available_tools().contains(tool))
         );

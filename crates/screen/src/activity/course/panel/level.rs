@@ -61,7 +61,7 @@ pub(super) fn build_level_panel(
     };
 
     Panel {
-        heading: attempt.setup.level.promise.aim().to_owned(),
+        heading: attempt.setup.level.promise.goal_text().to_owned(),
         level: Some(build_progress_panel(activity, attempt, selected)),
         lacks_rule: !is_replay,
         paragraphs: text.paragraphs,
@@ -156,7 +156,7 @@ fn build_progress_panel(
 
 impl LevelText {
     fn push_paragraph(&mut self, kind: ParagraphKind, text: impl Into<String>) {
-        self.paragraphs.push(kind.with(text));
+        self.paragraphs.push(kind.paragraph(text));
     }
 
     fn push_paragraph_with_marks(&mut self, kind: ParagraphKind, sentence: SentenceWithLogMarks) {
@@ -200,7 +200,8 @@ impl LevelText {
         if report.text.is_empty() || !self.has_room_for(&report.text) {
             return;
         }
-        self.paragraphs.insert(0, ParagraphKind::Text.with(report.text));
+        self.paragraphs
+            .insert(0, ParagraphKind::Text.paragraph(report.text));
 
         // Too many marks would point at nothing. So the report's marks replace the others, except
         // that a win keeps the marks of its harm.

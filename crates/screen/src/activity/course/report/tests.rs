@@ -240,7 +240,7 @@ impl PlayedMove<'_> {
             })) => voter_log_end > node_in(self.before, candidate).log.last_position(),
             Some(VoterDecision::Ignored) => voter.term < election.term,
             Some(VoterDecision::Refused(_)) | None => exchange
-                .absence()
+                .unreachable_reason()
                 .is_none_or(|reason| self.is_unreachable(voter_id, candidate, reason)),
         }
     }

@@ -46,7 +46,7 @@ pub(super) fn extract_turn_events(
 
     collector.record_rejoined_servers();
     for record in records {
-        let server_effect = collector.effect_extractor.note(record);
+        let server_effect = collector.effect_extractor.extract_effect(record);
         if let Some((server, effect)) = server_effect {
             collector.record_server_effect(server, effect);
         }
@@ -249,7 +249,9 @@ impl TurnEventCollector<'_> {
         // only if the receiver was still reachable before the move.
         if let Some(reason) = loss
             && let Some(data) = MessageOrDiskPayload::from_message(&message.envelope, cluster_before)
-            && ClusterOutlook::of(cluster_before).absence(to, from).is_none()
+            && ClusterOutlook::from_cluster(cluster_before)
+                .unreachable_reason(to, from)
+                .is_none()
         {
             self.push_unique_event(TurnEvent::MessageLost {
                 from,
@@ -350,11 +352,11 @@ impl TurnEventCollector<'_> {
         };
 
         let cluster = self.after.cluster;
-        let outlook = ClusterOutlook::of(cluster);
+        let outlook = ClusterOutlook::from_cluster(cluster);
         let mut servers = Vec::new();
         for node in &cluster.nodes {
             if !entry.is_in_log_of(node)
-                && let Some(reason) = outlook.absence(node.id, leader)
+                && let Some(reason) = outlook.unreachable_reason(node.id, leader)
             {
                 servers.push((node.id, reason));
             }
@@ -376,7 +378,7 @@ impl TurnEventCollector<'_> {
 
             if has_just_ended
                 && !is_confirmed_write
-                && let Some(server) = request::receiver(client_request)
+                && let Some(server) = request::last_receiver(client_request)
             {
                 let request = client_request.clone();
                 self.events.push(TurnEvent::RequestEnded { server, request });

@@ -108,7 +108,7 @@ fn visible_rows(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -> Vec<
 }
 
 /// Returns the first and the last visible write, counted from the start of the disk's log.
-pub fn writes_in_view(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -> Option<(u64, u64)> {
+pub fn visible_write_range(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -> Option<(u64, u64)> {
     let rows = visible_rows(records, scroll, inner);
     let first_index = rows.iter().filter_map(|row| row.write_index()).min()?;
     let last_index = rows.iter().filter_map(|row| row.write_index()).max()?;
@@ -326,7 +326,7 @@ fn format_appended_entries(first_index: LogIndex, entries: &[Entry], story: &Sto
     let mut descriptions = Vec::new();
     for (offset, entry) in entries.iter().enumerate() {
         let index = first_index.number() + offset as u64;
-        let command = content::entry(entry, story.machine_vtable(), story.names());
+        let command = content::format_entry(entry, story.machine_vtable(), story.names());
         let description = format!("entry {index}: {command}");
 
         let next_has_same_term = entries

@@ -7,13 +7,13 @@ use raft_consensus::types::{LogIndex, NodeId};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
     CampaignObstacle, ClusterOutlook, Feasibility, NextCommitStatus, ReplicationStage, UncertaintyFactor,
-    VoteProspect, list_of,
+    VoteProspect, format_server_list,
 };
 use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView};
 
 use super::{QuestionAndAnswer, format_duration};
-use crate::describe::prediction::{Count, known};
-use crate::describe::server::copies_and_knowledge;
+use crate::describe::prediction::{Count, count_acknowledged_copies};
+use crate::describe::server::describe_copies_and_leader_count;
 
 /// The part of a sentence after its subject, e.g. `is down` and `are down`.
 #[derive(PartialEq, Eq)]
@@ -53,7 +53,7 @@ fn describe_servers_by_state<S: Copy + Ord>(
         } else {
             &phrase.singular
         };
-        clauses.push(format!("{} {predicate}", list_of(names, &servers)));
+        clauses.push(format!("{} {predicate}", format_server_list(names, &servers)));
     }
     clauses
 }
@@ -71,7 +71,7 @@ pub(super) fn explain_commit_status(
     let ask_if_committed = |answer| (format!("Is entry {index} committed?"), answer);
     let ask_why_not_committed = |answer| (format!("Why is entry {index} not committed?"), answer);
 
-    match outlook.commit(node) {
+    match outlook.next_commit_status(node) {
         NextCommitStatus::Complete => {
             let is_log_empty = node.log.last_index() == LogIndex::GENESIS;
             let answer = if is_log_empty { "the log is empty" } else { "yes" };
@@ -111,7 +111,7 @@ pub(super) fn explain_commit_status(
                 ));
             }
 
-            let (copies, _) = copies_and_knowledge(node, index, cluster, names);
+            let (copies, _) = describe_copies_and_leader_count(node, index, cluster, names);
             let term = node.log.term_at(index).unwrap_or(node.term);
             ask_why_not_committed(format!(
                 "it has {copies}, but it is from term {term}, so {name} may not commit it yet. \
@@ -136,8 +136,8 @@ fn describe_copies_and_majority(
     cluster: &ClusterView,
     names: &ServerNames,
 ) -> String {
-    let (copies, leader_knowledge) = copies_and_knowledge(leader, index, cluster, names);
-    let majority = known(leader, index, cluster).goal();
+    let (copies, leader_knowledge) = describe_copies_and_leader_count(leader, index, cluster, names);
+    let majority = count_acknowledged_copies(leader, index, cluster).format_needed_majority();
     format!("{copies}{leader_knowledge}, and {majority}")
 }
 
@@ -234,9 +234,13 @@ fn describe_election_chances(
     }
 
     let term = forecast.term;
-    let supporter_names = list_of(names, &supporters);
-    let count = Count::within(&outlook.members(candidate), &supporters);
-    let tally = format!("{}, {}", count.with_noun("vote", "votes"), count.goal());
+    let supporter_names = format_server_list(names, &supporters);
+    let count = Count::in_configuration(&outlook.effective_configuration(candidate), &supporters);
+    let tally = format!(
+        "{}, {}",
+        count.format_with_noun("vote", "votes"),
+        count.format_needed_majority()
+    );
     let summary = if supporters.is_empty() {
         format!("{verdict}: no votes yet in term {term}")
     } else if is_campaigning {

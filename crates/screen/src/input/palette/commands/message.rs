@@ -43,10 +43,10 @@ fn suggest_messages_where(
 
 /// Returns an argument such as `12 append S3→S1`, explained by its term, content and whereabouts.
 fn message_to_completion(message: &MessageView, scope: &CommandScope<'_>) -> Completion {
-    let title = message::title(message, scope.names);
+    let title = message::format_kind_and_route(message, scope.names);
     let term = message.envelope.term;
     let content = message::says(&message.envelope.message);
-    let whereabouts = message::whereabouts(message, scope.cluster.now, scope.names);
+    let whereabouts = message::describe_delivery_status(message, scope.cluster.now, scope.names);
 
     Completion {
         argument: format!("{} {title}", message.id),

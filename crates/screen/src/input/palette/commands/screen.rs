@@ -1,7 +1,7 @@
 //! Argument parsers for the commands that change the view or export it.
 
 use raft_consensus::types::{LogIndex, VirtualTime};
-use raft_play_files::__private::language::required;
+use raft_play_files::__private::language::require_argument;
 use raft_play_files::__private::slides::SlideAddress;
 use raft_play_files::course::parse_place;
 use raft_play_files::save::seconds;
@@ -97,7 +97,7 @@ pub(super) fn parse_inspector_tab(text: &str, _: &CommandScope<'_>) -> Result<Ac
 
 /// Parses the name of a lecture and, optionally, its first slide: `raft-basics --from 3.2`.
 pub(super) fn parse_lecture(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
-    let Some((name, slide)) = required(text)?.rsplit_once(" --from ") else {
+    let Some((name, slide)) = require_argument(text)?.rsplit_once(" --from ") else {
         return Ok(PaletteIntent::Action(Action::Lecture(text.to_owned())));
     };
 
@@ -143,7 +143,7 @@ pub(super) fn parse_slide_text(text: &str, _: &CommandScope<'_>) -> Result<Palet
         return Ok(PaletteIntent::Action(action));
     }
 
-    match required(text)? {
+    match require_argument(text)? {
         "off" => Ok(PaletteIntent::Note(None)),
         slide_text => Ok(PaletteIntent::Note(Some(slide_text.to_owned()))),
     }

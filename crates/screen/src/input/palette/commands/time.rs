@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{WaitCommand, required};
+use raft_play_files::__private::language::{WaitCommand, require_argument};
 
 use super::Completion;
 use crate::cluster::speed::parse_speed;
@@ -18,8 +18,8 @@ pub(super) fn parse_go_target(text: &str, scope: &CommandScope<'_>) -> Result<Ac
     // A bookmark's name can start with `to ` or `back `, or end with `ms`.
     let is_bookmark = scope.journey.bookmarks.iter().any(|(name, _)| name == text);
     let target = match text.strip_prefix("to ") {
-        Some(target) if !is_bookmark => required(target)?,
-        Some(_) | None => required(text)?,
+        Some(target) if !is_bookmark => require_argument(target)?,
+        Some(_) | None => require_argument(text)?,
     };
 
     let start = VirtualTime::default();
@@ -49,7 +49,7 @@ pub(super) fn parse_go_target(text: &str, scope: &CommandScope<'_>) -> Result<Ac
 
 /// Parses a duration as `wait` does, e.g. `2s` or `300ms`.
 fn parse_duration(text: &str) -> Option<Duration> {
-    match WaitCommand::time(text) {
+    match WaitCommand::parse_wait(text) {
         Ok(WaitCommand::For(duration)) => Some(duration),
         Ok(_) | Err(_) => None,
     }
@@ -69,7 +69,7 @@ pub(super) fn parse_speed_argument(text: &str) -> Result<Action, String> {
 
 /// Parses the name of a new bookmark, e.g. `before-crash`.
 pub(super) fn parse_bookmark_name(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
-    required(text).map(|name| Action::Bookmark(name.to_owned()))
+    require_argument(text).map(|name| Action::Bookmark(name.to_owned()))
 }
 
 pub(super) fn suggest_bookmarks(scope: &CommandScope<'_>) -> Vec<Completion> {
@@ -81,12 +81,12 @@ pub(super) fn suggest_bookmarks(scope: &CommandScope<'_>) -> Vec<Completion> {
 
 /// Parses the name of the branch to switch to, e.g. `main`.
 pub(super) fn parse_branch_to_show(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
-    required(text).map(|name| Action::Branch(name.to_owned()))
+    require_argument(text).map(|name| Action::Branch(name.to_owned()))
 }
 
 /// Parses the name of the branch to compare the current one with, e.g. `main`.
 pub(super) fn parse_branch_to_compare(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
-    required(text).map(|name| Action::Compare(name.to_owned()))
+    require_argument(text).map(|name| Action::Compare(name.to_owned()))
 }
 
 /// Suggests all branches except the current one.

@@ -1,6 +1,6 @@
 //! Tests for the commands that newcomers guess before they read the help.
 
-use raft_play_files::__private::language::{verb_in, verbs};
+use raft_play_files::__private::language::{parse_verb_and_arguments, verbs};
 use raft_simulator::__private::ServerNames;
 
 use super::super::lookup::build_vocabulary;
@@ -22,8 +22,8 @@ fn cluster_after(lines: &[&str]) -> Keyboard {
 /// Describes what a line does. Commands for the selected server and for a named one look the same.
 fn describe_effect(line: &str, scope: &CommandScope<'_>) -> Result<String, String> {
     let mut palette = palette_with_line(line, scope);
-    match confirm(&mut palette, scope) {
-        Entered::Run(Action::Words(words)) => intent(&words, scope).map(|intent| format!("{intent:?}")),
+    match handle_enter(&mut palette, scope) {
+        Entered::Run(Action::Words(words)) => parse_intent(&words, scope).map(|intent| format!("{intent:?}")),
         Entered::Run(action) => Ok(format!("{:?}", PaletteIntent::Action(action))),
         Entered::Stay => Err(palette.error.unwrap_or_default()),
     }
@@ -41,7 +41,11 @@ fn runs_unambiguous_guesses_and_rejects_all_others() {
         let mut lines: Vec<&str> = lines.split(" >> ").collect();
         let guess = lines.pop().unwrap();
         let prepared_cluster = (!lines.is_empty()).then(|| cluster_after(&lines));
-        let scope = prepared_cluster.as_ref().unwrap_or(&fresh_cluster).app.scope();
+        let scope = prepared_cluster
+            .as_ref()
+            .unwrap_or(&fresh_cluster)
+            .app
+            .command_scope();
 
         let actual = describe_effect(guess, &scope);
         // `! TEXT` expects an error that contains `TEXT`.
@@ -55,8 +59,8 @@ fn runs_unambiguous_guesses_and_rejects_all_others() {
 
         // Files must parse each cluster command as the screen does.
         let parse_as_file = |line| {
-            let (verb, arguments) = verb_in(line, scope.machine_vtable).ok()?;
-            verb.parse(&arguments, &scope.context()).ok()
+            let (verb, arguments) = parse_verb_and_arguments(line, scope.machine_vtable).ok()?;
+            verb.parse(&arguments, &scope.to_parse_context()).ok()
         };
         if parse_as_file(expected).is_some_and(|commands| Some(commands) != parse_as_file(guess)) {
             failures.push(format!("{row}: a file reads {:?}", parse_as_file(guess)));
@@ -79,7 +83,7 @@ fn feedback_shows_the_canonical_or_intended_command() {
         ("heal", "restart 2", ":crash 2 stops it first"),
     ] {
         let mut keyboard = cluster_after(&[setup]);
-        keyboard.type_in(&format!(":{line}")).press("Enter");
+        keyboard.type_text(&format!(":{line}")).press("Enter");
         assert!(
             keyboard.toast().ends_with(feedback),
             "{line}: {}",
@@ -88,7 +92,7 @@ fn feedback_shows_the_canonical_or_intended_command() {
     }
 
     let mut keyboard = cluster_after(&[]);
-    assert_eq!(keyboard.type_in(":crash 2").press("Enter").toast(), "");
+    assert_eq!(keyboard.type_text(":crash 2").press("Enter").toast(), "");
 }
 
 #[test]
@@ -102,9 +106,12 @@ fn free_text_is_never_reworded() {
         "note = 5",
         "open session",
     ] {
-        assert_eq!(vocabulary.read(line).unwrap().to_string(), line);
+        assert_eq!(vocabulary.resolve_line(line).unwrap().to_string(), line);
     }
-    assert_eq!(vocabulary.read("cfg.x=1").unwrap().to_string(), "propose cfg.x=1");
+    assert_eq!(
+        vocabulary.resolve_line("cfg.x=1").unwrap().to_string(),
+        "propose cfg.x=1"
+    );
 }
 
 #[test]
@@ -133,7 +140,7 @@ fn custom_server_names_take_precedence_over_keywords() {
         (["Al", "Bo", "Cy", "Di", "Ed"], "make Bo the leader", "transfer 2"),
     ] {
         let names = ServerNames::try_from(names.map(str::to_owned).to_vec()).unwrap();
-        let default_scope = keyboard.app.scope();
+        let default_scope = keyboard.app.command_scope();
         let custom_names_scope = CommandScope {
             names: &names,
             ..default_scope
@@ -157,8 +164,10 @@ fn each_verb_has_an_example_in_canonical_form() {
         } else {
             &keyboard
         };
-        let (example_verb, arguments) = verb_in(verb.example, MachineVtable::key_value()).unwrap();
-        let parsed = example_verb.read(&arguments, &cluster.app.scope().context());
+        let (example_verb, arguments) =
+            parse_verb_and_arguments(verb.example, MachineVtable::key_value()).unwrap();
+        let parsed =
+            example_verb.parse_and_normalize(&arguments, &cluster.app.command_scope().to_parse_context());
         assert_eq!(
             (example_verb.name, parsed.map(|parsed| parsed.reworded)),
             (verb.name, Ok(None))
@@ -169,6 +178,6 @@ fn each_verb_has_an_example_in_canonical_form() {
 proptest! {
     #[test]
     fn no_line_panics(line in "(crash|partition|cut|latency|heal|add|set|disconnect|drift)[ (]([ ,;.()\\[\"→>|#=%-]|é|[0-9]|n|s|a |to |and |node |followers ){0,12}") {
-        with_scope(|scope| drop(intent(&line, scope)));
+        with_scope(|scope| drop(parse_intent(&line, scope)));
     }
 }

@@ -1,7 +1,7 @@
 //! Each prefix that has meant a command in a release keeps its meaning.
 
 use raft_play_files::__private::language::{CommandVocabulary, verbs};
-use raft_play_syntax::__private::plain;
+use raft_play_syntax::__private::normalize_name;
 use raft_simulator::__private::MachineVtable;
 
 use super::super::lookup::{build_vocabulary, find_command_by_name};
@@ -49,7 +49,7 @@ fn parse_released_commands() -> Vec<ReleasedCommand> {
 fn list_unambiguous_prefixes(commands: &[ReleasedCommand]) -> Vec<(String, &'static str)> {
     let mut prefixes = Vec::new();
     for name in commands.iter().flat_map(|command| &command.names) {
-        let name = plain(name);
+        let name = normalize_name(name);
         for length in 1..=name.len() {
             let prefix = &name[..length];
             if let Some(command) = resolve_prefix(prefix, commands) {
@@ -62,7 +62,8 @@ fn list_unambiguous_prefixes(commands: &[ReleasedCommand]) -> Vec<(String, &'sta
 
 /// Returns the command that is called `prefix`, or else the only one that starts with it.
 fn resolve_prefix<'a>(prefix: &str, commands: &'a [ReleasedCommand]) -> Option<&'a ReleasedCommand> {
-    let is_exact = |command: &&ReleasedCommand| command.names.iter().any(|name| plain(name) == prefix);
+    let is_exact =
+        |command: &&ReleasedCommand| command.names.iter().any(|name| normalize_name(name) == prefix);
     if let Some(command) = commands.iter().find(is_exact) {
         return Some(command);
     }
@@ -71,7 +72,12 @@ fn resolve_prefix<'a>(prefix: &str, commands: &'a [ReleasedCommand]) -> Option<&
     let matches: Vec<&ReleasedCommand> = commands
         .iter()
         .filter(|command| command.main_name() != "note")
-        .filter(|command| command.names.iter().any(|name| plain(name).starts_with(prefix)))
+        .filter(|command| {
+            command
+                .names
+                .iter()
+                .any(|name| normalize_name(name).starts_with(prefix))
+        })
         .collect();
     match matches[..] {
         [only_match] => Some(only_match),
@@ -84,11 +90,11 @@ fn assert_prefixes_keep_their_meaning(commands: &[ReleasedCommand], vocabulary: 
     assert!(prefixes.len() > 400, "{}", prefixes.len());
 
     for (prefix, name) in prefixes {
-        if vocabulary.reserved.contains(&prefix.as_str()) {
+        if vocabulary.reserved_names.contains(&prefix.as_str()) {
             continue;
         }
         assert_eq!(
-            vocabulary.find(&prefix).map(|entry| entry.name),
+            vocabulary.find_by_name_or_prefix(&prefix).map(|entry| entry.name),
             Ok(name),
             "{prefix}"
         );
@@ -102,7 +108,7 @@ fn assert_prefixes_keep_their_meaning(commands: &[ReleasedCommand], vocabulary: 
         }
 
         for arguments in valid_arguments {
-            let line = vocabulary.read(&format!("{prefix} {arguments}"));
+            let line = vocabulary.resolve_line(&format!("{prefix} {arguments}"));
             let line = line.map(|line| (line.name, line.arguments));
             assert_eq!(line, Ok((name, arguments.to_owned())), "{prefix} {arguments}");
         }
@@ -117,7 +123,7 @@ fn each_released_prefix_keeps_its_meaning_on_the_screen_and_in_files() {
 
     // Files have only the cluster commands.
     commands.retain(|command| verbs().any(|verb| verb.name == command.main_name()));
-    let file_vocabulary = CommandVocabulary::of_verbs(MachineVtable::key_value());
+    let file_vocabulary = CommandVocabulary::for_cluster_commands(MachineVtable::key_value());
     assert_prefixes_keep_their_meaning(&commands, &file_vocabulary);
 }
 
@@ -139,7 +145,7 @@ fn no_synonym_captures_a_line_that_is_valid_without_it() {
             };
 
             for text in ARGUMENTS.into_iter().filter(is_valid) {
-                let line = vocabulary.read(&format!("{prefix} {text}"));
+                let line = vocabulary.resolve_line(&format!("{prefix} {text}"));
                 let line = line.map(|line| (line.name, line.arguments));
                 assert_eq!(line, Ok((name, text.to_owned())), "{prefix} {text}");
             }

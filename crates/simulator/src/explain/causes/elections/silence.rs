@@ -22,7 +22,7 @@ impl ElectionTriggers {
             return Some(Silence::new(MissedHeartbeatReason::NoLeaderYet, None));
         }
         if context.memory.is_removed(id) && !is_newest_leader {
-            let reason = if node.has_no_vote {
+            let reason = if node.is_non_voter {
                 MissedHeartbeatReason::RemovedUnconfirmed
             } else {
                 MissedHeartbeatReason::Removed
@@ -38,7 +38,7 @@ impl ElectionTriggers {
 
         // A follower can have missed the election of the newest leader, so the leader that it
         // follows comes first. A candidate has given up on its old leader.
-        let followed_leader = if node.role() == RoleName::Follower {
+        let followed_leader = if node.role_name() == RoleName::Follower {
             server.leader
         } else {
             None
@@ -85,7 +85,7 @@ impl ElectionTriggers {
 
         // A timer that is shorter than the default heartbeat interval needs no other reason.
         let default_heartbeat = Settings::default().heartbeat;
-        let timer_length = context.memory.node(id).waited;
+        let timer_length = context.memory.node(id).expired_timer_length;
         let short_timer = Silence::new(
             MissedHeartbeatReason::Hasty(leader),
             faults.origin_of_short_timer(id),
@@ -122,8 +122,8 @@ impl ElectionTriggers {
     /// Returns the earliest reason why a leader sends nothing: it has stepped down, stopped or
     /// frozen.
     fn find_leader_outage(&self, context: CauseContext<'_>, leader: NodeId) -> Option<Silence> {
-        let crash = context.faults.find(&FaultKind::Down(leader));
-        let freeze = context.faults.find(&FaultKind::Frozen(leader));
+        let crash = context.faults.find_active(&FaultKind::Down(leader));
+        let freeze = context.faults.find_active(&FaultKind::Frozen(leader));
 
         let outages = [
             self.leadership_end(leader),

@@ -6,7 +6,7 @@ use raft_consensus::{ReadWay, Rule};
 use super::any::any_trace_event;
 use super::*;
 use crate::explain::story::history::StoryHistory;
-use crate::explain::story::sentence::{of_event, text_of};
+use crate::explain::story::sentence::{line_sentence_variants, unstyled_sentence_text};
 use crate::playground::names::released_texts::{detail_with_names, error_with_names};
 use crate::playground::spacetime::{add_to_diagram, new_diagram};
 use crate::playground::world::request_ids;
@@ -150,8 +150,8 @@ fn collect_all_texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     let records = world.drain_records();
 
     // Collect the lines of `Narrator::tell`, and the diagram.
-    let mut narrator = with_names(Narrator::new(KeyValue::describe), custom_names());
-    let narrated_lines = tell_with_meanings(&mut narrator.clone(), &records, &requests);
+    let mut narrator = with_server_names(Narrator::new(KeyValue::describe), custom_names());
+    let narrated_lines = narrate_records_with_facts(&mut narrator.clone(), &records, &requests);
     for line in records.iter().filter_map(|record| narrator.tell(record)) {
         texts.extend(all_texts_of_line(&line));
     }
@@ -162,14 +162,22 @@ fn collect_all_texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     let mut history = StoryHistory::default();
     for (line, facts) in narrated_lines {
         texts.extend(all_texts_of_line(&line));
-        texts.extend(of_event(&line, &facts).iter().map(|sentence| text_of(sentence)));
+        texts.extend(
+            line_sentence_variants(&line, &facts)
+                .iter()
+                .map(|sentence| unstyled_sentence_text(sentence)),
+        );
         history.push((line, facts));
     }
 
     // Collect each row as it begins and as it ends.
     for row in history.rows().all() {
-        for line_count in [row.first + 1, usize::MAX] {
-            texts.extend(row.sentences(line_count).iter().map(|sentence| text_of(sentence)));
+        for line_count in [row.first_line_index + 1, usize::MAX] {
+            texts.extend(
+                row.sentence_variants(line_count)
+                    .iter()
+                    .map(|sentence| unstyled_sentence_text(sentence)),
+            );
         }
     }
     texts
@@ -208,7 +216,7 @@ proptest! {
         let may_look_like_name = user_inputs.any(|text| text.contains(['S', 'N']));
         prop_assume!(!may_look_like_name);
 
-        let mut narrator = with_names(Narrator::new(KeyValue::describe), custom_names());
+        let mut narrator = with_server_names(Narrator::new(KeyValue::describe), custom_names());
         for text in narrator.tell(&trace_record(0, event)).iter().flat_map(all_texts_of_line) {
             assert_uses_custom_names(&text);
         }
@@ -247,7 +255,7 @@ fn custom_names_are_not_merged_into_ranges() {
     let names: ServerNames = [None, None, None, Some("Dan".to_owned())].into_iter().collect();
 
     assert_eq!(
-        words::list_of(&names, &node_set(&[1, 2, 3, 4, 5, 6, 7])),
+        words::format_server_list(&names, &node_set(&[1, 2, 3, 4, 5, 6, 7])),
         "S1–S3 Dan S5–S7"
     );
     assert_eq!(

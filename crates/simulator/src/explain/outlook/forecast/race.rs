@@ -177,8 +177,8 @@ impl<'a> VoteForecaster<'a> {
 
         // Any other vote needs the link back to the candidate.
         let faults = self.outlook.faults();
-        let can_reach_voter = faults.carries(candidate.id, voter.id);
-        if !faults.carries(voter.id, candidate.id) {
+        let can_reach_voter = faults.can_deliver(candidate.id, voter.id);
+        if !faults.can_deliver(voter.id, candidate.id) {
             return Err(if can_reach_voter {
                 VoteProspect::Unheard
             } else {
@@ -445,7 +445,9 @@ impl<'a> VoteForecaster<'a> {
     /// Returns the leaders whose messages reach a server, and have a term that it would accept.
     fn leaders_reaching(&self, node: &NodeView) -> impl Iterator<Item = &NodeView> {
         let leaders = self.outlook.cluster.leaders().into_iter();
-        leaders.filter(|leader| leader.term >= node.term && self.outlook.faults().carries(leader.id, node.id))
+        leaders.filter(|leader| {
+            leader.term >= node.term && self.outlook.faults().can_deliver(leader.id, node.id)
+        })
     }
 
     /// True if a leader reaches a server, or a leader's message to it is still in flight.
@@ -494,7 +496,7 @@ impl<'a> VoteForecaster<'a> {
         let is_rival_reaching_node = |other: &NodeView| {
             other.id != self.candidate.id
                 && self.can_become_rival(other, term, horizon)
-                && self.outlook.faults().carries(other.id, node.id)
+                && self.outlook.faults().can_deliver(other.id, node.id)
         };
         let is_from_rival =
             |view: &MessageView| view.envelope.from != self.candidate.id && view.envelope.term >= term;

@@ -44,7 +44,7 @@ enum LineImportance {
 
 impl StoryHistory {
     /// Drops old routine lines if the Story has more than `LINES_MAX`. This changes all indices.
-    pub fn shorten(&mut self) {
+    pub fn shorten_if_too_long(&mut self) {
         if self.lines.len() <= LINES_MAX {
             return;
         }
@@ -59,7 +59,7 @@ impl StoryHistory {
         let important_lines = summary.select_important_lines();
         summary.retain_lines(&important_lines);
 
-        *self = Self::after(Arc::new(summary));
+        *self = Self::from_summary(Arc::new(summary));
         self.extend(newest_lines);
     }
 
@@ -91,7 +91,7 @@ impl StoryHistory {
         for line in (0..importance.len()).rev() {
             let inherited = importance[line].min(LineImportance::Step);
             for cause_id in &self.line_facts[line].cause.after {
-                if let Some(cause) = self.line_of(*cause_id) {
+                if let Some(cause) = self.find_line_index(*cause_id) {
                     importance[cause].raise_to(inherited);
                 }
             }
@@ -106,14 +106,14 @@ impl StoryHistory {
             importance[*line].raise_to(LineImportance::Sample(trailing_zeros));
         }
 
-        if !matches!(row.latest(), RowContent::Omitted(_)) {
-            for line in row.lines.iter().take(OPENING_LINES) {
+        if !matches!(row.latest_content(), RowContent::Omitted(_)) {
+            for line in row.line_indices.iter().take(OPENING_LINES) {
                 importance[*line].raise_to(LineImportance::Opening);
             }
         }
 
         let (last_change, _) = row.states[row.states.len() - 1];
-        for line in [row.first, row.deciding_line(usize::MAX), last_change] {
+        for line in [row.first_line_index, row.deciding_line(usize::MAX), last_change] {
             importance[line].raise_to(LineImportance::Essential);
         }
     }
@@ -127,7 +127,7 @@ impl StoryHistory {
 
         self.row_of_line = vec![0; indices.len()];
         for (row_index, row) in self.rows.all().iter().enumerate() {
-            for line in &row.lines {
+            for line in &row.line_indices {
                 self.row_of_line[*line] = row_index;
             }
         }
@@ -135,12 +135,12 @@ impl StoryHistory {
 
     /// Ends a summary after `run_line_count` lines of the run, because a branch begins there.
     pub(super) fn truncate_summary(&mut self, run_line_count: u64) {
-        let line_count = self.passed(run_line_count);
+        let line_count = self.count_retained_lines(run_line_count);
 
         // The summary keeps all steps of requests, so a replay shows which ones were still open.
         let mut replayed_rows = StoryRows::default();
         for (line, facts) in self.lines.iter().zip(&self.line_facts).take(line_count) {
-            replayed_rows.add(line, facts);
+            replayed_rows.add_line(line, facts);
         }
         self.rows.truncate_and_close(line_count, replayed_rows);
 

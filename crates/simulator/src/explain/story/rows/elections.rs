@@ -35,8 +35,8 @@ impl StoryRows {
     /// Begins a row for an election in `term`, into which later campaigns can merge.
     fn begin_election_row(&mut self, incoming: IncomingStoryLine<'_>, term: Term) -> usize {
         let election = ElectionSummary {
-            first: term,
-            last: term,
+            first_term: term,
+            last_term: term,
             ..ElectionSummary::default()
         };
         let row_number = self.begin_row(incoming, RowContent::Election(election));
@@ -69,7 +69,7 @@ impl StoryRows {
 
         // The timeout says why the previous attempt failed. Ignore an attempt of an earlier row,
         // because the fault that defeated it may be over.
-        let timeout = incoming.facts.cause.timeout();
+        let timeout = incoming.facts.cause.timeout_reasons();
         let previous_failure = timeout.and_then(|timeout| timeout.failure);
         let failure_in_row = previous_failure
             .filter(|failure| self.election_row_by_candidate.get(&failure.candidate) == Some(&row_number));
@@ -79,9 +79,9 @@ impl StoryRows {
 
         let outsider = self.outsider;
         self.update_election(row_number, |election| {
-            election.first = election.first.min(term);
-            election.last = election.last.max(term);
-            election.is_real |= !is_pre_vote;
+            election.first_term = election.first_term.min(term);
+            election.last_term = election.last_term.max(term);
+            election.is_past_pre_vote |= !is_pre_vote;
             election.is_pending = true;
             election.candidates.insert(candidate, term);
             election.outsider = election.outsider.or(outsider);
@@ -165,7 +165,7 @@ impl StoryRows {
             let first_leaderless_term = if previous_won_term > Term::default() {
                 previous_won_term.number().saturating_add(1)
             } else {
-                election.first.number()
+                election.first_term.number()
             };
             election.outsider = outsider;
             election.winner = Some(ElectionWinner {

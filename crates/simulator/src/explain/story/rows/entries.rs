@@ -307,7 +307,7 @@ impl StoryRows {
         entries: &LabelledEntryRange,
     ) -> Option<usize> {
         let entry_row = entries
-            .last()
+            .last_position()
             .and_then(|last| self.row_by_entry.get(&to_entry_key(last)));
         let recovery_row = follower.and_then(|id| self.recovery_row_by_server.get(&id));
         entry_row.max(recovery_row).copied()

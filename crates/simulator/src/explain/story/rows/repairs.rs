@@ -23,7 +23,7 @@ impl StoryRows {
 
         // In a foreign log, no command precedes the start, so the start gets a row.
         let row_number = match self.last_open_row() {
-            Some((row_number, row)) if matches!(row.latest(), RowContent::Actions(_)) => row_number,
+            Some((row_number, row)) if matches!(row.latest_content(), RowContent::Actions(_)) => row_number,
             _ => self.record_standalone_event(incoming),
         };
         self.recovery_row_by_server.insert(server, row_number);

@@ -38,7 +38,7 @@ pub(super) fn fate_after_commit(
     committed: &LabelledEntryRange,
     (index, term): EntryKey,
 ) -> Option<EntryFate> {
-    let last = committed.last()?;
+    let last = committed.last_position()?;
     match committed.term_at(index) {
         Some(committed_term) if committed_term == term => Some(EntryFate::Committed),
         // A different entry is committed at this index.
@@ -230,7 +230,10 @@ impl TrackedRequests {
     fn unappended_writes_at(&self, server: NodeId) -> impl Iterator<Item = &TrackedRequest> {
         let requests = self.by_id.values().map(|(request, _)| request);
         requests.filter(move |request| {
-            let is_open = matches!(request.status(), RequestStatus::Waits | RequestStatus::Unanswered);
+            let is_open = matches!(
+                request.status(),
+                RequestStatus::Pending | RequestStatus::Unanswered
+            );
             request.is_any_write() && is_open && request.node == Some(server) && request.entry.is_none()
         })
     }
@@ -419,7 +422,7 @@ impl TrackedRequests {
             Some(previous) => previous.index.min(first_index),
             None => LogIndex::GENESIS,
         };
-        self.last_committed = self.last_committed.max(entries.last());
+        self.last_committed = self.last_committed.max(entries.last_position());
 
         let is_decided_by_commit = |entry_key, request: &TrackedRequest| {
             let new_fate = fate_after_commit(entries, entry_key);

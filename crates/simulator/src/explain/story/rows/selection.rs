@@ -31,7 +31,7 @@ struct RankedRow {
 impl StoryRows {
     /// Returns up to `limit` of the `row_indices`, in ascending order. Less important rows are left
     /// out first, and among equals the older ones. The indices refer to [`all`](Self::all).
-    pub fn most_important(&self, row_indices: Range<usize>, limit: usize) -> Vec<usize> {
+    pub fn select_most_important(&self, row_indices: Range<usize>, limit: usize) -> Vec<usize> {
         let newest_first = row_indices.rev().take(SEARCHED_PER_SHOWN_ROW * limit);
         let mut ranked_rows: Vec<RankedRow> = newest_first
             .map(|index| RankedRow {
@@ -53,7 +53,7 @@ impl StoryRows {
     /// no visible row would show that a leader's lifeline has ended.
     fn promote_latest_leader_change(&self, newest_first: &mut [RankedRow]) {
         for row in newest_first {
-            let content = self.rows[row.index].latest();
+            let content = self.rows[row.index].latest_content();
             let is_undecided_election =
                 matches!(content, RowContent::Election(election) if election.winner.is_none());
             if row.priority == RowPriority::Essential && !is_undecided_election {
@@ -71,7 +71,7 @@ impl StoryRows {
     /// Snapshots and the workload don't count, because they happen by themselves.
     fn promote_latest_outcome(&self, newest_first: &mut [RankedRow]) {
         for row in newest_first {
-            let content = self.rows[row.index].latest();
+            let content = self.rows[row.index].latest_content();
             let is_background = matches!(content, RowContent::Snapshots(_) | RowContent::Workload(_));
             if !is_background {
                 row.priority = RowPriority::Essential;
@@ -98,14 +98,14 @@ impl StoryRows {
 
     fn row_priority(&self, row_index: usize) -> RowPriority {
         let is_current_election = self.mergeable.election == Some(self.removed_count + row_index);
-        match self.rows[row_index].latest() {
+        match self.rows[row_index].latest_content() {
             // While elections keep failing, that is the main news.
             RowContent::Election(election) if election.failure.is_some() && is_current_election => {
                 RowPriority::Essential
             }
 
             RowContent::Election(election) if election.winner.is_none() => RowPriority::Routine,
-            RowContent::Repair(repair) if repair.deleted.named.is_empty() => RowPriority::Routine,
+            RowContent::Repair(repair) if repair.deleted.labelled_entries.is_empty() => RowPriority::Routine,
             RowContent::Snapshots(_)
             | RowContent::Event(RowEventKind::Deposed | RowEventKind::NewServer(_), _) => {
                 RowPriority::Routine
@@ -138,7 +138,7 @@ impl StoryRows {
             return false;
         };
         let status_in_row = request_in_row.status();
-        let is_interim = matches!(status_in_row, RequestStatus::Waits | RequestStatus::Doomed);
+        let is_interim = matches!(status_in_row, RequestStatus::Pending | RequestStatus::Doomed);
         is_interim && current.status() != status_in_row
     }
 }

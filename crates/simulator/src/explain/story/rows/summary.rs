@@ -12,15 +12,15 @@ impl StoryRow {
     /// Merges the next row into this one, which becomes a placeholder that only counts the rows
     /// that it replaces.
     fn merge_as_omitted(&mut self, next: Self) {
-        let represented_rows = |row: &Self| match row.latest() {
+        let represented_rows = |row: &Self| match row.latest_content() {
             RowContent::Omitted(count) => *count,
             _ => 1,
         };
         let omitted_count = represented_rows(self) + represented_rows(&next);
 
-        self.states = vec![(self.first, RowContent::Omitted(omitted_count))];
+        self.states = vec![(self.first_line_index, RowContent::Omitted(omitted_count))];
         self.lifelines = next.lifelines;
-        self.lines.extend(next.lines);
+        self.line_indices.extend(next.line_indices);
     }
 }
 
@@ -51,7 +51,10 @@ impl StoryRows {
                 last_command_index = index;
             }
             let is_outcome = index <= last_command_index + OUTCOME_ROWS_PER_COMMAND
-                || matches!(row.latest(), RowContent::Results(_) | RowContent::Violation(_));
+                || matches!(
+                    row.latest_content(),
+                    RowContent::Results(_) | RowContent::Violation(_)
+                );
             let is_spared = spare_outcomes && is_outcome;
             let can_omit = index < first_open_index && surplus > 0 && !is_spared;
 
@@ -83,10 +86,10 @@ impl StoryRows {
         };
 
         for row in &mut self.rows {
-            row.first = new_index_or_next(row.first);
+            row.first_line_index = new_index_or_next(row.first_line_index);
             row.closed_by = row.closed_by.map(new_index_or_next);
-            row.lines = new_indices_of_retained(&row.lines);
-            row.lines.sort_unstable();
+            row.line_indices = new_indices_of_retained(&row.line_indices);
+            row.line_indices.sort_unstable();
 
             // If several states move to the same line, the last one wins.
             for (old_line, state) in std::mem::take(&mut row.states) {
@@ -104,7 +107,7 @@ impl StoryRows {
     /// such as the open requests, comes from `replayed`, which must have been given those lines.
     pub(in crate::explain::story) fn truncate_and_close(&mut self, line_count: usize, replayed: Self) {
         let mut rows = std::mem::take(&mut self.rows);
-        rows.retain(|row| row.first < line_count);
+        rows.retain(|row| row.first_line_index < line_count);
         for row in &mut rows {
             row.states.retain(|(line, _)| *line < line_count);
             row.closed_by.get_or_insert(line_count);

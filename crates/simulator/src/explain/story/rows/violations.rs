@@ -14,14 +14,14 @@ impl StoryRows {
     ) -> usize {
         let last_row = self
             .last_open_row()
-            .map(|(row_number, row)| (row_number, row.latest()));
+            .map(|(row_number, row)| (row_number, row.latest_content()));
         match (last_row, &violation.unsafe_step) {
             // The last row has a side effect, or a violation of the same moment. They share that
             // row, which shows the first violation that does harm.
             (Some((row_number, RowContent::Violation(earlier))), _)
                 if earlier.is_side_effect || earlier.at == violation.at =>
             {
-                if earlier.harm().is_none() && violation.harm().is_some() {
+                if earlier.client_visible_harm().is_none() && violation.client_visible_harm().is_some() {
                     self.update_row(row_number, |content| {
                         *content = RowContent::Violation(violation.clone());
                     });

@@ -5,8 +5,8 @@
 
 use super::request::{combine_variants, describe_request_command, list_request_names};
 use super::{
-    SentenceTone, StyledSentence, describe_workload, entry_part, format_servers_with_verb, piece, plain,
-    to_plain_sentences,
+    SentenceTone, StyledSentence, describe_workload, entry_part, format_servers_with_verb, plain_part,
+    styled_part, to_plain_sentences,
 };
 use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{
@@ -17,17 +17,17 @@ use crate::playground::names::ServerNames;
 impl StoryRow {
     /// Like [`sentences`](Self::sentences), for a list of rows that is redrawn as time passes. A
     /// closed row drops words such as "pending", which a later row could contradict.
-    pub fn sentences_in_list(&self, line_count: usize) -> Vec<StyledSentence> {
+    pub fn sentence_variants_for_list(&self, line_count: usize) -> Vec<StyledSentence> {
         // A row that has not begun is shown as it will end.
-        let has_begun = self.first < line_count;
+        let has_begun = self.first_line_index < line_count;
         let shown_line_count = if has_begun { line_count } else { usize::MAX };
 
         if !self.is_open_after(shown_line_count)
-            && let Some(sentences) = self.describe_closed_row(self.after(line_count))
+            && let Some(sentences) = self.describe_closed_row(self.content_after(line_count))
         {
             return sentences;
         }
-        self.sentences(line_count)
+        self.sentence_variants(line_count)
     }
 
     /// Describes `content` without words about the present, e.g. `You write x=4 at S3` for a
@@ -37,7 +37,7 @@ impl StoryRow {
             RowContent::Request(request) => {
                 let commands = describe_request_command(request, self);
                 match request.status() {
-                    RequestStatus::Waits => Some(commands),
+                    RequestStatus::Pending => Some(commands),
                     RequestStatus::Doomed => Some(append_failure(&commands, ": ", "can't be committed")),
                     _ => None,
                 }
@@ -75,11 +75,11 @@ fn describe_appended_entries(
 ) -> Option<StyledSentence> {
     let leader = names.of(entries.leader?);
     let mut sentence = vec![
-        plain(format!("{leader} appends ")),
+        plain_part(format!("{leader} appends ")),
         entry_part(&entries.first, false),
     ];
     if entries.count > 1 {
-        sentence.extend([plain(" … "), entry_part(&entries.last, false)]);
+        sentence.extend([plain_part(" … "), entry_part(&entries.last, false)]);
     }
     Some(sentence)
 }
@@ -87,9 +87,9 @@ fn describe_appended_entries(
 /// Returns e.g. `S1 asks for votes in terms 2–4`, and a shorter variant. Returns `None` unless the
 /// usual wording would say "no winner yet".
 fn describe_unfinished_elections(election: &ElectionSummary, names: &ServerNames) -> Option<Vec<String>> {
-    let first_term = election.first;
-    let last_term = election.last;
-    if !election.is_real || !election.is_pending || first_term == last_term {
+    let first_term = election.first_term;
+    let last_term = election.last_term;
+    if !election.is_past_pre_vote || !election.is_pending || first_term == last_term {
         return None;
     }
 
@@ -102,6 +102,6 @@ fn describe_unfinished_elections(election: &ElectionSummary, names: &ServerNames
 
 /// Ends each of the `beginnings` with `separator` and with `failure`, styled as a bad result.
 fn append_failure(beginnings: &[StyledSentence], separator: &str, failure: &str) -> Vec<StyledSentence> {
-    let result = piece(failure, SentenceTone::Bad);
+    let result = styled_part(failure, SentenceTone::Bad);
     combine_variants(beginnings, separator, &result, &[String::new()])
 }

@@ -4,7 +4,7 @@ use raft_consensus::ReadWay;
 
 use super::{
     SentencePart, SentenceTone, StyledSentence, capitalized_line_texts, entry_part, format_count,
-    join_with_and, piece, plain,
+    join_with_and, plain_part, styled_part,
 };
 use crate::explain::line_facts::{LifelineRole, RequestAnswer, RequestContent};
 use crate::explain::story::row::StoryRow;
@@ -15,21 +15,21 @@ const NAMED_MAX: usize = 12;
 
 impl RequestStatus {
     /// Returns the label that all views show for this status, e.g. `pending`.
-    pub fn word(self) -> SentencePart {
+    pub fn styled_label(self) -> SentencePart {
         match self {
-            Self::Waits => piece("pending", SentenceTone::Waiting),
-            Self::Unanswered => piece("no answer", SentenceTone::Waiting),
-            Self::Refused => piece("refused", SentenceTone::Bad),
-            Self::Done => piece("ok", SentenceTone::Good),
-            Self::Committed => piece("committed", SentenceTone::Good),
-            Self::Doomed => piece("will be lost", SentenceTone::Bad),
-            Self::Lost => piece("lost", SentenceTone::Bad),
+            Self::Pending => styled_part("pending", SentenceTone::Waiting),
+            Self::Unanswered => styled_part("no answer", SentenceTone::Waiting),
+            Self::Refused => styled_part("refused", SentenceTone::Bad),
+            Self::Done => styled_part("ok", SentenceTone::Good),
+            Self::Committed => styled_part("committed", SentenceTone::Good),
+            Self::Doomed => styled_part("will be lost", SentenceTone::Bad),
+            Self::Lost => styled_part("lost", SentenceTone::Bad),
         }
     }
 
     /// Returns the status with a verb that agrees with `request_count`, e.g. `are lost`.
-    pub fn predicate(self, request_count: usize) -> SentencePart {
-        let SentencePart { text: label, tone } = self.word();
+    pub fn styled_label_with_verb(self, request_count: usize) -> SentencePart {
+        let SentencePart { text: label, tone } = self.styled_label();
         let text = match (self, request_count) {
             // `will be lost` has its verb already.
             (Self::Doomed, _) => label,
@@ -55,12 +55,12 @@ fn format_request_name(request: &TrackedRequest) -> SentencePart {
             | RequestContent::Transfer(name)
             | RequestContent::Other(name),
             _,
-        ) => plain(name),
+        ) => plain_part(name),
         (RequestContent::Retry(name), _) if request.was_retried => {
-            plain(format!("An earlier retry of {name}"))
+            plain_part(format!("An earlier retry of {name}"))
         }
-        (RequestContent::Retry(name), _) => plain(format!("The retry of {name}")),
-        (RequestContent::Read(key, _), _) => plain(format!("The read of {key}")),
+        (RequestContent::Retry(name), _) => plain_part(format!("The retry of {name}")),
+        (RequestContent::Read(key, _), _) => plain_part(format!("The read of {key}")),
     }
 }
 
@@ -74,7 +74,7 @@ fn format_read_result(request: &TrackedRequest) -> Option<SentencePart> {
     };
 
     let value = if value.is_empty() { "empty" } else { value };
-    Some(piece(format!("{key} is {value}"), SentenceTone::Good))
+    Some(styled_part(format!("{key} is {value}"), SentenceTone::Good))
 }
 
 /// The copies of a request's entry that count toward a majority.
@@ -87,7 +87,7 @@ struct CopyCount {
 
 /// Counts the voters that have a request's entry on disk, and those of them that are down in `row`.
 fn count_copies(request: &TrackedRequest, row: &StoryRow) -> CopyCount {
-    let holders: Vec<_> = request.counted_holders().collect();
+    let holders: Vec<_> = request.voters_with_copy().collect();
     let servers = row.lifelines.iter();
     let down_holders =
         servers.filter(|server| server.role == LifelineRole::Down && holders.contains(&server.id));
@@ -126,7 +126,7 @@ fn format_status_details(request: &TrackedRequest, row: &StoryRow) -> Vec<String
 
     let copies_suffix = format_copies_suffix(request, copies);
     let mut details = match (status, &request.answer) {
-        (RequestStatus::Waits, _) => format_pending_details(request, copies, copies_suffix),
+        (RequestStatus::Pending, _) => format_pending_details(request, copies, copies_suffix),
         (RequestStatus::Committed, Some(RequestAnswer::Unknown)) => {
             vec![
                 format!("{copies_suffix}. The client got no answer"),
@@ -171,7 +171,7 @@ fn format_pending_details(request: &TrackedRequest, copies: CopyCount, copies_su
     if copies_suffix.is_empty() {
         return vec![copies_suffix];
     }
-    let Some(needed) = request.needs() else {
+    let Some(needed) = request.copies_needed() else {
         return vec![copies_suffix];
     };
 
@@ -200,8 +200,8 @@ pub(super) fn combine_variants(
     let mut sentences = Vec::new();
     for beginning in beginnings {
         for detail in details {
-            let ending = piece(format!("{}{detail}", result.text), result.tone);
-            sentences.push([&beginning[..], &[plain(separator), ending]].concat());
+            let ending = styled_part(format!("{}{detail}", result.text), result.tone);
+            sentences.push([&beginning[..], &[plain_part(separator), ending]].concat());
         }
     }
     sentences
@@ -223,11 +223,11 @@ pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow)
             };
             vec![
                 vec![
-                    plain(client_writes),
+                    plain_part(client_writes),
                     format_request_name(request),
-                    plain(&at_server),
+                    plain_part(&at_server),
                 ],
-                vec![format_request_name(request), plain(&at_server)],
+                vec![format_request_name(request), plain_part(&at_server)],
             ]
         }
         RequestContent::Read(key, way) => {
@@ -242,8 +242,8 @@ pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow)
                 ReadWay::Lease => " by lease",
             };
             vec![
-                vec![plain(format!("{client_reads}{key}{at_server}{by_method}"))],
-                vec![plain(format!("Read {key}{at_server}{by_method}"))],
+                vec![plain_part(format!("{client_reads}{key}{at_server}{by_method}"))],
+                vec![plain_part(format!("Read {key}{at_server}{by_method}"))],
             ]
         }
         // All other requests use the narrator's line for their command.
@@ -252,7 +252,7 @@ pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow)
         | RequestContent::Members(_)
         | RequestContent::Transfer(_)
         | RequestContent::Other(_) => {
-            let [long, short] = capitalized_line_texts(&row.head, &row.names).map(plain);
+            let [long, short] = capitalized_line_texts(&row.head_line, &row.names).map(plain_part);
             vec![vec![long], vec![short], vec![format_request_name(request)]]
         }
     }
@@ -268,14 +268,14 @@ pub(super) fn describe_request(request: &TrackedRequest, row: &StoryRow) -> Vec<
         && let Some(RequestAnswer::Done(session_number)) = &request.answer
         && !session_number.is_empty()
     {
-        let result = piece(session_number, SentenceTone::Good);
+        let result = styled_part(session_number, SentenceTone::Good);
         return combine_variants(&commands, ": ", &result, &[String::new()]);
     }
 
     let result = match (&request.content, request.status()) {
         // The leader answers when it begins the transfer, not when the transfer has succeeded.
-        (RequestContent::Transfer(_), RequestStatus::Done) => piece("started", SentenceTone::Good),
-        (_, status) => format_read_result(request).unwrap_or_else(|| status.word()),
+        (RequestContent::Transfer(_), RequestStatus::Done) => styled_part("started", SentenceTone::Good),
+        (_, status) => format_read_result(request).unwrap_or_else(|| status.styled_label()),
     };
     combine_variants(&commands, ": ", &result, &format_status_details(request, row))
 }
@@ -290,7 +290,7 @@ pub(super) fn list_request_names(requests: &[TrackedRequest]) -> Vec<StyledSente
     let mut variants = Vec::new();
     let is_first_try = last.was_retried && !matches!(last.content, RequestContent::Retry(_));
     if is_first_try {
-        variants.push(vec![plain("The first try of "), format_request_name(last)]);
+        variants.push(vec![plain_part("The first try of "), format_request_name(last)]);
     } else if count <= NAMED_MAX {
         variants.push(join_with_and(requests.iter().map(format_request_name).collect()));
     }
@@ -298,7 +298,7 @@ pub(super) fn list_request_names(requests: &[TrackedRequest]) -> Vec<StyledSente
     if count > 2 {
         variants.push(vec![
             format_request_name(first),
-            plain(" … "),
+            plain_part(" … "),
             format_request_name(last),
         ]);
     }
@@ -311,7 +311,7 @@ pub(super) fn describe_results(requests: &[TrackedRequest], row: &StoryRow) -> V
     let count = requests.len();
     let last = &requests[count - 1];
     if let Some(read_result) = format_read_result(last) {
-        return vec![vec![plain("The read returns: "), read_result]];
+        return vec![vec![plain_part("The read returns: "), read_result]];
     }
 
     // Show a detail only if it is true of every request.
@@ -323,6 +323,6 @@ pub(super) fn describe_results(requests: &[TrackedRequest], row: &StoryRow) -> V
     common_details.push(String::new());
 
     let subjects = list_request_names(requests);
-    let predicate = last.status().predicate(count);
+    let predicate = last.status().styled_label_with_verb(count);
     combine_variants(&subjects, " ", &predicate, &common_details)
 }

@@ -1,6 +1,6 @@
 //! Client commands.
 
-use raft_play_files::__private::language::bare;
+use raft_play_files::__private::language::reject_arguments;
 
 use super::super::complete::suggest_workloads;
 use super::super::{PaletteCommand, action_command, cluster_command};
@@ -18,7 +18,7 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
             "type-proposal",
             "type-proposal",
             "type a value to propose",
-            |text, _| bare(text, Action::Ask(Question::Propose)),
+            |text, _| reject_arguments(text, Action::Ask(Question::Propose)),
         ),
         cluster_command("read"),
     ]

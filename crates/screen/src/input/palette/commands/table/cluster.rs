@@ -1,12 +1,12 @@
 //! Cluster commands: timers, limits, membership, options and rules.
 
-use raft_play_files::__private::language::{any_rule_named, required};
+use raft_play_files::__private::language::{parse_rule_or_part, require_argument};
 
 use super::super::complete::{
     STORY_SUFFIX, suggest_broken_rules, suggest_compaction_settings, suggest_known_routes,
     suggest_new_leaders, suggest_on_and_off, suggest_rule_stories, suggest_rules_to_break, suggest_servers,
 };
-use super::super::{PaletteCommand, cluster_command, intent};
+use super::super::{PaletteCommand, cluster_command, intent_command};
 use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 
@@ -40,11 +40,11 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
                 Some(parse_rule_story(rule_name.trim_end()))
             })
             .with_completions(suggest_rules_to_break),
-        intent(
+        intent_command(
             "without",
             "without RULE",
             "see what goes wrong without a rule",
-            |text, _| parse_rule_story(required(text)?),
+            |text, _| parse_rule_story(require_argument(text)?),
         )
         .with_example("without one-vote-per-term")
         .with_completions(suggest_rule_stories),
@@ -54,6 +54,6 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
 
 /// Parses the name of a rule, e.g. `one-vote-per-term`, into the intent to open the rule's story.
 fn parse_rule_story(rule_name: &str) -> Result<PaletteIntent, String> {
-    let rule = any_rule_named(rule_name)?;
+    let rule = parse_rule_or_part(rule_name)?;
     Ok(PaletteIntent::Open(Opening::Story(rule.to_string())))
 }

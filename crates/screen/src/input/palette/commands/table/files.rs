@@ -1,10 +1,12 @@
 //! Commands for files, homework and quitting.
 
-use raft_play_files::__private::language::{bare, count, optional, required, seed, switch};
+use raft_play_files::__private::language::{
+    optional_argument, parse_count, parse_seed, parse_switch, reject_arguments, require_argument,
+};
 use raft_play_files::course::{Course, parse_place};
 use raft_simulator::playground::Switch;
 
-use super::super::{NOTE, PaletteCommand, action_command, intent, screen};
+use super::super::{NOTE, PaletteCommand, action_command, intent_command, screen};
 use crate::input::palette::CommandScope;
 use crate::state::action::{Action, Exit};
 use crate::state::course::Learn;
@@ -28,11 +30,11 @@ fn file_commands() -> Vec<PaletteCommand> {
             "save",
             "save NAME",
             "save the cluster, as a lecture if NAME ends in .md",
-            |text, _| required(text).map(Action::save),
+            |text, _| require_argument(text).map(Action::save),
         )
         .with_example("save monday"),
         action_command("open", "open NAME", "open a save or a scene", |text, _| {
-            required(text).map(Action::open)
+            require_argument(text).map(Action::open)
         })
         .with_example("open figure-8")
         .with_aliases(&["load"]),
@@ -41,20 +43,20 @@ fn file_commands() -> Vec<PaletteCommand> {
             "nodes COUNT",
             "change the number of servers, and begin again",
             |text, _| {
-                let server_count = count(text, MAX_SERVERS)?;
+                let server_count = parse_count(text, MAX_SERVERS)?;
                 Ok(Action::NewCluster(u64::from(server_count)))
             },
         )
         .with_example("nodes 3")
         .with_aliases(&["servers", "new"]),
-        intent(
+        intent_command(
             "seed",
             "seed NUMBER",
             "begin again with other timeouts and delays",
-            |text, _| seed(required(text)?).map(PaletteIntent::Seed),
+            |text, _| parse_seed(require_argument(text)?).map(PaletteIntent::Seed),
         )
         .with_example("seed 7"),
-        intent(
+        intent_command(
             NOTE,
             "note TEXT",
             "write the slide of this moment, for a saved lecture",
@@ -66,14 +68,14 @@ fn file_commands() -> Vec<PaletteCommand> {
             "script",
             "script FILE",
             "save your commands as a script",
-            |text, _| required(text).map(Action::script),
+            |text, _| require_argument(text).map(Action::script),
         )
         .with_example("script steps.ron"),
         action_command(
             "share",
             "share",
             "copy a share code, or write it to a file",
-            |text, _| Ok(Action::Share(optional(text).map(str::to_owned))),
+            |text, _| Ok(Action::Share(optional_argument(text).map(str::to_owned))),
         )
         .with_syntax("share [FILE]")
         .with_example("share code.txt"),
@@ -101,7 +103,7 @@ fn file_commands() -> Vec<PaletteCommand> {
 fn teaching_commands() -> Vec<PaletteCommand> {
     vec![
         action_command("grade", "grade", "check the goals of the task", |text, _| {
-            bare(text, Action::Grade)
+            reject_arguments(text, Action::Grade)
         }),
         action_command(
             "answer",
@@ -115,16 +117,16 @@ fn teaching_commands() -> Vec<PaletteCommand> {
             "student",
             "student NAME",
             "give your name, and begin your variant of the task",
-            |text, _| required(text).map(|name| Action::Student(name.to_owned())),
+            |text, _| require_argument(text).map(|name| Action::Student(name.to_owned())),
         )
         .with_example("student ada"),
         action_command(
             "hand-in",
             "hand-in",
             "save the solution of the task",
-            |text, _| bare(text, Action::HandIn),
+            |text, _| reject_arguments(text, Action::HandIn),
         ),
-        intent(
+        intent_command(
             "learn",
             "learn",
             "open the course for beginners, or a part of it",
@@ -137,21 +139,21 @@ fn teaching_commands() -> Vec<PaletteCommand> {
             "logs",
             "logs LOGS",
             "begin a cluster with these logs",
-            |text, _| required(text)?.parse().map(Action::Logs),
+            |text, _| require_argument(text)?.parse().map(Action::Logs),
         )
         .with_example("logs 1 1 2 / 1 / 1 3"),
-        intent(
+        intent_command(
             "figure-2",
             "figure-2",
             "begin again without the no-op and conflict hints",
             |text, _| {
-                let setting = optional(text).map_or(Ok(Switch::On), switch)?;
+                let setting = optional_argument(text).map_or(Ok(Switch::On), parse_switch)?;
                 Ok(PaletteIntent::Figure2(setting.is_on()))
             },
         )
         .with_syntax("figure-2 [off]")
         .with_example("figure-2 off"),
-        intent(
+        intent_command(
             "possible",
             "possible",
             "ask if this state can occur, or what can follow",
@@ -159,14 +161,14 @@ fn teaching_commands() -> Vec<PaletteCommand> {
         )
         .with_syntax("possible [QUESTION|all]")
         .with_example("possible S2 leads next"),
-        intent("quiz", "quiz", "answer questions about logs", parse_quiz_seed)
+        intent_command("quiz", "quiz", "answer questions about logs", parse_quiz_seed)
             .with_syntax("quiz [SEED]")
             .with_example("quiz g4-7"),
         action_command(
             "drill",
             "drill",
             "be the server for twelve messages",
-            |text, _| bare(text, Action::Learn(Learn::Drill)),
+            |text, _| reject_arguments(text, Action::Learn(Learn::Drill)),
         ),
     ]
 }
@@ -202,7 +204,9 @@ fn parse_quiz_seed(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, St
     if text.is_empty() {
         return Ok(PaletteIntent::Action(Action::Learn(Learn::Quiz(None))));
     }
-    Ok(PaletteIntent::Open(Opening::quiz(text.parse()?)))
+    Ok(PaletteIntent::Open(Opening::quiz_with_default_length(
+        text.parse()?,
+    )))
 }
 
 /// Returns the commands that take a screenshot, show the help and quit.
@@ -212,14 +216,14 @@ fn program_commands() -> Vec<PaletteCommand> {
             "export",
             "export FILE",
             "save the screen as a picture",
-            |text, _| required(text).map(Action::export),
+            |text, _| require_argument(text).map(Action::export),
         )
         .with_example("export picture.svg"),
-        intent(
+        intent_command(
             "help",
             "help",
             "show the help, or search for words",
-            |text, _| match optional(text) {
+            |text, _| match optional_argument(text) {
                 None => Ok(PaletteIntent::Action(Action::Help)),
                 Some(query) => Ok(PaletteIntent::Help(query.to_owned())),
             },
@@ -230,7 +234,7 @@ fn program_commands() -> Vec<PaletteCommand> {
             "quit",
             "quit",
             "save the cluster as `last`, and quit",
-            |text, _| bare(text, Action::Leave(Exit::Quit)),
+            |text, _| reject_arguments(text, Action::Leave(Exit::Quit)),
         )
         .with_aliases(&["exit", "q"]),
     ]

@@ -1,6 +1,6 @@
 //! Commands for messages in flight, and for manual mode.
 
-use raft_play_files::__private::language::bare;
+use raft_play_files::__private::language::reject_arguments;
 
 use super::super::complete::{suggest_on_and_off, suggest_servers, suggest_writing_servers};
 use super::super::message::{
@@ -15,7 +15,7 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
             "messages",
             "messages",
             "list the messages, to drop, hold or deliver one",
-            |text, _| bare(text, Action::Ask(Question::Messages)),
+            |text, _| reject_arguments(text, Action::Ask(Question::Messages)),
         ),
         cluster_command("drop").with_completions(suggest_all_messages),
         cluster_command("hold").with_completions(suggest_messages_on_the_wire),

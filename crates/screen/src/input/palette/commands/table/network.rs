@@ -1,6 +1,6 @@
 //! Network commands: links and partitions.
 
-use raft_play_files::__private::language::bare;
+use raft_play_files::__private::language::reject_arguments;
 
 use super::super::complete::{suggest_network_shapes, suggest_servers};
 use super::super::{Completion, PaletteCommand, action_command, cluster_command};
@@ -16,18 +16,18 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
             "cut-one-way",
             "cut-one-way",
             "choose a link, and cut it in one direction",
-            |text, _| bare(text, Action::Ask(Question::Link { one_way: true })),
+            |text, _| reject_arguments(text, Action::Ask(Question::Link { one_way: true })),
         ),
         cluster_command("restore"),
         cluster_command("shape").with_completions(suggest_network_shapes),
         action_command("links", "links", "show all links", |text, _| {
-            bare(text, Action::Ask(Question::Links))
+            reject_arguments(text, Action::Ask(Question::Links))
         }),
         action_command(
             "sliders",
             "sliders",
             "change latency, loss and timeouts while time runs",
-            |text, _| bare(text, Action::Ask(Question::Sliders)),
+            |text, _| reject_arguments(text, Action::Ask(Question::Sliders)),
         ),
         cluster_command("heal")
             .with_screen_parser(|text| (text == "all").then_some(Ok(PaletteIntent::EndFaults)))

@@ -1,6 +1,6 @@
 //! Server commands.
 
-use raft_play_files::__private::language::bare;
+use raft_play_files::__private::language::reject_arguments;
 
 use super::super::complete::{suggest_new_leaders, suggest_servers};
 use super::super::{PaletteCommand, action_command, cluster_command};
@@ -16,22 +16,22 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
         .with_aliases(&["pick", "select"])
         .with_completions(suggest_servers),
         action_command("leader", "leader", "select the leader", |text, _| {
-            bare(text, Action::PickLeader)
+            reject_arguments(text, Action::PickLeader)
         }),
         action_command(
             "follow",
             "follow",
             "keep the current leader selected",
-            |text, _| bare(text, Action::FollowLeader),
+            |text, _| reject_arguments(text, Action::FollowLeader),
         ),
         action_command(
             "previous-node",
             "previous-node",
             "select the previous server",
-            |text, _| bare(text, Action::PickNeighbour(Step::Back)),
+            |text, _| reject_arguments(text, Action::PickNeighbour(Step::Back)),
         ),
         action_command("next-node", "next-node", "select the next server", |text, _| {
-            bare(text, Action::PickNeighbour(Step::Forward))
+            reject_arguments(text, Action::PickNeighbour(Step::Forward))
         }),
         cluster_command("crash").with_completions(suggest_servers),
         cluster_command("cut-power").with_completions(suggest_servers),

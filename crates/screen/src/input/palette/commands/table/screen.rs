@@ -1,6 +1,6 @@
 //! View commands.
 
-use raft_play_files::__private::language::bare;
+use raft_play_files::__private::language::reject_arguments;
 
 use super::super::complete::{
     suggest_inspector_tabs, suggest_lectures, suggest_motion_settings, suggest_panes_to_zoom, suggest_themes,
@@ -9,7 +9,7 @@ use super::super::screen::{
     parse_inspector_tab, parse_lecture, parse_motion_setting, parse_notes_navigation, parse_scroll_direction,
     parse_status_format, parse_story_filter, parse_subject_to_explain, parse_theme, parse_zoom_target,
 };
-use super::super::{PaletteCommand, STATUS, action_command, intent};
+use super::super::{PaletteCommand, STATUS, action_command, intent_command};
 use crate::state::action::{Action, Question};
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
@@ -29,7 +29,7 @@ fn inspection_commands() -> Vec<PaletteCommand> {
         )
         .with_syntax("why [N [INDEX]]")
         .with_example("why 3"),
-        intent(
+        intent_command(
             STATUS,
             STATUS,
             "show the role, term and log of each server",
@@ -39,7 +39,7 @@ fn inspection_commands() -> Vec<PaletteCommand> {
             "point",
             "point",
             "select an entry or server with arrows, to explain it",
-            |text, _| bare(text, Action::Ask(Question::Point)),
+            |text, _| reject_arguments(text, Action::Ask(Question::Point)),
         ),
         action_command(
             "filter",
@@ -59,9 +59,9 @@ fn presentation_commands() -> Vec<PaletteCommand> {
             "presenter",
             "presenter",
             "enlarge everything for a lecture hall",
-            |text, _| bare(text, Action::TogglePresenter),
+            |text, _| reject_arguments(text, Action::TogglePresenter),
         ),
-        intent(
+        intent_command(
             "lecture",
             "lecture NAME",
             "begin a lecture, or a list of scenes",
@@ -74,7 +74,7 @@ fn presentation_commands() -> Vec<PaletteCommand> {
             "fields",
             "fields",
             "show the state with the names of Figure 2",
-            |text, _| bare(text, Action::ToggleFields),
+            |text, _| reject_arguments(text, Action::ToggleFields),
         ),
         action_command("zoom", "zoom VIEW", "enlarge a view", parse_zoom_target)
             .with_syntax("zoom cluster|story|logs|inspector|off")
@@ -97,7 +97,7 @@ fn presentation_commands() -> Vec<PaletteCommand> {
         )
         .with_syntax("scroll back|on")
         .with_example("scroll back"),
-        intent(
+        intent_command(
             "notes",
             "notes WAY",
             "turn or hide the notes, or go to a slide",

@@ -1,13 +1,13 @@
 //! Commands for moving through time, and for the speed.
 
-use raft_play_files::__private::language::{WaitCommand, bare, required};
+use raft_play_files::__private::language::{WaitCommand, reject_arguments, require_argument};
 
 use super::super::complete::suggest_speeds;
 use super::super::time::{
     parse_bookmark_name, parse_branch_to_compare, parse_branch_to_show, parse_go_target,
     parse_speed_argument, suggest_bookmarks, suggest_branches, suggest_other_branches,
 };
-use super::super::{PaletteCommand, action_command, intent};
+use super::super::{PaletteCommand, action_command, intent_command};
 use crate::cluster::story::Step;
 use crate::state::action::{Action, Question};
 use crate::state::intent::PaletteIntent;
@@ -22,41 +22,47 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
 /// Returns the commands that run time, stop it, or move to another moment.
 fn navigation_commands() -> Vec<PaletteCommand> {
     vec![
-        action_command("run", "run", "let time run", |text, _| bare(text, Action::Run)),
-        action_command("pause", "pause", "stop time", |text, _| bare(text, Action::Pause)),
+        action_command("run", "run", "let time run", |text, _| {
+            reject_arguments(text, Action::Run)
+        }),
+        action_command("pause", "pause", "stop time", |text, _| {
+            reject_arguments(text, Action::Pause)
+        }),
         action_command("next", "next", "go to the next event", |text, _| {
-            bare(text, Action::NextLine)
+            reject_arguments(text, Action::NextLine)
         }),
         action_command("previous", "previous", "go to the previous event", |text, _| {
-            bare(text, Action::PreviousLine)
+            reject_arguments(text, Action::PreviousLine)
         })
         .with_aliases(&["back"]),
-        intent(
+        intent_command(
             "next-row",
             "next-row",
             "go to the next row of the Story",
-            |text, _| bare(text, PaletteIntent::Row(Step::Forward)),
+            |text, _| reject_arguments(text, PaletteIntent::Row(Step::Forward)),
         ),
-        intent(
+        intent_command(
             "previous-row",
             "previous-row",
             "go to the previous row of the Story",
-            |text, _| bare(text, PaletteIntent::Row(Step::Back)),
+            |text, _| reject_arguments(text, PaletteIntent::Row(Step::Back)),
         ),
         action_command(
             "previous-mark",
             "previous-mark",
             "go to the previous mark",
-            |text, _| bare(text, Action::ToMark(Step::Back)),
+            |text, _| reject_arguments(text, Action::ToMark(Step::Back)),
         ),
         action_command("next-mark", "next-mark", "go to the next mark", |text, _| {
-            bare(text, Action::ToMark(Step::Forward))
+            reject_arguments(text, Action::ToMark(Step::Forward))
         }),
         action_command("home", "home", "go to the beginning", |text, _| {
-            bare(text, Action::Home)
+            reject_arguments(text, Action::Home)
         })
         .with_aliases(&["reset"]),
-        action_command("end", "end", "go to the end", |text, _| bare(text, Action::End)),
+        action_command("end", "end", "go to the end", |text, _| {
+            reject_arguments(text, Action::End)
+        }),
         action_command(
             "go",
             "go TIME",
@@ -73,15 +79,18 @@ fn navigation_commands() -> Vec<PaletteCommand> {
             parse_bookmark_name,
         )
         .with_example("bookmark before-crash"),
-        intent(
+        intent_command(
             "until",
             "until CONDITION",
             "let time run until a condition is met",
-            |text, scope| WaitCommand::until(required(text)?, &scope.context()).map(PaletteIntent::Wait),
+            |text, scope| {
+                WaitCommand::parse_until(require_argument(text)?, &scope.to_parse_context())
+                    .map(PaletteIntent::Wait)
+            },
         )
         .with_example("until entry x=1 committed"),
-        intent("wait", "wait TIME", "let some time pass", |text, _| {
-            WaitCommand::time(required(text)?).map(PaletteIntent::Wait)
+        intent_command("wait", "wait TIME", "let some time pass", |text, _| {
+            WaitCommand::parse_wait(require_argument(text)?).map(PaletteIntent::Wait)
         })
         .with_example("wait 300ms"),
     ]
@@ -91,10 +100,10 @@ fn navigation_commands() -> Vec<PaletteCommand> {
 fn history_commands() -> Vec<PaletteCommand> {
     vec![
         action_command("undo", "undo", "undo the last action", |text, _| {
-            bare(text, Action::Undo)
+            reject_arguments(text, Action::Undo)
         }),
         action_command("redo", "redo", "redo the last undone action", |text, _| {
-            bare(text, Action::Redo)
+            reject_arguments(text, Action::Redo)
         }),
         action_command(
             "branch",
@@ -113,7 +122,7 @@ fn history_commands() -> Vec<PaletteCommand> {
         .with_example("compare main")
         .with_completions(suggest_other_branches),
         action_command("branches", "branches", "list the branches", |text, _| {
-            bare(text, Action::Ask(Question::Palette("branch ")))
+            reject_arguments(text, Action::Ask(Question::Palette("branch ")))
         }),
     ]
 }
@@ -130,10 +139,10 @@ fn speed_commands() -> Vec<PaletteCommand> {
         .with_example("speed 1/50")
         .with_completions(suggest_speeds),
         action_command("slower", "slower", "slow down by one step", |text, _| {
-            bare(text, Action::Slower)
+            reject_arguments(text, Action::Slower)
         }),
         action_command("faster", "faster", "speed up by one step", |text, _| {
-            bare(text, Action::Faster)
+            reject_arguments(text, Action::Faster)
         }),
     ]
 }
