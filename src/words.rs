@@ -4,12 +4,6 @@ use std::path::Path;
 
 use raft_play_system::shell::SHELL;
 
-/// Returns a number with a noun: `2 wrong steps`.
-pub(crate) fn counted(count: impl std::fmt::Display, noun: &str) -> String {
-    let plural = if count.to_string() == "1" { "" } else { "s" };
-    format!("{count} {noun}{plural}")
-}
-
 /// Quotes a name or path if necessary, so that the user can copy it into a shell as one argument.
 pub(crate) fn quote_for_shell(path: impl AsRef<Path>) -> String {
     SHELL.quote(&path.as_ref().to_string_lossy())

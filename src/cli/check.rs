@@ -23,6 +23,7 @@ use raft_play_files::save::{BYTES_MAX, Past, SavedRun, Shelf};
 use raft_play_screen::__private::lesson;
 use raft_server::machine::KeyValue;
 use raft_simulator::__private::MachineVtable;
+use raft_simulator::__private::phrases::format_count;
 
 use super::start::{
     self, OpenArgs, PreparedCluster, RuleArgs, RunStartSpec, RunSubject, ScriptCommands, ScriptForm,
@@ -369,8 +370,7 @@ fn print_findings(documents: &[DocumentFindings], out: &mut impl Write) -> Resul
     let verdict = match mistake_count {
         0 if has_changed_text => "No command fails.".to_owned(),
         0 => "Everything plays.".to_owned(),
-        1 => "1 mistake.".to_owned(),
-        count => format!("{count} mistakes."),
+        count => format_count(count, "mistake", "mistakes") + ".",
     };
     match SlideContentProblem::summarize_findings(&all_findings()) {
         Some(summary) => writeln!(out, "{verdict} {summary}")?,

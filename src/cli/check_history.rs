@@ -12,6 +12,7 @@ use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::{Overwrite, TextError};
 use raft_play_labs::__private::output;
 use raft_play_system::shell::SHELL;
+use raft_simulator::__private::phrases::format_count;
 
 use super::progress::run_showing_elapsed_time;
 use crate::error::CliError;
@@ -228,13 +229,11 @@ fn print_report(
         Verdict::NotLinearizable => "not linearizable",
         Verdict::Undecided => "undecided",
     };
-    let format_count =
-        |count: &usize, noun: &str| format!("{count} {noun}{}", if *count == 1 { "" } else { "s" });
     writeln!(
         out,
         "{verdict}: {} on {}, {unknown} with unknown outcome",
-        format_count(operations, "operation"),
-        format_count(keys, "key")
+        format_count(*operations, "operation", "operations"),
+        format_count(*keys, "key", "keys")
     )?;
 
     print_failures(history, failures, out)?;

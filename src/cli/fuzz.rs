@@ -20,6 +20,7 @@ use raft_play_labs::__private::programs::{check_no_spawn_error, is_for_labrpc, m
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
+use raft_simulator::__private::phrases::format_count;
 use raft_simulator::__private::{MachineVtable, StateMachineCheckCounts, examined_in};
 use raft_simulator::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload};
 use raft_simulator::playground::ProgramSource;
@@ -487,8 +488,7 @@ fn print_summary(
             }
             writeln!(out, "no guarantee was violated")
         }
-        1 => writeln!(out, "1 run failed"),
-        count => writeln!(out, "{count} runs failed"),
+        count => writeln!(out, "{} failed", format_count(count, "run", "runs")),
     }
 }
 

@@ -16,6 +16,7 @@ use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_lo
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::{BYTES_MAX, Overwrite, Save, Shelf};
 use raft_simulator::__private::MachineVtable;
+use raft_simulator::__private::phrases::format_count;
 
 use self::opening::{PossibilityQueryCluster, open_cluster, task_refusal_error};
 use super::progress::ProgressLine;
@@ -172,7 +173,7 @@ pub(super) fn run_possible_command(args: &PossibleArgs, out: &mut impl Write) ->
             }
             write!(out, "{}", format_answer(&answer, question, &state))?;
 
-            let servers = crate::words::counted(cluster_size, "server");
+            let servers = format_count(cluster_size, "server", "servers");
             let size_hint = if is_typed_logs && !answer.is_survey() {
                 " Add `/ ?` for each additional server."
             } else {

@@ -14,6 +14,7 @@ use raft_play_labs::__private::replay::{
 use raft_play_labs::replay::Mapping;
 use raft_server::machine::KeyValue;
 use raft_simulator::__private::MachineVtable;
+use raft_simulator::__private::phrases::format_count;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
     Cause, HostKind, ProgramSource, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown, Weight,
@@ -27,7 +28,7 @@ use super::report::RunReport;
 use super::run::{print_story_line, terminal_columns};
 use super::start::{self, StartedCluster, WorldSource};
 use crate::error::CliError;
-use crate::words::{counted, quote_for_shell};
+use crate::words::quote_for_shell;
 
 /// Options for showing a log.
 #[derive(Clone, Debug, clap::Args)]
@@ -124,7 +125,7 @@ pub(super) fn replay_parsed_logs(
     if reports.is_empty() {
         return Err(CliError::Usage(format!(
             "--run: the log has {}, from 1",
-            counted(run_count, "run")
+            format_count(run_count, "run", "runs")
         )));
     }
 
@@ -282,8 +283,8 @@ impl<'a> ReplayReport<'a> {
 
         remarks.push(format!(
             "read: {} of {}",
-            counted(self.events, "event"),
-            counted(self.recording.servers, "server")
+            format_count(self.events, "event", "events"),
+            format_count(self.recording.servers, "server", "servers")
         ));
         for (file, lines) in &self.skipped_lines {
             remarks.push(format!(
@@ -581,9 +582,17 @@ fn write_text_verdict(
     {
         format!("unknown, because {reason}")
     } else {
-        let mut counts = vec![counted(world.violations().len(), "violated guarantee")];
+        let mut counts = vec![format_count(
+            world.violations().len(),
+            "violated guarantee",
+            "violated guarantees",
+        )];
         if report.compared_with_figure_2 {
-            counts.push(counted(world.wrong_steps().len(), "wrong step"));
+            counts.push(format_count(
+                world.wrong_steps().len(),
+                "wrong step",
+                "wrong steps",
+            ));
         }
         counts.join(", ")
     };

@@ -22,6 +22,7 @@ pub use self::mapping::Mapping;
 
 use std::path::Path;
 
+use raft_simulator::__private::phrases::shorten;
 use raft_simulator::playground::Recording;
 
 use self::logs::{parse_log_texts, read_log_files};
@@ -74,13 +75,7 @@ pub fn parse(name: &str, text: &str, mapping: Option<&Mapping>) -> Result<Record
 
 /// Cuts a line off with `…` after `QUOTED_LENGTH` characters, and removes control characters.
 fn shorten_for_quoting(line: &str) -> String {
-    let mut text: String = line
-        .chars()
-        .take(QUOTED_LENGTH)
-        .filter(|c| !c.is_control())
-        .collect();
-    if line.chars().nth(QUOTED_LENGTH).is_some() {
-        text.push('…');
-    }
+    let mut text = shorten(line, QUOTED_LENGTH);
+    text.retain(|character| !character.is_control());
     text
 }

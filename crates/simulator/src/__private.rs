@@ -55,6 +55,13 @@ pub mod explain {
     pub use crate::explain::words::naming::format_range_with_terms;
 }
 
+/// Plurals, lists and shortened texts.
+pub mod phrases {
+    pub use crate::explain::phrases::{
+        choose_form, format_count, format_entry_range, join_with_and, shorten,
+    };
+}
+
 /// The rows of the Story, and their words.
 pub mod story {
     pub use crate::explain::story::history::summary::LINES_MAX;

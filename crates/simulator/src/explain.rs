@@ -24,6 +24,7 @@ pub(crate) mod line_facts;
 pub(crate) mod memory;
 pub(crate) mod narrator;
 pub(crate) mod outlook;
+pub(crate) mod phrases;
 pub(crate) mod story;
 mod story_events;
 pub(crate) mod words;

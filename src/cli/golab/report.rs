@@ -9,10 +9,10 @@ use std::time::Duration;
 use raft_consensus::types::VirtualTime;
 use raft_play_labs::__private::golab::run::{GoTestOutcome, TestRun};
 use raft_play_labs::__private::golab::{failure, finding};
+use raft_simulator::__private::phrases::format_count;
 use serde_json::{Value, json};
 
 use super::{GoFieldNameHints, format_show_command};
-use crate::words::counted;
 
 /// A test gets no more seeds after this many runs were stopped at a limit. Such runs are slow.
 const STOPPED_RUNS_MAX: usize = 2;
@@ -228,7 +228,7 @@ impl GoLabReport<'_> {
                 out,
                 "FAIL  {name}, {} of {}{suffix}",
                 tally.failed_runs(),
-                counted(tally.runs, "seed")
+                format_count(tally.runs, "seed", "seeds")
             )?;
             for group in tally.failures.groups_by_frequency() {
                 self.write_finding_group(name, &group, out)?;
@@ -270,7 +270,11 @@ impl GoLabReport<'_> {
                 last_listed_checks = disabled_checks;
                 format!(". Not checked: {}", last_listed_checks.join("; "))
             };
-            writeln!(out, "pass  {name}, {}{suffix}", counted(tally.runs, "seed"))?;
+            writeln!(
+                out,
+                "pass  {name}, {}{suffix}",
+                format_count(tally.runs, "seed", "seeds")
+            )?;
         }
         Ok(())
     }
@@ -330,7 +334,7 @@ impl GoLabReport<'_> {
         writeln!(
             out,
             "        {}: {}{ellipsis}",
-            counted(seeds.len(), "seed"),
+            format_count(seeds.len(), "seed", "seeds"),
             listed_seeds.join(", ")
         )?;
 

@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use raft_play_labs::__private::golab::run::{GoTestOutcome, TestRun};
 use raft_play_labs::__private::golab::{CompiledGoLab, GoFieldProbeReport, GoLabError};
+use raft_simulator::__private::phrases::format_count;
 
 use super::super::Format;
 use super::super::progress::ProgressLine;
@@ -23,7 +24,6 @@ use super::super::values::{self, Seeds};
 use super::report::{GoLabReport, GoTestTally};
 use super::{GoFieldNameHints, find_matching_tests};
 use crate::error::CliError;
-use crate::words::counted;
 
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct TestArgs {
@@ -142,7 +142,7 @@ pub(super) fn run_and_report_tests(
         writeln!(
             out,
             "{failed_runs} of {} failed. {} simulated seconds took {:.1} s.",
-            counted(count_runs(&tallies), "run"),
+            format_count(count_runs(&tallies), "run", "runs"),
             simulated_time.as_secs(),
             real_time.as_secs_f64()
         )?;

@@ -7,6 +7,7 @@ use raft_play_files::__private::language::format_condition_with_names;
 use raft_play_files::homework::{Grade, Task};
 use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow};
 use raft_play_grading::__private::grade::to_safe_line;
+use raft_simulator::__private::phrases::format_count;
 
 use super::count_unanswered_questions;
 use crate::cli::report::format_trace_hash;
@@ -59,10 +60,7 @@ fn print_heading(task: &Task, grade: &Grade, file: &str, out: &mut impl Write) -
         Some(name) => format!(" ({name})"),
         None => String::new(),
     };
-    let commands = match grade.commands {
-        1 => "1 command".to_owned(),
-        count => format!("{count} commands"),
-    };
+    let commands = format_count(grade.commands, "command", "commands");
     writeln!(
         out,
         "{}{student}: {}, {commands} until {}, trace {}",
@@ -127,15 +125,12 @@ fn summarize_grade(grade: &Grade) -> String {
         parts.push(format!("{right_count} of {judged_count} answers right"));
     }
 
-    match count_unanswered_questions(grade) {
-        0 => {}
-        1 => parts.push("1 question without an answer".to_owned()),
-        count => parts.push(format!("{count} questions without an answer")),
+    let unanswered_count = count_unanswered_questions(grade);
+    if unanswered_count > 0 {
+        parts.push(format_count(unanswered_count, "question", "questions") + " without an answer");
     }
-    match grade.faults.len() {
-        0 => {}
-        1 => parts.push("1 problem with the script".to_owned()),
-        count => parts.push(format!("{count} problems with the script")),
+    if !grade.faults.is_empty() {
+        parts.push(format_count(grade.faults.len(), "problem", "problems") + " with the script");
     }
     parts.join(", ")
 }

@@ -11,6 +11,7 @@ use raft_play_files::__private::player::{CommandPlayer, PlayerStep, PlayerStopRe
 use raft_play_labs::__private::programs::check_no_spawn_error;
 use raft_play_labs::programs::Programs;
 use raft_server::machine::Inspect;
+use raft_simulator::__private::phrases::format_count;
 use raft_simulator::playground::{Rewind, TimedCommand, World};
 
 use super::output::RunOutputWriter;
@@ -121,7 +122,7 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
             writeln!(
                 stderr,
                 "{script_path}: {} not executed, because the run ended at {}",
-                commands_were(skipped_count),
+                format_count(skipped_count, "command was", "commands were"),
                 timeline.end
             )?;
         }
@@ -130,7 +131,7 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
             writeln!(
                 stderr,
                 "{script_path}: {} executed before their time, because manual mode stopped time at {stop_time}",
-                commands_were(self.early_command_times.len())
+                format_count(self.early_command_times.len(), "command was", "commands were")
             )?;
         }
         Ok(())
@@ -245,13 +246,5 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
         check_no_spawn_error(&self.programs)?;
 
         Ok(self.output.print_new_events(world, false)?)
-    }
-}
-
-/// Returns e.g. `1 command was` or `2 commands were`.
-fn commands_were(count: usize) -> String {
-    match count {
-        1 => "1 command was".to_owned(),
-        count => format!("{count} commands were"),
     }
 }

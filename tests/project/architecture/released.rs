@@ -15,7 +15,16 @@ pub const WEB: Crate = Crate {
 };
 
 /// The only type of a released module that our own code may import. Its file says why it must be there.
-const OWNER: [&str; 8] = ["use", "crate", "::", "released", "::", "owner", "::", "ScreenFilesOwner"];
+const OWNER: [&str; 8] = [
+    "use",
+    "crate",
+    "::",
+    "released",
+    "::",
+    "owner",
+    "::",
+    "ScreenFilesOwner",
+];
 
 /// The keywords that can stand between `pub` and the name of an item. A module defines nothing by itself, and
 /// Rust can't deprecate a `use`.

@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_consensus::types::VirtualTime;
 use raft_server::machine::is_hidden;
+use raft_simulator::__private::phrases::shorten;
 use raft_simulator::playground::COUNT_MAX;
 use ron::value::RawValue;
 use serde::de::{Error as _, MapAccess, SeqAccess, Visitor};
@@ -271,11 +272,7 @@ pub fn brief(text: &str) -> String {
     const EXCERPT_CHARS: usize = 40;
 
     let line = neutralised(text).replace('\n', " ");
-    let mut excerpt: String = line.chars().take(EXCERPT_CHARS).collect();
-    if excerpt.len() < line.len() {
-        excerpt.push('…');
-    }
-    excerpt
+    shorten(&line, EXCERPT_CHARS)
 }
 
 /// A command. It is written as text, or as a byte string if it is not valid UTF-8.

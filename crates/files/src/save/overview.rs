@@ -6,6 +6,7 @@
 use raft_consensus::__private::AnyRule;
 use raft_consensus::RoleName;
 use raft_consensus::types::NodeId;
+use raft_simulator::__private::phrases::{format_count, shorten};
 use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::{Command, Condition, LinkSettings, TimedCommand};
 
@@ -400,16 +401,8 @@ fn join_server_names<'a>(ids: impl IntoIterator<Item = &'a NodeId>, names: &Serv
     words.join(" ")
 }
 
-/// Returns e.g. `1 server` or `5 servers`.
-fn format_count(count: usize, singular: &str, plural: &str) -> String {
-    format!("{count} {}", if count == 1 { singular } else { plural })
-}
-
 /// Shortens a user's text, and replaces its line breaks, which would end the surrounding comment.
 fn shorten_to_one_line(text: &str) -> String {
-    let mut line: String = text.chars().take(LINE_CHARS).collect();
-    if line.len() < text.len() {
-        line.push('…');
-    }
+    let line = shorten(text, LINE_CHARS);
     neutralised(&line).replace('\n', " ")
 }

@@ -12,6 +12,7 @@ use raft_play_files::digest::digest;
 use raft_play_files::homework::plain_name;
 use raft_play_files::save;
 use raft_play_files::save::Overwrite;
+use raft_simulator::__private::phrases::format_count;
 
 use super::graded::{GradedSolution, SubmissionGradeRow, TeacherMark};
 use super::spreadsheet::{Spreadsheet, SpreadsheetError};
@@ -312,8 +313,7 @@ impl fmt::Display for MarkingTable {
         let path = self.path.display();
         let answers = match self.unmarked_keys.len() {
             0 => return write!(formatter, "{path}: all answers have their points"),
-            1 => "1 answer".to_owned(),
-            count => format!("{count} answers"),
+            count => format_count(count, "answer", "answers"),
         };
         write!(
             formatter,

@@ -14,6 +14,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded};
 use raft_consensus::types::NodeId;
 use raft_play_system::process::ProcessGroup;
 use raft_play_system::shell::{PYTHONS, SHELL, python};
+use raft_simulator::__private::phrases::shorten;
 
 use super::Programs;
 
@@ -449,8 +450,5 @@ fn read_answer_line(stdout: &mut BufReader<ChildStdout>, expects_more_answers: b
 /// Shortens a long line for an error message, and marks the cut with `…`.
 pub(super) fn shorten_line(line: &str) -> String {
     const VISIBLE_CHARS: usize = 300;
-    match line.char_indices().nth(VISIBLE_CHARS) {
-        Some((cut_offset, _)) => format!("{}…", &line[..cut_offset]),
-        None => line.to_owned(),
-    }
+    shorten(line, VISIBLE_CHARS)
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use raft_play_files::__private::{joined_commands_of_pose, with_joined_commands};
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::{Past, SavedRun};
+use raft_simulator::__private::phrases::format_count;
 use raft_simulator::playground::ClusterView;
 
 use super::context::ActivityContext;
@@ -322,17 +323,16 @@ fn summarize_run(run: &SavedRun, cluster: &ClusterView) -> String {
     let answers = run.save.solution.iter().flat_map(|solution| &solution.answers);
     let answer_count = answers.filter(|answer| !answer.is_empty()).count();
     let counts = [
-        (cluster.nodes.len(), "server"),
-        (count_user_actions(run), "action"),
-        (bookmark_count, "bookmark"),
-        (answer_count, "answer"),
+        (cluster.nodes.len(), "server", "servers"),
+        (count_user_actions(run), "action", "actions"),
+        (bookmark_count, "bookmark", "bookmarks"),
+        (answer_count, "answer", "answers"),
     ];
 
     let mut facts = Vec::new();
-    for (count, noun) in counts {
+    for (count, singular, plural) in counts {
         if count > 0 {
-            let plural_suffix = if count == 1 { "" } else { "s" };
-            facts.push(format!("{count} {noun}{plural_suffix}"));
+            facts.push(format_count(count, singular, plural));
         }
     }
 

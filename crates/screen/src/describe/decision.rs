@@ -9,6 +9,7 @@ use raft_simulator::__private::ServerName;
 use raft_simulator::__private::explain::{
     ConsistencyCheck, ConsistencyCheckResult, ServerDecision, format_range_with_terms,
 };
+use raft_simulator::__private::phrases::format_entry_range;
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 use serde::Serialize;
 
@@ -143,14 +144,6 @@ pub(crate) fn explain_acceptance(server: ServerName<'_>, check: ConsistencyCheck
             format!("{server} accepts, although its entry {index} has term {follower_term}, not {term}.")
         }
         Some(_) | None => format!("{server} accepts: entry {index} has term {term} in both logs."),
-    }
-}
-
-/// Returns e.g. `entry 5` or `entries 5–7`.
-fn format_entry_range(range: &RangeInclusive<LogIndex>) -> String {
-    match (range.start(), range.end()) {
-        (first, last) if first == last => format!("entry {first}"),
-        (first, last) => format!("entries {first}–{last}"),
     }
 }
 
@@ -337,7 +330,7 @@ impl<'a> AnnotationBuilder<'a> {
 
         let server = self.server_name(self.node.id);
         let acceptance = explain_acceptance(server, check);
-        let entries = format_entry_range(range);
+        let entries = format_entry_range(*range.start(), *range.end());
         let previous_index = check.previous.index;
 
         let mut sentences = Vec::new();
@@ -371,7 +364,7 @@ impl<'a> AnnotationBuilder<'a> {
 
         let server = self.server_name(self.node.id);
         let request_end = kept_range.start().previous();
-        let kept_entries = format_entry_range(kept_range);
+        let kept_entries = format_entry_range(*kept_range.start(), *kept_range.end());
         self.annotations.sentences = vec![
             format!(
                 "{server} accepts a late request that ends at entry {request_end}. It keeps {kept_entries}."

@@ -8,6 +8,7 @@ use raft_consensus::types::{
 };
 use raft_play_files::__private::language;
 use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::phrases::format_entry_range;
 use raft_simulator::playground::{ClusterView, MessageId, MessageView, Whereabouts};
 
 #[expect(deprecated, reason = "released paths stay")]
@@ -201,13 +202,4 @@ pub fn millis(duration: Duration) -> String {
 /// Returns the message with this ID if it is still in flight.
 pub fn find(cluster: &ClusterView, id: MessageId) -> Option<&MessageView> {
     cluster.messages.iter().find(|message| message.id == id)
-}
-
-/// Returns e.g. `entry 5` or `entries 5–7`.
-fn format_entry_range(first: LogIndex, last: LogIndex) -> String {
-    if first == last {
-        format!("entry {last}")
-    } else {
-        format!("entries {first}–{last}")
-    }
 }

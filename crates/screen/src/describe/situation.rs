@@ -10,6 +10,7 @@ use raft_simulator::__private::explain::{
     ClusterOutlook, LeadershipSituation, LostContactDirection, NoLeaderReason, ReachableVoters,
     format_server_list,
 };
+use raft_simulator::__private::phrases::choose_form;
 use raft_simulator::__private::story::{
     RequestStatus, SentencePart, SentenceTone, StyledSentence, plain_part, styled_part,
 };
@@ -106,7 +107,7 @@ fn spell_out_count(count: usize) -> String {
 
 /// Formats a number of servers for the start of a sentence, e.g. `Five servers`.
 pub(crate) fn format_server_count(count: usize) -> String {
-    let noun = if count == 1 { "server" } else { "servers" };
+    let noun = choose_form(count, "server", "servers");
     format!("{} {noun}", spell_out_count(count))
 }
 

@@ -2,6 +2,7 @@
 
 use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::phrases::format_count;
 use raft_simulator::playground::{ClusterView, Condition};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -213,8 +214,10 @@ fn format_safety_status(input: &PaneInput<'_>, has_test_failed: bool, theme: &Th
     match cluster.broken.len() {
         0 if has_unknown_log && !cluster.is_observed => ("partly checked".to_owned(), theme.faint),
         0 => (format!("safe {}", glyph::CHECK), theme.good),
-        1 => (format!("{} 1 violation", glyph::DOWN), theme.bad),
-        count => (format!("{} {count} violations", glyph::DOWN), theme.bad),
+        count => {
+            let violations = format_count(count, "violation", "violations");
+            (format!("{} {violations}", glyph::DOWN), theme.bad)
+        }
     }
 }
 

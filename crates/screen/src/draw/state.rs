@@ -4,6 +4,7 @@
 mod rows;
 mod table;
 
+use raft_simulator::__private::phrases::choose_form;
 use raft_simulator::__private::{AppliedStateChange, StateComparisonSide};
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
@@ -50,11 +51,7 @@ pub(super) fn draw_state_pane(frame: &FrameInput<'_>, theme: &Theme, area: Rect,
     };
 
     if hidden_row_count > 0 {
-        let noun = if hidden_row_count == 1 {
-            "more row"
-        } else {
-            "more rows"
-        };
+        let noun = choose_form(hidden_row_count, "more row", "more rows");
         pane::draw_footer(
             &inspector::format_overflow_footer(hidden_row_count, noun, input),
             theme,

@@ -1,5 +1,6 @@
 //! The goals and questions of a task, and which of them are done.
 
+use raft_simulator::__private::phrases::format_count;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -138,7 +139,9 @@ fn format_hand_in_hint(assignment: &Assignment) -> String {
         .filter(|question| question.answer.is_empty());
     match unanswered.count() {
         0 => format!("{key}: hand in"),
-        1 => format!("{key}: 1 open question, hand in"),
-        count => format!("{key}: {count} open questions, hand in"),
+        count => {
+            let questions = format_count(count, "open question", "open questions");
+            format!("{key}: {questions}, hand in")
+        }
     }
 }

@@ -1,5 +1,7 @@
 //! Deprecated methods that format a count of votes or acknowledgements.
 
+use raft_simulator::__private::phrases::choose_form;
+
 use crate::describe::prediction::{Count, QuorumCount};
 
 impl Count {
@@ -22,7 +24,7 @@ impl Count {
         }
 
         let count = self.voters.has;
-        let noun = if count == 1 { singular } else { plural };
+        let noun = choose_form(count, singular, plural);
         format!("{count} {noun}")
     }
 

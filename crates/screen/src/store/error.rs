@@ -7,6 +7,7 @@ use raft_play_files::__private::slides::LectureExportError;
 use raft_play_files::save::script::FormatError;
 use raft_play_files::save::share::ShareError;
 use raft_play_files::save::{DocumentError, SaveError};
+use raft_simulator::__private::phrases::format_count;
 use raft_simulator::playground::{ImageError, WorldError};
 
 use super::host::Refusal;
@@ -61,9 +62,9 @@ pub(crate) enum FileError {
         cause: Box<Self>,
         lecture_names: Vec<&'static str>,
     },
-    #[error("The lecture has {count} scene{}. There is no scene {scene}.", if *count == 1 { "" } else { "s" })]
+    #[error("The lecture has {}. There is no scene {scene}.", format_count(*count, "scene", "scenes"))]
     NoSuchScene { scene: usize, count: usize },
-    #[error("Scene {scene}, {title}, has {count} note{}. There is no note {note}.", if *count == 1 { "" } else { "s" })]
+    #[error("Scene {scene}, {title}, has {}. There is no note {note}.", format_count(*count, "note", "notes"))]
     NoSuchNote {
         scene: usize,
         title: String,

@@ -5,6 +5,7 @@ use raft_play_files::__private::{LogTableLabels, labels_in};
 use raft_play_files::save::SavedRun;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::phrases::format_count;
 use raft_simulator::playground::{ClusterView, HostKind, World};
 
 /// Describes a save with a line of facts, followed by its first note. The facts are e.g.
@@ -26,11 +27,11 @@ pub(super) fn format_preview<M: Inspect + Default>(run: SavedRun) -> Vec<String>
         .max()
         .unwrap_or_default();
     let mut facts = vec![
-        format_count(cluster.nodes.len(), "node"),
+        format_count(cluster.nodes.len(), "node", "nodes"),
         format!("term {highest_term}"),
         describe_leaders(&cluster, &names),
         format!("at {} s", cluster.now),
-        format_count(save.notes.len(), "note"),
+        format_count(save.notes.len(), "note", "notes"),
     ];
     for rule in AnyRule::broken_in(cluster.settings.rules) {
         facts.push(format!("{rule} broken"));
@@ -56,10 +57,4 @@ fn describe_leaders(cluster: &ClusterView, names: &ServerNames) -> String {
         [leader] => format!("{leader} leads"),
         leaders => format!("{} lead", leaders.join(" and ")),
     }
-}
-
-/// Returns e.g. `1 note` or `2 notes`.
-fn format_count(count: usize, noun: &str) -> String {
-    let plural_suffix = if count == 1 { "" } else { "s" };
-    format!("{count} {noun}{plural_suffix}")
 }

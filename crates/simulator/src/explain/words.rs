@@ -28,7 +28,7 @@ pub(super) mod tutor;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use raft_consensus::types::{Configuration, LogIndex, NodeId};
+use raft_consensus::types::{Configuration, NodeId};
 use raft_server::machine::readable;
 
 use crate::playground::names::ServerNames;
@@ -181,21 +181,6 @@ pub(super) fn format_voter_count(configuration: &Configuration, servers: &BTreeS
     match &configuration.outgoing {
         None => current_count,
         Some(old_voters) => format!("{} old and {current_count} new", count_among(old_voters)),
-    }
-}
-
-/// Formats a range of entries: `entry 5`, or `entries 3–5`.
-pub(super) fn format_entry_range(first: LogIndex, last: LogIndex) -> String {
-    let noun = if first == last { "entry" } else { "entries" };
-    format!("{noun} {}", format_index_range(first, last))
-}
-
-/// Formats a range of log indices: `5`, or `3–5`.
-fn format_index_range(first: LogIndex, last: LogIndex) -> String {
-    if first == last {
-        last.to_string()
-    } else {
-        format!("{first}–{last}")
     }
 }
 

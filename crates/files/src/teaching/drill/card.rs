@@ -3,6 +3,7 @@
 
 use std::fmt;
 
+use raft_simulator::__private::phrases::choose_form;
 use raft_simulator::playground::node_names;
 use serde::Serialize;
 
@@ -204,7 +205,7 @@ impl DrillMessageBody {
                 previous,
                 count,
             } => {
-                let noun = if count == 1 { "entry" } else { "entries" };
+                let noun = choose_form(count, "entry", "entries");
                 vec![
                     DrillCardField::from_text("success", is_success),
                     DrillCardField::from_text("you had sent", format!("{count} {noun}")),

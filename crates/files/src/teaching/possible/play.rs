@@ -7,6 +7,7 @@ use std::time::Duration;
 use raft_consensus::__private::is_plain_figure_2;
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_server::machine::KeyValue;
+use raft_simulator::__private::phrases::choose_form;
 use raft_simulator::playground::{
     ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView, RoleView, Settings,
     Span, Switch, TimedCommand, World, node_names,
@@ -749,7 +750,7 @@ fn describe_replication(leader: NodeId, targets: &[ReplicationTarget<'_>]) -> St
             .filter(|target| target.log == log)
             .map(|target| target.id)
             .collect();
-        let verb = if receivers.len() == 1 { "gets" } else { "get" };
+        let verb = choose_form(receivers.len(), "gets", "get");
         clauses.push(format!("{} {verb} {log}", node_names(&receivers)));
     }
     format!(

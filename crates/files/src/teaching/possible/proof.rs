@@ -9,6 +9,8 @@
 
 use std::collections::BTreeSet;
 
+use raft_simulator::__private::phrases::choose_form;
+
 use super::SearchBudget;
 use super::future::ElectionSearchGoal;
 use super::log::{Entry, Log};
@@ -233,7 +235,7 @@ fn explain_by_crashed_servers(state: &State, goal: ElectionSearchGoal) -> Option
     }
 
     let crashed_names = state.format_names(crashed.iter().copied());
-    let is_or_are = if crashed.len() == 1 { "is" } else { "are" };
+    let is_or_are = choose_form(crashed.len(), "is", "are");
     let server_count = state.servers.len();
     let running_count = server_count - crashed.len();
     let majority = state.majority();

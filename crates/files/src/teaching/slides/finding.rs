@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use raft_simulator::__private::phrases::format_count;
+
 use crate::save::scalar::neutralised;
 
 /// Something that the author of a file must know.
@@ -101,7 +103,7 @@ impl SlideContentProblem {
                 .filter(|finding| finding.content_problem == Some(problem))
                 .count();
             if count > 0 {
-                sentences.push(problem.format_count(count));
+                sentences.push(problem.summarize(count));
             }
         }
 
@@ -112,7 +114,7 @@ impl SlideContentProblem {
     }
 
     /// Returns e.g. `2 items can't be shown.`
-    fn format_count(self, count: usize) -> String {
+    fn summarize(self, count: usize) -> String {
         let (singular, plural) = match self {
             Self::Unshown => ("item can't be shown", "items can't be shown"),
             Self::Exposed => ("hidden item is shown", "hidden items are shown"),
@@ -133,7 +135,6 @@ impl SlideContentProblem {
                 "recorded runs play differently now",
             ),
         };
-        let phrase = if count == 1 { singular } else { plural };
-        format!("{count} {phrase}.")
+        format_count(count, singular, plural) + "."
     }
 }

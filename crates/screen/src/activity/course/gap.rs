@@ -10,6 +10,7 @@ use std::time::Duration;
 use raft_consensus::types::{NodeId, Term};
 use raft_play_files::__private::RaftGuarantee;
 use raft_simulator::__private::explain::{ClusterOutlook, ElectionAttempt, UnreachableReason};
+use raft_simulator::__private::phrases::{choose_form, join_with_and};
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Place};
 
 use super::game::{LevelMove, LevelTurn};
@@ -19,7 +20,7 @@ use super::tools::has_stuck_message;
 use super::turn_events::{
     EntryArrivalKind, LevelEventJournal, MessageOrDiskPayload, TurnEvent, UnsavedDataOutcome,
 };
-use super::wording::{CourseLogEntry, join_with_and, join_with_verb, node_ids};
+use super::wording::{CourseLogEntry, join_with_verb, node_ids};
 use crate::state::course::Tool;
 
 /// An election timeout above this is far longer than any turn, so it never expires by itself.
@@ -427,7 +428,7 @@ fn explain_no_incomplete_leader(turn: &LevelTurn) -> SentenceWithLogMarks {
             .filter(|node| !missing_entry.is_in_log_of(node)),
     );
     let servers_lack = join_with_verb(&lacking, "lacks", "lack");
-    let have = if lacking.len() == 1 { "has" } else { "have" };
+    let have = choose_form(lacking.len(), "has", "have");
     let threat = format!("{servers_lack} the committed entry {missing_entry}, but {have} not won.");
 
     let text = match turn.journal.last_move_win() {

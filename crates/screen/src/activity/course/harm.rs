@@ -6,12 +6,13 @@ use std::slice::from_ref;
 use raft_consensus::types::NodeId;
 use raft_play_files::__private::RaftGuarantee;
 use raft_simulator::__private::explain::{ClusterOutlook, ElectionAttempt, VoterDecision};
+use raft_simulator::__private::phrases::join_with_and;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, RoleView};
 
 use super::report::SentenceWithLogMarks;
 use super::turn_events::{LevelEventJournal, TurnEvent};
-use super::wording::{CourseLogEntry, join_with_and, node_ids};
+use super::wording::{CourseLogEntry, node_ids};
 use crate::describe::request;
 
 /// The harm that wins a level.

@@ -3,6 +3,7 @@
 use raft_consensus::types::NodeId;
 use raft_play_files::__private::RaftGuarantee;
 use raft_simulator::__private::explain::{ElectionAttempt, VoteExchange, VoterDecision};
+use raft_simulator::__private::phrases::{choose_form, join_with_and};
 use raft_simulator::playground::{ClusterView, NodeView};
 
 use super::game::{LevelMove, LevelTurn};
@@ -10,7 +11,7 @@ use super::harm::{self, is_leader};
 use super::tools::{has_rare_heartbeats, has_stuck_message};
 use super::turn_events::{EntryArrivalKind, MessageOrDiskPayload, TurnEvent, UnsavedDataOutcome};
 use super::wording::{
-    CourseLogEntry, describe_unreachable_servers, join_with_and, join_with_verb, node_ids, summarize_entries,
+    CourseLogEntry, describe_unreachable_servers, join_with_verb, node_ids, summarize_entries,
 };
 use crate::describe::request;
 use crate::state::course::Tool;
@@ -515,6 +516,6 @@ impl<'a> WinningMoveContext<'a> {
 /// Returns e.g. `vote of S2` or `votes of S2 and S3`.
 fn format_votes(election: &ElectionAttempt) -> String {
     let supporters = election.supporters();
-    let votes = if supporters.len() == 1 { "vote" } else { "votes" };
+    let votes = choose_form(supporters.len(), "vote", "votes");
     format!("{votes} of {}", join_with_and(supporters))
 }

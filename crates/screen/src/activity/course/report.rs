@@ -12,6 +12,7 @@ use raft_play_files::__private::RaftGuarantee;
 use raft_simulator::__private::explain::{
     ClusterOutlook, ElectionAttempt, UnreachableReason, VoteExchange, VoterDecision,
 };
+use raft_simulator::__private::phrases::{choose_form, join_with_and};
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Whereabouts};
 
 use super::game::{LevelMove, LevelTurn};
@@ -19,8 +20,8 @@ use super::harm;
 use super::tools::{has_long_election_timeouts, has_rare_heartbeats};
 use super::turn_events::{EntryArrivalKind, MessageOrDiskPayload, TurnEvent, UnsavedDataOutcome};
 use super::wording::{
-    CourseLogEntry, capitalize_article, describe_unreachable_servers, join_with_and, join_with_verb,
-    node_ids, summarize_entries,
+    CourseLogEntry, capitalize_article, describe_unreachable_servers, join_with_verb, node_ids,
+    summarize_entries,
 };
 use crate::describe::decision::LogMark;
 use crate::describe::request;
@@ -366,7 +367,7 @@ fn describe_missed_write(
     servers: &[(NodeId, UnreachableReason)],
 ) -> SentenceWithLogMarks {
     let reasons = join_with_and(describe_unreachable_servers(servers));
-    let pronoun = if servers.len() == 1 { "it" } else { "they" };
+    let pronoun = choose_form(servers.len(), "it", "they");
     let text = format!("{reasons}, so {pronoun} missed {entry}.");
 
     let ids: Vec<NodeId> = servers.iter().map(|(id, _)| *id).collect();
@@ -452,7 +453,7 @@ fn describe_copied_entries(
         EntryArrivalKind::Ordinary => format!("{leader} sent {content} to {receivers}."),
         EntryArrivalKind::Resent => {
             let receivers_have = join_with_verb(followers, "has", "have");
-            let pronoun = if entries.len() == 1 { "it" } else { "them" };
+            let pronoun = choose_form(entries.len(), "it", "them");
             format!("{leader} sent {content} to {receivers} again, so {receivers_have} {pronoun} back.")
         }
         EntryArrivalKind::AfterLeaderStopped => format!(
@@ -483,7 +484,7 @@ fn describe_ended_request(server: NodeId, client_request: &ClientBar) -> String 
 fn describe_won_election(election: &ElectionAttempt) -> String {
     let ElectionAttempt { candidate, term, .. } = *election;
     let supporters = election.supporters();
-    let votes = if supporters.len() == 1 { "vote" } else { "votes" };
+    let votes = choose_form(supporters.len(), "vote", "votes");
     format!(
         "{candidate} won term {term} with the {votes} of {}.",
         join_with_and(supporters)

@@ -5,6 +5,7 @@ use std::fmt::{self, Display};
 
 use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 use raft_simulator::__private::explain::UnreachableReason;
+use raft_simulator::__private::phrases::{choose_form, join_with_and};
 use raft_simulator::playground::NodeView;
 
 use crate::describe::beginner::IntroducedVocabulary;
@@ -73,18 +74,9 @@ pub(super) fn node_ids<'n>(nodes: impl IntoIterator<Item = &'n NodeView>) -> Vec
     nodes.into_iter().map(|node| node.id).collect()
 }
 
-/// Returns `a`, `a and b`, or `a, b and c`.
-pub(super) fn join_with_and(items: impl IntoIterator<Item = impl Display>) -> String {
-    let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
-    match &items[..] {
-        [others @ .., last] if !others.is_empty() => format!("{} and {last}", others.join(", ")),
-        _ => items.concat(),
-    }
-}
-
 /// Lists servers, followed by the verb form that fits their number: `S1 has`, `S1 and S2 have`.
 pub(super) fn join_with_verb(servers: &[impl Display], singular: &str, plural: &str) -> String {
-    let verb = if servers.len() == 1 { singular } else { plural };
+    let verb = choose_form(servers.len(), singular, plural);
     format!("{} {verb}", join_with_and(servers))
 }
 

@@ -10,6 +10,7 @@
 use std::cmp::Reverse;
 use std::ops::Range;
 
+use raft_simulator::__private::phrases::choose_form;
 use raft_simulator::__private::story::RowContent;
 use raft_simulator::playground::Weight;
 
@@ -189,7 +190,7 @@ impl<'a> ChainLayout<'a> {
 
     /// Lays out the mark that replaces folded steps, e.g. `… 3 more steps`.
     fn lay_out_fold_mark(&self, step_count: usize) -> Vec<ExplanationLine> {
-        let noun = if step_count == 1 { "step" } else { "steps" };
+        let noun = choose_form(step_count, "step", "steps");
         let mark = format!("{} {step_count} more {noun}", glyph::ELLIPSIS);
         wrap_paragraph(
             &self.blank_margin(),

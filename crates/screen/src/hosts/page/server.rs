@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft_consensus::types::{Configuration, LogIndex, NodeId, Payload, VirtualTime};
 use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::phrases::shorten;
 use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView};
 use serde::Serialize;
 
@@ -257,10 +258,7 @@ pub(super) fn format_payload(payload: &Payload, names: &ServerNames) -> String {
         _ => payload.brief(KeyValue::describe),
     };
 
-    match full_text.char_indices().nth(MAX_CELL_LENGTH) {
-        Some((cut_offset, _)) => format!("{}…", &full_text[..cut_offset]),
-        None => full_text,
-    }
+    shorten(&full_text, MAX_CELL_LENGTH)
 }
 
 /// Returns the entry whose copies a leader is counting. Returns `None` if there is none, or if the

@@ -19,6 +19,7 @@ use super::row_content::{
 };
 use crate::explain::cause::ExplainedViolation;
 use crate::explain::line_facts::{LabelledLogEntry, LineFacts, RequestContent, StoryEvent};
+use crate::explain::phrases::{format_count, join_with_and};
 use crate::explain::words::format_server_list;
 use crate::explain::words::naming::format_range_with_terms;
 use crate::playground::names::ServerNames;
@@ -238,7 +239,7 @@ fn explain_election_problem(election: &ElectionSummary, names: &ServerNames) -> 
 }
 
 /// Joins items into a list: `a`, `a and b`, `a, b and c`.
-fn join_with_and(items: Vec<SentencePart>) -> StyledSentence {
+fn join_parts_with_and(items: Vec<SentencePart>) -> StyledSentence {
     let count = items.len();
     let mut sentence = Vec::new();
     for (index, item) in items.into_iter().enumerate() {
@@ -277,12 +278,8 @@ fn describe_command_on_servers(
     servers: &[NodeId],
     names: &ServerNames,
 ) -> Vec<String> {
-    let server_names = servers
-        .iter()
-        .map(|id| plain_part(names.of(*id).to_string()))
-        .collect();
     let objects = [
-        unstyled_sentence_text(&join_with_and(server_names)),
+        join_with_and(servers.iter().map(|id| names.of(*id))),
         format_server_list(names, servers),
         format!("{} servers", servers.len()),
     ];
@@ -292,8 +289,7 @@ fn describe_command_on_servers(
 /// Returns e.g. `You heal disks and links` and `You heal 2 faults`.
 fn describe_fault_repairs(actor: &str, commands: &[Command]) -> Vec<String> {
     let components: BTreeSet<&str> = commands.iter().filter_map(repaired_component).collect();
-    let component_list =
-        unstyled_sentence_text(&join_with_and(components.into_iter().map(plain_part).collect()));
+    let component_list = join_with_and(components);
     vec![
         format!("{actor} heal {component_list}"),
         format!("{actor} heal {} faults", commands.len()),
@@ -460,12 +456,6 @@ fn format_servers_with_verb<'n>(
         [first, second] => format!("{} and {} {plural}", names.of(*first), names.of(*second)),
         _ => format!("{} {plural}", format_server_list(names, servers)),
     }
-}
-
-/// Returns e.g. `1 copy` or `3 copies`.
-fn format_count(count: usize, singular: &str, plural: &str) -> String {
-    let noun = if count == 1 { singular } else { plural };
-    format!("{count} {noun}")
 }
 
 /// Describes an election with a winner, longest first, e.g.

@@ -11,6 +11,7 @@ use super::{
 };
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
+use crate::explain::phrases::format_count;
 use crate::explain::story::Mark;
 use crate::playground::names::{ServerName, ServerNames};
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings, Load, Span, Switch};
@@ -165,10 +166,8 @@ fn describe_heartbeat_setting(interval_ms: u64) -> LineDraft {
 
 /// Returns e.g. the line `you allow 8 entries per message`.
 fn describe_batch_limit(max_entries: u32) -> LineDraft {
-    let text = match max_entries {
-        1 => "you allow 1 entry per message".to_owned(),
-        _ => format!("you allow {max_entries} entries per message"),
-    };
+    let entries = format_count(max_entries, "entry", "entries");
+    let text = format!("you allow {entries} per message");
     new_cluster_action_line(text).with_reason("A leader can send many entries in one message", "§5.3")
 }
 

@@ -11,6 +11,7 @@ use super::line_draft::LineDraft;
 use super::protection::{explain_election_blocker, find_rule_behind_blocker, summarize_election_blocker};
 use super::{format_duration, format_servers_or_count, format_voter_count};
 use crate::explain::memory::{NarratorMemory, NarratorNodeMemory, RoleDetails};
+use crate::explain::phrases::choose_form;
 use crate::explain::story::Mark;
 use crate::playground::names::{ServerName, ServerNames};
 
@@ -232,7 +233,7 @@ fn format_unreachable_clause(
         format!(
             ", but {} {} down",
             format_servers_or_count(names, down),
-            choose_is_or_are(down)
+            choose_form(down.len(), "is", "are")
         )
     } else if voter_count > 1 && unreachable.len() == voter_count {
         ", but can't reach any of them".to_owned()
@@ -242,10 +243,6 @@ fn format_unreachable_clause(
             format_servers_or_count(names, &unreachable)
         )
     }
-}
-
-fn choose_is_or_are(nodes: &BTreeSet<NodeId>) -> &'static str {
-    if nodes.len() == 1 { "is" } else { "are" }
 }
 
 /// Describes that a candidate's vote for itself now counts: `S2 has its own vote on disk`.

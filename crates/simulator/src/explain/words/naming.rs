@@ -5,10 +5,10 @@
 
 use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 
-use super::format_entry_range;
 use crate::explain::line_facts::LabelledLogEntry;
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
+use crate::explain::phrases::format_entry_range;
 use crate::playground::names::released_texts::configuration_with_names;
 
 /// Maximum number of entries of a range that are all named.

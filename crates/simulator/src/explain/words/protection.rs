@@ -9,6 +9,7 @@ use super::line_draft::LineDraft;
 use super::membership::format_required_majorities;
 use super::{format_nanos, format_servers_or_count, format_voter_count};
 use crate::explain::memory::NarratorMemory;
+use crate::explain::phrases::choose_form;
 use crate::explain::story::Mark;
 use crate::playground::names::ServerName;
 
@@ -285,7 +286,7 @@ pub(crate) fn describe_transfer_start(
     let long = if missing_count == 0 {
         format!("{leader} starts to transfer its leadership to {target}, which has all of its entries")
     } else {
-        let noun = if missing_count == 1 { "entry" } else { "entries" };
+        let noun = choose_form(missing_count, "entry", "entries");
         format!(
             "{leader} prepares to make {target} the leader, but {target} might still lack \
             {missing_count} {noun}"

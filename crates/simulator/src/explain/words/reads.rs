@@ -11,6 +11,7 @@ use super::replication::describe_non_member_refusal;
 use super::{format_label, format_nanos, format_servers_or_count, format_trailing_label};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
+use crate::explain::phrases::choose_form;
 use crate::playground::names::ServerName;
 
 /// Describes a read through the log: `S1 appends entry 5 for a read`.
@@ -192,7 +193,7 @@ pub(crate) fn describe_read_refused(server: ServerName<'_>, reason: ProposalRefu
 
 /// Describes the reads that a leader fails when it steps down: `S1 refuses 2 waiting reads`.
 pub(crate) fn describe_waiting_reads_refused(server: ServerName<'_>, count: usize) -> LineDraft {
-    let noun = if count == 1 { "read" } else { "reads" };
+    let noun = choose_form(count, "read", "reads");
     LineDraft::new_step(server, format!("{server} refuses {count} waiting {noun}"))
         .with_long_form(format!(
             "{server} refuses {count} waiting {noun}: it is no longer the leader"

@@ -11,9 +11,10 @@ use super::fault::choose_received_message_noun;
 use super::line_draft::LineDraft;
 use super::naming::{format_log_range, format_range_briefly, format_range_with_commands, is_named_by_term};
 use super::protection::{explain_election_blocker, find_rule_behind_blocker};
-use super::{format_entry_range, format_servers_or_count, gossip, snapshots};
+use super::{format_servers_or_count, gossip, snapshots};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
+use crate::explain::phrases::format_entry_range;
 use crate::explain::story::{Made, Mark};
 use crate::playground::names::ServerName;
 

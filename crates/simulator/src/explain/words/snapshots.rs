@@ -3,8 +3,8 @@
 use raft_consensus::Rule;
 use raft_consensus::types::{InstallSnapshot, LogIndex, LogPosition};
 
-use super::format_entry_range;
 use super::line_draft::LineDraft;
+use crate::explain::phrases::format_entry_range;
 use crate::playground::names::ServerName;
 
 /// Returns e.g. the line `S1 begins a snapshot up to 10`.

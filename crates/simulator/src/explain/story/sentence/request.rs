@@ -3,10 +3,11 @@
 use raft_consensus::ReadWay;
 
 use super::{
-    SentencePart, SentenceTone, StyledSentence, capitalized_line_texts, entry_part, format_count,
-    join_with_and, plain_part, styled_part,
+    SentencePart, SentenceTone, StyledSentence, capitalized_line_texts, entry_part, join_parts_with_and,
+    plain_part, styled_part,
 };
 use crate::explain::line_facts::{LifelineRole, RequestAnswer, RequestContent};
+use crate::explain::phrases::format_count;
 use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{RequestStatus, TrackedRequest};
 
@@ -292,7 +293,9 @@ pub(super) fn list_request_names(requests: &[TrackedRequest]) -> Vec<StyledSente
     if is_first_try {
         variants.push(vec![plain_part("The first try of "), format_request_name(last)]);
     } else if count <= NAMED_MAX {
-        variants.push(join_with_and(requests.iter().map(format_request_name).collect()));
+        variants.push(join_parts_with_and(
+            requests.iter().map(format_request_name).collect(),
+        ));
     }
 
     if count > 2 {
