@@ -43,13 +43,15 @@ impl ServerCardTexts {
     }
 
     /// Builds the texts of a card in the course, leaving out whatever it has not introduced.
+    ///
+    /// `electors_text`, such as `elected by S2`, replaces the server's activity if it is given.
     pub(crate) fn for_course(
         node: &NodeView,
         cluster: &ClusterView,
         vocabulary: &IntroducedVocabulary,
-        activity_text: String,
+        electors_text: Option<String>,
     ) -> Self {
-        let details = list_course_details(node, cluster, vocabulary, activity_text);
+        let details = list_course_details(node, cluster, vocabulary, electors_text);
         let mut texts = Self::new(node, cluster, details);
 
         let role_name = vocabulary.role_name(node, cluster);
@@ -77,20 +79,19 @@ fn list_course_details(
     node: &NodeView,
     cluster: &ClusterView,
     vocabulary: &IntroducedVocabulary,
-    activity_text: String,
+    electors_text: Option<String>,
 ) -> Vec<String> {
-    // Either part can be empty, and then the separator must go.
-    let values = vocabulary.format_applied_values(node);
-    let values_and_activity = format!("{values}, {activity_text}")
-        .trim_matches([',', ' '])
-        .to_owned();
-
-    // The caller can pass another text, e.g. `elected by S2`, which has no shorter forms.
     let activity = vocabulary.classify_activity(node, cluster);
-    let [shorter, shortest] = if activity_text == activity.to_long_text() {
-        format_shorter_activity_texts(&activity)
+    let (activity_text, [shorter, shortest]) = match electors_text {
+        Some(text) => (text.clone(), [text.clone(), text]),
+        None => (activity.to_long_text(), format_shorter_activity_texts(&activity)),
+    };
+
+    let values = vocabulary.format_applied_values(node);
+    let values_and_activity = if values.is_empty() || activity_text.is_empty() {
+        format!("{values}{activity_text}")
     } else {
-        [activity_text.clone(), activity_text.clone()]
+        format!("{values}, {activity_text}")
     };
     let mut details = vec![values_and_activity, activity_text, shorter, shortest];
 

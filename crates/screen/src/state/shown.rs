@@ -286,8 +286,10 @@ impl<'a> PaneInput<'a> {
     pub(crate) fn server_card_texts(&self, node: &NodeView) -> ServerCardTexts {
         match self.view.course_vocabulary() {
             Some(vocabulary) => {
-                let activity = self.describe_activity_for_learner(node, vocabulary);
-                ServerCardTexts::for_course(node, self.snapshot, vocabulary, activity)
+                let electors_text = self
+                    .describe_voters_of_rival_leader(node)
+                    .and_then(|forms| forms.into_iter().next());
+                ServerCardTexts::for_course(node, self.snapshot, vocabulary, electors_text)
             }
             None => ServerCardTexts::new(node, self.snapshot, self.card_detail_forms(node)),
         }

@@ -28,10 +28,10 @@ use super::faults::{FaultHistory, FaultKind};
 use super::line_facts::{LifelineServerState, LineFacts, StoryEvent};
 use super::memory::NarratorMemory;
 use super::outlook::TraceFacts;
+use super::story::StoryLine;
 #[cfg(doc)]
 use super::story::Weight;
 use super::story::history::NarratedLine;
-use super::story::{Mark, StoryLine};
 use super::story_events::StoryEventTranslator;
 use super::words::content::{format_entry_content, format_membership_change};
 use super::words::line_draft::LineDraft;
@@ -39,7 +39,6 @@ use super::words::{
     self, client, commands, election, event, fault, gossip, manual_delivery, replication, snapshots, tutor,
 };
 use super::{decision, story_events};
-use crate::check::Property;
 use crate::playground::machine_vtable::MachineVtable;
 use crate::playground::names::released_texts::configuration_with_names;
 use crate::playground::names::{ServerName, ServerNames};
@@ -54,9 +53,9 @@ pub(crate) struct Wording<'a> {
     pub(super) describe_command: fn(&[u8]) -> String,
     /// Knows which configuration each membership change has replaced.
     memory: &'a NarratorMemory,
-    /// True if an entry without a command is named by its index and term. The released output of
-    /// `run` calls it a no-op.
-    pub(super) names_noops_by_position: bool,
+    /// True for the Story, and false for the output of `run`, whose released wording must not
+    /// change. For example, the Story names a no-op by its index and term.
+    pub(super) is_for_story: bool,
     /// True if members, sessions and reads are described in words. The released output of `run`
     /// uses a compact notation instead, such as `{1 2}` and `s4#1`.
     pub(super) prefers_words_to_notation: bool,
@@ -242,7 +241,7 @@ impl Narrator {
             machine_vtable: self.machine_vtable,
             describe_command: self.describe,
             memory: &self.memory,
-            names_noops_by_position: false,
+            is_for_story: false,
             prefers_words_to_notation: false,
         }
     }
@@ -250,7 +249,7 @@ impl Narrator {
     /// Returns the wording of the Story, which prefers words to the compact notation.
     fn story_wording(&self) -> Wording<'_> {
         Wording {
-            names_noops_by_position: true,
+            is_for_story: true,
             prefers_words_to_notation: !self.keeps_notation,
             ..self.released_wording()
         }
@@ -339,8 +338,13 @@ impl Narrator {
         request_ids: &[(u64, ProposalId)],
     ) -> InterpretedLine {
         let request_id = find_request_id(request_ids, record.ordinal);
+        let mut line = draft.into_story_line(record);
+        if let Some(summary) = summarize_server_failure(record, &self.names) {
+            line.short = summary;
+        }
+
         InterpretedLine {
-            line: reword_for_story(draft.into_story_line(record), record, &self.names),
+            line,
             event: self
                 .event_translator()
                 .translate_trace_event(&record.what, request_id),
@@ -547,46 +551,19 @@ fn find_request_id(request_ids: &[(u64, ProposalId)], ordinal: u64) -> Option<Pr
     Some(id)
 }
 
-/// Improves a few wordings for the Story, e.g. `S1 | S2` instead of `S1 ▒ S2`. The drafts can't
-/// change, because the released output of `run` and the hash of a trace depend on them.
-fn reword_for_story(mut line: StoryLine, record: &Record, names: &ServerNames) -> StoryLine {
-    match &record.what {
-        // Separate the groups of a partition as the user types them.
-        _ if line.mark == Some(Mark::Cut) => replace_in_line(&mut line, "▒", "|"),
-        // That leader can have stopped since.
-        TraceEvent::Node {
-            event: Event::Stayed { .. },
-            ..
-        } => replace_in_line(&mut line, "it hears a leader", "it just heard a leader"),
-        // The request's row adds the result to this sentence.
-        TraceEvent::Commanded(Command::Join) => replace_in_line(&mut line, ". It joins", ""),
-        // The usual short form would end before it says what happens to the messages.
-        TraceEvent::Commanded(Command::Link { .. }) => {
-            line.short = words::truncate_to_width(line.long.replace("of messages ", ""), words::SHORT_WIDTH);
-        }
-        // The check counts one vote per voter and term, but the leader has counted all that it got.
-        TraceEvent::Violated { property, .. } if property == Property::ElectedByMajority.name() => {
-            replace_in_line(&mut line, " votes", " votes, not counting second votes");
-        }
-        TraceEvent::Stopped {
-            node,
-            how: Stop::Failed { reason },
-        } => {
-            let cause = readable(strip_log_file_name(reason).as_bytes());
-            line.short = format!("{} fails: {cause}", names.of(*node));
-        }
-        _ => {}
-    }
-    line
-}
+/// Returns the Story's short text for a server that has failed, e.g. `S1 fails: disk full`.
+/// Returns `None` for all other records.
+fn summarize_server_failure(record: &Record, names: &ServerNames) -> Option<String> {
+    let TraceEvent::Stopped {
+        node,
+        how: Stop::Failed { reason },
+    } = &record.what
+    else {
+        return None;
+    };
 
-/// Replaces `old` by `new` in a line's short text, its long text and the values that explain it.
-fn replace_in_line(line: &mut StoryLine, old: &str, new: &str) {
-    line.short = line.short.replace(old, new);
-    line.long = line.long.replace(old, new);
-    for value in &mut line.why.values {
-        *value = value.replace(old, new);
-    }
+    let cause = readable(strip_log_file_name(reason).as_bytes());
+    Some(format!("{} fails: {cause}", names.of(*node)))
 }
 
 /// Extends the line of a command by what the command leaves unrepaired, or changes in addition,

@@ -5,13 +5,19 @@ use std::fmt::Display;
 use raft_consensus::types::LogIndex;
 
 /// Returns the form of a noun, a verb or a pronoun that agrees with `count`, e.g. `is` or `are`.
-pub fn choose_form<'a, N>(count: N, singular: &'a str, plural: &'a str) -> &'a str where N: PartialEq + From<u8>, { if count == N::from(1) { singular } else { plural }
+pub fn choose_form<'a, N>(count: N, singular: &'a str, plural: &'a str) -> &'a str
+where
+    N: PartialEq + From<u8>,
+{
+    if count == N::from(1) { singular } else { plural }
 }
 
 /// Returns a number with its noun, e.g. `1 copy` or `3 copies`.
 pub fn format_count<N>(count: N, singular: &str, plural: &str) -> String
 where
-    N: Copy + Display + PartialEq + From<u8>, { format!("{count} {}", choose_form(count, singular, plural))
+    N: Copy + Display + PartialEq + From<u8>,
+{
+    format!("{count} {}", choose_form(count, singular, plural))
 }
 
 /// Returns `a`, `a and b`, or `a, b and c`.

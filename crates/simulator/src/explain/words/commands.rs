@@ -81,7 +81,7 @@ pub(crate) fn describe_command(
         Command::MendOneWay { from, to } => describe_link_action("restore", name(from), "→", name(to)),
         Command::Heal => describe_connectivity_change(None, "you heal the network".to_owned()),
         Command::Link { from, to, settings } => {
-            describe_link_settings(optional_name(from), optional_name(to), settings)
+            describe_link_settings(wording, optional_name(from), optional_name(to), settings)
         }
         Command::Gossip(switch) => gossip::describe_gossip_switch(*switch),
         Command::GossipNow(node) => gossip::describe_forced_gossip(name(node)),
@@ -709,6 +709,7 @@ fn describe_connectivity_change(node: Option<ServerName<'_>>, text: String) -> L
 
 /// Returns e.g. the line `you set S1 → S2: 30 % of messages lost`. `None` means all servers.
 fn describe_link_settings(
+    wording: Wording<'_>,
     from: Option<ServerName<'_>>,
     to: Option<ServerName<'_>>,
     settings: &LinkSettings,
@@ -720,18 +721,16 @@ fn describe_link_settings(
         (Some(from), Some(to)) => format!("{from} → {to}"),
     };
 
-    let mut faults = Vec::new();
-    if settings.latency != LinkSettings::default().latency {
-        faults.push(format_latency_range(settings.latency));
-    }
-    faults.extend(format_fault_rates(settings));
-    let summary = if faults.is_empty() {
-        "no faults".to_owned()
+    let summary = summarize_link_faults(settings, "of messages lost");
+    // The Story is narrow. With the full phrase, it would end before the word `lost`.
+    let short_summary = if wording.is_for_story {
+        summarize_link_faults(settings, "lost")
     } else {
-        faults.join(", ")
+        summary.clone()
     };
 
-    LineDraft::new_user_action(from, format!("you set {links}: {summary}"))
+    LineDraft::new_user_action(from, format!("you set {links}: {short_summary}"))
+        .with_long_form(format!("you set {links}: {summary}"))
         .with_reason(
             "Raft stays safe if messages are late, lost, duplicated or reordered",
             "§2",
@@ -769,16 +768,28 @@ fn format_latency_range(range: Span) -> String {
     }
 }
 
-/// Returns a phrase for each fault rate above zero, e.g. `30 % of messages lost` or `5 % twice`.
-fn format_fault_rates(settings: &LinkSettings) -> impl Iterator<Item = String> {
+/// Returns e.g. `50–80 ms, 30 % lost, 5 % twice`, or `no faults`. `loss_phrase` follows the loss rate.
+fn summarize_link_faults(settings: &LinkSettings, loss_phrase: &str) -> String {
+    let mut faults = Vec::new();
+    if settings.latency != LinkSettings::default().latency {
+        faults.push(format_latency_range(settings.latency));
+    }
+
     let rates = [
-        (settings.loss_ppm, "of messages lost"),
+        (settings.loss_ppm, loss_phrase),
         (settings.duplication_ppm, "twice"),
         (settings.reordering_ppm, "late"),
         (settings.straggling_ppm, "very late"),
     ];
-    rates
-        .into_iter()
-        .filter(|(ppm, _)| *ppm > 0)
-        .map(|(ppm, effect)| format!("{} {effect}", format_ppm_as_percent(ppm)))
+    for (ppm, effect) in rates {
+        if ppm > 0 {
+            faults.push(format!("{} {effect}", format_ppm_as_percent(ppm)));
+        }
+    }
+
+    if faults.is_empty() {
+        "no faults".to_owned()
+    } else {
+        faults.join(", ")
+    }
 }

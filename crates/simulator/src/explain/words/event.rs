@@ -82,7 +82,9 @@ fn draft_event_line(
         Event::PreVoteCounted { from, verdict, tally } => {
             protection::describe_pre_vote_counted(server, name(from), *verdict, tally)
         }
-        Event::Stayed { reason } => protection::describe_timeout_without_election(memory, server, *reason),
+        Event::Stayed { reason } => {
+            protection::describe_timeout_without_election(memory, wording, server, *reason)
+        }
         Event::LostQuorum { heard } => protection::describe_quorum_lost(server, heard),
         Event::TransferStarted {
             target,

@@ -302,6 +302,11 @@ pub(crate) fn describe_violation(wording: Wording<'_>, property_name: &str, deta
         detail = detail_with_names(property, &detail, wording.names);
     }
 
+    // The check counts one vote per voter and term, but the leader has counted all that it got.
+    if wording.is_for_story && property == Some(Property::ElectedByMajority) {
+        detail.push_str(", not counting second votes");
+    }
+
     let draft = LineDraft::new_violation(format!("Violated: {title}"))
         .with_long_form(format!("Violated: {title}. {detail}"))
         .with_fact(detail);

@@ -26,7 +26,7 @@ fn format_payload(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> Strin
 
 /// Returns true if `entry` is a no-op that `wording` calls e.g. `entry 3 (term 4)`, not `no-op`.
 pub(crate) fn is_named_by_term(wording: Wording<'_>, entry: &Entry) -> bool {
-    wording.names_noops_by_position && entry.payload == Payload::Noop
+    wording.is_for_story && entry.payload == Payload::Noop
 }
 
 /// Names a range of entries by index and term: `entry 3 (term 4)`, `entries 3–5 (terms 2 to 4)`.

@@ -230,7 +230,7 @@ pub(crate) fn describe_follower_append(
     last: LogIndex,
 ) -> LineDraft {
     // The Story always names the commands. The output of `run` does so only for a single entry.
-    let shows_commands = first == last || wording.names_noops_by_position;
+    let shows_commands = first == last || wording.is_for_story;
     let range = if let Some(envelope) = &memory.node(follower.id).last_received
         && let Message::AppendEntries(request) = &envelope.message
         && shows_commands
