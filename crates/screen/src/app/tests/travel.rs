@@ -208,6 +208,19 @@ fn keys_jump_to_marks_and_to_both_ends() {
 }
 
 #[test]
+fn go_prefers_a_bookmark_whose_name_looks_like_a_time() {
+    for name in ["5", "inf", "0.1s", "20ms"] {
+        let mut keyboard = Keyboard::with_leader(3, 1);
+        keyboard.type_command("go 0.5");
+        keyboard.type_command(&format!("bookmark {name}"));
+        keyboard.press("End");
+
+        keyboard.type_command(&format!("go {name}"));
+        assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 500_000_000, "{name}");
+    }
+}
+
+#[test]
 fn go_jumps_to_a_bookmark_or_a_time() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let end = (trace_hash(&keyboard), keyboard.app.scene().snapshot.now);

@@ -15,26 +15,26 @@ const MAX_SECONDS: f64 = 1e9;
 
 /// Parses the target of `go`: `2`, `to 1.5s`, `300ms`, `back 2s` or the name of a bookmark.
 pub(super) fn parse_go_target(text: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
-    // A bookmark's name can start with `to ` or `back `, or end with `ms`.
+    // Bookmarks come first, because a name such as `5` or `back 2s` can look like a time.
     let is_bookmark = scope.journey.bookmarks.iter().any(|(name, _)| name == text);
-    let target = match text.strip_prefix("to ") {
-        Some(target) if !is_bookmark => require_argument(target)?,
-        Some(_) | None => require_argument(text)?,
-    };
+    if is_bookmark {
+        return Ok(Action::GoToBookmark(text.to_owned()));
+    }
 
+    let target = require_argument(text.strip_prefix("to ").unwrap_or(text))?;
     let start = VirtualTime::default();
-    if !is_bookmark {
-        // `back 2s`
-        if let Some(step_back) = target.strip_prefix("back ").and_then(parse_duration) {
-            let elapsed = scope.cluster.now.since(start).saturating_sub(step_back);
-            return Ok(Action::GoTo(start.after(elapsed)));
-        }
-        // `300ms`
-        if target.ends_with("ms")
-            && let Some(elapsed) = parse_duration(target)
-        {
-            return Ok(Action::GoTo(start.after(elapsed)));
-        }
+
+    // `back 2s`
+    if let Some(step_back) = target.strip_prefix("back ").and_then(parse_duration) {
+        let elapsed = scope.cluster.now.since(start).saturating_sub(step_back);
+        return Ok(Action::GoTo(start.after(elapsed)));
+    }
+
+    // `300ms`
+    if target.ends_with("ms")
+        && let Some(elapsed) = parse_duration(target)
+    {
+        return Ok(Action::GoTo(start.after(elapsed)));
     }
 
     // `2` or `1.5s`. Anything else is the name of a bookmark.
