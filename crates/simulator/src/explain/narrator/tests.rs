@@ -241,3 +241,10 @@ fn s3_wins_election_events() -> Vec<TraceEvent> {
         ),
     ]
 }
+
+#[test]
+fn gossip_reply_is_attributed_to_its_sender() {
+    let reply = Message::Gossip(raft_consensus::types::Gossip::Reply(Vec::new()));
+    let lines = narrate_events(vec![delivered_event(envelope(2, 1, 1, reply))]);
+    assert_eq!(lines[0].long, "S2 answers S1: 0 addresses");
+}

@@ -194,7 +194,7 @@ pub(crate) fn describe_received_gossip(
     let count = gossip.news().len();
     let text = match gossip {
         Gossip::Push(_) => format!("{from} gossips with {to}: {count} addresses"),
-        Gossip::Reply(_) => format!("{to} answers {from}: {count} addresses"),
+        Gossip::Reply(_) => format!("{from} answers {to}: {count} addresses"),
     };
 
     LineDraft::new_routine(to, text)
