@@ -506,3 +506,13 @@ fn autograder_of_the_manual_always_has_a_result_that_keeps_the_answers_secret() 
         "{junit}"
     );
 }
+
+#[test]
+fn handout_of_a_question_without_a_right_answer_is_a_valid_task() {
+    let task =
+        r#"(title: "t", start: (nodes: 3), goals: ["S2 leads"], questions: [(text: "Why?", right: None)])"#;
+    let handout = run(folder_with(&[("t.ron", task)]), "grade t.ron --handout").out;
+
+    let ran = run(folder_with(&[("t.ron", &handout)]), "run --task t.ron --for 1ms");
+    assert_eq!(ran.code, 0, "{handout}{}", ran.error);
+}

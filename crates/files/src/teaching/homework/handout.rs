@@ -29,7 +29,8 @@ pub(super) fn remove_answers(task_text: &str, variant: &Variant) -> String {
             rest = after_value.strip_prefix(',').unwrap_or(after_value);
         } else if let Some(field_body) = strip_field_name("right", rest) {
             // Replace the right answer with its type.
-            let (right_answer, after_value) = if field_body.starts_with("Some") {
+            let is_option = field_body.starts_with("Some") || field_body.starts_with("None");
+            let (right_answer, after_value) = if is_option {
                 split_first_value(field_body)
             } else {
                 split_first_token(field_body)
