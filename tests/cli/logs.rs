@@ -301,7 +301,7 @@ fn story_reports_logged_events_and_invents_no_vote_count() {
         (3, "raft.node: a1 lost leader a1 at term 2"),
         (4, "a1 became pre-candidate at term 2"),
         (6, "a1 became pre-candidate at term 2"),
-        (7, "panic: tocommit(9) is out of range"),
+        (7, "panic: tocommit(9) is out of range in raft@v3"),
     ]);
     for told in [
         "a1 leads term 2\n",
@@ -309,7 +309,7 @@ fn story_reports_logged_events_and_invents_no_vote_count() {
         "steps down",
         "has lost its leader",
         "not got enough pre-votes",
-        "ends with: tocommit(9)",
+        "ends with: tocommit(9) is out of range in raft@v3",
     ] {
         assert!(text.contains(told), "{told}: {text}");
     }

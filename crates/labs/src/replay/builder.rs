@@ -400,19 +400,18 @@ impl RecordingBuilder {
         description: &LogLineDescription,
         names: &LoggedServerNames,
     ) -> String {
-        let other_name = match description.other_server {
-            Some(number) => match self.ids.get(&number) {
-                Some(id) => id.to_string(),
-                // This server is not part of the run, so it has no ID.
-                None => names.display_name(number),
-            },
-            None => String::new(),
+        let subject = self.node_id(server);
+        let Some(other_server) = description.other_server else {
+            return format!("{subject} {}", description.template);
         };
-        format!(
-            "{} {}",
-            self.node_id(server),
-            description.template.replace('@', &other_name)
-        )
+
+        let other_name = match self.ids.get(&other_server) {
+            Some(id) => id.to_string(),
+            // This server is not part of the run, so it has no ID.
+            None => names.display_name(other_server),
+        };
+        // Any later `@` belongs to text that is quoted from the log.
+        format!("{subject} {}", description.template.replacen('@', &other_name, 1))
     }
 
     /// Applies an event to its server, and returns the resulting step of the recording.
