@@ -261,7 +261,8 @@ fn print_failures(history: &History, failures: &[Failure], out: &mut impl Write)
 
     let omitted_count = failures.len().saturating_sub(PRINTED_FAILURES_MAX);
     if omitted_count > 0 {
-        writeln!(out, "\n{omitted_count} more keys are not linearizable")?;
+        let keys_are = format_count(omitted_count, "more key is", "more keys are");
+        writeln!(out, "\n{keys_are} not linearizable")?;
     }
     Ok(())
 }

@@ -201,3 +201,14 @@ fn empty_first_value_can_be_read() {
         0
     );
 }
+
+#[test]
+fn a_single_omitted_key_is_counted_in_the_singular() {
+    let wrong_reads = (1..=6)
+        .map(|key| format!(r#"(client: {key}, at: 1, do: Get("k{key}"), until: 2, answer: Value("1"))"#));
+    let operations = wrong_reads.collect::<Vec<_>>().join(", ");
+    let history = format!("(history: 1, operations: [{operations}])");
+
+    let ran = run(folder_with(&[("h.ron", &history)]), "check-history h.ron");
+    assert!(ran.out.contains("1 more key is not linearizable"), "{}", ran.out);
+}
