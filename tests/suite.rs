@@ -40,6 +40,7 @@ mod cli {
     mod gradebook;
     #[cfg(feature = "tui")]
     mod hints;
+    #[cfg(feature = "tui")]
     mod lectures;
     mod logs;
     #[cfg(feature = "tui")]

@@ -199,7 +199,7 @@ type Place = fn(&Case, &Path) -> VirtualTime;
 const PLACES: [(&str, Place); 5] = [
     ("a note", in_a_note),
     ("a lecture", in_a_lecture),
-    ("a lecture", in_a_lesson),
+    ("a Markdown lecture", in_a_lesson),
     ("a task", in_a_task),
     ("an experiment", in_an_experiment),
 ];
