@@ -5,6 +5,7 @@ use raft_consensus::{ReadWay, Rule};
 
 use super::any::any_trace_event;
 use super::*;
+use crate::check::Property;
 use crate::explain::story::history::StoryHistory;
 use crate::explain::story::sentence::{line_sentence_variants, unstyled_sentence_text};
 use crate::playground::names::released_texts::{detail_with_names, error_with_names};
