@@ -213,7 +213,7 @@ impl Experiment {
         }
 
         // A rehearsal is needed only if the meaning of a command depends on the cluster's state.
-        let schedule = self.schedule_commands(case, seed, save.image.now);
+        let schedule = self.build_command_schedule(case, seed, save.image.now);
         let fixed_commands: Option<Vec<_>> = schedule
             .iter()
             .map(TimedStoredCommand::to_timed_command)
@@ -232,7 +232,12 @@ impl Experiment {
 
     /// Returns the commands of a trial in order of time. Those of the case come at `start_time`,
     /// and those of the experiment at their fixed or random times.
-    fn schedule_commands(&self, case: &Case, seed: u64, start_time: VirtualTime) -> Vec<TimedStoredCommand> {
+    fn build_command_schedule(
+        &self,
+        case: &Case,
+        seed: u64,
+        start_time: VirtualTime,
+    ) -> Vec<TimedStoredCommand> {
         let mut schedule = Vec::new();
         for command in &case.commands {
             schedule.push(TimedStoredCommand {

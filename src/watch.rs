@@ -19,7 +19,7 @@ use raft_consensus::types::{NodeId, Payload};
 use raft_play_files::recording::{Observation, Observed};
 
 /// True if each member of the cluster has reported its state, or is known to be unreachable.
-pub(crate) fn covers_all_members(observations: &[Observation]) -> bool {
+pub(crate) fn is_each_member_accounted_for(observations: &[Observation]) -> bool {
     let mut members: BTreeSet<NodeId> = BTreeSet::new();
     let mut covered_servers = BTreeSet::new();
     for observation in observations {

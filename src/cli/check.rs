@@ -9,10 +9,10 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_play_files::__private::labels_in;
 use raft_play_files::__private::language::describe_ambiguous_claims;
-use raft_play_files::__private::lookup::check_scene_files;
+use raft_play_files::__private::lookup::find_ambiguous_scene_files;
 use raft_play_files::__private::slides::{
-    AuthorFinding, FirstSlideMoment, SlideContentProblem, check_scene, check_script, find_scene_note_line,
-    has_exportable_bookmarks, write_lesson,
+    AuthorFinding, FirstSlideMoment, SlideContentProblem, export_run_as_lesson, find_scene_note_line,
+    has_exportable_bookmarks, rehearse_scene_for_findings, rehearse_script_for_findings,
 };
 use raft_play_files::lecture::Lecture;
 use raft_play_files::lesson::Step;
@@ -114,7 +114,9 @@ pub(super) fn run_check_command(args: &CheckArgs, out: &mut impl Write) -> Resul
 
     let documents = match start.subject.clone() {
         _ if start.commands.is_some() => vec![check_script_file(&shelf, start, out)?],
-        RunSubject::Task(task) => return grade::check_task(&task, args.open.student.as_deref(), out),
+        RunSubject::Task(task) => {
+            return grade::report_task_weaknesses(&task, args.open.student.as_deref(), out);
+        }
         RunSubject::Slides(name) => check_lecture(&shelf, &name, out)?,
         RunSubject::Save(name) if start.is_subject_unmodified() => {
             let run = shelf.load_run(&name)?;
@@ -166,7 +168,7 @@ fn check_lecture(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<
     let lecture = Lecture::named(name)?;
     let mut documents = vec![DocumentFindings {
         name: name.to_owned(),
-        findings: check_scene_files(shelf, &lecture),
+        findings: find_ambiguous_scene_files(shelf, &lecture),
     }];
     for scene in &lecture.scenes {
         let scene_name = lecture.source_of(scene);
@@ -217,7 +219,7 @@ fn check_saved_scene(
         return Ok(DocumentFindings { name, findings });
     }
 
-    let mut findings = check_scene(&run.save, &file_text, is_in_lecture)?;
+    let mut findings = rehearse_scene_for_findings(&run.save, &file_text, is_in_lecture)?;
     for (note_index, step) in run.save.notes.iter().enumerate() {
         if let Some(overflow) = collect_audience_texts(step)
             .into_iter()
@@ -233,7 +235,7 @@ fn check_saved_scene(
 
 /// Turns the bookmarks of a run into slides, and returns a finding for each text that doesn't fit.
 fn find_overlong_bookmarks(run: &SavedRun, past: &Past, name: &str) -> Result<Vec<AuthorFinding>, CliError> {
-    let exported_lesson = write_lesson(past, labels_in(run), name, FirstSlideMoment::Start)
+    let exported_lesson = export_run_as_lesson(past, labels_in(run), name, FirstSlideMoment::Start)
         .map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
     let lecture = lesson::compile_exported_lesson(&exported_lesson, name).map_err(CliError::Usage)?;
 
@@ -297,7 +299,7 @@ fn check_script_file(
     let rehearsal = cluster.start_rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
     let findings = match form {
         ScriptForm::Timed(script_file) | ScriptForm::Recorded(script_file) => {
-            check_script(rehearsal, &script_file.orders)
+            rehearse_script_for_findings(rehearsal, &script_file.orders)
         }
         ScriptForm::Plain(script) => {
             lesson::with_compile_host(shelf, &name, |host| script.play(rehearsal, host)).findings
@@ -339,7 +341,7 @@ fn check_experiment(
         let trial = experiment
             .trial(case, seed)
             .map_err(|error| CliError::Usage(format!("trial {}/{seed}: {error}", case.name())))?;
-        findings.extend(check_scene(&trial, "", false)?);
+        findings.extend(rehearse_scene_for_findings(&trial, "", false)?);
     }
     findings.dedup();
 

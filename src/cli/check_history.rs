@@ -124,7 +124,7 @@ pub(super) fn check_history(
     // The history may only fail because its keys did not start empty.
     if added.first_value.is_none() {
         let suggestion = run_showing_elapsed_time(&activity, || {
-            find_linearizing_first_value(&history, &report, limits)
+            guess_linearizing_initial_value(&history, &report, limits)
         });
         if let Some(value) = suggestion {
             let value = SHELL.quote(&neutralised(&value));
@@ -188,7 +188,7 @@ fn read_history_file(args: &CheckHistoryArgs) -> Result<(History, Vec<usize>), C
 /// Returns an initial value for all keys that makes a failed history linearizable.
 ///
 /// Tries only one value: the one that the first blamed operation read or expected.
-fn find_linearizing_first_value(history: &History, report: &Report, limits: Limits) -> Option<String> {
+fn guess_linearizing_initial_value(history: &History, report: &Report, limits: Limits) -> Option<String> {
     let first_failure = report.failures.first()?;
     let blamed_operation = &history.operations[first_failure.blamed];
     let candidate = if let Action::CompareAndSet { expected, .. } = &blamed_operation.action {

@@ -199,7 +199,7 @@ impl CommandLine {
 
         let result = match &self.subcommand {
             Some(subcommand) => subcommand.execute(),
-            None => self.open_screen_or_file::<KeyValue>(MachineVtable::key_value()),
+            None => self.open_screen_or_run_subcommand::<KeyValue>(MachineVtable::key_value()),
         };
 
         if let Some(folder) = UNSYNCED.get() {
@@ -212,7 +212,7 @@ impl CommandLine {
     }
 
     /// Opens the screen. If `FILE` belongs to a subcommand, e.g. an experiment, runs that instead.
-    pub(super) fn open_screen_or_file<M: Inspect + Default>(
+    pub(super) fn open_screen_or_run_subcommand<M: Inspect + Default>(
         &self,
         vtable: &'static MachineVtable,
     ) -> Result<ExitCode, CliError> {

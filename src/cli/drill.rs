@@ -95,7 +95,7 @@ fn open_drill_screen(args: &DrillArgs) -> Result<ExitCode, CliError> {
         .unwrap_or_else(|| plan_with_latest_generator(super::quiz::random_seed()));
     let plan = to_drill_plan(seed, &[]);
     let question_count = usual_count(plan);
-    super::screen::show_opening(&args.look, Opening::Quiz(Some(plan), question_count))
+    super::screen::open_screen_on(&args.look, Opening::Quiz(Some(plan), question_count))
 }
 
 #[cfg(not(feature = "tui"))]

@@ -16,7 +16,9 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::{Rule, RuleSet};
-use raft_play_labs::__private::programs::{check_no_spawn_error, is_for_labrpc, max_parallel_clusters};
+use raft_play_labs::__private::programs::{
+    check_no_spawn_error, is_for_labrpc, raise_file_limit_and_fit_clusters,
+};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
@@ -284,7 +286,7 @@ fn choose_thread_count(args: &FuzzArgs) -> NonZeroUsize {
         return requested;
     }
 
-    let allowed = max_parallel_clusters(requested, args.nodes.unwrap_or(DEFAULT_PROGRAM_NODES));
+    let allowed = raise_file_limit_and_fit_clusters(requested, args.nodes.unwrap_or(DEFAULT_PROGRAM_NODES));
     if allowed < requested {
         super::print_warning(&format!(
             "the limit of open files (ulimit -n) allows only {allowed} of {requested} threads"

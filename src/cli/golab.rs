@@ -87,7 +87,7 @@ pub(super) fn run_golab_command(command: &GoLabCommand, out: &mut impl Write) ->
     match command {
         GoLabCommand::Test(args) => test::run_and_report_tests(&lab, args, &interrupted, out),
         GoLabCommand::Show(args) => show::show_test_run(lab, args, out),
-        GoLabCommand::Build(args) => build_server_program(&lab, args, out),
+        GoLabCommand::Build(args) => build_server_and_print_usage(&lab, args, out),
     }
 }
 
@@ -140,12 +140,12 @@ fn format_show_command(folder: &Path, test: &str, seed: u64, hints: &GoFieldName
 
 /// Writes the student's server as a standalone program. Then prints which fields were recognized,
 /// and how to use the program.
-fn build_server_program(
+fn build_server_and_print_usage(
     lab: &CompiledGoLab<'_>,
     args: &BuildArgs,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let probe = lab.probe_fields(&args.hints.map, args.no_persistence)?;
+    let probe = lab.run_probe_to_infer_fields(&args.hints.map, args.no_persistence)?;
     if args.vet {
         lab.run_go_vet()?;
     }

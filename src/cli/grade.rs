@@ -18,7 +18,7 @@ use raft_play_files::homework::{Grade, Task, TaskText, plain_name};
 use raft_play_files::save::scalar::neutralised;
 use raft_play_grading::__private::grade::answers::MarkingTable;
 use raft_play_grading::__private::grade::gradebook::Gradebook;
-use raft_play_grading::__private::grade::graded::{SubmissionGradeRow, grade_solution};
+use raft_play_grading::__private::grade::graded::{SubmissionGradeRow, replay_and_grade_solution};
 use raft_play_grading::__private::grade::roster::Roster;
 use raft_play_grading::__private::grade::submissions::Submission;
 use raft_play_grading::__private::grade::{copies, marks, students, submissions, to_safe_line};
@@ -104,7 +104,7 @@ pub(crate) struct AddedGradeArgs {
 
 /// Tests a task for its author: prints remarks on its wording, and shows how many points an empty
 /// or a random solution earns.
-pub(super) fn check_task(
+pub(super) fn report_task_weaknesses(
     task_text: &TaskText,
     student: Option<&str>,
     out: &mut impl Write,
@@ -125,7 +125,7 @@ pub(super) fn check_task(
     }
 
     let allocation = TaskPointAllocation::from_task(&task, task_text);
-    check::report_effortless_points(&task, &allocation, out)
+    check::grade_empty_and_random_solutions(&task, &allocation, out)
 }
 
 /// Runs the solutions from the start of the task, and prints their grades. A file that can't be read
@@ -152,7 +152,7 @@ pub(super) fn run_grade_command(
         return Ok(ExitCode::SUCCESS);
     }
     if added.check {
-        return check_task(&task_text, args.student.as_deref(), out);
+        return report_task_weaknesses(&task_text, args.student.as_deref(), out);
     }
 
     // Open the teacher's spreadsheets.
@@ -188,7 +188,7 @@ pub(super) fn run_grade_command(
 
     // The status of the marking table is printed even if printing the grades returns an error.
     let verdict = match gradebook {
-        Some(gradebook) => print_filled_gradebook(gradebook, &rows, added, out, stderr),
+        Some(gradebook) => fill_and_print_gradebook(gradebook, &rows, added, out, stderr),
         None => print_grades(&rows, &task, &task_text, args.format, out, stderr),
     };
     if let Some(marking_table) = marking_table {
@@ -227,7 +227,7 @@ fn warn_about_guessed_encodings(
 }
 
 /// Enters the grades in the gradebook and prints it. Then fails if a submission matched no row.
-fn print_filled_gradebook(
+fn fill_and_print_gradebook(
     mut gradebook: Gradebook,
     rows: &[SubmissionGradeRow],
     added: &AddedGradeArgs,
@@ -386,7 +386,7 @@ fn grade_submission(args: &GradeArgs, task: &TaskText, submission: Submission) -
     } = submission;
 
     let mut result = script.and_then(|script| {
-        grade_solution(task, &script, args.student.as_deref(), args.time)
+        replay_and_grade_solution(task, &script, args.student.as_deref(), args.time)
             .map_err(|error| format!("{file}: {error}"))
     });
     // Doubts about the submission are reported together with the hints at possible copies.

@@ -355,12 +355,12 @@ impl<'a> CommandLineDraft<'a> {
         let node_count = self.requested_node_count().unwrap_or(DEFAULT_NODES);
         let accepted_line = candidates
             .iter()
-            .find_map(|line| validate_cluster_command(line, node_count));
+            .find_map(|line| rehearse_and_normalize_command(line, node_count));
 
         // If only the values are wrong, suggest the command's example.
         let command_line = accepted_line.or_else(|| {
             let (verb, _) = parse_verb_and_arguments(&typed_line, MachineVtable::key_value()).ok()?;
-            validate_cluster_command(verb.example, node_count)
+            rehearse_and_normalize_command(verb.example, node_count)
         })?;
 
         self.unread_words.drain(..values.len());
@@ -380,7 +380,7 @@ impl<'a> CommandLineDraft<'a> {
 
 /// Tries a command, e.g. `loss 10%`, on a new cluster that has a leader. Returns the command under
 /// its canonical name, or `None` if it can't be parsed or the cluster refuses it.
-fn validate_cluster_command(line: &str, node_count: u64) -> Option<String> {
+fn rehearse_and_normalize_command(line: &str, node_count: u64) -> Option<String> {
     const AFTER_ELECTION: VirtualTime = VirtualTime::from_nanos(1_000_000_000);
 
     let vtable = MachineVtable::key_value();

@@ -437,7 +437,7 @@ impl<'a> ProgramTester<'a> {
             } else {
                 format!("stage-{stage_number}-{}.ron", index + 1)
             };
-            let failure = self.report_failure(&test, failed_run, &script_name, &programs)?;
+            let failure = self.save_script_and_report_failure(&test, failed_run, &script_name, &programs)?;
             mark.output = failure.explanation_lines().join("\n");
             first_failure.get_or_insert(failure);
         }
@@ -482,13 +482,13 @@ impl<'a> ProgramTester<'a> {
             Some(situation) => {
                 // Stop at the first seed with which the program fails or can't start.
                 let mut outcomes = (first_seed..first_seed + SEEDS_PER_SITUATION).map(|seed| {
-                    situation.find_mistake(programs, (test.stage_number, seed), &mut wrong_steps)
+                    situation.run_and_report_mistake(programs, (test.stage_number, seed), &mut wrong_steps)
                 });
                 outcomes
                     .find(|outcome| !matches!(outcome, Ok(None)))
                     .unwrap_or(Ok(None))
             }
-            None => Ok(random::find_failed_run(
+            None => Ok(random::fuzz_for_shrunk_failed_run(
                 programs,
                 first_seed,
                 random_runs,
@@ -543,7 +543,7 @@ impl<'a> ProgramTester<'a> {
 
     /// Saves a script that reproduces a failed run, and explains the failure: what a correct
     /// program does, what happened, which steps led to it, and which rule applies.
-    fn report_failure(
+    fn save_script_and_report_failure(
         &mut self,
         test: &LabTest<'_>,
         mut run: FailedRun,

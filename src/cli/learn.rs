@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_play_screen::state::opening::Opening;
 
-use super::screen::{AppearanceArgs, show_opening};
+use super::screen::{AppearanceArgs, open_screen_on};
 use crate::error::CliError;
 
 pub(crate) const EXAMPLES: &str = "\
@@ -29,5 +29,5 @@ pub struct LearnArgs {
 
 /// Opens the course on the screen, at the requested chapter or where the user left off.
 pub(super) fn open_course(args: &LearnArgs) -> Result<ExitCode, CliError> {
-    show_opening(&args.look, Opening::Course(args.place.clone()))
+    open_screen_on(&args.look, Opening::Course(args.place.clone()))
 }

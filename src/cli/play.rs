@@ -180,6 +180,6 @@ fn dispatch_subcommand<M: Workload>(
             fuzz::run_fuzz_command::<M>(vtable, args, &broken.0, &mut stdout.lock())
         }
         Some(_) => unreachable!("`build_clap_command` adds no other subcommands"),
-        None => line.open_screen_or_file::<M>(vtable),
+        None => line.open_screen_or_run_subcommand::<M>(vtable),
     }
 }

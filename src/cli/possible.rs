@@ -18,7 +18,7 @@ use raft_play_files::save::{BYTES_MAX, Overwrite, Save, Shelf};
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::__private::phrases::format_count;
 
-use self::opening::{PossibilityQueryCluster, open_cluster, task_refusal_error};
+use self::opening::{PossibilityQueryCluster, load_save_or_typed_logs, task_refusal_error};
 use super::progress::ProgressLine;
 use super::{Format, start};
 use crate::error::CliError;
@@ -91,7 +91,7 @@ const EXIT_INVALID_QUESTION: u8 = 2;
 
 /// Returns an error that suggests `--logs`, if the user typed logs in place of a save's name, e.g.
 /// `possible 1 1 2 / 1`.
-fn suggest_logs_option(words: &[String]) -> Option<CliError> {
+fn error_if_words_look_like_logs(words: &[String]) -> Option<CliError> {
     // Require a space: a file can be called `1`, and a path has no spaces around its slashes.
     let looks_like_logs = |text: &String| text.contains(' ') && text.parse::<State>().is_ok();
 
@@ -111,8 +111,8 @@ pub(super) fn run_possible_command(args: &PossibleArgs, out: &mut impl Write) ->
     let save_name = args.save_name().unwrap_or_default();
     let cluster = match &args.logs {
         Some(logs) => PossibilityQueryCluster::Logs(logs.parse().map_err(CliError::Usage)?),
-        None => open_cluster(&shelf, &save_name)
-            .map_err(|error| suggest_logs_option(&args.words).unwrap_or(error))?,
+        None => load_save_or_typed_logs(&shelf, &save_name)
+            .map_err(|error| error_if_words_look_like_logs(&args.words).unwrap_or(error))?,
     };
 
     // For a saved run, `state` has no logs. It only supplies the names of the servers.

@@ -75,7 +75,7 @@ pub(super) fn run_quiz_command(args: &QuizArgs, out: &mut impl Write) -> Result<
     match &args.sheet {
         Some(path) => write_exam_and_key(path, plan, question_count, &args.page, out),
         #[cfg(feature = "tui")]
-        None => super::screen::show_opening(
+        None => super::screen::open_screen_on(
             &args.look,
             raft_play_screen::state::opening::Opening::Quiz(Some(plan), question_count),
         ),

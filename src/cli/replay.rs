@@ -119,7 +119,9 @@ pub(super) fn replay_parsed_logs(
     let mut reports = Vec::new();
     for (run_number, run) in (1..).zip(runs) {
         if args.run.is_none_or(|selected| selected == run_number) {
-            reports.push(ReplayReport::analyze_run(run, run_number, run_count, &logs)?);
+            reports.push(ReplayReport::prepare_for_replay(
+                run, run_number, run_count, &logs,
+            )?);
         }
     }
     if reports.is_empty() {
@@ -189,7 +191,7 @@ struct ReplayReport<'a> {
 
 impl<'a> ReplayReport<'a> {
     /// Prepares a run for replay, and works out what can be checked in it.
-    fn analyze_run(
+    fn prepare_for_replay(
         mut run: LoggedRun,
         run_number: usize,
         run_count: usize,
@@ -272,7 +274,7 @@ impl<'a> ReplayReport<'a> {
 
     /// Returns lines that say what was read, skipped and not checked, e.g.
     /// `read: 120 events of 3 servers`.
-    fn format_remarks(&self) -> Vec<String> {
+    fn format_coverage_remarks(&self) -> Vec<String> {
         let mut remarks = Vec::new();
         if let Some(suspicion) = &self.suspicion {
             for line in &suspicion.lines {
@@ -395,8 +397,10 @@ impl CheckCoverage {
 /// If the first violation in a run may come from misreading the log, ends the run before it, and
 /// adds a line about the suspicion. Returns that violation.
 fn truncate_at_doubtful_violation(run: &mut LoggedRun) -> Result<Option<DoubtfulViolation>, CliError> {
-    // Only a text log, or one with unclear run boundaries, can be misread.
-    if !run.is_library_log && run.dispute.is_none() {
+    // A log can be misread if it is the free text of a Raft library, or if its files disagree about
+    // where a run begins.
+    let may_be_misread = run.is_library_log || run.dispute.is_some();
+    if !may_be_misread {
         return Ok(None);
     }
 
@@ -414,7 +418,7 @@ fn truncate_at_doubtful_violation(run: &mut LoggedRun) -> Result<Option<Doubtful
     let Some(violation) = world.violation() else {
         return Ok(None);
     };
-    let Some(suspicion) = run.find_suspicion(violation, world.now()) else {
+    let Some(suspicion) = run.find_doubt_about_violation(violation, world.now()) else {
         return Ok(None);
     };
 
@@ -598,7 +602,7 @@ fn write_text_verdict(
     };
     writeln!(out, "{:>9}  end: {verdict}", world.now())?;
 
-    let mut remarks = report.format_remarks();
+    let mut remarks = report.format_coverage_remarks();
     if world.now() < report.servers.end {
         remarks.push("not checked: the events after the violation".to_owned());
     }
@@ -670,7 +674,7 @@ fn format_screen_remarks(report: &ReplayReport<'_>) -> Vec<String> {
     if let Some(dispute) = &report.dispute {
         remarks.push(dispute.to_string());
     }
-    remarks.extend(report.format_remarks());
+    remarks.extend(report.format_coverage_remarks());
     remarks
 }
 

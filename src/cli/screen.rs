@@ -189,7 +189,7 @@ pub(super) fn show_saved_run(save: impl Into<SavedRun>) -> Result<ExitCode, CliE
 }
 
 /// Opens the screen for a subcommand, for example on the course or on a quiz.
-pub(super) fn show_opening(appearance: &AppearanceArgs, opening: Opening) -> Result<ExitCode, CliError> {
+pub(super) fn open_screen_on(appearance: &AppearanceArgs, opening: Opening) -> Result<ExitCode, CliError> {
     let args = ScreenArgs {
         theme: appearance.theme,
         ascii: appearance.ascii,
@@ -280,7 +280,7 @@ fn run_app<M: Inspect + Default>(
         apply_view_commands(&mut app, &rehearsed.view_commands);
     }
     if let Some(replayed) = replayed {
-        fast_forward_to_failure(&mut app, replayed)?;
+        schedule_fast_forward_to_failure(&mut app, replayed)?;
     }
 
     let result = if plan.is_prompt {
@@ -345,7 +345,7 @@ fn mirror_disks_or_warn<M: Inspect + Default>(
 }
 
 /// Makes the app play a replayed log up to its failed test, or else its first violation or its end.
-fn fast_forward_to_failure<W: Playable>(
+fn schedule_fast_forward_to_failure<W: Playable>(
     app: &mut App<W>,
     replayed: &ReplayedCluster,
 ) -> Result<(), CliError> {

@@ -14,8 +14,8 @@ use raft_play_service::__private::http_client::parse_server_address;
 use raft_play_service::__private::serve::join::ClusterInfoResponse;
 use raft_play_service::__private::serve::stored::{ELECTION_TIMEOUTS_MS, StoredOptions};
 use raft_play_service::__private::serve::{
-    HTTP_PORT, LISTEN_PORT, ServerRunError, check_options, demo, join, output, parse_link_address,
-    read_token, recovery, running, with_free_port,
+    HTTP_PORT, LISTEN_PORT, ServerRunError, check_options_and_load_secrets, demo, join, output,
+    parse_link_address, read_token, recovery, replace_port_if_in_use, running,
 };
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
@@ -264,7 +264,7 @@ fn load_or_create_options(
 ) -> Result<StoredOptions, CliError> {
     let previous = StoredOptions::read(data_dir)?;
     if let (Some(previous), Ok(Some(cluster))) = (&previous, &cluster) {
-        cluster.check_folder(previous, data_dir)?;
+        cluster.check_folder_is_of_this_cluster(previous, data_dir)?;
     }
 
     let stored = match (previous, args.id) {
@@ -348,13 +348,13 @@ fn join_as_new_server(
 ) -> Result<StoredOptions, CliError> {
     // Check the options first, so that the cluster does not get a member that can never run.
     let draft = apply_command_line(args, cluster.new_server_options())?;
-    let credentials = check_options(&draft)?;
+    let credentials = check_options_and_load_secrets(&draft)?;
     let token = credentials.token.as_deref();
     cluster.check_new_server(&draft, &credentials)?;
 
     // Only an explicit address needs a check. The default port follows from the new ID.
     if args.listen.is_some() || args.address.is_some() {
-        cluster.check_address(member, &draft, token)?;
+        cluster.check_no_member_has_address(member, &draft, token)?;
     }
 
     let joined = cluster.join(member, token, data_dir, should_stop)?;
@@ -390,10 +390,10 @@ fn apply_command_line(args: &ServeArgs, mut stored: StoredOptions) -> io::Result
     // keep its link port, because the other founders already know that address.
     let is_founder_with_peers = !stored.has_joined() && !stored.peers.is_empty();
     if !stored.has_run && args.listen.is_none() && !is_founder_with_peers {
-        stored.listen = stored.listen.map(with_free_port);
+        stored.listen = stored.listen.map(replace_port_if_in_use);
     }
     if !stored.has_run && args.http.is_none() {
-        stored.http = stored.http.map(with_free_port);
+        stored.http = stored.http.map(replace_port_if_in_use);
     }
     Ok(stored)
 }
@@ -419,7 +419,7 @@ fn apply_address_options(args: &ServeArgs, stored: &mut StoredOptions) {
     stored.listen.get_or_insert(default_listen);
     let starts_following_network = uses_default_listen && stored.trust_network && args.tls.is_none();
     if stored.follows_network || starts_following_network {
-        stored.follow_network();
+        stored.listen_on_current_network_ip();
     }
 
     if let Some(http) = &args.http {

@@ -126,7 +126,7 @@ impl RunStartSpec {
             }
         }
         if inputs.is_script_opened_as_file && subjects.is_empty() && start.seed.is_none() {
-            start.reject_recorded_script()?;
+            start.reject_screen_recorded_script()?;
         }
 
         for warning in &start.file_warnings {
@@ -143,7 +143,7 @@ impl RunStartSpec {
 
     /// Fails if the screen has recorded the script. Such a script names its cluster only in a
     /// comment, so it can't be played without further options.
-    fn reject_recorded_script(&self) -> Result<(), CliError> {
+    fn reject_screen_recorded_script(&self) -> Result<(), CliError> {
         if let Some(commands) = &self.commands
             && let ScriptForm::Timed(timed) = &commands.form
             && timed.script.trace.is_some()

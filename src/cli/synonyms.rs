@@ -52,7 +52,7 @@ pub fn parse_args_with_synonyms(
             return Err(error);
         };
         let Some(translated_args) = replace_synonym(program, &args, option) else {
-            return Err(suggest_subcommand_for_option(program, &args, option).unwrap_or(error));
+            return Err(error_suggesting_subcommand(program, &args, option).unwrap_or(error));
         };
 
         args = translated_args;
@@ -139,7 +139,7 @@ fn replace_synonym(program: &Command, args: &[OsString], synonym: &str) -> Optio
 
 /// Returns an error that points to `run` or `fuzz`, if one of them does what the unknown `option`
 /// asks for.
-fn suggest_subcommand_for_option(program: &Command, args: &[OsString], option: &str) -> Option<Error> {
+fn error_suggesting_subcommand(program: &Command, args: &[OsString], option: &str) -> Option<Error> {
     let subcommand_name = find_subcommand(program, args).map(Command::get_name);
     let run_command = program.find_subcommand("run")?;
     let canonical_name = find_option_for_synonym(option).unwrap_or(option);

@@ -18,7 +18,7 @@ use raft_play_service::__private::serve::read_token;
 use super::screen::{AppearanceArgs, show_real_cluster};
 use crate::error::CliError;
 use crate::watch::collector::{self, WatchedClusterConnection};
-use crate::watch::covers_all_members;
+use crate::watch::is_each_member_accounted_for;
 use crate::words::quote_for_shell;
 
 pub(crate) const EXAMPLES: &str = "\
@@ -130,7 +130,7 @@ fn create_recorder(path: &Path) -> Result<Recorder<File>, CliError> {
 fn wait_for_all_members(connection: &mut WatchedClusterConnection) -> Vec<Observation> {
     let mut observations = Vec::new();
     let started_at = Instant::now();
-    while !covers_all_members(&observations) && started_at.elapsed() < STARTUP_TIMEOUT {
+    while !is_each_member_accounted_for(&observations) && started_at.elapsed() < STARTUP_TIMEOUT {
         thread::sleep(STARTUP_POLL_INTERVAL);
         let (new_observations, _) = connection.receive();
         observations.extend(new_observations);

@@ -48,7 +48,7 @@ pub(super) fn serve_web_page(args: &WebArgs, out: &mut impl Write) -> Result<Exi
     })?;
     let site = Arc::new(load_site()?);
 
-    write!(out, "{}", format_invitation(listener.local_addr()?))?;
+    write!(out, "{}", format_url_and_qr_code(listener.local_addr()?))?;
     out.flush()?;
 
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -85,7 +85,7 @@ fn load_site() -> io::Result<StaticSite> {
 
 /// Returns e.g. `Open http://127.0.0.1:8080/ in a browser. Ctrl-C ends the program.` If other
 /// devices can reach the address, the text has a QR code for phones.
-fn format_invitation(address: SocketAddr) -> String {
+fn format_url_and_qr_code(address: SocketAddr) -> String {
     // A browser can't open `0.0.0.0`, so show this computer's network address instead.
     let host = if address.ip().is_unspecified() {
         own_address().unwrap_or(address.ip())
@@ -121,12 +121,12 @@ mod tests {
 
     #[test]
     fn invitation_has_qr_code_only_for_network_address() {
-        let local = format_invitation(SocketAddr::from(([127, 0, 0, 1], 8080)));
+        let local = format_url_and_qr_code(SocketAddr::from(([127, 0, 0, 1], 8080)));
         assert_eq!(
             local,
             "Open http://127.0.0.1:8080/ in a browser. Ctrl-C ends the program.\n"
         );
-        let room = format_invitation(SocketAddr::from(([192, 168, 1, 7], 8080)));
+        let room = format_url_and_qr_code(SocketAddr::from(([192, 168, 1, 7], 8080)));
         assert!(
             room.contains("http://192.168.1.7:8080/") && room.contains('█'),
             "{room}"

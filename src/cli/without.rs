@@ -50,7 +50,7 @@ pub(super) fn run_without_command(args: &WithoutArgs, out: &mut impl Write) -> R
         #[cfg(feature = "tui")]
         (Some(rule), true) => {
             let opening = raft_play_screen::state::opening::Opening::Story(rule.to_string());
-            return super::screen::show_opening(&args.look, opening);
+            return super::screen::open_screen_on(&args.look, opening);
         }
         (Some(rule), _) => vec![story_of(rule)],
         (None, _) => all_stories(),

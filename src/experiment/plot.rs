@@ -106,7 +106,7 @@ pub(crate) fn render_plot(
 
     let mut grid = vec![vec![PlotCell::default(); width]; HEIGHT];
     for (case_index, result) in results.cases.iter().enumerate() {
-        let dots = trace_curve(result, &scale, width * CELL_WIDTH);
+        let dots = compute_curve_dots(result, &scale, width * CELL_WIDTH);
         draw_curve(&mut grid, &dots, case_index);
     }
 
@@ -140,7 +140,7 @@ fn y_axis_label(row: usize) -> &'static str {
 }
 
 /// Returns the dots of a case's cumulative curve, from left to right.
-fn trace_curve(result: &CaseResult, scale: &AxisScale, width_in_dots: usize) -> Vec<Dot> {
+fn compute_curve_dots(result: &CaseResult, scale: &AxisScale, width_in_dots: usize) -> Vec<Dot> {
     let mut dots = Vec::new();
     let mut previous_height = 0;
     for x in 0..width_in_dots {

@@ -90,7 +90,7 @@ impl Experiment {
     /// events that can change them. That is faster, and a test checks that the result is the same.
     fn run_and_measure(&self, save: Save, skips_messages: bool) -> Result<Sample, TrialError> {
         let seed = save.image.seed;
-        let mut trial = self.start_trial(save, skips_messages)?;
+        let mut trial = self.restore_trial_and_run_commands(save, skips_messages)?;
 
         let (value, is_complete) = match &self.measure {
             Measure::Time { until } => trial.measure_millis_until(until)?,
@@ -106,7 +106,7 @@ impl Experiment {
     }
 
     /// Restores the cluster of a trial, and runs it up to its last command, where measuring starts.
-    fn start_trial(&self, save: Save, skips_messages: bool) -> Result<Trial, TrialError> {
+    fn restore_trial_and_run_commands(&self, save: Save, skips_messages: bool) -> Result<Trial, TrialError> {
         let mut world = World::restore(save.image, HostKind::Inline, None)?;
         if matches!(self.measure, Measure::Answered { .. }) {
             world.keep_calls().map_err(|source| TrialError::Command {

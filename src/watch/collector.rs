@@ -17,7 +17,7 @@ use raft_play_screen::cluster::observed::LiveCluster;
 use raft_play_service::__private::http_client::{
     agent_with_secret, describe_request_error, parse_error_reason,
 };
-use raft_play_service::__private::network::own_address_for;
+use raft_play_service::__private::network::own_address_towards_peer;
 use raft_play_service::__private::serve::read_token;
 use raft_server::{JournalPage, unix_time};
 use raft_simulator::playground::Command;
@@ -118,7 +118,7 @@ impl WatchedClusterConnection {
             has_reported_different_clocks: false,
         };
         for (_, report) in first_reports {
-            merger.discover_servers(&report.journal);
+            merger.discover_and_poll_servers(&report.journal);
         }
         thread::Builder::new()
             .name("watch".to_owned())
@@ -362,13 +362,13 @@ impl ObservationMerger {
             }
             ObservationMergerInput::LateFirstReport(url, report) => {
                 self.user_urls.insert(report.journal.id, url);
-                self.discover_servers(&report.journal);
+                self.discover_and_poll_servers(&report.journal);
             }
         }
     }
 
     /// Learns the members and their addresses from a server's journal, and starts to poll new ones.
-    fn discover_servers(&mut self, page: &JournalPage) {
+    fn discover_and_poll_servers(&mut self, page: &JournalPage) {
         self.update_members(page);
 
         for (id, address) in &page.addresses {
@@ -494,7 +494,7 @@ impl ObservationMerger {
             sent_at,
             received_at,
         } = response;
-        self.discover_servers(&report.journal);
+        self.discover_and_poll_servers(&report.journal);
         self.report_members_without_address();
         let Some(server) = self.servers.get(&id) else {
             return;
@@ -507,7 +507,7 @@ impl ObservationMerger {
             .max(server.last_contact);
         let incarnation = report.journal.incarnation;
         let observations =
-            self.report_to_observations(id, report, server.last_contact, report_time, clock_offset);
+            self.convert_report_to_observations(id, report, server.last_contact, report_time, clock_offset);
 
         let Some(server) = self.servers.get_mut(&id) else {
             return;
@@ -526,7 +526,7 @@ impl ObservationMerger {
     }
 
     /// Converts a server's report to observations between `last_contact` and `report_time`.
-    fn report_to_observations(
+    fn convert_report_to_observations(
         &self,
         id: NodeId,
         report: Report,
@@ -694,5 +694,5 @@ pub(crate) fn is_on_this_computer(url: &str) -> bool {
     };
     // The address is ours if this computer would use it as the source of a packet to it. The port
     // does not matter.
-    ip.is_loopback() || own_address_for((ip, 9).into()) == Some(ip)
+    ip.is_loopback() || own_address_towards_peer((ip, 9).into()) == Some(ip)
 }

@@ -235,7 +235,7 @@ impl RequestWorker {
                 Ok(RequestWorkerMessage::StopAddedServers(exit_messages)) => {
                     self.stop_added_servers(&exit_messages);
                 }
-                Err(RecvTimeoutError::Timeout) => self.report_exited_servers(),
+                Err(RecvTimeoutError::Timeout) => self.reap_and_report_exited_servers(),
                 Err(RecvTimeoutError::Disconnected) => return,
             }
         }
@@ -263,7 +263,7 @@ impl RequestWorker {
     }
 
     /// Removes the added servers that have exited, and tells the user about each.
-    fn report_exited_servers(&mut self) {
+    fn reap_and_report_exited_servers(&mut self) {
         let mut exits = Vec::new();
         self.added_servers.retain_mut(|server| match server.poll_exit() {
             Some(exit) => {

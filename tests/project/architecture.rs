@@ -34,6 +34,8 @@ struct Layer {
     never: &'static [&'static str],
 }
 
+/// Helpers for plurals and lists. They know nothing about the simulator, so every layer may use them.
+const PHRASES: &str = "raft_simulator::__private::phrases";
 const CLOCKS: &[&str] = &["Instant", "SystemTime"];
 const THREADS: &[&str] = &[
     "thread",
@@ -627,7 +629,8 @@ fn modules_import_only_what_their_layer_allows() {
                 .filter(|used| !RELEASED.contains(&used[0].as_str()))
             {
                 let is_same_layer = is_within(&used, layer.module);
-                if !is_same_layer && !layer.may_use.iter().any(|allowed| is_within(&used, allowed)) {
+                let is_allowed = layer.may_use.iter().any(|allowed| is_within(&used, allowed));
+                if !is_same_layer && !is_allowed && !is_within(&used, PHRASES) {
                     findings.push(format!("{} uses {}", row.name(source), used.join("::")));
                 }
             }

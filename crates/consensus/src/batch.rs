@@ -249,7 +249,7 @@ impl Raft {
     }
 
     /// Queues a message in the current term. It can be sent when `requirement` is durable.
-    pub(super) fn draft(&mut self, to: NodeId, message: Message, requirement: DurabilityRequirement) {
+    pub(super) fn queue_message(&mut self, to: NodeId, message: Message, requirement: DurabilityRequirement) {
         let envelope = Envelope {
             from: self.id(),
             to,

@@ -123,7 +123,7 @@ impl Raft {
         term: Term,
         message: &Message,
     ) -> Option<IgnoreReason> {
-        self.reason_to_drop(from, to, term, message)
+        self.reason_to_ignore_message(from, to, term, message)
     }
 
     /// True if the recipient may adopt the message's term. A PreVote request must change no term.
@@ -147,16 +147,16 @@ impl Raft {
 
     /// Returns the next snapshot chunk for a follower whose next entry was compacted.
     pub(super) fn chunk_for(&mut self, peer: NodeId) -> Option<InstallSnapshot> {
-        self.next_chunk(peer)
+        self.take_next_snapshot_chunk(peer)
     }
 
     /// Returns the empty chunk that replaces a heartbeat, if the follower is receiving a snapshot.
     pub(super) fn heartbeat_in_snapshot(&self, peer: NodeId) -> Option<InstallSnapshot> {
-        self.empty_chunk(peer)
+        self.build_heartbeat_chunk(peer)
     }
 
     /// Handles a message that Figure 2 does not have.
-    pub(super) fn on_other_message(
+    pub(super) fn on_extension_message(
         &mut self,
         from: NodeId,
         term: Term,
@@ -210,7 +210,7 @@ impl Raft {
     }
 
     /// The server has just become the leader, and has appended nothing yet.
-    pub(super) fn after_election(&mut self) {
+    pub(super) fn init_leader_extension_state(&mut self) {
         let catch_up = CatchUp::first(self.state.persistent.log.last_index(), self.batch.now);
         let learners = &self.state.configuration().learners;
         let catching_up = learners
@@ -232,7 +232,7 @@ impl Raft {
     }
 
     /// A leader has become available for requests. It can be this server or another one.
-    pub(super) fn after_new_leader(&mut self, observer: &mut impl Observer) {
+    pub(super) fn on_leader_available(&mut self, observer: &mut impl Observer) {
         // A leader must finish a membership change that it inherits. For that, it must commit an entry of its
         // own term.
         let (index, configuration) = self.state.persistent.log.latest_configuration();
@@ -250,43 +250,43 @@ impl Raft {
         self.state.volatile.heard = Some(self.batch.now);
         self.state.volatile.contact = Some(self.batch.now);
         if is_new || has_reconnected {
-            self.after_new_leader(observer);
+            self.on_leader_available(observer);
         }
     }
 
     /// A leader is about to become a follower.
     pub(super) fn before_stepping_down(&mut self, observer: &mut impl Observer) {
-        self.end_waiting_reads(observer);
+        self.refuse_or_forward_waiting_reads(observer);
         if let Role::Leader(leader) = &mut self.state.role {
             self.state.volatile.served = std::mem::take(&mut leader.served);
         }
     }
 
     /// A leader's heartbeat timer has expired. This begins a round of heartbeats.
-    pub(super) fn on_tick(&mut self, observer: &mut impl Observer) {
-        self.begin_round();
-        self.confirm_rounds(observer);
+    pub(super) fn on_leader_heartbeat_tick(&mut self, observer: &mut impl Observer) {
+        self.begin_heartbeat_round();
+        self.confirm_heartbeat_rounds(observer);
         // If the configuration has shrunk to the leader alone, no response will arrive to serve the
         // reads.
-        self.serve_reads(observer);
-        self.abort_late_transfer(observer);
+        self.serve_confirmed_reads(observer);
+        self.abort_timed_out_transfer(observer);
         self.check_quorum(observer);
-        self.update_stalls();
+        self.track_stalled_servers();
     }
 
     /// Answers a client of this server, or the server that has forwarded the request.
     pub(super) fn answer_caller(&mut self, caller: Caller, outcome: ProposalOutcome) {
-        self.answer(caller, outcome);
+        self.answer_client(caller, outcome);
     }
 
     /// A follower has answered, which can confirm that this server still leads.
     pub(super) fn after_response(&mut self, observer: &mut impl Observer) {
-        self.confirm_rounds(observer);
-        self.serve_reads(observer);
+        self.confirm_heartbeat_rounds(observer);
+        self.serve_confirmed_reads(observer);
     }
 
     /// A follower has acknowledged entries. `before` is its previous match index.
-    pub(super) fn after_match(
+    pub(super) fn on_follower_acknowledged(
         &mut self,
         follower: NodeId,
         before: LogIndex,
@@ -311,7 +311,7 @@ impl Raft {
         next: LogIndex,
         observer: &mut impl Observer,
     ) {
-        self.on_lost_data(follower, rejected, next, observer);
+        self.on_follower_lost_entries(follower, rejected, next, observer);
     }
 
     /// A follower has stored entries. `before` is its previous configuration.
@@ -321,19 +321,19 @@ impl Raft {
 
     /// Returns the last entry that the follower may acknowledge. It is less than `through` if its log is
     /// full.
-    pub(super) fn before_acknowledging(
+    pub(super) fn limit_ack_and_send_durable_prefix(
         &mut self,
         leader: NodeId,
         through: LogIndex,
         round: Round,
     ) -> LogIndex {
-        let through = self.last_acknowledgeable_index(through);
+        let through = self.raise_and_apply_ack_limit(through);
         self.acknowledge_durable_prefix(leader, through, round);
         through
     }
 
     /// The commit index has grown from `before`, in any role.
-    pub(super) fn after_commit(&mut self, before: LogIndex) {
+    pub(super) fn on_commit_index_advanced(&mut self, before: LogIndex) {
         let commit = self.state.volatile.commit;
         if let Role::Leader(leader) = &mut self.state.role {
             let weight = self.state.persistent.log.weight_between(before, commit);
@@ -354,7 +354,7 @@ impl Raft {
     }
 
     /// The leader has committed the entries after `before` by counting their copies.
-    pub(super) fn after_own_commit(&mut self, before: LogIndex, observer: &mut impl Observer) {
+    pub(super) fn on_leader_committed_entries(&mut self, before: LogIndex, observer: &mut impl Observer) {
         // The leader must act on a committed configuration, but only once. If an earlier leader
         // committed it, this leader acts when it commits the first entry of its own term.
         let log = &self.state.persistent.log;
@@ -363,9 +363,9 @@ impl Raft {
         let may_have_committed_configuration =
             was_configuration_uncommitted || log.term_at(before) != Some(self.term());
 
-        self.serve_reads(observer);
+        self.serve_confirmed_reads(observer);
         if may_have_committed_configuration {
-            self.after_configuration_commit(observer);
+            self.act_on_committed_configuration(observer);
         }
     }
 }

@@ -7,7 +7,7 @@
 //!
 //! - `emit` only reports what has happened.
 //! - `self.rules().keeps(…)` and `keeps_part(…)` are true, unless a lesson has switched that rule off.
-//! - Hooks such as `after_election` lead to the [`extensions`](crate::extensions).
+//! - Hooks such as `init_leader_extension_state` lead to the [`extensions`](crate::extensions).
 //!
 //! `draft` sends a message, as soon as the state that it depends on is on disk.
 //!

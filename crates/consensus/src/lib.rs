@@ -98,13 +98,13 @@
 //!   servers from disrupting the cluster. [`Raft::check_quorum`],
 //!   [`Raft::reason_to_ignore_candidate`].
 //! - **Leadership transfer** (thesis §3.10): the leader brings the target's log up to date and then
-//!   asks it to start an election. [`Raft::on_transfer`], [`Raft::on_timeout_now`].
+//!   asks it to start an election. [`Raft::on_leadership_transfer_request`], [`Raft::on_timeout_now`].
 //! - **Membership changes** (§6, thesis chapter 4): servers join as learners. A change of several
 //!   voters uses a joint configuration. [`Raft::on_reconfigure`],
-//!   [`Raft::after_configuration_commit`].
+//!   [`Raft::act_on_committed_configuration`].
 //! - **Snapshots** (§7): a server replaces old log entries with a snapshot of its state machine, and
 //!   sends it to followers that need these entries. [`Raft::snapshot_due`], [`Raft::on_snapshot_taken`],
-//!   [`Raft::next_chunk`], [`Raft::on_install_snapshot`].
+//!   [`Raft::take_next_snapshot_chunk`], [`Raft::on_install_snapshot`].
 //! - **Reads** (§8, thesis §6.4): through the log, with one round of heartbeats, or with a lease.
 //!   [`Raft::on_read`].
 //! - **Sessions** (§8, thesis §6.3): a command takes effect once, even if the client sends it

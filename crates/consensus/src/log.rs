@@ -133,7 +133,7 @@ impl Log {
     pub fn evict_through(&mut self, index: LogIndex) {
         self.seal();
         for run in self.runs.iter().take_while(|run| run.last_index() <= index) {
-            self.evicted.add(run);
+            self.evicted.record_evicted_run(run);
         }
         self.runs.drop_through(self.__private_last_evicted());
     }
@@ -158,7 +158,7 @@ impl Log {
     }
 
     /// Makes evicted entries available again. Returns false if they do not match this log.
-    pub(crate) fn load(&mut self, entries: &Entries) -> bool {
+    pub(crate) fn load_evicted_entries(&mut self, entries: &Entries) -> bool {
         // Later entries may have been replaced since they were read.
         let entries = entries.ending_before(self.__private_last_evicted().next());
         let matches_log = entries.first_index() > self.base.index
@@ -297,7 +297,7 @@ impl Log {
                 self.configurations.push((index, Arc::clone(configuration)));
             }
         }
-        self.runs.add(entries);
+        self.runs.append_run(entries);
         self.last = last;
     }
 
@@ -328,7 +328,7 @@ impl Log {
             // `drain` keeps the allocated buffer for the next tail.
             let tail: Arc<[Entry]> = self.tail.drain(..).collect();
             self.tail_weight = 0;
-            self.runs.add(Entries::new(first, tail));
+            self.runs.append_run(Entries::new(first, tail));
         }
     }
 

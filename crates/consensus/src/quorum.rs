@@ -26,7 +26,7 @@ pub fn election(
     // §6: a joint configuration needs both majorities. If one of them is lost, the election is lost.
     configuration
         .electorates()
-        .map(|voters| majority_vote(voters, granted, refused))
+        .map(|voters| election_result_for_voters(voters, granted, refused))
         .fold(Election::Won, Election::and)
 }
 
@@ -42,7 +42,7 @@ impl Election {
 }
 
 /// Returns the result for one voter set. Without voters the election is never won.
-fn majority_vote(
+fn election_result_for_voters(
     voters: &BTreeSet<NodeId>,
     granted: &BTreeSet<NodeId>,
     refused: &BTreeSet<NodeId>,
@@ -67,13 +67,13 @@ pub fn committed(configuration: &Configuration, matched: impl Fn(NodeId) -> LogI
 /// Returns the highest value such that a majority of each voter set has at least this value.
 pub fn agreed<T: Ord + Copy + Default>(configuration: &Configuration, value: impl Fn(NodeId) -> T) -> T {
     let voter_sets = configuration.electorates();
-    let reached = voter_sets.map(|voters| reached_by_majority(voters, &value));
+    let reached = voter_sets.map(|voters| highest_value_reached_by_majority(voters, &value));
     reached.min().unwrap_or_default()
 }
 
 /// Returns the highest value such that a majority of the voters has at least this value. Without
 /// voters it is the default value.
-fn reached_by_majority<T: Ord + Copy + Default>(
+fn highest_value_reached_by_majority<T: Ord + Copy + Default>(
     voters: &BTreeSet<NodeId>,
     value: &impl Fn(NodeId) -> T,
 ) -> T {

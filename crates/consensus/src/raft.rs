@@ -87,7 +87,7 @@ impl Raft {
             || self.settings.election_timeout != before.election_timeout
             || (is_check_quorum_new && self.rules().keeps(Rule::CheckQuorumRenewsLease));
         if protections.lease && needs_new_lease {
-            self.renew_lease();
+            self.invalidate_lease_until_next_round();
         }
     }
 
@@ -167,11 +167,11 @@ impl Raft {
     /// also waits until the term is durable.
     pub fn carry(&mut self, now: LocalTime, to: NodeId, gossip: Gossip) {
         self.batch.now = now;
-        self.draft(to, Message::Gossip(gossip), DurabilityRequirement::Metadata);
+        self.queue_message(to, Message::Gossip(gossip), DurabilityRequirement::Metadata);
     }
 
     /// Reports that a message was ignored, and why.
-    pub(super) fn ignore_message(
+    pub(super) fn report_ignored_message(
         from: NodeId,
         kind: MessageKind,
         reason: IgnoreReason,

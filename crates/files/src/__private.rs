@@ -22,7 +22,7 @@ pub use crate::teaching::homework::question::{
 };
 pub use crate::teaching::homework::referee::TaskLimitEnforcer;
 pub use crate::teaching::homework::score::{PointScore, PointScoreParseError, TaskPointAllocation};
-pub use crate::teaching::homework::solution::fit::{SolutionTaskFit, compare_with_task};
+pub use crate::teaching::homework::solution::fit::{SolutionTaskFit, rate_task_fit};
 pub use crate::teaching::homework::task::labels_of_task;
 pub use crate::teaching::quiz::plan::{plan_with_latest_generator, to_drill_plan, usual_count};
 pub use crate::teaching::without::any::{all_stories, identify_story_rule, rule_broken_by, story_of};
@@ -43,7 +43,7 @@ pub mod player {
     pub use crate::player::*;
     pub use crate::rehearsal::{
         CommandPrerequisite, default_effect_duration, effect_includes_elections, explain_unmet_condition,
-        find_moment_of_last_change, must_finish_before_next, refers_to_missing_leader,
+        must_finish_before_next, refers_to_missing_leader, run_ahead_to_find_last_change,
     };
 }
 
@@ -62,7 +62,7 @@ pub mod typed {
     pub use crate::language::typed_logs::{has_clashing_names, has_numbered_rows};
     pub use crate::teaching::possible::question::ParsedPossibilityQuestion;
     pub use crate::teaching::possible::typed::{
-        answer_to_scene, apply_custom_names, can_occur_in_larger_cluster, describe_filled_logs,
+        answer_to_scene, apply_custom_names, can_occur_in_larger_cluster, describe_fill_ins_for_unknown_logs,
         fill_unknown_logs, is_text_of_typed_logs, list_parser_remarks, parse_question_about, table_labels_of,
         with_figure_2, with_labels, without_custom_names,
     };

@@ -38,7 +38,7 @@ pub use self::condition::{
     format_condition_with_names,
 };
 pub use self::faults::{DiskOverrides, build_heal_all_commands};
-pub(crate) use self::message::parse_link_without_messages;
+pub(crate) use self::message::parse_link_if_no_messages;
 pub use self::message::{format_message_label, message_kind_name};
 pub use self::names::ServerNameResolver;
 pub use self::rule::{parse_rule_or_part, parse_whole_rule};
@@ -46,7 +46,7 @@ pub use self::stored_command::{
     StoredCommand, StoredCommandError, StoredCommands, TimedStoredCommand, locate_and_check_commands,
 };
 pub use self::synonyms::{CommandSynonym, means, unclear_phrase};
-pub use self::unparse::format_request_to_server;
+pub use self::unparse::format_redirected_request;
 pub(crate) use self::unparse::run::RunCommandFormatter;
 pub use self::unparse::run::find_verb_for_command;
 pub use self::unparse::settings::format_changed_settings;

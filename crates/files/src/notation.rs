@@ -30,7 +30,7 @@ pub(crate) fn find_subslice_range(text: &str, slice: &str) -> Option<Range<usize
 /// Errors from parsing the result then have the right positions in `text`.
 ///
 /// Returns all of `text` if the range is invalid.
-pub(crate) fn extract_keeping_position(text: &str, range: Range<usize>) -> String {
+pub(crate) fn extract_with_position_padding(text: &str, range: Range<usize>) -> String {
     let Some(slice) = text.get(range.clone()) else {
         return text.to_owned();
     };

@@ -233,7 +233,7 @@ impl CommandPlayer {
         if !self.pending_commands.is_empty() {
             return false;
         }
-        self.goal.check_reached(cluster)
+        self.goal.update_and_check_reached(cluster)
     }
 
     /// Plays without interruption.

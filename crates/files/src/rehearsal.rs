@@ -19,8 +19,8 @@ use raft_simulator::playground::{
 
 pub(crate) use self::effect::has_delayed_effect;
 pub use self::effect::{
-    CommandPrerequisite, default_effect_duration, effect_includes_elections, find_moment_of_last_change,
-    must_finish_before_next, refers_to_missing_leader,
+    CommandPrerequisite, default_effect_duration, effect_includes_elections, must_finish_before_next,
+    refers_to_missing_leader, run_ahead_to_find_last_change,
 };
 pub use self::facts::explain_unmet_condition;
 use crate::language::condition::{ChangeLevel, Condition, Watch, find_latest_leader};
@@ -508,7 +508,10 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
     }
 
     fn execute_next_event(&mut self) -> bool {
-        let due_command = self.progress.schedule.take_due_command(&mut self.world);
+        let due_command = self
+            .progress
+            .schedule
+            .advance_to_and_take_due_command(&mut self.world);
         if let Some(scheduled) = due_command {
             // Ignore a refusal: earlier commands may have made this one impossible. The `check`
             // command reports a scheduled command that never works.
@@ -568,7 +571,10 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
             return ChangeLevel::Anything;
         }
 
-        let change_levels = self.latest_records.iter().map(change_level::classify_record);
+        let change_levels = self
+            .latest_records
+            .iter()
+            .map(change_level::change_level_of_record);
         change_levels.max().unwrap_or(ChangeLevel::Message)
     }
 }

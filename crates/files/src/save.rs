@@ -111,7 +111,7 @@ pub use self::shelf::{SCENES, shipped, shipped_names, shipped_text};
 pub use self::text::TextError;
 use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::Step;
-use crate::notation::{extract_keeping_position, find_subslice_range};
+use crate::notation::{extract_with_position_padding, find_subslice_range};
 #[doc(hidden)]
 pub use crate::notation::{ron_options, scalar, seconds};
 
@@ -177,7 +177,7 @@ impl SavedRun {
         vtable: &'static MachineVtable,
     ) -> Result<Self, SaveError> {
         let mut file = parse_save_file(text, name)?;
-        let (past, pose) = take_past(&mut file, text, name, vtable)?.unzip();
+        let (past, pose) = take_and_validate_past(&mut file, text, name, vtable)?.unzip();
         let labels = file.labels.clone().or_else(|| file.nodes.labels());
 
         // In released saves, `S1` and `1` always mean the first server. So commands and conditions
@@ -231,7 +231,7 @@ impl SavedRun {
 }
 
 /// Removes the `past` field from `file`, and validates it. `text` is the source of `file`.
-fn take_past(
+fn take_and_validate_past(
     file: &mut SaveFile,
     text: &str,
     name: &str,
@@ -284,7 +284,7 @@ fn parse_save_file(text: &str, name: &str) -> Result<SaveFile, SaveError> {
         },
     };
 
-    if let Err(OversizedNumber { offset, problem }) = check_number_sizes(text) {
+    if let Err(OversizedNumber { offset, problem }) = reject_oversized_numbers(text) {
         let (line, column) = position(text, offset);
         return Err(SaveError::Scene {
             name: name.to_owned(),
@@ -330,7 +330,7 @@ fn migrate_version_1(text: &str, name: &str) -> Result<SaveFile, String> {
     let Some(migrated) = migration::save_1::migrate_to_version_2(text) else {
         return Err("a part has the wrong form".to_owned());
     };
-    check_number_sizes(&migrated).map_err(|number| number.problem)?;
+    reject_oversized_numbers(&migrated).map_err(|number| number.problem)?;
     typed::deserialize_save_file(&migrated)
         .map_err(|error| SyntaxError::of(&error, &migrated, name, SHORTEST_SAVE).problem)
 }
@@ -346,7 +346,7 @@ struct OversizedNumber {
 /// Rejects numbers above [`COUNT_MAX`] in RON text, so that incrementing them can't overflow.
 ///
 /// Seeds and the numbers in commands may be larger. The number of `nodes` has a separate limit.
-fn check_number_sizes(text: &str) -> Result<(), OversizedNumber> {
+fn reject_oversized_numbers(text: &str) -> Result<(), OversizedNumber> {
     let is_word_character = |character: char| character.is_ascii_alphanumeric() || character == '_';
 
     let mut rest = text;
@@ -612,7 +612,7 @@ impl Template {
             return Self::parse_start_shorthand(&shorthand, text, name);
         }
         match find_subslice_range(text, start) {
-            Some(range) => Self::parse(&extract_keeping_position(text, range), name),
+            Some(range) => Self::parse(&extract_with_position_padding(text, range), name),
             None => Self::parse(start, name),
         }
     }
@@ -625,7 +625,7 @@ impl Template {
         }
         if let Some(save_text) = typed::shorthand_to_save_text(shorthand) {
             return Self::parse(&save_text, name)
-                .map_err(|error| typed::relocate_error(error, place_of(text, "start")));
+                .map_err(|error| typed::replace_error_position(error, place_of(text, "start")));
         }
 
         Err(SaveError::Scene {
@@ -716,7 +716,7 @@ fn render_within_limits(
     from_file::check_total_disk_size(file).map_err(SaveError::Unsavable)?;
     let text = render::render_save_file(file, overview).map_err(SaveError::Unsavable)?;
 
-    check_number_sizes(&text).map_err(|number| SaveError::Unsavable(number.problem))?;
+    reject_oversized_numbers(&text).map_err(|number| SaveError::Unsavable(number.problem))?;
     let name = file.title.as_deref().unwrap_or("the cluster");
     check_text_size(&text, name, max_bytes)?;
     Ok(text)

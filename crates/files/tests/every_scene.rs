@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use raft_play_files::__private::slides::check_scene;
+use raft_play_files::__private::slides::rehearse_scene_for_findings;
 use raft_play_files::save::{self, Save, topic};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::World;
@@ -89,7 +89,8 @@ fn each_scene_is_safe_unless_it_breaks_a_rule() {
 #[test]
 fn the_commands_of_each_scene_play_and_its_slides_meet_their_conditions() {
     for (name, scene) in load_all_scenes() {
-        let mut findings = check_scene(&scene, save::shipped_text(name).unwrap(), false).unwrap();
+        let mut findings =
+            rehearse_scene_for_findings(&scene, save::shipped_text(name).unwrap(), false).unwrap();
         findings.retain(|finding| finding.is_mistake);
         assert_eq!(findings, [], "{name}");
     }

@@ -3,7 +3,7 @@
 use raft_consensus::types::NodeId;
 use raft_play_files::__private::language::{CanonicalLine, CommandLookupEntry, CommandVocabulary};
 use raft_play_files::__private::slides::{
-    CompiledLecture, FirstSlideMoment, LectureCompileHost, SlideClusterSetup, write_lesson,
+    CompiledLecture, FirstSlideMoment, LectureCompileHost, SlideClusterSetup, export_run_as_lesson,
 };
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Past, SavedRun};
@@ -59,7 +59,7 @@ fn exported_lesson_uses_custom_names_and_replays_the_same_run() {
         let mut past = Past::new(Some(Begun::Save(Box::new(start.save.clone()))));
         past.extend(run.commands.clone(), run.until, run.events);
         past.bookmarks.push(("End".to_owned(), past.shown));
-        let written = write_lesson(
+        let written = export_run_as_lesson(
             &past,
             start.labels.as_ref(),
             "lesson.md",

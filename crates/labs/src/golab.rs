@@ -96,7 +96,7 @@ impl<'a> CompiledGoLab<'a> {
         lab.toolchain
             .compile_tests(&lab.solution.tested_folder, &lab.test_binary_path(), "")?;
         if let Some(version) = &lab.toolchain.unsupported_version {
-            let is_deterministic = lab.run_determinism_check()?;
+            let is_deterministic = lab.is_deterministic_in_self_test()?;
             if !is_deterministic {
                 return Err(version.to_error());
             }
@@ -106,7 +106,7 @@ impl<'a> CompiledGoLab<'a> {
 
     /// Runs a short self-test four times. Returns true if the same seed always gives the same
     /// output, and another seed gives different output.
-    fn run_determinism_check(&self) -> Result<bool, GoLabError> {
+    fn is_deterministic_in_self_test(&self) -> Result<bool, GoLabError> {
         let mut outputs = Vec::new();
         for seed in [1, 2, 2, 2] {
             let run = self.run_test_binary(RUN_NO_TESTS, seed, &[("RAFT_PLAY_MODE", "self-test")])?;
@@ -196,7 +196,7 @@ impl<'a> CompiledGoLab<'a> {
 
     /// Runs three servers to infer what the solution's struct fields mean. `hints` are the values
     /// of `--map`.
-    pub fn probe_fields(
+    pub fn run_probe_to_infer_fields(
         &self,
         hints: &[String],
         ignore_persister: bool,

@@ -5,7 +5,7 @@
 //! search could order, and at most as long as a known contradiction. Usually it is one of the two.
 
 use super::model::Model;
-use super::search::{Call, Limits, OrderSearchOutcome, Refutation, Stuck, decide};
+use super::search::{Call, Limits, OrderSearchOutcome, Refutation, Stuck, search_for_linearization};
 use super::window::OrderedAnswers;
 
 /// Returns the first answer that can't be explained, and the orders of the operations before it.
@@ -34,7 +34,7 @@ where
         let to_original_positions =
             |order: Vec<usize>| order.into_iter().map(|index| positions[index]).collect();
 
-        match decide(model, &prefix_calls, limits) {
+        match search_for_linearization(model, &prefix_calls, limits) {
             OrderSearchOutcome::Order(order) => {
                 ordered = prefix_len;
                 orders = vec![to_original_positions(order)];

@@ -26,7 +26,8 @@ use super::list::{EventList, operation_called_at};
 use super::memo::{LastOperation, SearchState, Transition, VisitNumber, VisitedStates};
 use super::model::{Certainty, Model};
 use super::outlook::{
-    EqualUnknownOperations, KnownOperation, StateDependentAnswer, find_goals, group_equal_operations,
+    EqualUnknownOperations, KnownOperation, StateDependentAnswer, find_dependent_answers_and_resets,
+    group_equal_operations,
 };
 use super::search::{Call, Limits};
 use super::unknown_sets::{OperationSetId, OperationSetInterner};
@@ -146,7 +147,8 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
                 step: &calls[position].step,
             })
             .collect();
-        let (goals, resets_before) = find_goals(model, &known, calls, &unknown, &answer_times);
+        let (goals, resets_before) =
+            find_dependent_answers_and_resets(model, &known, calls, &unknown, &answer_times);
 
         // The model must see all steps before it can say which ones with an unknown outcome are useful.
         let known_steps: Vec<_> = known.iter().map(|operation| operation.step).collect();
@@ -206,7 +208,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
                 return DepthFirstOutcome::OutOfPatience;
             }
 
-            let has_advanced = self.advance(next);
+            let has_advanced = self.select_next_operation(next);
             if has_advanced {
                 next = NextCandidateCursor::Promising(self.list.first());
                 continue;
@@ -226,7 +228,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
 
     /// Returns up to [`PARTIAL_ORDER_LIMIT`] partial orders that explain the most answers and lead to
     /// different values.
-    pub(super) fn orders(&self) -> Vec<Vec<usize>> {
+    pub(super) fn best_partial_orders(&self) -> Vec<Vec<usize>> {
         let answered = self.memo.answered(self.best);
         let others = self
             .memo
@@ -238,7 +240,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
 
     /// Selects the next possible operation, starting with a candidate. Returns false if there is
     /// none.
-    fn advance(&mut self, mut candidate: NextCandidateCursor) -> bool {
+    fn select_next_operation(&mut self, mut candidate: NextCandidateCursor) -> bool {
         // An idle operation, such as a read, can't prevent any later answer. So it is selected first, and
         // no alternative to it is tried.
         let is_first_candidate =
@@ -259,7 +261,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
                     let class = class_end - 1;
                     (
                         LastOperation::Unknown(class),
-                        self.state_after_class(class),
+                        self.state_after_unknown_operation(class),
                         NextCandidateCursor::Unknown(class),
                     )
                 }
@@ -307,14 +309,14 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
     /// True if the next answer that depends on the value is still reachable from this state without
     /// a reset.
     fn is_promising(&self, state: M::State) -> bool {
-        self.next_goal().is_none_or(|goal| {
+        self.next_state_dependent_answer().is_none_or(|goal| {
             let step = self.known[goal.operation as usize].step;
             self.model.leads_to(state, step)
         })
     }
 
     /// Returns the next unexplained answer that depends on the value.
-    fn next_goal(&self) -> Option<StateDependentAnswer> {
+    fn next_state_dependent_answer(&self) -> Option<StateDependentAnswer> {
         // Hop from goal to goal, past those whose operations are already in the order.
         let mut index = self.current.answered as usize;
         while let Some(goal) = self.goals.get(index).and_then(Option::as_ref) {
@@ -348,7 +350,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
 
     /// Returns the value after one more operation of a class. Returns `None` if none is left that
     /// was already called, or if selecting it is useless.
-    fn state_after_class(&mut self, class: u32) -> Option<M::State> {
+    fn state_after_unknown_operation(&mut self, class: u32) -> Option<M::State> {
         let EqualUnknownOperations { step, members } = &self.classes[class as usize];
         let used_count = self.unknown_sets.count(self.current.used, class) as usize;
         let next_member = members.get(used_count)?;
@@ -385,7 +387,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         // Apply the operation tentatively.
         let before = self.current;
         match selected {
-            LastOperation::Known(operation) => self.place(operation),
+            LastOperation::Known(operation) => self.place_answered_operation(operation),
             LastOperation::Unknown(class) => {
                 self.current.used = self.unknown_sets.with_one_more(self.current.used, class);
             }
@@ -406,7 +408,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
                 .visit_if_new(&self.unknown_sets, self.current, &self.open, transition)
         };
         let Some(visit) = new_visit else {
-            self.restore(selected, before);
+            self.undo_selection(selected, before);
             return false;
         };
 
@@ -430,7 +432,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
     fn backtrack(&mut self) -> Option<NextCandidateCursor> {
         loop {
             let frame = self.stack.pop()?;
-            self.restore(frame.selected, frame.before);
+            self.undo_selection(frame.selected, frame.before);
             self.visit = frame.visit;
             if frame.next.is_some() {
                 return frame.next;
@@ -439,7 +441,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
     }
 
     /// Removes an operation from the list, and counts the answers that are now explained.
-    fn place(&mut self, operation: u32) {
+    fn place_answered_operation(&mut self, operation: u32) {
         self.list.remove(operation);
         if self.is_in_sight(operation) {
             self.model.out_of_sight(self.known[operation as usize].step);
@@ -469,8 +471,8 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         (self.is_placed.get(index) == Some(&false)).then(|| self.known[index].step)
     }
 
-    /// Undoes a selection. For an answered operation, this reverses each step of [`Self::place`].
-    fn restore(&mut self, selected: LastOperation, before: SearchState<M::State>) {
+    /// Undoes a selection. For an answered operation, this reverses each step of [`Self::place_answered_operation`].
+    fn undo_selection(&mut self, selected: LastOperation, before: SearchState<M::State>) {
         let (step, certainty) = step_and_certainty(&self.known, &self.classes, selected);
         self.model.took_back(step, certainty);
         if let LastOperation::Known(operation) = selected {
@@ -508,7 +510,8 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
                 .is_some_and(|possible| possible <= resets_done);
             is_past_all_resets && !self.model.leads_to(self.current.state, step)
         };
-        self.model.strands(self.current.state) || self.next_goal().is_some_and(is_out_of_reach)
+        self.model.strands(self.current.state)
+            || self.next_state_dependent_answer().is_some_and(is_out_of_reach)
     }
 
     /// Returns the order that led to a visited state, as positions among the calls.

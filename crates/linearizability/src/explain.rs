@@ -13,7 +13,7 @@ const LISTED_LIMIT: usize = 40;
 /// Describes a failure in three lines: the operation that can't be ordered, how many operations fit
 /// before it, and the values that the key can have at that point.
 pub fn tell(history: &History, failure: &Failure) -> String {
-    let key = words::quoted(&failure.key);
+    let key = words::shorten_and_quote_if_needed(&failure.key);
     let placed = failure.order.len();
     let values: Vec<String> = failure
         .values
@@ -31,7 +31,7 @@ pub fn tell(history: &History, failure: &Failure) -> String {
 
 /// Describes a failure in one line, e.g. `get x -> 1 can't be placed: x is then 2`.
 pub fn tell_briefly(history: &History, failure: &Failure) -> String {
-    let key = words::quoted(&failure.key);
+    let key = words::shorten_and_quote_if_needed(&failure.key);
     let operation = &history.operations[failure.blamed];
     let (verb, rest) = split_verb(&words::describe_action(&operation.action));
     let values = failure
@@ -51,7 +51,7 @@ pub fn tell_stretch(history: &History, stretch: &Stretch) -> String {
     let order = &stretch.failure.order;
     let mut text = String::new();
     if let Some(begin) = stretch.begin {
-        let key = words::quoted(&stretch.failure.key);
+        let key = words::shorten_and_quote_if_needed(&stretch.failure.key);
         writeln!(
             text,
             "        what was answered by {begin} is over, and {key} may be anything then"
@@ -118,7 +118,7 @@ fn describe_operation(history: &History, position: usize) -> String {
     format!(
         "client {}: {verb} {}{rest}{} ({} {until})",
         operation.process,
-        words::quoted(&operation.key),
+        words::shorten_and_quote_if_needed(&operation.key),
         words::describe_outcome(operation),
         operation.called,
     )

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::history::{History, Moment, Operation};
 use super::key_value::SingleKeyModel;
 use super::replay::KnownValue;
-use super::search::{Finding, Limits, OrderSearchOutcome, Stuck, decide, search};
+use super::search::{Finding, Limits, OrderSearchOutcome, Stuck, search, search_for_linearization};
 
 /// Result of checking a history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -140,7 +140,7 @@ pub fn judge(history: &History, limits: Limits) -> Report {
             })
             .collect();
         let initial_knowledge = InitialValueKnowledge::FromHistory;
-        match judge_key(history, key, &operations, initial_knowledge, limits) {
+        match check_key_linearizability(history, key, &operations, initial_knowledge, limits) {
             Finding::Order(_) => {}
             Finding::None(stuck) => report.failures.push(Failure::from_stuck(
                 history,
@@ -163,7 +163,7 @@ pub fn judge(history: &History, limits: Limits) -> Report {
 }
 
 /// Checks some operations of a key. The result contains positions in the history.
-pub(super) fn judge_key(
+pub(super) fn check_key_linearizability(
     history: &History,
     key: &str,
     operations: &[CheckedOperation],
@@ -202,7 +202,7 @@ pub(super) fn has_order(
         &look_up_operations(history, operations),
         initial_knowledge,
     );
-    match decide(&mut model, &calls, limits) {
+    match search_for_linearization(&mut model, &calls, limits) {
         OrderSearchOutcome::Order(_) => Some(true),
         OrderSearchOutcome::None(_) => Some(false),
         OrderSearchOutcome::OutOfMemory | OrderSearchOutcome::OutOfSteps => None,

@@ -97,7 +97,7 @@ impl<'a> SingleKeyModel<'a> {
     ) -> (Self, Vec<Call<AnsweredKeyOperation<'a>>>) {
         let mut texts: Vec<&str> = operations
             .iter()
-            .flat_map(|(operation, uses_answer)| relevant_texts(operation, *uses_answer))
+            .flat_map(|(operation, uses_answer)| expected_and_returned_texts(operation, *uses_answer))
             .collect();
         texts.sort_unstable();
         texts.dedup();
@@ -135,13 +135,13 @@ impl<'a> SingleKeyModel<'a> {
     /// Converts a text to its place among the relevant texts.
     fn abstract_value(&self, text: Option<&str>) -> AbstractKeyValue {
         text.map_or(AbstractKeyValue::Absent, |text| {
-            self.find_prefix(0..self.texts.len(), 0, text)
+            self.extend_known_prefix(0..self.texts.len(), 0, text)
         })
     }
 
     /// Returns the value that consists of a known prefix and `rest`. The prefix has `length` bytes, and
     /// exactly the texts in `candidates` begin with it.
-    fn find_prefix(&self, candidates: Range<usize>, length: usize, rest: &str) -> AbstractKeyValue {
+    fn extend_known_prefix(&self, candidates: Range<usize>, length: usize, rest: &str) -> AbstractKeyValue {
         let rest = rest.as_bytes();
         let texts = &self.texts[candidates.clone()];
 
@@ -166,7 +166,9 @@ impl<'a> SingleKeyModel<'a> {
     fn append_piece(&self, value: AbstractKeyValue, piece: &str) -> AbstractKeyValue {
         match value {
             AbstractKeyValue::Absent => self.abstract_value(Some(piece)),
-            AbstractKeyValue::Prefix { first, end, length } => self.find_prefix(first..end, length, piece),
+            AbstractKeyValue::Prefix { first, end, length } => {
+                self.extend_known_prefix(first..end, length, piece)
+            }
             AbstractKeyValue::Irrelevant => AbstractKeyValue::Irrelevant,
             AbstractKeyValue::Anything => AbstractKeyValue::Anything,
         }
@@ -184,7 +186,7 @@ impl<'a> SingleKeyModel<'a> {
     }
 
     /// Returns the value after a step if the value before it is unknown.
-    fn after_anything(&self, step: &AnsweredKeyOperation<'a>) -> Option<AbstractKeyValue> {
+    fn apply_step_to_unknown_value(&self, step: &AnsweredKeyOperation<'a>) -> Option<AbstractKeyValue> {
         match *step {
             AnsweredKeyOperation::Read(value) | AnsweredKeyOperation::Write(value) => Some(value),
             AnsweredKeyOperation::Append(_, None) => Some(AbstractKeyValue::Anything),
@@ -252,7 +254,7 @@ fn may_depend_on_irrelevant_value(operation: &Operation) -> bool {
 }
 
 /// Returns the texts that an operation makes relevant.
-fn relevant_texts(operation: &Operation, uses_answer: bool) -> impl Iterator<Item = &str> {
+fn expected_and_returned_texts(operation: &Operation, uses_answer: bool) -> impl Iterator<Item = &str> {
     let expected = match &operation.action {
         Action::CompareAndSet { expected, .. } => Some(expected.as_str()),
         Action::Get | Action::Set(_) | Action::Append(_) | Action::Delete => None,
@@ -290,7 +292,7 @@ impl<'a> Model for SingleKeyModel<'a> {
 
     fn after(&self, state: AbstractKeyValue, step: &AnsweredKeyOperation<'a>) -> Option<AbstractKeyValue> {
         if state == AbstractKeyValue::Anything {
-            return self.after_anything(step);
+            return self.apply_step_to_unknown_value(step);
         }
         match *step {
             AnsweredKeyOperation::Read(value) => (state == value).then_some(state),
@@ -404,7 +406,7 @@ impl<'a> Model for SingleKeyModel<'a> {
     /// value reveals it, so it is not idle.
     fn is_idle(&self, state: AbstractKeyValue, step: &AnsweredKeyOperation<'a>) -> bool {
         if state == AbstractKeyValue::Anything {
-            return !self.part(step).changes && self.after_anything(step) == Some(state);
+            return !self.part(step).changes && self.apply_step_to_unknown_value(step) == Some(state);
         }
         match *step {
             AnsweredKeyOperation::Write(value) => {

@@ -75,7 +75,7 @@ pub(super) fn group_equal_operations<'a, S: Ord>(
 ///
 /// - its *goal*: the first answer from there on that depends on the state
 /// - the number of earlier answers whose operations reset the state
-pub(super) fn find_goals<M: Model>(
+pub(super) fn find_dependent_answers_and_resets<M: Model>(
     model: &M,
     known: &[KnownOperation<'_, M::Step>],
     calls: &[Call<M::Step>],

@@ -38,7 +38,7 @@ const LISTED_VALUES_LIMIT: usize = 8;
 ///
 /// Numbers show the longest possible order, and the operation that doesn't fit is red.
 pub fn svg(history: &History, stretch: &Stretch) -> String {
-    HistoryPicture::new(history, stretch).draw()
+    HistoryPicture::new(history, stretch).render_svg()
 }
 
 /// A drawn operation.
@@ -138,7 +138,7 @@ impl<'a> HistoryPicture<'a> {
         }
     }
 
-    fn draw(&self) -> String {
+    fn render_svg(&self) -> String {
         let lanes_bottom = TOP + LANE_HEIGHT * to_f64(self.lanes.len());
         let height = lanes_bottom + 92.0;
         let width = self.width;
@@ -152,13 +152,13 @@ impl<'a> HistoryPicture<'a> {
         for bar in &self.bars {
             self.draw_bar(bar, &mut svg);
         }
-        self.draw_values(lanes_bottom, &mut svg);
+        self.draw_values_and_explanation(lanes_bottom, &mut svg);
         svg.push_str("</g>\n</svg>\n");
         svg
     }
 
     fn draw_title(&self, svg: &mut String) {
-        let key = words::quoted(&self.stretch.failure.key);
+        let key = words::shorten_and_quote_if_needed(&self.stretch.failure.key);
         let title = format!("{key}: no order of these operations explains every answer");
         draw_text(svg, (16.0, 24.0), "font-size=\"16\" font-weight=\"bold\"", &title);
         let legend = "numbers: an order, as far as there is one · red: has no place in it";
@@ -245,7 +245,7 @@ impl<'a> HistoryPicture<'a> {
             svg,
             (bar.start_x + 2.0, middle - BAR_HEIGHT / 2.0 - 3.0),
             "font-size=\"11\"",
-            &label(operation, !is_loose),
+            &format_bar_label(operation, !is_loose),
         );
 
         match bar.marker {
@@ -264,14 +264,14 @@ impl<'a> HistoryPicture<'a> {
 
     /// Writes the values after each operation in the order, and why the next operation does not
     /// fit.
-    fn draw_values(&self, lanes_bottom: f64, svg: &mut String) {
+    fn draw_values_and_explanation(&self, lanes_bottom: f64, svg: &mut String) {
         let failure = &self.stretch.failure;
-        let mut values = self.stretch.values(self.history);
+        let mut values = self.stretch.values_along_order(self.history);
         values.dedup();
         let value_texts: Vec<String> = values.iter().map(KnownValue::describe).collect();
         let omitted = value_texts.len().saturating_sub(LISTED_VALUES_LIMIT);
         let ellipsis = if omitted > 0 { "… → " } else { "" };
-        let key = words::quoted(&failure.key);
+        let key = words::shorten_and_quote_if_needed(&failure.key);
         let values = format!(
             "the value in this order: {ellipsis}{}",
             value_texts[omitted..].join(" → ")
@@ -287,7 +287,7 @@ impl<'a> HistoryPicture<'a> {
         let explanation = format!(
             "✗ client {}: {}, but {key} can only be {} then",
             blamed.process,
-            label(blamed, true),
+            format_bar_label(blamed, true),
             possible_values.join(" or ")
         );
         draw_text(
@@ -359,7 +359,8 @@ fn widen_columns_for_labels(
     for pair in lanes.values().flat_map(|lane| lane.windows(2)) {
         let operation = &history.operations[pair[0]];
         let next_operation = &history.operations[pair[1]];
-        let label_width = to_f64(label(operation, true).chars().count()) * CHARACTER_WIDTH + LABEL_GAP;
+        let label_width =
+            to_f64(format_bar_label(operation, true).chars().count()) * CHARACTER_WIDTH + LABEL_GAP;
         let columns_between: Vec<Moment> = widths
             .range(operation.called..next_operation.called)
             .map(|(moment, _)| *moment)
@@ -425,7 +426,7 @@ fn rightmost_marker_positions(
 }
 
 /// Returns the text above a bar, for example `get -> 3`.
-fn label(operation: &Operation, uses_answer: bool) -> String {
+fn format_bar_label(operation: &Operation, uses_answer: bool) -> String {
     let action = match &operation.action {
         Action::Get => "get".to_owned(),
         action @ (Action::Set(_) | Action::Append(_) | Action::CompareAndSet { .. } | Action::Delete) => {

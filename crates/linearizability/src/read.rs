@@ -125,7 +125,7 @@ pub fn read_listing_skipped(
     skipped: &mut Vec<usize>,
 ) -> Result<History, ReadError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let form = match form.or_else(|| detect_form(text)) {
+    let form = match form.or_else(|| detect_history_format(text)) {
         // Every reader reports an empty text correctly.
         None if text.trim().is_empty() => Some(Form::Ron),
         form => form,
@@ -162,7 +162,7 @@ fn is_jepsen_line(line: &str) -> bool {
 }
 
 /// Selects the format by the beginning of the text.
-fn detect_form(text: &str) -> Option<Form> {
+fn detect_history_format(text: &str) -> Option<Form> {
     let trimmed = text.trim_start();
     if trimmed.starts_with("{:") && porcupine::matches_every_line(trimmed) {
         Some(Form::Porcupine)

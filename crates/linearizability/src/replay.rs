@@ -27,7 +27,7 @@ impl KnownValue {
         let answer = if uses_answer { operation.answer() } else { None };
         match self {
             Self::Is(value) => apply(value, &operation.action),
-            Self::Anything => *self = after_anything(&operation.action, answer),
+            Self::Anything => *self = apply_action_to_unknown_value(&operation.action, answer),
         }
     }
 
@@ -41,7 +41,7 @@ impl KnownValue {
 }
 
 /// Returns the value after an operation if the value before it is unknown.
-fn after_anything(action: &Action, answer: Option<&Answer>) -> KnownValue {
+fn apply_action_to_unknown_value(action: &Action, answer: Option<&Answer>) -> KnownValue {
     match (action, answer) {
         (Action::Set(new), _) | (Action::CompareAndSet { new, .. }, Some(Answer::Done)) => {
             KnownValue::Is(Some(new.clone()))

@@ -83,7 +83,7 @@ pub fn search<M: Model>(model: &mut M, calls: &[Call<M::Step>], limits: Limits) 
 where
     M::Step: Clone,
 {
-    match decide(model, calls, limits) {
+    match search_for_linearization(model, calls, limits) {
         OrderSearchOutcome::Order(order) => Finding::Order(order),
         OrderSearchOutcome::None(refutation) => {
             Finding::None(blame::locate_violation(model, calls, limits, refutation))
@@ -128,7 +128,11 @@ const ATTEMPTS: [(SearchPruningMode, u64); 3] = [
 const LOOKAHEAD: usize = 256;
 
 /// Decides whether an order exists.
-pub(super) fn decide<M: Model>(model: &mut M, calls: &[Call<M::Step>], limits: Limits) -> OrderSearchOutcome
+pub(super) fn search_for_linearization<M: Model>(
+    model: &mut M,
+    calls: &[Call<M::Step>],
+    limits: Limits,
+) -> OrderSearchOutcome
 where
     M::Step: Clone,
 {
@@ -141,7 +145,7 @@ where
             DepthFirstOutcome::OutOfMemory => return OrderSearchOutcome::OutOfMemory,
             DepthFirstOutcome::OutOfSteps => return OrderSearchOutcome::OutOfSteps,
             DepthFirstOutcome::Exhausted | DepthFirstOutcome::OutOfPatience => {
-                (search.explained_answers(), search.orders())
+                (search.explained_answers(), search.best_partial_orders())
             }
         };
 

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use super::history::{Action, Answer, History, Moment};
-use super::judge::{CheckedOperation, Failure, InitialValueKnowledge, has_order, judge_key};
+use super::judge::{CheckedOperation, Failure, InitialValueKnowledge, check_key_linearizability, has_order};
 use super::replay::KnownValue;
 use super::search::{Finding, Limits};
 
@@ -48,10 +48,10 @@ const RANGE_ANSWERS_LIMIT: usize = 1 << 14;
 /// Equal failures produce equal stretches. The work is limited, so the stretch of a large failure can be
 /// longer than necessary.
 pub fn shorten(history: &History, failure: &Failure) -> Stretch {
-    let mut shrinker = HistoryShrinker::new(history, failure);
+    let mut shrinker = HistoryShrinker::with_initial_failing_range(history, failure);
     // With fewer answers, fewer loose operations are useful.
-    shrinker.loosen_all_possible(ShrinkScope::Unchanging);
-    shrinker.loosen_all_possible(ShrinkScope::All);
+    shrinker.ignore_all_unneeded_answers(ShrinkScope::Unchanging);
+    shrinker.ignore_all_unneeded_answers(ShrinkScope::All);
     shrinker.finish()
 }
 
@@ -77,7 +77,7 @@ struct HistoryShrinker<'a> {
 impl<'a> HistoryShrinker<'a> {
     /// Begins with the latest operations before the failure, because the contradiction is usually
     /// there. Operations that were called after the impossible answer are irrelevant.
-    fn new(history: &'a History, failure: &Failure) -> Self {
+    fn with_initial_failing_range(history: &'a History, failure: &Failure) -> Self {
         let end = history.operations[failure.blamed].answered_at();
         let mut shrinker = Self {
             history,
@@ -154,7 +154,7 @@ impl<'a> HistoryShrinker<'a> {
 
     /// Returns whether an order exists, or `None` if the attempt reached a limit.
     fn has_order(&self, kept: &[usize], loose: &[usize]) -> Option<bool> {
-        let operations = checked_operations(kept, loose);
+        let operations = combine_kept_and_loose(kept, loose);
         has_order(
             self.history,
             &self.failure.key,
@@ -165,11 +165,11 @@ impl<'a> HistoryShrinker<'a> {
     }
 
     /// Makes as many operations loose as possible, in ever smaller groups.
-    fn loosen_all_possible(&mut self, scope: ShrinkScope) {
+    fn ignore_all_unneeded_answers(&mut self, scope: ShrinkScope) {
         let mut group_size = self.kept.len().next_power_of_two();
         loop {
             let kept_before = self.kept.len();
-            self.loosen_in_groups(scope, group_size);
+            self.ignore_answers_in_groups(scope, group_size);
             if group_size > 1 {
                 group_size /= 2;
                 continue;
@@ -184,7 +184,7 @@ impl<'a> HistoryShrinker<'a> {
     }
 
     /// Tries to make each group of `group_size` operations loose.
-    fn loosen_in_groups(&mut self, scope: ShrinkScope, group_size: usize) {
+    fn ignore_answers_in_groups(&mut self, scope: ShrinkScope, group_size: usize) {
         // A loosened group leaves `self.kept`, so only the groups that had to stay are skipped.
         let mut skipped = 0;
         while self.work < WORK_LIMIT {
@@ -201,7 +201,7 @@ impl<'a> HistoryShrinker<'a> {
                 return;
             }
 
-            let is_loosened = self.try_to_loosen(&group);
+            let is_loosened = self.try_ignore_answers(&group);
             if !is_loosened {
                 skipped += group.len();
             }
@@ -209,7 +209,7 @@ impl<'a> HistoryShrinker<'a> {
     }
 
     /// Makes a group of kept operations loose, if the contradiction remains. Returns true if it did.
-    fn try_to_loosen(&mut self, group: &BTreeSet<usize>) -> bool {
+    fn try_ignore_answers(&mut self, group: &BTreeSet<usize>) -> bool {
         let (loosened, kept): (Vec<usize>, Vec<usize>) =
             self.kept.iter().partition(|position| group.contains(position));
 
@@ -242,9 +242,10 @@ impl<'a> HistoryShrinker<'a> {
     fn finish(mut self) -> Stretch {
         let history = self.history;
         let key = &self.failure.key;
-        let operations = checked_operations(&self.kept, &self.loose);
+        let operations = combine_kept_and_loose(&self.kept, &self.loose);
         let initial_knowledge = InitialValueKnowledge::from_stretch_begin(self.begin);
-        if let Finding::None(stuck) = judge_key(history, key, &operations, initial_knowledge, ATTEMPT_LIMITS)
+        if let Finding::None(stuck) =
+            check_key_linearizability(history, key, &operations, initial_knowledge, ATTEMPT_LIMITS)
         {
             self.failure = Failure::from_stuck(history, key, &operations, initial_knowledge, stuck);
         }
@@ -260,7 +261,7 @@ impl<'a> HistoryShrinker<'a> {
 
 impl Stretch {
     /// Returns the initial value, and the value after each operation of the order.
-    pub(super) fn values(&self, history: &History) -> Vec<KnownValue> {
+    pub(super) fn values_along_order(&self, history: &History) -> Vec<KnownValue> {
         let failure = &self.failure;
         let mut value = KnownValue::initial(
             history,
@@ -277,7 +278,7 @@ impl Stretch {
 }
 
 /// Combines kept operations with loose ones, whose answers are ignored.
-fn checked_operations(kept: &[usize], loose: &[usize]) -> Vec<CheckedOperation> {
+fn combine_kept_and_loose(kept: &[usize], loose: &[usize]) -> Vec<CheckedOperation> {
     let kept = kept.iter().map(|&position| CheckedOperation {
         position,
         uses_answer: true,

@@ -9,7 +9,7 @@ use super::key_value::{AbstractKeyValue, AnsweredKeyOperation, SingleKeyModel};
 use super::model::Model;
 use super::picture::svg;
 use super::replay;
-use super::search::{Call, Finding, Limits, OrderSearchOutcome, Stuck, decide, search};
+use super::search::{Call, Finding, Limits, OrderSearchOutcome, Stuck, search, search_for_linearization};
 use super::shrink::shorten;
 use super::window::{OrderedAnswers, find_contradiction};
 
@@ -202,7 +202,7 @@ fn the_search_agrees_with_trying_everything() {
             try_everything(&mut key, initial, &window_calls)
         };
         let (mut model, _) = self::key(&checked_history);
-        match decide(&mut model, &calls, Limits::default()) {
+        match search_for_linearization(&mut model, &calls, Limits::default()) {
             OrderSearchOutcome::Order(_) => assert!(expected, "seed {seed}"),
             OrderSearchOutcome::None(refutation) => {
                 assert!(!expected, "seed {seed}: {refutation:?}");

@@ -18,7 +18,7 @@ pub(super) fn escape_for_terminal(character: char) -> impl Iterator<Item = char>
 
 /// Returns a text for display. It is quoted if it is empty or contains spaces, and long texts are
 /// shortened in the middle.
-pub(super) fn quoted(text: &str) -> String {
+pub(super) fn shorten_and_quote_if_needed(text: &str) -> String {
     let count = text.chars().count();
     let shown: String = if count > SHOWN_LIMIT {
         let first = text.chars().take(SHOWN_AT_START);
@@ -40,16 +40,20 @@ pub(super) fn quoted(text: &str) -> String {
 
 /// Returns a value for display, or `nothing`.
 pub(super) fn describe_value(value: Option<&str>) -> String {
-    value.map_or_else(|| "nothing".to_owned(), quoted)
+    value.map_or_else(|| "nothing".to_owned(), shorten_and_quote_if_needed)
 }
 
 /// Returns an operation without its key, for example `cas 1 2`.
 pub(super) fn describe_action(action: &Action) -> String {
     match action {
         Action::Get => "get".to_owned(),
-        Action::Set(value) => format!("set {}", quoted(value)),
-        Action::Append(piece) => format!("append {}", quoted(piece)),
-        Action::CompareAndSet { expected, new } => format!("cas {} {}", quoted(expected), quoted(new)),
+        Action::Set(value) => format!("set {}", shorten_and_quote_if_needed(value)),
+        Action::Append(piece) => format!("append {}", shorten_and_quote_if_needed(piece)),
+        Action::CompareAndSet { expected, new } => format!(
+            "cas {} {}",
+            shorten_and_quote_if_needed(expected),
+            shorten_and_quote_if_needed(new)
+        ),
         Action::Delete => "delete".to_owned(),
     }
 }

@@ -103,14 +103,14 @@ impl UserActivity {
     }
 
     /// Returns what `PgDn` does next in a script.
-    pub(crate) fn next_turn(&self) -> Option<NextTurn> {
+    pub(crate) fn next_page_down_effect(&self) -> Option<NextTurn> {
         match self {
-            Self::Free(_) | Self::Lecture(_) => {
-                self.ongoing_lecture().map(|lecture| lecture.playback.next_turn())
-            }
+            Self::Free(_) | Self::Lecture(_) => self
+                .ongoing_lecture()
+                .map(|lecture| lecture.playback.next_page_down_action()),
             Self::Task(_) => None,
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
-                Some(course.playback.next_turn())
+                Some(course.playback.next_page_down_action())
             }
         }
     }
@@ -135,7 +135,11 @@ impl UserActivity {
     }
 
     /// Goes to the next or the previous note.
-    pub(crate) fn turn_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
+    pub(crate) fn go_to_adjacent_note_or_slide<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        step: Step,
+    ) {
         if let Self::Free(free) = self
             && free.should_resume_lecture(cx.view, step)
         {
@@ -148,9 +152,9 @@ impl UserActivity {
         }
 
         match self {
-            Self::Free(free) => notes::turn_note(&mut free.guide, cx, step),
-            Self::Task(task) => notes::turn_note(&mut task.guide, cx, step),
-            Self::Lecture(lecture) => lecture.turn_slide(cx, step),
+            Self::Free(free) => notes::go_to_adjacent_note(&mut free.guide, cx, step),
+            Self::Task(task) => notes::go_to_adjacent_note(&mut task.guide, cx, step),
+            Self::Lecture(lecture) => lecture.go_to_adjacent_slide(cx, step),
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.step_playback(cx, step),
         }
     }
@@ -164,7 +168,7 @@ impl UserActivity {
     ) {
         match self {
             Self::Free(free) => free.update(cx, wall_time),
-            Self::Task(task) => task.update(cx, wall_time),
+            Self::Task(task) => task.advance_notes_and_regrade(cx, wall_time),
             Self::Lecture(lecture) => lecture.update(cx, wall_time),
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
                 course.refresh_step_and_panel(cx)
@@ -190,7 +194,7 @@ impl UserActivity {
 
     /// Moves on if the current note's condition or goal is met. Must be called after the cluster's
     /// time has advanced.
-    pub(crate) fn handle_time_passed<W: Playable>(
+    pub(crate) fn advance_if_note_or_goal_is_done<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         ticked: Ticked,
@@ -198,7 +202,7 @@ impl UserActivity {
         let is_goal_met = ticked == Ticked::Goal;
         match self {
             Self::Free(free) => free.advance_notes(cx, true),
-            Self::Task(task) => notes::advance_if_condition_met(&mut task.guide, cx, true),
+            Self::Task(task) => notes::advance_note_if_condition_met(&mut task.guide, cx, true),
             Self::Lecture(lecture) => lecture.finish_slide_if_over(cx, is_goal_met),
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
                 course.playback.finish_note_if_over(cx, is_goal_met);

@@ -249,7 +249,7 @@ impl<W: Playable> App<W> {
     /// Lets the activity and the automatic saves react to changes in the cluster.
     ///
     /// Must be called after each action with `None`, and after each tick with its wall time.
-    fn advance_activity(&mut self, elapsed: Option<std::time::Duration>) {
+    fn update_activity_and_autosave(&mut self, elapsed: Option<std::time::Duration>) {
         // Report a background save that has finished in the meantime, without blocking.
         self.wait_for_background_save(std::time::Duration::ZERO);
 
@@ -309,7 +309,7 @@ impl<W: Playable> App<W> {
 
     /// Returns what `PgDn` does next. `None` if no lecture runs.
     pub fn next_turn(&self) -> Option<NextTurn> {
-        self.activity.next_turn()
+        self.activity.next_page_down_effect()
     }
 
     /// Returns true while a note of the lecture is being played.

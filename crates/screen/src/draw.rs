@@ -123,7 +123,7 @@ pub(crate) fn find_clicked_key(
     if let Some(panel) = &input.view.course
         && input.view.overlay.is_none()
     {
-        return course::key_at(input, panel, screen, position);
+        return course::find_clicked_key_name(input, panel, screen, position);
     }
 
     let bar_area = layout.keys;
@@ -225,7 +225,12 @@ fn format_footer_log_legend(
         return None;
     }
     let table = lay_out_log_table(input, layout)?;
-    Some(logs::format_hint(input, &table, theme, screen.width / 5 * 3))
+    Some(logs::format_legend_or_cursor_keys(
+        input,
+        &table,
+        theme,
+        screen.width / 5 * 3,
+    ))
 }
 
 /// Draws the header, the timeline, the key bar, and each pane that has an area in `layout`.
@@ -258,7 +263,7 @@ fn draw_main_screen(
         notes::draw_current_note(input, theme, area, buffer);
     }
     if let Some(area) = layout.caption {
-        notes::draw_headline(input, theme, area, buffer);
+        notes::draw_event_or_situation_headline(input, theme, area, buffer);
     }
 
     // The logs leave out what the cluster pane already shows.
@@ -283,7 +288,12 @@ fn draw_main_screen(
         } else {
             logs::draw_pane(input, cluster_parts.servers_with_remark, theme, area, buffer);
             if !cluster_parts.has_client {
-                status::draw_on_edge(input, theme, pane::edge_row(area, area.bottom() - 1), buffer);
+                status::draw_status_on_pane_edge(
+                    input,
+                    theme,
+                    pane::edge_row(area, area.bottom() - 1),
+                    buffer,
+                );
             }
         }
     }
@@ -319,7 +329,7 @@ fn lay_out_log_table<'a>(input: &PaneInput<'a>, layout: &Layout) -> Option<LogTa
         return None;
     }
 
-    // In a presentation, the pane has no frame.
+    // In the large layout of a presentation, the pane has no frame.
     let pane_area = layout.logs?;
     let table_area = if layout.is_large {
         pane_area

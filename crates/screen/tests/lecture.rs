@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
-use raft_play_files::__private::slides::check_scene;
+use raft_play_files::__private::slides::rehearse_scene_for_findings;
 use raft_play_files::lecture::{SpeakerNotes, shipped_names};
 use raft_play_files::lesson::{Condition, Watch};
 use raft_play_files::save::{self, Save};
@@ -321,7 +321,7 @@ fn each_end_condition_belongs_to_a_scene() {
 pub fn presentable_scenes() -> impl Iterator<Item = &'static str> {
     save::shipped_names().filter(|name| {
         let scene = save::shipped(name).unwrap().unwrap();
-        let findings = check_scene(&scene, save::shipped_text(name).unwrap(), true);
+        let findings = rehearse_scene_for_findings(&scene, save::shipped_text(name).unwrap(), true);
         findings.unwrap().is_empty()
     })
 }

@@ -75,7 +75,7 @@ impl Cluster {
         directory: &Path,
         machine: impl Fn() -> M,
     ) -> Result<Self, ClusterError> {
-        found_in_directory(servers, directory).map_err(ClusterError::Directory)?;
+        found_cluster_in_directory_if_new(servers, directory).map_err(ClusterError::Directory)?;
         let network = LocalNetwork::new();
         Self::start(servers, |options, _| {
             let address = options.address.clone();
@@ -173,14 +173,16 @@ impl Cluster {
 
 /// Founds a cluster in a directory, unless this was done before. No server runs until the file
 /// `cluster` is written, so founding can be repeated after a crash.
-fn found_in_directory(servers: u64, directory: &Path) -> Result<(), ServerError> {
+fn found_cluster_in_directory_if_new(servers: u64, directory: &Path) -> Result<(), ServerError> {
     let begin_error = |source| ServerError::from_begin_error(directory, source);
     let mut disk = RealDisk::open(directory)?;
     let founders = Configuration::of_voters(first_nodes(servers));
     let requested = Origin::Founded(founders.clone());
     let stored = side_file::read(&disk, CLUSTER_FILE).map_err(|error| begin_error(error.into()))?;
     if let Some(stored) = stored {
-        return requested.check(NodeId::new(1), stored).map_err(begin_error);
+        return requested
+            .check_matches_stored(NodeId::new(1), stored)
+            .map_err(begin_error);
     }
 
     let mut directories = Vec::new();
@@ -202,7 +204,7 @@ fn found_in_directory(servers: u64, directory: &Path) -> Result<(), ServerError>
         if is_from_first_release {
             let old_founders = Configuration::of_voters(first_nodes(started_servers));
             requested
-                .check(options.id, Origin::Founded(old_founders))
+                .check_matches_stored(options.id, Origin::Founded(old_founders))
                 .map_err(begin_error)?;
         }
 
@@ -212,7 +214,8 @@ fn found_in_directory(servers: u64, directory: &Path) -> Result<(), ServerError>
             Begin::Found(founders.clone())
         };
         let prepared = begin.prepare(disk, options.identity(), options.wal);
-        let checked = prepared.and_then(|(_, genesis)| requested.check(options.id, Origin::Founded(genesis)));
+        let checked = prepared
+            .and_then(|(_, genesis)| requested.check_matches_stored(options.id, Origin::Founded(genesis)));
         checked.map_err(|source| ServerError::from_begin_error(&server_directory, source))?;
     }
 

@@ -265,7 +265,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         effects: &mut Effects<S>,
         observer: &mut impl Observer,
     ) -> Result<(), NodeError<S::Error>> {
-        self.flush_raft_output(effects)?;
+        self.process_raft_output(effects)?;
         self.apply_committed(now, effects, observer)?;
         self.answer_applied_reads(effects);
         self.time_out_stalled_requests(now, effects, observer);
@@ -275,7 +275,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.compact_if_disk_is_short(now);
         self.begin_due_snapshot(now);
         self.report_failing_follower(effects);
-        self.throttle_leader();
+        self.report_log_room_to_raft();
         effects.taking = self.taking();
         Ok(())
     }
@@ -366,7 +366,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Carries out the algorithm's output: answers, a restore, a write, messages and timers.
-    fn flush_raft_output(&mut self, effects: &mut Effects<S>) -> Result<(), NodeError<S::Error>> {
+    fn process_raft_output(&mut self, effects: &mut Effects<S>) -> Result<(), NodeError<S::Error>> {
         self.raft.flush(&mut self.output);
         self.repeated_requests.extend(self.output.repeated.drain(..));
 
@@ -374,7 +374,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         // for reuse.
         let mut answers = std::mem::take(&mut self.output.answers);
         for answer in answers.drain(..) {
-            self.on_raft_answer(&answer, effects);
+            self.answer_client_or_keep_waiting(&answer, effects);
         }
         self.output.answers = answers;
 
@@ -390,7 +390,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         self.queue_received_pieces(effects);
         self.read_outgoing_pieces(effects);
-        self.release_held_messages(effects);
+        self.send_messages_once_durable(effects);
 
         effects.election = self.output.election;
         effects.heartbeat = self.output.heartbeat;
@@ -399,7 +399,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Sends the messages whose writes are durable, oldest first. Holds the others, in order.
-    fn release_held_messages(&mut self, effects: &mut Effects<S>) {
+    fn send_messages_once_durable(&mut self, effects: &mut Effects<S>) {
         let proof = self.driver.proof();
         let mut previously_held = std::mem::take(&mut self.held_messages);
         for pending in previously_held.drain(..).chain(self.output.messages.drain(..)) {

@@ -251,7 +251,7 @@ impl HelperThreads {
 }
 
 /// Runs the engine on this thread until it stops. Then joins the helper threads, and closes the store.
-fn run_to_end<M: StateMachine, S: GroupSync + 'static, T: Transport>(
+fn run_engine_and_clean_up<M: StateMachine, S: GroupSync + 'static, T: Transport>(
     engine: Engine<M, S, T>,
     helpers: HelperThreads,
     close: fn(Node<M, S>),
@@ -341,7 +341,7 @@ impl Server {
         options.check().map_err(ServerError::Options)?;
         check_machine_matches_log(&machine, Some(&content.log), directory)?;
         let mut disk = open_directory(directory, options.id)?;
-        owner::check(&disk, options.identity(), &content.log)
+        owner::check_directory_ownership(&disk, options.identity(), &content.log)
             .map_err(|error| ServerError::from_begin_error(directory, error.into()))?;
 
         let is_empty =
@@ -420,7 +420,7 @@ impl Server {
             .open_side_files(&mut node, observer)
             .map_err(ServerError::Io)?;
         let health = Health {
-            cluster: founding.cluster(&node.state().persistent.log),
+            cluster: founding.cluster_id_for_log(&node.state().persistent.log),
             ..Health::default()
         };
         let mailbox = Mailbox {
@@ -504,7 +504,7 @@ impl Server {
         let main_thread = thread::Builder::new()
             .name(format!("raft-{}", id.number()))
             .spawn(move || {
-                let ended = run_to_end(engine, helpers, close);
+                let ended = run_engine_and_clean_up(engine, helpers, close);
                 report_end(id, ended.as_ref().err(), observer);
                 exit_guard.record_end(ended);
             });

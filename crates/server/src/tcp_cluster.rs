@@ -140,7 +140,7 @@ impl TcpCluster {
 
         // Validate all addresses and folders before any folder is created.
         for &id in &founders {
-            self.options_of(id)?;
+            self.build_server_options(id)?;
             if !is_folder_empty(&self.folder_of(id))? {
                 return Err(TcpClusterError::Founded(self.folder_of(id)));
             }
@@ -149,7 +149,7 @@ impl TcpCluster {
         let cluster = founding::draw_cluster_id();
         let begin = Begin::Found(Configuration::of_voters(founders.iter().copied()));
         for id in founders {
-            self.create_folder(id, cluster, begin.clone())?;
+            self.initialize_server_folder(id, cluster, begin.clone())?;
         }
         Ok(())
     }
@@ -177,7 +177,7 @@ impl TcpCluster {
         }
 
         // The new configuration is committed, so the cluster ID is settled.
-        self.create_folder(id, running.health().cluster, Begin::Join)?;
+        self.initialize_server_folder(id, running.health().cluster, Begin::Join)?;
         Ok(id.number())
     }
 
@@ -187,7 +187,7 @@ impl TcpCluster {
     ///
     /// Returns an error if the folder is missing, damaged or in use, or if the address can't be used.
     pub fn start(&self, server: u64, machine: impl StateMachine) -> Result<Server, TcpClusterError> {
-        let options = self.options_of(NodeId::new(server))?;
+        let options = self.build_server_options(NodeId::new(server))?;
         let folder = self.folder_of(options.id);
         // Opening would create the folder, and then it could not be founded.
         if is_folder_empty(&folder)? {
@@ -237,7 +237,7 @@ impl TcpCluster {
         address.ok_or_else(|| TcpClusterError::Address(listed.to_owned()))
     }
 
-    fn options_of(&self, id: NodeId) -> Result<ServerOptions, TcpClusterError> {
+    fn build_server_options(&self, id: NodeId) -> Result<ServerOptions, TcpClusterError> {
         // A later server takes over the address of one that it replaces.
         let mut server_by_address = BTreeMap::new();
         let mut own_address = None;
@@ -265,7 +265,12 @@ impl TcpCluster {
     }
 
     /// Creates the folder of a server that has not run yet.
-    fn create_folder(&self, id: NodeId, cluster: ClusterId, begin: Begin) -> Result<(), ServerError> {
+    fn initialize_server_folder(
+        &self,
+        id: NodeId,
+        cluster: ClusterId,
+        begin: Begin,
+    ) -> Result<(), ServerError> {
         let folder = self.folder_of(id);
         let begin_error = |source| ServerError::from_begin_error(&folder, source);
 

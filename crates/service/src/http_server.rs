@@ -36,7 +36,7 @@ const BUFFER_BYTES: usize = 64 << 10;
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Returns the limit for connections. It leaves file descriptors for the disk and for other servers.
-pub(crate) fn connections_max() -> usize {
+pub(crate) fn raise_fd_limit_for_connections() -> usize {
     const RESERVED_FILES: u64 = 32;
 
     // Connections get five eighths of the files that the process may open, less a fixed reserve.
@@ -97,7 +97,7 @@ pub async fn serve<A, F, B>(
     F: Future<Output = Result<Response<B>, Infallible>> + Send + 'static,
     B: Body<Data: Send, Error: std::error::Error + Send + Sync> + Send + 'static,
 {
-    let connection_slots = Arc::new(Semaphore::new(connections_max()));
+    let connection_slots = Arc::new(Semaphore::new(raise_fd_limit_for_connections()));
     let mut builder = http1::Builder::new();
     builder
         .timer(TokioTimer::new())

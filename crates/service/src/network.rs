@@ -10,7 +10,7 @@ const INTERNET_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(19
 /// It is the address of the interface that leads to the internet. In a network without a router, it is the
 /// first IPv4 address of an active interface.
 pub fn own_address() -> Option<IpAddr> {
-    own_address_for(INTERNET_ADDRESS).or_else(|| {
+    own_address_towards_peer(INTERNET_ADDRESS).or_else(|| {
         let interfaces = if_addrs::get_if_addrs().ok()?;
         let mut active_interfaces = interfaces
             .iter()
@@ -22,7 +22,7 @@ pub fn own_address() -> Option<IpAddr> {
 
 /// Returns the address at which the computer `peer` reaches this one. No packet is sent, because
 /// connecting a UDP socket only selects the network interface.
-pub fn own_address_for(peer: SocketAddr) -> Option<IpAddr> {
+pub fn own_address_towards_peer(peer: SocketAddr) -> Option<IpAddr> {
     let unspecified: IpAddr = match peer {
         SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
         SocketAddr::V6(_) => std::net::Ipv6Addr::UNSPECIFIED.into(),

@@ -45,7 +45,7 @@ pub fn parse_link_address(text: &str) -> Result<Address, AddressError> {
 }
 
 /// Returns the address, or the same host with another port if this port is in use.
-pub fn with_free_port(address: String) -> String {
+pub fn replace_port_if_in_use(address: String) -> String {
     let is_in_use = TcpListener::bind(&address).is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse);
     if !is_in_use {
         return address;
@@ -68,7 +68,7 @@ pub struct Credentials {
 
 /// Checks everything about the options that does not depend on other servers, and loads the credentials
 /// that they name.
-pub fn check_options(stored: &StoredOptions) -> Result<Credentials, SetupError> {
+pub fn check_options_and_load_secrets(stored: &StoredOptions) -> Result<Credentials, SetupError> {
     let listen = stored.listen.as_deref().unwrap_or_default();
     let http = stored.http.as_deref().unwrap_or_default();
 
@@ -151,7 +151,7 @@ pub fn read_token(path: &Path) -> Result<String, SetupError> {
 }
 
 /// Repeats a request until it succeeds, the time is up, or the program has to stop.
-fn retry<T>(
+fn retry_until_timeout<T>(
     timeout: Duration,
     must_stop: &AtomicBool,
     mut attempt: impl FnMut() -> Result<T, String>,

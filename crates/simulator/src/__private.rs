@@ -1,6 +1,6 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
-pub use crate::fuzz::brink::brink_under;
+pub use crate::fuzz::brink::find_last_good_state_with_rules;
 pub use crate::fuzz::coverage::examined_in;
 pub use crate::fuzz::plan::unusual_start;
 pub use crate::playground::data_dir::{has_figure_2, stored_nodes_of};
@@ -13,11 +13,11 @@ pub use crate::playground::names::{ServerName, ServerNames, is_name};
 pub use crate::playground::panics::{CaughtPanic, catch_panic, record_panic_if_caught};
 pub use crate::playground::recording::{RecordedRaftMistake, with_network};
 pub use crate::playground::spacetime::new_diagram;
-pub use crate::playground::timeline::replay_world_past;
+pub use crate::playground::timeline::replay_world_to_record;
 pub use crate::playground::world::{
     AppliedStateChange, StateComparisonSide, StateContents, StateMachineCheckCounts, StateMachineFinding,
-    begin_world, earlier_and_latest_violations, finding_in, last_change_in, narrator_for, own_disks,
-    played_in, request_ids, restore_world, view_without_contents,
+    begin_world, configure_narrator_for_world, earlier_and_latest_violations, find_state_machine_mistake,
+    last_change_in, own_disks, played_in, request_ids, restore_world, view_without_contents,
 };
 
 /// The account of a run: what has happened, why, and what is possible now.

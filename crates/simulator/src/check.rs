@@ -179,7 +179,7 @@ impl Checker {
             } => self.on_started(node, ballot, base, log),
             Fact::Found(found) => {
                 self.start_point = CheckerStartPoint::Late;
-                self.on_found(&found);
+                self.on_running_server_loaded(&found);
             }
             Fact::Stopped { node } => self.server(node).leader_term = None,
             Fact::Wrote {
@@ -192,17 +192,17 @@ impl Checker {
                 append,
             } => {
                 let removals = self.check_write_removals(node, ballot, snapshot, compact, truncate);
-                self.on_wrote(node, sequence, removals, append);
+                self.check_and_record_appended_entries(node, sequence, removals, append);
             }
             Fact::Durable { node, through } => self.server(node).make_durable(through),
             Fact::Sent(envelope) => self.on_sent(envelope),
-            Fact::Led { node, term } => self.on_led(node, term),
+            Fact::Led { node, term } => self.on_became_leader(node, term),
             Fact::Committed { node, through } => self.on_committed(node, through),
             Fact::Matched {
                 node,
                 follower,
                 through,
-            } => self.on_matched(node, follower, through),
+            } => self.on_match_index_updated(node, follower, through),
             Fact::Applied {
                 node,
                 position,
@@ -210,7 +210,7 @@ impl Checker {
             } => {
                 self.on_applied(node, position, payload);
                 if let Payload::Command(command) = payload {
-                    self.count_execution(node, position.index, command);
+                    self.count_and_check_execution(node, position.index, command);
                 }
             }
             Fact::Executed {
@@ -220,9 +220,9 @@ impl Checker {
                 effect,
                 answer,
             } => {
-                self.on_executed(node, index, session_command, effect, answer);
+                self.on_session_command_applied(node, index, session_command, effect, answer);
                 if effect == Effect::First {
-                    self.count_execution(node, index, &session_command.command);
+                    self.count_and_check_execution(node, index, &session_command.command);
                 }
             }
             Fact::SessionClosed {
@@ -236,7 +236,7 @@ impl Checker {
             Fact::CommandSent { request, command } => self.on_command_sent(request, command),
             Fact::CommandRefused { node, request } => self.on_command_refused(node, request),
             Fact::WriteDone { node, write, index } => self.on_write_done(node, write, index),
-            Fact::Replayed { node, index, wrong } => self.on_replayed(node, index, wrong),
+            Fact::Replayed { node, index, wrong } => self.report_if_replay_answer_differs(node, index, wrong),
             Fact::ReadBegan { read } => drop(self.pending_reads.insert(read, self.acknowledged)),
             Fact::ReadServed { node, read, applied } => self.on_read_served(node, read, applied),
         }

@@ -16,7 +16,7 @@ use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Overwrite, Past, Save, SaveError};
 use raft_server::machine::plain;
-use raft_simulator::__private::{MachineVtable, brink_under, unusual_start};
+use raft_simulator::__private::{MachineVtable, find_last_good_state_with_rules, unusual_start};
 use raft_simulator::fuzz;
 use raft_simulator::fuzz::{
     Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload, shrink,
@@ -160,7 +160,7 @@ impl FuzzFailureFiles {
         failure: &Failure,
         out: &mut impl Write,
     ) -> Result<(), CliError> {
-        let ReproductionCommands { headless, screen } = self.prepare_reproduction::<M>(&run.plan)?;
+        let ReproductionCommands { headless, screen } = self.prepare_reproduction_commands::<M>(&run.plan)?;
         let duration = format_run_duration(VirtualTime::default(), run.end.at);
         let command_line = format!("{headless} --for {duration}");
         write_script(
@@ -181,7 +181,10 @@ impl FuzzFailureFiles {
 
     /// Returns the command lines that replay the script. If `--nodes` and `--seed` can't describe
     /// the initial cluster, first writes a save of it for these command lines to load.
-    fn prepare_reproduction<M: Workload>(&self, plan: &Plan) -> Result<ReproductionCommands, CliError> {
+    fn prepare_reproduction_commands<M: Workload>(
+        &self,
+        plan: &Plan,
+    ) -> Result<ReproductionCommands, CliError> {
         let program_options = self.program_options.as_deref().unwrap_or_default();
         let script_options = format!(
             "--commands {}{program_options}",
@@ -223,7 +226,7 @@ impl FuzzFailureFiles {
             plan, end, failure, ..
         } = shrunk;
 
-        let ReproductionCommands { headless, screen } = self.prepare_reproduction::<M>(plan)?;
+        let ReproductionCommands { headless, screen } = self.prepare_reproduction_commands::<M>(plan)?;
         let duration = format_run_duration(VirtualTime::default(), end.at);
         let expect_option = format_expect_option(failure);
         let command_line = format!("{headless} --for {duration}{expect_option}");
@@ -257,7 +260,7 @@ impl FuzzFailureFiles {
             return self.write_save_at_failure::<M>(&plan, *end, failure, out);
         }
 
-        if let Some(last_good_state) = brink_under::<M>(shrunk, self.rules) {
+        if let Some(last_good_state) = find_last_good_state_with_rules::<M>(shrunk, self.rules) {
             self.write_save_before_failure(shrunk, last_good_state, out)?;
         }
         Ok(())

@@ -54,7 +54,7 @@ pub(super) fn show_test_run(
         return print_run_without_replay(&run, &test, args, out);
     }
 
-    let probe = lab.probe_fields(&args.hints.map, false);
+    let probe = lab.run_probe_to_infer_fields(&args.hints.map, false);
     let run = run_showing_elapsed_time("running", || {
         lab.run_test_with_log(&test, args.seed, probe.as_ref().ok())
     })?;

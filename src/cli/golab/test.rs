@@ -109,7 +109,7 @@ pub(super) fn run_and_report_tests(
 ) -> Result<ExitCode, CliError> {
     let test_names = find_matching_tests(lab, &args.run)?;
     // The tests can run without a probe, so its failure is an error only if the user gave `--map`.
-    let probe = match lab.probe_fields(&args.hints.map, false) {
+    let probe = match lab.run_probe_to_infer_fields(&args.hints.map, false) {
         Ok(probe) => Some(probe),
         Err(problem) if !args.hints.map.is_empty() => return Err(problem.into()),
         Err(_) => None,

@@ -28,7 +28,7 @@ const SETTLING_TIME: Duration = Duration::from_secs(2);
 /// Prints which goals the empty solution meets, and how many random solutions meet each goal.
 ///
 /// The exit code is a failure if the empty solution meets all goals.
-pub(super) fn report_effortless_points(
+pub(super) fn grade_empty_and_random_solutions(
     task: &Task,
     allocation: &TaskPointAllocation,
     out: &mut impl Write,

@@ -19,7 +19,10 @@ pub(super) enum PossibilityQueryCluster {
 }
 
 /// Opens a save, a scene, a share code or a file with typed logs.
-pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<PossibilityQueryCluster, CliError> {
+pub(super) fn load_save_or_typed_logs(
+    shelf: &Shelf,
+    name: &str,
+) -> Result<PossibilityQueryCluster, CliError> {
     let load_save = |name: &str| Ok(PossibilityQueryCluster::Saved(Box::new(shelf.load_run(name)?)));
 
     // Questions are never about lectures or tasks. So if a save has the name of a built-in one, the

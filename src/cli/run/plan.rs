@@ -71,7 +71,7 @@ impl RunPlan {
             Some(ScriptForm::Plain(_)) => TimeTravel::Possible,
             _ => TimeTravel::Impossible,
         };
-        let timeline = RunTimeline::new::<M>(
+        let timeline = RunTimeline::take_from_cluster::<M>(
             &mut cluster,
             shelf,
             new_programs(rehearsal_time_travel).into_source().as_deref(),
@@ -91,7 +91,7 @@ impl RunPlan {
 
 impl RunTimeline {
     /// Takes the script out of `cluster`, schedules its commands, and decides when the run ends.
-    fn new<M: Inspect + Default>(
+    fn take_from_cluster<M: Inspect + Default>(
         cluster: &mut PreparedCluster,
         shelf: &Shelf,
         rehearsal_programs: Option<&dyn ProgramSource>,
@@ -114,7 +114,7 @@ impl RunTimeline {
         } else {
             Some(duration_end)
         };
-        let schedule = cluster.take_schedule::<M>(shelf, rehearsal_programs, time_limit)?;
+        let schedule = cluster.take_script_and_build_schedule::<M>(shelf, rehearsal_programs, time_limit)?;
         for remark in &schedule.remarks {
             writeln!(stderr, "warning: {remark}")?;
         }

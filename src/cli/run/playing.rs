@@ -174,7 +174,7 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
                     event_count = event_count.wrapping_add(1);
                     self.flush_events_if_due(world, commands, event_count)
                 }
-                PlayerStep::Command(command) => self.on_command_executed(world, command),
+                PlayerStep::Command(command) => self.record_command_and_print_events(world, command),
             };
             step_result.is_ok()
         });
@@ -216,7 +216,7 @@ impl<'a, O: Write> HeadlessRun<'a, O> {
     }
 
     /// Records the moment at which `command` was really executed, and prints its events.
-    fn on_command_executed<M: Inspect + Default>(
+    fn record_command_and_print_events<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
         command: &TimedCommand,

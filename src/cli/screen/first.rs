@@ -89,7 +89,7 @@ impl ScreenStartupPlan {
         }
 
         let data_folder = args.data_dir.clone().map(ClusterDataFolder::from);
-        let Some(opening) = find_direct_opening(&start, args) else {
+        let Some(opening) = opening_for_unmodified_subject(&start, args) else {
             return Self::with_prepared_cluster::<M>(start, shelf, data_folder);
         };
         Ok(Self {
@@ -201,7 +201,7 @@ impl ScreenStartupPlan {
         }
 
         let programs = programs_with_time_travel(&args.programs).into_source();
-        let schedule = cluster.take_schedule::<M>(save_store, programs.as_deref(), None)?;
+        let schedule = cluster.take_script_and_build_schedule::<M>(save_store, programs.as_deref(), None)?;
         self.remarks.extend(schedule.remarks);
 
         let start_time = cluster.start_time();
@@ -282,7 +282,7 @@ fn align_script_with_saved_moment(run: &mut SavedRun, script: &mut Script) {
 /// there. The screen then knows where the subject is from.
 ///
 /// Returns `None` if the command line changes the subject, or if the subject has no such opening.
-fn find_direct_opening(start: &RunStartSpec, args: &ScreenArgs) -> Option<Opening> {
+fn opening_for_unmodified_subject(start: &RunStartSpec, args: &ScreenArgs) -> Option<Opening> {
     if !start.is_subject_unmodified() {
         return None;
     }

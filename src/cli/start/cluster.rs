@@ -436,7 +436,9 @@ impl PreparedCluster {
         match form {
             ScriptForm::Timed(timed) | ScriptForm::Recorded(timed) => {
                 let rehearsal = self.start_rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
-                Ok(task_limits.check_script(rehearsal, &timed.orders).err())
+                Ok(task_limits
+                    .require_permitted_script_lines(rehearsal, &timed.orders)
+                    .err())
             }
             // Plain lines have no moments yet, so they are checked while they play.
             ScriptForm::Plain(plain_script) => {
@@ -448,7 +450,7 @@ impl PreparedCluster {
     }
 
     /// Takes the script out of the cluster, and finds the exact moment of each command.
-    pub(crate) fn take_schedule<M: Inspect + Default>(
+    pub(crate) fn take_script_and_build_schedule<M: Inspect + Default>(
         &mut self,
         save_store: &Shelf,
         programs: Option<&dyn ProgramSource>,

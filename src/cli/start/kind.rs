@@ -102,7 +102,7 @@ impl FileKind {
 /// without the screen, which can't parse commands.
 pub(super) fn has_plain_command(shelf: &Shelf, name: &str, text: &str) -> bool {
     with_compile_host(shelf, name, |host| {
-        ParsedCommandScript::has_cluster_command(text, host)
+        ParsedCommandScript::has_non_view_command(text, host)
     })
     .unwrap_or(false)
 }

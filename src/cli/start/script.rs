@@ -199,7 +199,7 @@ impl RunSchedule {
         scheduled_by_save: &[TimedCommand],
         script_name: &str,
     ) -> Result<Self, CliError> {
-        let remarks = check_findings(&played.findings, script_name)?;
+        let remarks = fail_on_mistakes_or_get_remarks(&played.findings, script_name)?;
 
         let commands = [&played.run.commands[..], &played.scheduled].concat();
         let end = (played.run.until, played.run.events);
@@ -239,7 +239,10 @@ pub(super) fn segment_to_script(segment: RunSegment) -> Script {
 
 /// Fails with a list of the mistakes among `findings`. If there are none, returns the findings as
 /// remarks for the user.
-pub(super) fn check_findings(findings: &[AuthorFinding], file_name: &str) -> Result<Vec<String>, CliError> {
+pub(super) fn fail_on_mistakes_or_get_remarks(
+    findings: &[AuthorFinding],
+    file_name: &str,
+) -> Result<Vec<String>, CliError> {
     let mut mistakes = Vec::new();
     let mut remarks = Vec::new();
     for finding in findings {

@@ -13,7 +13,7 @@ pub(super) use self::with_screen::{compile_shared_lesson, load_lessons, with_com
 pub(super) use self::without_screen::{compile_shared_lesson, load_lessons, with_compile_host};
 use super::WorldSource;
 use super::cluster::PreparedCluster;
-use super::script::{ScriptCommands, ScriptForm, check_findings, segment_to_script};
+use super::script::{ScriptCommands, ScriptForm, fail_on_mistakes_or_get_remarks, segment_to_script};
 use crate::error::CliError;
 
 /// A cluster that a lesson starts, with everything that the slides play on it.
@@ -55,9 +55,9 @@ pub(super) fn prepare_lesson_clusters(
     name: &str,
 ) -> Result<Vec<PreparedCluster>, CliError> {
     // Only mistakes matter here. The remarks are for the author, who gets them from `check`.
-    check_findings(&lesson.findings, name)?;
+    fail_on_mistakes_or_get_remarks(&lesson.findings, name)?;
 
-    let mut clusters = collect_clusters(lesson);
+    let mut clusters = merge_slide_runs_by_cluster(lesson);
 
     // A counterexample ends with a second look at the same run.
     clusters.dedup();
@@ -75,7 +75,7 @@ pub(super) fn prepare_lesson_clusters(
 }
 
 /// Goes through all slides, and joins the runs that play on the same cluster.
-fn collect_clusters(lesson: CompiledLecture) -> Vec<LessonCluster> {
+fn merge_slide_runs_by_cluster(lesson: CompiledLecture) -> Vec<LessonCluster> {
     let mut clusters = Vec::new();
     for part in lesson.parts {
         if let Some(setup) = part.setup {
@@ -116,10 +116,10 @@ fn add_or_continue_cluster(clusters: &mut Vec<LessonCluster>, setup: SlideCluste
 #[cfg(feature = "tui")]
 mod with_screen {
     use raft_play_files::__private::labels_in;
-    use raft_play_files::__private::lookup::check_scene_files;
+    use raft_play_files::__private::lookup::find_ambiguous_scene_files;
     use raft_play_files::__private::slides::{
-        CompiledLecture, ExportedLecture, FirstSlideMoment, LectureCompileHost, has_exportable_bookmarks,
-        write_lesson,
+        CompiledLecture, ExportedLecture, FirstSlideMoment, LectureCompileHost, export_run_as_lesson,
+        has_exportable_bookmarks,
     };
     use raft_play_files::lecture::Lecture;
     use raft_play_files::save::Shelf;
@@ -158,7 +158,7 @@ mod with_screen {
 
         // The findings about the whole lecture are reported once, with its first scene.
         if let Some(first) = lessons.first_mut() {
-            first.findings.extend(check_scene_files(shelf, &lecture));
+            first.findings.extend(find_ambiguous_scene_files(shelf, &lecture));
         }
         Ok(lessons)
     }
@@ -172,7 +172,7 @@ mod with_screen {
         let exported = match &run.past {
             // If the save has bookmarks, a lecture shows them in place of the notes.
             Some(past) if has_exportable_bookmarks(past) => {
-                write_lesson(past, labels_in(&run), name, FirstSlideMoment::Start)
+                export_run_as_lesson(past, labels_in(&run), name, FirstSlideMoment::Start)
                     .map_err(|error| invalid_scene(error.to_string()))?
             }
             // Otherwise, the lesson only opens the scene.

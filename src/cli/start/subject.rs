@@ -171,7 +171,7 @@ fn resolve_piped_input(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument
 }
 
 /// Returns the parse error if `text` looks like typed logs, because most of its words can be terms.
-fn find_mistake_in_logs(text: &str) -> Option<String> {
+fn parse_error_if_log_like(text: &str) -> Option<String> {
     let words: Vec<&str> = text.split_whitespace().collect();
     let term_count = words.iter().filter(|word| word.parse::<u8>().is_ok()).count();
     let is_mostly_terms = 2 * term_count > words.len();
@@ -230,7 +230,7 @@ fn resolve_file_contents(
 /// Returns the error for a file of no known kind, with a guess at what the user meant.
 fn unknown_file_error(file: &str, text: &str) -> CliError {
     let name = neutralised(file);
-    if let Some(mistake) = find_mistake_in_logs(text) {
+    if let Some(mistake) = parse_error_if_log_like(text) {
         return CliError::Usage(format!("{name} seems to have typed logs. {mistake}"));
     }
 
@@ -257,7 +257,7 @@ fn resolve_name_without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileAr
         let resolved = resolve_file_contents(FileKind::Experiment, name.to_owned(), String::new())?;
         return Ok(resolved.expect("an experiment has a reader"));
     } else {
-        check_save_name(shelf, name)?;
+        require_existing_save(shelf, name)?;
         RunSubject::Save(name.to_owned())
     };
     Ok(ResolvedFileArgument::Subject(subject))
@@ -270,7 +270,7 @@ fn names_only_an_experiment(shelf: &Shelf, name: &str) -> bool {
 }
 
 /// Fails if `name` is not a path, and no save or scene has it. The error suggests similar names.
-fn check_save_name(shelf: &Shelf, name: &str) -> Result<(), CliError> {
+fn require_existing_save(shelf: &Shelf, name: &str) -> Result<(), CliError> {
     // A custom state machine can't open tasks or lectures, so they are not suggested for it.
     let other_names: Vec<&str> = if machine_of_shelf(shelf).is_custom_machine() {
         Vec::new()

@@ -12,7 +12,8 @@ use raft_play_files::save::{Overwrite, Past, Save, SavedRun, Shelf};
 use raft_server::machine::Inspect;
 use raft_simulator::__private::explain::with_server_names;
 use raft_simulator::__private::{
-    MachineVtable, ServerNames, begin_world, narrator_for, played_in, restore_world, stored_nodes_of,
+    MachineVtable, ServerNames, begin_world, configure_narrator_for_world, played_in, restore_world,
+    stored_nodes_of,
 };
 use raft_simulator::playground::{
     HostKind, Narrator, ProgramSource, Settings, TimedCommand, World, WorldOptions,
@@ -137,7 +138,7 @@ fn start_fresh_cluster<M: Inspect + Default>(
     }
 
     let world = begin_world(vtable, options, started_programs)?;
-    let narrator = narrator_for(&world, Narrator::new(M::describe));
+    let narrator = configure_narrator_for_world(&world, Narrator::new(M::describe));
     Ok(StartedCluster {
         world,
         narrator: with_server_names(narrator, scene.server_names()),
@@ -169,7 +170,10 @@ fn restore_saved_cluster<M: Inspect + Default>(
     }
 
     let narrator = Narrator::from_here::<M>(&world.snapshot());
-    let narrator = with_server_names(narrator_for(&world, narrator), scene.server_names());
+    let narrator = with_server_names(
+        configure_narrator_for_world(&world, narrator),
+        scene.server_names(),
+    );
     Ok(StartedCluster {
         world,
         narrator,

@@ -44,7 +44,7 @@ pub(super) fn measure_throughput(work: &Workload) -> Result<Report, BenchError> 
     let meter = cluster.propose_in_windows(work, LatencyMeter::for_measurement(work))?;
     let (elapsed, latencies) = meter.finish();
 
-    cluster.check_machines_agree()?;
+    cluster.sync_and_check_machines_agree()?;
     Ok(Report::new(work, "inline", elapsed, &latencies))
 }
 
@@ -237,7 +237,7 @@ impl SingleThreadCluster {
     }
 
     /// Lets the followers catch up, and checks that all state machines have the same state.
-    fn check_machines_agree(&mut self) -> Result<(), BenchError> {
+    fn sync_and_check_machines_agree(&mut self) -> Result<(), BenchError> {
         // The heartbeat tells the followers the last commit index.
         self.members[LEADER].absorb(self.now, Input::HeartbeatTimeout);
         self.run_until_idle();

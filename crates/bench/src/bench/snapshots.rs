@@ -213,7 +213,7 @@ impl Monitor {
 
     /// Returns how long `late_server` takes to restore a snapshot and catch up with the leader.
     /// Stops all threads [`MARGIN`] after that.
-    fn time_catch_up(
+    fn time_catch_up_then_stop(
         &self,
         leader: &Server,
         late_server: &Server,
@@ -262,7 +262,8 @@ pub(super) fn measure_snapshot_install(work: &SnapshotWork) -> Result<SnapshotRe
         thread::sleep(MARGIN);
         wait_until(|| Ok(leader.status()?.snapshot.number() > work.every))?;
         let late_server = start(LATE_SERVER)?;
-        let install_duration = monitor.time_catch_up(leader, &late_server, &has_restored_snapshot)?;
+        let install_duration =
+            monitor.time_catch_up_then_stop(leader, &late_server, &has_restored_snapshot)?;
         Ok((late_server, install_duration))
     };
 

@@ -56,6 +56,6 @@ impl Raft {
     /// This is no API.
     #[doc(hidden)]
     pub fn __private_load(&mut self, entries: &Entries) -> bool {
-        self.state.persistent.log.load(entries)
+        self.state.persistent.log.load_evicted_entries(entries)
     }
 }

@@ -38,12 +38,13 @@ impl Raft {
         if !self.settings.protections.check_quorum {
             return None;
         }
-        self.leader_stickiness().or_else(|| self.restarted_recently())
+        self.leader_stickiness_reason()
+            .or_else(|| self.reason_to_abstain_after_restart())
     }
 
     /// Returns a reason to ignore candidates if this server heard from a leader, or as a leader from a
     /// majority, less than an election timeout ago.
-    pub(crate) fn leader_stickiness(&self) -> Option<Quiet> {
+    pub(crate) fn leader_stickiness_reason(&self) -> Option<Quiet> {
         if !self.rules().keeps(Rule::PromiseRunOut) {
             return None;
         }
@@ -62,7 +63,7 @@ impl Raft {
 
     /// Returns a reason to ignore candidates if this server restarted less than an election timeout ago. It
     /// does not know when it last heard from a leader. On the first start ever there was no leader before.
-    fn restarted_recently(&self) -> Option<Quiet> {
+    fn reason_to_abstain_after_restart(&self) -> Option<Quiet> {
         let timeout = self.settings.election_timeout;
         let elapsed = self.batch.now.since(self.settings.started);
         let has_restarted = self.settings.incarnation.number() > 1;

@@ -71,7 +71,7 @@ impl Raft {
     ) {
         if self.is_removed() {
             let outcome = Self::refuse_request(id, &request, ProposalRefusal::NotAMember, observer);
-            return self.answer(Caller::Here(id), outcome);
+            return self.answer_client(Caller::Here(id), outcome);
         }
 
         // This server is the leader, or has none to forward to and so refuses the request.
@@ -82,7 +82,7 @@ impl Raft {
         if request.command_bytes() > self.settings.limits.command_bytes {
             let reason = self.too_long_refusal(request.command_bytes());
             let outcome = Self::refuse_proposal(id, reason, observer);
-            self.answer(Caller::Here(id), outcome);
+            self.answer_client(Caller::Here(id), outcome);
         } else if !self.settings.reroute {
             // Forwarding is off, so the client gets a refusal that names the leader.
             self.handle_locally(Caller::Here(id), request, observer);
@@ -161,7 +161,7 @@ impl Raft {
             }
             ClientRequest::Read(way) => self.on_read(caller, way, observer),
             ClientRequest::Reconfigure(change) => self.on_reconfigure(caller, &change, observer),
-            ClientRequest::Transfer(target) => self.on_transfer(caller, target, observer),
+            ClientRequest::Transfer(target) => self.on_leadership_transfer_request(caller, target, observer),
         }
     }
 
@@ -180,7 +180,7 @@ impl Raft {
             id,
             request: request.clone(),
         };
-        self.draft(leader, Message::Forward(forward), DurabilityRequirement::Metadata);
+        self.queue_message(leader, Message::Forward(forward), DurabilityRequirement::Metadata);
     }
 
     /// Repeats forwarded requests if that is safe and useful, and fails those that are known to be
@@ -253,7 +253,7 @@ impl Raft {
 
         let has_later_leader = request.term < self.term() && (connected_leader.is_some() || self.is_leader());
         if has_later_leader {
-            return self.step_under_later_leader(request, connected_leader);
+            return self.forwarding_step_for_later_leader(request, connected_leader);
         }
 
         // The same leader remembers the request, so it can safely get another copy if no answer comes.
@@ -267,7 +267,7 @@ impl Raft {
 
     /// Decides what to do with a request that was forwarded before the current leader's term. `other_leader`
     /// is that leader, or `None` if it is this server.
-    fn step_under_later_leader(
+    fn forwarding_step_for_later_leader(
         &self,
         request: &ForwardedRequest,
         other_leader: Option<NodeId>,
@@ -349,7 +349,7 @@ impl Raft {
         let ForwardResponse { id, outcome, .. } = response;
         let Some(index) = self.position_of_answered_request(from, term, &response) else {
             let reason = IgnoreReason::OutOfDate;
-            return Self::ignore_message(from, MessageKind::ForwardResponse, reason, observer);
+            return Self::report_ignored_message(from, MessageKind::ForwardResponse, reason, observer);
         };
         emit(observer, || Event::AnswerCame {
             id,
@@ -442,10 +442,10 @@ impl Raft {
         let leads_that_term = term == own_term && self.is_leader();
         let is_for_ended_leadership = term == self.state.volatile.led && !leads_that_term;
         if is_for_ended_leadership {
-            return self.on_late_forward(remote, &request, observer);
+            return self.on_forward_to_former_leader(remote, &request, observer);
         }
 
-        let mut ignore = |reason| Self::ignore_message(from, MessageKind::Forward, reason, observer);
+        let mut ignore = |reason| Self::report_ignored_message(from, MessageKind::Forward, reason, observer);
         if term < own_term {
             return ignore(IgnoreReason::StaleTerm {
                 theirs: term,
@@ -461,7 +461,7 @@ impl Raft {
             RequestDedupStatus::New => match refusal {
                 Some(reason) => {
                     let outcome = Self::refuse_request(id, &request, reason, observer);
-                    self.answer(Caller::At(remote), outcome);
+                    self.answer_client(Caller::At(remote), outcome);
                 }
                 None => self.handle_locally(Caller::At(remote), request, observer),
             },
@@ -484,7 +484,7 @@ impl Raft {
         if may_have_appended {
             let role = self.state.role.name();
             let reason = IgnoreReason::WrongRole { role };
-            return Self::ignore_message(remote.node, MessageKind::Forward, reason, observer);
+            return Self::report_ignored_message(remote.node, MessageKind::Forward, reason, observer);
         }
 
         let leader = self.state.role.leader();
@@ -498,7 +498,7 @@ impl Raft {
 
     /// Handles a request that was sent to this server's last leadership, which has ended. If no
     /// copy of it arrived before the end, no copy was accepted or will be.
-    fn on_late_forward(
+    fn on_forward_to_former_leader(
         &mut self,
         remote: RemoteCaller,
         request: &ClientRequest,
@@ -508,7 +508,7 @@ impl Raft {
         let may_have_arrived_before = status != RequestDedupStatus::New;
         if may_have_arrived_before && self.rules().keeps(Rule::RefuseOnlyWithoutEffect) {
             let reason = IgnoreReason::OutOfDate;
-            return Self::ignore_message(remote.node, MessageKind::Forward, reason, observer);
+            return Self::report_ignored_message(remote.node, MessageKind::Forward, reason, observer);
         }
 
         let leader = self.state.role.leader();
@@ -519,7 +519,7 @@ impl Raft {
     }
 
     /// Answers a client of this server or of another one.
-    pub(crate) fn answer(&mut self, caller: Caller, outcome: ProposalOutcome) {
+    pub(crate) fn answer_client(&mut self, caller: Caller, outcome: ProposalOutcome) {
         match caller {
             Caller::Here(id) => self.batch.answers.push(Answer { id, outcome }),
             Caller::At(remote) => {
@@ -542,7 +542,7 @@ impl Raft {
             id,
             outcome,
         };
-        self.draft(
+        self.queue_message(
             node,
             Message::ForwardResponse(response),
             DurabilityRequirement::Metadata,

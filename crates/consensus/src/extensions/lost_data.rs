@@ -19,14 +19,14 @@ impl Raft {
     /// A follower rejected an entry that it had acknowledged. Its acknowledgements no longer count,
     /// and the leader sends the entries again. Until they arrive, the follower's vote could elect a
     /// leader without these entries.
-    pub(super) fn on_lost_data(
+    pub(super) fn on_follower_lost_entries(
         &mut self,
         follower: NodeId,
         rejected: LogIndex,
         next: LogIndex,
         observer: &mut impl Observer,
     ) {
-        let first_round_after_loss = self.begin_round();
+        let first_round_after_loss = self.begin_heartbeat_round();
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };

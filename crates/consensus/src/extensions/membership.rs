@@ -70,10 +70,10 @@ impl Raft {
         observer: &mut impl Observer,
     ) {
         if let Some(assigned_id) = self.id_of_repeated_join(change) {
-            return self.answer(caller, ProposalOutcome::Joined(assigned_id));
+            return self.answer_client(caller, ProposalOutcome::Joined(assigned_id));
         }
 
-        let outcome = match self.plan_change(change) {
+        let outcome = match self.plan_membership_change(change) {
             Ok(after) => {
                 let position = self.append_configuration(after, ChangeCause::Proposal(caller.id()), observer);
                 ProposalOutcome::Appended(position)
@@ -85,7 +85,7 @@ impl Raft {
                 ProposalOutcome::ChangeRefused(reason)
             }
         };
-        self.answer(caller, outcome);
+        self.answer_client(caller, outcome);
     }
 
     /// Returns the ID of a server that repeats its request to join, if the entry with its ID is
@@ -104,11 +104,11 @@ impl Raft {
     }
 
     /// Returns the configuration after a change, or the reason to refuse the change now.
-    fn plan_change(&self, change: &MembershipChange) -> Result<Configuration, ChangeRefusal> {
+    fn plan_membership_change(&self, change: &MembershipChange) -> Result<Configuration, ChangeRefusal> {
         self.check_ready_for_change()?;
 
         let before = &**self.state.persistent.log.configuration();
-        let after = apply_change(before, change)?;
+        let after = configuration_after_change(before, change)?;
         if after == *before {
             return Err(ChangeRefusal::NothingToChange);
         }
@@ -119,7 +119,7 @@ impl Raft {
             }
             let removes_voters = !after.voters.is_superset(&before.voters);
             if removes_voters {
-                self.check_running_majority(&after)?;
+                self.check_majority_is_healthy(&after)?;
             }
         }
         Ok(after)
@@ -155,7 +155,7 @@ impl Raft {
             return Err(ChangeRefusal::NotAnswering { server, silent_ms });
         }
 
-        self.check_storing(server)?;
+        self.check_server_stores_entries(server)?;
 
         // A learner must have finished its current round, or have kept up before and still have time.
         let has_caught_up = catch_up.is_none_or(|catch_up| {
@@ -220,7 +220,7 @@ impl Raft {
             cause,
         });
 
-        self.apply_configuration(observer);
+        self.sync_leader_with_configuration(observer);
         self.advance_commit(observer);
         LogPosition::new(index, self.term())
     }
@@ -230,7 +230,7 @@ impl Raft {
 impl Raft {
     /// Starts to track new members, and aborts a leadership transfer to a server that is no longer
     /// a voter.
-    fn apply_configuration(&mut self, observer: &mut impl Observer) {
+    fn sync_leader_with_configuration(&mut self, observer: &mut impl Observer) {
         let configuration = Arc::clone(self.state.persistent.log.configuration());
         let now = self.batch.now;
         let own_id = self.id();
@@ -261,13 +261,13 @@ impl Raft {
 
     /// Acts on the latest configuration when it is committed: leaves a joint configuration, stops
     /// replication to removed servers, and steps down if this leader was removed.
-    pub(crate) fn after_configuration_commit(&mut self, observer: &mut impl Observer) {
+    pub(crate) fn act_on_committed_configuration(&mut self, observer: &mut impl Observer) {
         let (index, latest) = self.state.persistent.log.latest_configuration().clone();
         if !self.is_leader() || index > self.state.volatile.commit {
             return;
         }
 
-        self.apply_configuration(observer);
+        self.sync_leader_with_configuration(observer);
         if latest.is_joint() {
             // If the leader appended an entry during a transfer, all voters would refuse the
             // target. So the joint configuration ends after an aborted transfer, or under the next
@@ -284,7 +284,7 @@ impl Raft {
         if !latest.is_voter(self.id()) && !self.is_transferring() {
             match self.choose_successor() {
                 Some(target) => self.begin_transfer(target, observer),
-                None => self.step_down_removed(index, observer),
+                None => self.step_down_after_removal(index, observer),
             }
         }
     }
@@ -340,7 +340,7 @@ impl Raft {
 
     /// §6: a leader that is not in the new configuration steps down when that configuration is
     /// committed.
-    pub(crate) fn step_down_removed(&mut self, index: LogIndex, observer: &mut impl Observer) {
+    pub(crate) fn step_down_after_removal(&mut self, index: LogIndex, observer: &mut impl Observer) {
         emit(observer, || Event::RemovedItself { index });
         let Role::Leader(leader) = &self.state.role else {
             return;
@@ -408,7 +408,7 @@ impl Raft {
         }
 
         if verdict == CatchUpVerdict::Quick && self.settings.auto_promote {
-            self.promote(learner, observer);
+            self.try_promote_joined_learner(learner, observer);
         }
     }
 
@@ -417,13 +417,13 @@ impl Raft {
     ///
     /// Only servers that have joined by themselves are promoted. A server that was demoted no
     /// longer has a join token.
-    fn promote(&mut self, learner: NodeId, observer: &mut impl Observer) {
+    fn try_promote_joined_learner(&mut self, learner: NodeId, observer: &mut impl Observer) {
         let joined = &self.state.configuration().joined;
         let has_token = joined.values().any(|&id| id == learner);
         if !has_token {
             return;
         }
-        if let Ok(after) = self.plan_change(&MembershipChange::Promote(learner)) {
+        if let Ok(after) = self.plan_membership_change(&MembershipChange::Promote(learner)) {
             self.append_configuration(after, ChangeCause::CaughtUp(learner), observer);
         }
     }
@@ -453,11 +453,14 @@ impl Raft {
 }
 
 /// Applies a change to a configuration that is not joint.
-fn apply_change(before: &Configuration, change: &MembershipChange) -> Result<Configuration, ChangeRefusal> {
+fn configuration_after_change(
+    before: &Configuration,
+    change: &MembershipChange,
+) -> Result<Configuration, ChangeRefusal> {
     let mut voters = before.voters.clone();
     let mut learners = before.learners.clone();
     match change {
-        MembershipChange::Join(token) => return with_joiner(before, *token),
+        MembershipChange::Join(token) => return configuration_with_new_learner(before, *token),
         MembershipChange::Promote(id) | MembershipChange::ForcePromote(id) => {
             remove_server(&mut learners, *id)?;
             voters.insert(*id);
@@ -527,7 +530,10 @@ fn drop_tokens_of_removed(configuration: &mut Configuration) {
 }
 
 /// Returns the configuration with a new learner, which gets the next unused ID.
-fn with_joiner(before: &Configuration, token: JoinToken) -> Result<Configuration, ChangeRefusal> {
+fn configuration_with_new_learner(
+    before: &Configuration,
+    token: JoinToken,
+) -> Result<Configuration, ChangeRefusal> {
     let id = before.last_id.next();
     let has_saturated = id == before.last_id;
     if has_saturated {

@@ -25,7 +25,7 @@ impl Raft {
         let last = self.state.persistent.log.last_position();
         let voters: BTreeSet<NodeId> = self.configuration().voters_beside(id).collect();
         for &voter in &voters {
-            self.draft(
+            self.queue_message(
                 voter,
                 Message::RequestPreVote(RequestPreVote {
                     asked: next_term,
@@ -49,7 +49,7 @@ impl Raft {
         };
         self.state.role = Role::PreCandidate(pre_candidate);
         self.batch.election = Some(TimerChange::Restart);
-        self.campaign_if_won(observer);
+        self.campaign_if_pre_vote_won(observer);
     }
 
     /// Answers whether this server would vote for the sender. The answer changes no state.
@@ -79,7 +79,7 @@ impl Raft {
             });
             RequestPreVoteResponse::Granted { asked }
         };
-        self.draft(
+        self.queue_message(
             from,
             Message::RequestPreVoteResponse(response),
             DurabilityRequirement::Metadata,
@@ -98,7 +98,10 @@ impl Raft {
         if self.has_no_configuration() {
             return Some(VoteRefusal::Quiet(Quiet::NoVoter));
         }
-        if let Some(quiet) = self.leader_stickiness().or_else(|| self.reason_to_abstain()) {
+        if let Some(quiet) = self
+            .leader_stickiness_reason()
+            .or_else(|| self.reason_to_abstain())
+        {
             return Some(VoteRefusal::Quiet(quiet));
         }
 
@@ -115,7 +118,7 @@ impl Raft {
         if asked == self.term().next() {
             self.count_pre_vote(from, Verdict::Granted, observer);
         } else {
-            Self::ignore_message(
+            Self::report_ignored_message(
                 from,
                 MessageKind::RequestPreVoteResponse,
                 IgnoreReason::OutOfDate,
@@ -132,12 +135,12 @@ impl Raft {
         let role = self.state.role.name();
         let Role::PreCandidate(candidate) = &mut self.state.role else {
             let reason = IgnoreReason::WrongRole { role };
-            return Self::ignore_message(from, MessageKind::RequestPreVoteResponse, reason, observer);
+            return Self::report_ignored_message(from, MessageKind::RequestPreVoteResponse, reason, observer);
         };
 
         // The network can repeat a response.
         if candidate.granted.contains(&from) || candidate.refused.contains(&from) {
-            return Self::ignore_message(
+            return Self::report_ignored_message(
                 from,
                 MessageKind::RequestPreVoteResponse,
                 IgnoreReason::OutOfDate,
@@ -153,10 +156,10 @@ impl Raft {
         let refused = candidate.refused.clone();
         let tally = self.build_tally(&granted, &refused);
         emit(observer, || Event::PreVoteCounted { from, verdict, tally });
-        self.campaign_if_won(observer);
+        self.campaign_if_pre_vote_won(observer);
     }
 
-    fn campaign_if_won(&mut self, observer: &mut impl Observer) {
+    fn campaign_if_pre_vote_won(&mut self, observer: &mut impl Observer) {
         let Role::PreCandidate(candidate) = &self.state.role else {
             return;
         };

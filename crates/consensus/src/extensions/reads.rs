@@ -39,17 +39,17 @@ impl Raft {
         if let Some(reason) = self.reason_to_refuse_read(way) {
             emit(observer, || Event::ReadRefused { reason });
             let outcome = ProposalOutcome::Refused(reason);
-            return self.answer(caller, outcome);
+            return self.answer_client(caller, outcome);
         }
 
         match way {
             ReadWay::Log => self.read_through_log(caller, observer),
-            ReadWay::Index => self.wait_for_round(caller, observer),
+            ReadWay::Index => self.queue_read_for_heartbeat_round(caller, observer),
             ReadWay::Lease => match self.remaining_lease() {
                 Some(remaining) if self.knows_commit() => self.serve_by_lease(caller, remaining, observer),
                 Some(_) | None => {
                     emit(observer, || Event::NoLease);
-                    self.wait_for_round(caller, observer);
+                    self.queue_read_for_heartbeat_round(caller, observer);
                 }
             },
         }
@@ -81,7 +81,7 @@ impl Raft {
         let index = self.append(Entry::noop(self.term()));
         emit(observer, || Event::ReadAppended { index });
         let outcome = ProposalOutcome::Appended(LogPosition::new(index, self.term()));
-        self.answer(caller, outcome);
+        self.answer_client(caller, outcome);
         self.advance_commit(observer);
     }
 
@@ -93,12 +93,12 @@ impl Raft {
         // No heartbeat precedes this answer, so the follower may not know the commit index yet.
         self.batch.awaiting_commit.extend(caller.remote_node());
         let outcome = ProposalOutcome::ReadAt(index);
-        self.answer(caller, outcome);
+        self.answer_client(caller, outcome);
     }
 
     /// Thesis §6.4, steps 1 to 3: stores the read index, if it is known already, and starts a round
     /// of heartbeats.
-    fn wait_for_round(&mut self, caller: Caller, observer: &mut impl Observer) {
+    fn queue_read_for_heartbeat_round(&mut self, caller: Caller, observer: &mut impl Observer) {
         if !self.knows_commit() {
             self.append_late_noop(observer);
         }
@@ -119,8 +119,8 @@ impl Raft {
         });
 
         // A leader that is the only voter needs no response.
-        self.confirm_rounds(observer);
-        self.serve_reads(observer);
+        self.confirm_heartbeat_rounds(observer);
+        self.serve_confirmed_reads(observer);
     }
 
     /// Starts the round of heartbeats that a new read must wait for, and returns it.
@@ -134,7 +134,7 @@ impl Raft {
         {
             return open_round;
         }
-        self.begin_round()
+        self.begin_heartbeat_round()
     }
 
     /// §8: true if the leader knows the current commit index, because it has committed an entry of
@@ -146,7 +146,7 @@ impl Raft {
 
     /// Starts a round of heartbeats and returns it. All inputs until the next flush share one round. Returns
     /// round 0 if this server is not the leader.
-    pub(crate) fn begin_round(&mut self) -> Round {
+    pub(crate) fn begin_heartbeat_round(&mut self) -> Round {
         let Role::Leader(leader) = &mut self.state.role else {
             return Round::default();
         };
@@ -162,7 +162,7 @@ impl Raft {
     }
 
     /// Marks the open rounds that a majority of each voter set has answered as confirmed.
-    pub(crate) fn confirm_rounds(&mut self, observer: &mut impl Observer) {
+    pub(crate) fn confirm_heartbeat_rounds(&mut self, observer: &mut impl Observer) {
         let Role::Leader(leader) = &self.state.role else {
             return;
         };
@@ -224,7 +224,7 @@ impl Raft {
     }
 
     /// Answers the reads whose round is confirmed and whose read index is known.
-    pub(crate) fn serve_reads(&mut self, observer: &mut impl Observer) {
+    pub(crate) fn serve_confirmed_reads(&mut self, observer: &mut impl Observer) {
         let has_waiting_reads =
             matches!(&self.state.role, Role::Leader(leader) if !leader.reading.waiting.is_empty());
         if !has_waiting_reads {
@@ -273,7 +273,7 @@ impl Raft {
         for (caller, index) in ready_reads {
             emit(observer, || Event::ReadConfirmed { index });
             let outcome = ProposalOutcome::ReadAt(index);
-            self.answer(caller, outcome);
+            self.answer_client(caller, outcome);
         }
     }
 
@@ -360,7 +360,7 @@ impl Raft {
     /// Makes leases valid only from the next round on. Called when leases are switched on, or when
     /// a setting changes that they depend on. Responses to earlier rounds were sent under the old
     /// settings.
-    pub(crate) fn renew_lease(&mut self) {
+    pub(crate) fn invalidate_lease_until_next_round(&mut self) {
         let Role::Leader(Leader { reading, .. }) = &mut self.state.role else {
             return;
         };
@@ -374,7 +374,7 @@ impl Raft {
     ///
     /// After a leadership transfer, a server with safeguards instead forwards the reads of its own clients
     /// to the next leader.
-    pub(crate) fn end_waiting_reads(&mut self, observer: &mut impl Observer) {
+    pub(crate) fn refuse_or_forward_waiting_reads(&mut self, observer: &mut impl Observer) {
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };
@@ -396,7 +396,7 @@ impl Raft {
                 (Caller::Here(id), Some(successor)) => {
                     self.queue_for_leader(successor, id, ClientRequest::Read(ReadWay::Index));
                 }
-                _ => self.answer(read.caller, outcome),
+                _ => self.answer_client(read.caller, outcome),
             }
         }
     }
@@ -417,7 +417,7 @@ fn thin_out_open_rounds(open: &mut VecDeque<(Round, LocalTime)>) {
 
 /// True if a leader's read state is valid for a log that ends at `last`: rounds are in order and have
 /// started, and no read index is past the end.
-pub(crate) fn is_valid(reading: &Reading, last: LogIndex) -> bool {
+pub(crate) fn is_valid_read_state(reading: &Reading, last: LogIndex) -> bool {
     let confirmed_round = reading.confirmed.map(|confirmed| confirmed.round);
     let open_rounds = reading.open.iter().map(|(round, _)| *round);
     let is_in_order = confirmed_round

@@ -7,7 +7,7 @@ use crate::types::{AppendEntries, Message, NodeId, Term};
 
 impl Raft {
     /// Returns the reason to ignore a message, or `None` if it must be processed.
-    pub(super) fn reason_to_drop(
+    pub(super) fn reason_to_ignore_message(
         &self,
         from: NodeId,
         to: NodeId,

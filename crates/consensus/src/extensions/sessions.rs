@@ -29,7 +29,7 @@ impl Raft {
     /// leadership transfer, or if too much is uncommitted.
     pub(crate) fn append_cluster_time(&mut self, latest: ClusterTime, observer: &mut impl Observer) {
         let latest = self.catch_up_cluster_time(latest);
-        self.append_time_if_due(TIME_ENTRY_INTERVAL, latest, observer);
+        self.append_cluster_time_if_due(TIME_ENTRY_INTERVAL, latest, observer);
     }
 
     /// Returns the time from which a leader with [safeguards](Raft::enable_safeguards) continues.
@@ -85,12 +85,17 @@ impl Raft {
             && let Role::Leader(leader) = &self.state.role
             && let Some((latest, _)) = leader.stamped
         {
-            self.append_time_if_due(REFRESH_INTERVAL, latest, observer);
+            self.append_cluster_time_if_due(REFRESH_INTERVAL, latest, observer);
         }
     }
 
     /// Appends the cluster time, unless the previous time entry is after `latest` or younger than `interval`.
-    fn append_time_if_due(&mut self, interval: Duration, latest: ClusterTime, observer: &mut impl Observer) {
+    fn append_cluster_time_if_due(
+        &mut self,
+        interval: Duration,
+        latest: ClusterTime,
+        observer: &mut impl Observer,
+    ) {
         let now = self.batch.now;
         let Role::Leader(leader) = &self.state.role else {
             return;

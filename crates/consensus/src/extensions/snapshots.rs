@@ -234,7 +234,7 @@ impl Raft {
 
     /// Returns the next chunk for a follower and marks it as in flight. Returns `None` if none may be sent
     /// now.
-    pub(crate) fn next_chunk(&mut self, peer: NodeId) -> Option<InstallSnapshot> {
+    pub(crate) fn take_next_snapshot_chunk(&mut self, peer: NodeId) -> Option<InstallSnapshot> {
         if self.is_snapshot_paused(peer) {
             return None;
         }
@@ -276,7 +276,7 @@ impl Raft {
 
     /// Returns a chunk without data. It replaces the heartbeat to a follower that receives a
     /// snapshot.
-    pub(crate) fn empty_chunk(&self, peer: NodeId) -> Option<InstallSnapshot> {
+    pub(crate) fn build_heartbeat_chunk(&self, peer: NodeId) -> Option<InstallSnapshot> {
         let snapshot = self.state.persistent.snapshot.as_ref()?;
         let Role::Leader(leader) = &self.state.role else {
             return None;
@@ -297,8 +297,9 @@ impl Raft {
     ) {
         let role = self.state.role.name();
         let now = self.batch.now;
-        let mut ignore =
-            |reason| Self::ignore_message(from, MessageKind::InstallSnapshotResponse, reason, observer);
+        let mut ignore = |reason| {
+            Self::report_ignored_message(from, MessageKind::InstallSnapshotResponse, reason, observer)
+        };
         let Role::Leader(leader) = &mut self.state.role else {
             return ignore(IgnoreReason::WrongRole { role });
         };
@@ -355,8 +356,8 @@ impl Raft {
             | ReplicationState::Snapshot(_) => ignore(IgnoreReason::OutOfDate),
         }
 
-        self.confirm_rounds(observer);
-        self.serve_reads(observer);
+        self.confirm_heartbeat_rounds(observer);
+        self.serve_confirmed_reads(observer);
     }
 }
 
@@ -388,8 +389,8 @@ impl Raft {
             theirs,
             own: self.term(),
         };
-        Self::ignore_message(from, MessageKind::InstallSnapshot, reason, observer);
-        self.draft(
+        Self::report_ignored_message(from, MessageKind::InstallSnapshot, reason, observer);
+        self.queue_message(
             from,
             Message::InstallSnapshotResponse(InstallSnapshotResponse::StaleTerm),
             DurabilityRequirement::Metadata,
@@ -403,7 +404,8 @@ impl Raft {
         request: &InstallSnapshot,
         observer: &mut impl Observer,
     ) {
-        let mut ignore = |reason| Self::ignore_message(from, MessageKind::InstallSnapshot, reason, observer);
+        let mut ignore =
+            |reason| Self::report_ignored_message(from, MessageKind::InstallSnapshot, reason, observer);
         if !is_well_formed(request, self.term()) {
             return ignore(IgnoreReason::Malformed);
         }
@@ -413,10 +415,10 @@ impl Raft {
         }
 
         self.hear_from_leader(from, observer);
-        if self.contradicts_snapshot(request.last) {
+        if self.snapshot_contradicts_commit(request.last) {
             self.record_contradicting_leader();
             let reason = IgnoreReason::ContradictsCommit;
-            return Self::ignore_message(from, MessageKind::InstallSnapshot, reason, observer);
+            return Self::report_ignored_message(from, MessageKind::InstallSnapshot, reason, observer);
         }
 
         let commit = self.state.volatile.commit;
@@ -438,7 +440,7 @@ impl Raft {
     /// True if a snapshot that ends at `last` contradicts a committed entry: the entry at the same
     /// index has another term, or an earlier entry has a later term. Only a cluster that violated a
     /// rule can send such a snapshot.
-    fn contradicts_snapshot(&self, last: LogPosition) -> bool {
+    fn snapshot_contradicts_commit(&self, last: LogPosition) -> bool {
         let commit = self.state.volatile.commit;
         let log = &self.state.persistent.log;
         if last.index > commit {
@@ -460,7 +462,7 @@ impl Raft {
         let is_later = |incoming: &Incoming| incoming.last.index > request.last.index;
         if follower.incoming.as_ref().is_some_and(is_later) {
             let reason = IgnoreReason::OutOfDate;
-            return Self::ignore_message(from, MessageKind::InstallSnapshot, reason, observer);
+            return Self::report_ignored_message(from, MessageKind::InstallSnapshot, reason, observer);
         }
         let is_other_snapshot = |incoming: &Incoming| incoming.last != request.last;
         if follower.incoming.as_ref().is_none_or(is_other_snapshot) {
@@ -470,7 +472,8 @@ impl Raft {
             .incoming
             .as_mut()
             .expect("the incoming snapshot was created above");
-        let mut ignore = |reason| Self::ignore_message(from, MessageKind::InstallSnapshot, reason, observer);
+        let mut ignore =
+            |reason| Self::report_ignored_message(from, MessageKind::InstallSnapshot, reason, observer);
         if incoming.total != request.total || incoming.configuration != request.configuration {
             return ignore(IgnoreReason::Malformed);
         }
@@ -503,7 +506,7 @@ impl Raft {
 
         // If the host stores the chunks, the installation waits for `on_snapshot_restored`.
         if bytes == total && !self.host_stores_chunks {
-            return self.install_incoming(from, request.round, observer);
+            return self.install_received_snapshot(from, request.round, observer);
         }
 
         let response = InstallSnapshotResponse::Received {
@@ -511,7 +514,7 @@ impl Raft {
             bytes,
             round: request.round,
         };
-        self.draft(
+        self.queue_message(
             from,
             Message::InstallSnapshotResponse(response),
             DurabilityRequirement::Metadata,
@@ -520,7 +523,7 @@ impl Raft {
 
     /// Installs a snapshot that was received completely. The host must restore the state machine
     /// from it.
-    fn install_incoming(&mut self, leader: NodeId, round: Round, observer: &mut impl Observer) {
+    fn install_received_snapshot(&mut self, leader: NodeId, round: Round, observer: &mut impl Observer) {
         let Some(Incoming {
             last,
             configuration,

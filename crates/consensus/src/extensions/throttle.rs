@@ -76,7 +76,7 @@ impl Raft {
 
     /// Returns the last entry up to `through` that this follower may acknowledge. First raises the limit
     /// past the entries that may use the reserve.
-    pub(crate) fn last_acknowledgeable_index(&mut self, through: LogIndex) -> LogIndex {
+    pub(crate) fn raise_and_apply_ack_limit(&mut self, through: LogIndex) -> LogIndex {
         let term = self.term();
         let Some(safeguards) = &mut self.safeguards else {
             return through;

@@ -73,7 +73,7 @@ impl Raft {
     /// probably lost.
     pub fn end_waits(&mut self, now: LocalTime, observer: &mut impl Observer) {
         self.batch.now = now;
-        self.refuse_late_reads();
+        self.refuse_timed_out_reads();
         self.advance_forwarded_requests(observer);
     }
 
@@ -134,7 +134,7 @@ impl Raft {
 
     /// Refuses reads that have waited too long. A leader without a majority could never answer
     /// them.
-    fn refuse_late_reads(&mut self) {
+    fn refuse_timed_out_reads(&mut self) {
         let now = self.batch.now;
         let limit = self.election_timeouts(NO_PROGRESS_LIMIT);
         let Role::Leader(leader) = &mut self.state.role else {
@@ -148,7 +148,7 @@ impl Raft {
 
         let outcome = ProposalOutcome::Refused(ProposalRefusal::NotLeader { leader: None });
         for read in late_reads {
-            self.answer(read.caller, outcome);
+            self.answer_client(read.caller, outcome);
         }
     }
 }

@@ -14,7 +14,12 @@ use crate::types::{
 
 impl Raft {
     /// Starts the leadership transfer that a client asks for, or refuses it.
-    pub(crate) fn on_transfer(&mut self, caller: Caller, target: NodeId, observer: &mut impl Observer) {
+    pub(crate) fn on_leadership_transfer_request(
+        &mut self,
+        caller: Caller,
+        target: NodeId,
+        observer: &mut impl Observer,
+    ) {
         let outcome = if let Some(reason) = self.reason_to_refuse_transfer(target) {
             emit(observer, || Event::TransferRefused { reason });
             ProposalOutcome::TransferRefused(reason)
@@ -22,7 +27,7 @@ impl Raft {
             self.begin_transfer(target, observer);
             ProposalOutcome::TransferStarted
         };
-        self.answer(caller, outcome);
+        self.answer_client(caller, outcome);
     }
 
     fn reason_to_refuse_transfer(&self, target: NodeId) -> Option<TransferRefusal> {
@@ -109,9 +114,9 @@ impl Raft {
         self.void_lease();
         emit(observer, || Event::TransferAsked { target });
         if let Some(index) = removed_at {
-            self.step_down_removed(index, observer);
+            self.step_down_after_removal(index, observer);
         }
-        self.draft(
+        self.queue_message(
             target,
             Message::TimeoutNow(TimeoutNow { last }),
             DurabilityRequirement::Metadata,
@@ -119,7 +124,7 @@ impl Raft {
     }
 
     /// Aborts a transfer that takes longer than an election timeout (thesis §3.10).
-    pub(crate) fn abort_late_transfer(&mut self, observer: &mut impl Observer) {
+    pub(crate) fn abort_timed_out_transfer(&mut self, observer: &mut impl Observer) {
         let now = self.batch.now;
         let timeout = self.settings.election_timeout;
         let Role::Leader(leader) = &mut self.state.role else {
@@ -132,14 +137,14 @@ impl Raft {
 
         // A removed leader must step down even without a successor.
         if let Some(index) = self.own_removal_index() {
-            return self.step_down_removed(index, observer);
+            return self.step_down_after_removal(index, observer);
         }
         emit(observer, || Event::TransferAborted { target });
 
         // Continue the membership change that the transfer postponed. If the leader has not committed an
         // entry of its term yet, a joint configuration ends with that commit instead.
         if self.may_change_membership() || !self.configuration().is_joint() {
-            self.after_configuration_commit(observer);
+            self.act_on_committed_configuration(observer);
         }
     }
 
@@ -157,7 +162,7 @@ impl Raft {
         if is_from_leader && may_campaign && self.state.persistent.log.last_position() >= request.last {
             self.campaign(ElectionOrigin::Transfer, observer);
         } else {
-            Self::ignore_message(from, MessageKind::TimeoutNow, IgnoreReason::OutOfDate, observer);
+            Self::report_ignored_message(from, MessageKind::TimeoutNow, IgnoreReason::OutOfDate, observer);
         }
     }
 }

@@ -22,7 +22,7 @@ impl Raft {
         } = envelope;
         let kind = message.kind();
         if let Some(reason) = self.reason_to_ignore(from, to, term, &message) {
-            return Self::ignore_message(from, kind, reason, observer);
+            return Self::report_ignored_message(from, kind, reason, observer);
         }
 
         // A higher term comes first, in each message of Figure 2. The server then handles it as a
@@ -48,7 +48,7 @@ impl Raft {
             }
             Message::RequestVoteResponse(reply) => self.on_request_vote_response(from, reply, observer),
             Message::AppendEntriesResponse(reply) => self.on_append_entries_response(from, reply, observer),
-            other => self.on_other_message(from, term, other, observer),
+            other => self.on_extension_message(from, term, other, observer),
         }
     }
 
@@ -122,7 +122,7 @@ impl Raft {
         observer: &mut impl Observer,
     ) {
         let own = self.term();
-        Self::ignore_message(from, kind, IgnoreReason::StaleTerm { theirs, own }, observer);
+        Self::report_ignored_message(from, kind, IgnoreReason::StaleTerm { theirs, own }, observer);
     }
 
     /// Handles the news that a write is on disk.

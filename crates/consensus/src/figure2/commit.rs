@@ -65,7 +65,7 @@ impl Raft {
         // This commits all earlier entries, too, whatever their terms.
         let before = self.state.volatile.commit;
         self.set_commit(through);
-        self.after_own_commit(before, observer);
+        self.on_leader_committed_entries(before, observer);
     }
 
     /// Returns the leader's own match index: the last entry on its disk.
@@ -103,6 +103,6 @@ impl Raft {
         let before = self.state.volatile.commit;
         self.state.volatile.commit = commit;
         self.batch.commit = Some(commit);
-        self.after_commit(before);
+        self.on_commit_index_advanced(before);
     }
 }

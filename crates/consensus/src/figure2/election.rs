@@ -65,7 +65,7 @@ impl Raft {
         let asked: BTreeSet<NodeId> = self.configuration().voters_beside(id).collect();
         for &voter in &asked {
             let requirement = self.vote_requirement();
-            self.draft(
+            self.queue_message(
                 voter,
                 Message::RequestVote(RequestVote { last, origin }),
                 requirement,
@@ -129,7 +129,7 @@ impl Raft {
         }
 
         let requirement = self.vote_requirement();
-        self.draft(
+        self.queue_message(
             from,
             Message::RequestVoteResponse(RequestVoteResponse::Granted),
             requirement,
@@ -188,7 +188,7 @@ impl Raft {
 
     fn refuse_vote(&mut self, candidate: NodeId, reason: VoteRefusal, observer: &mut impl Observer) {
         let requirement = self.vote_requirement();
-        self.draft(
+        self.queue_message(
             candidate,
             Message::RequestVoteResponse(RequestVoteResponse::Refused),
             requirement,
@@ -210,12 +210,12 @@ impl Raft {
         let role = self.state.role.name();
         let Role::Candidate(candidate) = &mut self.state.role else {
             let reason = IgnoreReason::WrongRole { role };
-            return Self::ignore_message(from, MessageKind::RequestVoteResponse, reason, observer);
+            return Self::report_ignored_message(from, MessageKind::RequestVoteResponse, reason, observer);
         };
 
         // The network can repeat a response, so votes are a set and not a number.
         if candidate.granted.contains(&from) || candidate.refused.contains(&from) {
-            return Self::ignore_message(
+            return Self::report_ignored_message(
                 from,
                 MessageKind::RequestVoteResponse,
                 IgnoreReason::OutOfDate,
@@ -297,7 +297,7 @@ impl Raft {
             peers,
             ..Leader::default()
         });
-        self.after_election();
+        self.init_leader_extension_state();
 
         // The others must hear of the winner before they campaign. So the leader sends an empty entry
         // at once, in place of the first heartbeat. Without it, the first request has no entries.
@@ -306,6 +306,6 @@ impl Raft {
         if !is_plain_figure_2(self.rules()) {
             self.append_noop(observer);
         }
-        self.after_new_leader(observer);
+        self.on_leader_available(observer);
     }
 }

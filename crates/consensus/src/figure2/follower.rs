@@ -24,7 +24,7 @@ impl Raft {
         observer: &mut impl Observer,
     ) {
         self.ignore_stale(from, theirs, kind, observer);
-        self.draft(
+        self.queue_message(
             from,
             Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm),
             DurabilityRequirement::Metadata,
@@ -40,17 +40,17 @@ impl Raft {
         observer: &mut impl Observer,
     ) {
         if self.is_malformed(request) {
-            return Self::ignore_message(from, kind, IgnoreReason::Malformed, observer);
+            return Self::report_ignored_message(from, kind, IgnoreReason::Malformed, observer);
         }
         if self.is_leader() {
             let role = self.state.role.name();
-            return Self::ignore_message(from, kind, IgnoreReason::WrongRole { role }, observer);
+            return Self::report_ignored_message(from, kind, IgnoreReason::WrongRole { role }, observer);
         }
 
         // The leader is alive, even if the logs differ. Otherwise a long repair would cause elections.
         self.hear_from_leader(from, observer);
         if self.is_from_broken_cluster(request) {
-            return Self::ignore_message(from, kind, IgnoreReason::ContradictsCommit, observer);
+            return Self::report_ignored_message(from, kind, IgnoreReason::ContradictsCommit, observer);
         }
         self.accept_entries(from, request, observer);
     }
@@ -135,7 +135,7 @@ impl Raft {
             hint,
             round: request.round,
         };
-        self.draft(
+        self.queue_message(
             leader,
             Message::AppendEntriesResponse(reply),
             DurabilityRequirement::Metadata,
@@ -235,7 +235,7 @@ impl Raft {
     /// The leader counts this copy, so it must survive a power failure. Story:
     /// `persist-entries-before-acknowledging`.
     pub(crate) fn acknowledge(&mut self, leader: NodeId, through: LogIndex, round: Round) {
-        let through = self.before_acknowledging(leader, through, round);
+        let through = self.limit_ack_and_send_durable_prefix(leader, through, round);
 
         let is_kept = self.rules().keeps(Rule::PersistEntriesBeforeAcknowledging);
         let requirement = if is_kept {
@@ -243,7 +243,7 @@ impl Raft {
         } else {
             DurabilityRequirement::Nothing
         };
-        self.draft(
+        self.queue_message(
             leader,
             Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, round }),
             requirement,

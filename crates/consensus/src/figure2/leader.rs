@@ -114,7 +114,7 @@ impl Raft {
 
         // This begins a round: `draft_follower_messages` then sends each follower a message.
         self.batch.heartbeat = Some(TimerChange::Restart);
-        self.on_tick(observer);
+        self.on_leader_heartbeat_tick(observer);
     }
 
     /// Creates the messages that may be sent to each follower now. In a new round, a follower that gets
@@ -134,7 +134,7 @@ impl Raft {
         for peer in peers {
             let mut has_no_message = true;
             if let Some(chunk) = self.chunk_for(peer) {
-                self.draft(
+                self.queue_message(
                     peer,
                     Message::InstallSnapshot(chunk),
                     DurabilityRequirement::Nothing,
@@ -142,7 +142,7 @@ impl Raft {
                 has_no_message = false;
             }
             while let Some(request) = self.next_request(peer) {
-                self.draft(
+                self.queue_message(
                     peer,
                     Message::AppendEntries(request),
                     DurabilityRequirement::Nothing,
@@ -160,7 +160,7 @@ impl Raft {
             Some(chunk) => Message::InstallSnapshot(chunk),
             None => Message::AppendEntries(self.heartbeat_for(peer)),
         };
-        self.draft(peer, message, DurabilityRequirement::Nothing);
+        self.queue_message(peer, message, DurabilityRequirement::Nothing);
     }
 
     /// Returns an AppendEntries with the entries from `nextIndex` on, or `None` if none is due. The
@@ -230,7 +230,7 @@ impl Raft {
         let last = self.state.persistent.log.last_index();
         let now = self.batch.now;
         let mut ignore =
-            |reason| Self::ignore_message(from, MessageKind::AppendEntriesResponse, reason, observer);
+            |reason| Self::report_ignored_message(from, MessageKind::AppendEntriesResponse, reason, observer);
         let Role::Leader(leader) = &mut self.state.role else {
             return ignore(IgnoreReason::WrongRole { role });
         };
@@ -261,7 +261,7 @@ impl Raft {
     /// Updates `nextIndex` and `matchIndex`.
     fn on_current_reply(&mut self, from: NodeId, reply: AppendEntriesResponse, observer: &mut impl Observer) {
         let mut ignore =
-            |reason| Self::ignore_message(from, MessageKind::AppendEntriesResponse, reason, observer);
+            |reason| Self::report_ignored_message(from, MessageKind::AppendEntriesResponse, reason, observer);
         let follows_hints = !is_plain_figure_2(self.rules());
         let Role::Leader(leader) = &mut self.state.role else {
             return;
@@ -299,7 +299,7 @@ impl Raft {
                         self.advance_commit(observer);
                     }
                 }
-                self.after_match(from, before, through, observer);
+                self.on_follower_acknowledged(from, before, through, observer);
             }
 
             // If `nextIndex` has changed since the request, its refusal is no news.

@@ -67,7 +67,7 @@ impl EvictedEntryMetadata {
     }
 
     /// Adds a run. It must start after the last entry.
-    pub(super) fn add(&mut self, entries: &Entries) {
+    pub(super) fn record_evicted_run(&mut self, entries: &Entries) {
         for (index, entry) in entries.iter() {
             let last = LogPosition::new(index, entry.term);
             let weight_before = self.cumulative_weight();

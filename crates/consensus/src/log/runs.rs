@@ -50,7 +50,7 @@ impl SealedLogChunks {
 
     /// Returns the weight of all entries up to and including `index`.
     pub(super) fn weight_through(&self, index: LogIndex) -> u64 {
-        let position = self.position_not_before(index);
+        let position = self.first_run_ending_at_or_after(index);
         let cumulative_weight = match self.sealed.get(position) {
             Some(run) => run.cumulative_weight - run.entries.weight_from(index.next()),
             None => self.cumulative_weight(),
@@ -60,7 +60,7 @@ impl SealedLogChunks {
 
     /// Appends a run. It must start after the last entry. The short runs at the end are merged when a long
     /// run follows them, or when there are [`LONG_RUN_LEN`] of them.
-    pub(super) fn add(&mut self, entries: Entries) {
+    pub(super) fn append_run(&mut self, entries: Entries) {
         let is_long = entries.len() >= LONG_RUN_LEN;
         if is_long {
             self.merge_short_runs();
@@ -166,12 +166,12 @@ impl SealedLogChunks {
         if index > newest.entries.last_index() || index < self.sealed[0].entries.first_index() {
             return None;
         }
-        Some(self.position_not_before(index))
+        Some(self.first_run_ending_at_or_after(index))
     }
 
     /// Returns the position of the first run that ends at `index` or later, or the number of runs
     /// if there is none.
-    fn position_not_before(&self, index: LogIndex) -> usize {
+    fn first_run_ending_at_or_after(&self, index: LogIndex) -> usize {
         if let Some(guess) = self.guess_position(index)
             && self.sealed[guess].entries.entry(index).is_some()
         {

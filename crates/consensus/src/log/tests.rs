@@ -243,7 +243,7 @@ fn eviction_hides_nothing_but_the_entries() {
             assert_eq!(log.has_in_memory(at), log.entry(at).is_some(), "{case}");
 
             let stored = whole.slice(at, 2, u64::MAX);
-            assert_eq!(log.load(&stored), is_evicted, "{case}");
+            assert_eq!(log.load_evicted_entries(&stored), is_evicted, "{case}");
             assert_eq!(log.slice(at, 1, u64::MAX), whole.slice(at, 1, u64::MAX), "{case}");
             log.retain_loaded_runs(&[]);
         }
@@ -256,6 +256,6 @@ fn entries_of_another_log_are_not_loaded() {
     own.evict_through(LogIndex::new(2));
     let mut other = log(&[1, 1]);
     other.seal();
-    assert!(!own.load(&other.run_from(LogIndex::new(1))));
+    assert!(!own.load_evicted_entries(&other.run_from(LogIndex::new(1))));
     assert_eq!(own.entry(LogIndex::new(1)), None);
 }

@@ -104,7 +104,7 @@ impl State {
             "a learner must catch up with entries that do not exist",
         )?;
         ensure(
-            reads::is_valid(&leader.reading, last),
+            reads::is_valid_read_state(&leader.reading, last),
             "a leader's rounds of heartbeats are out of order, or a read waits for one that has not begun",
         )?;
         ensure(

@@ -251,19 +251,19 @@ impl Entries {
     /// Returns the entries from `index` on, shared. Returns the whole run if `index` is before it.
     #[must_use]
     pub fn starting_at(&self, index: LogIndex) -> Self {
-        self.part(self.offset_of(index), self.len())
+        self.slice_by_offsets(self.offset_of(index), self.len())
     }
 
     /// Returns the entries before `index`, shared.
     #[must_use]
     pub fn ending_before(&self, index: LogIndex) -> Self {
-        self.part(0, self.offset_of(index))
+        self.slice_by_offsets(0, self.offset_of(index))
     }
 
     /// Returns up to `count` entries from the start, shared.
     #[must_use]
     pub fn take(&self, count: usize) -> Self {
-        self.part(0, count.min(self.len()))
+        self.slice_by_offsets(0, count.min(self.len()))
     }
 
     /// Returns the number of entries before `index`.
@@ -273,7 +273,7 @@ impl Entries {
     }
 
     /// Returns the entries at the offsets `start..end`, shared.
-    fn part(&self, start: usize, end: usize) -> Self {
+    fn slice_by_offsets(&self, start: usize, end: usize) -> Self {
         let first = LogIndex::new(self.first.number() + start as u64);
         let shared = match &self.shared {
             Some(shared) if start < end => shared,

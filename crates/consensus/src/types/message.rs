@@ -259,7 +259,7 @@ pub enum MessageKind {
 impl MessageKind {
     /// Returns the name for sentences, and the letter for diagrams. Requests have capital letters,
     /// and responses have small ones.
-    const fn labels(self) -> (&'static str, char) {
+    const fn name_and_diagram_letter(self) -> (&'static str, char) {
         match self {
             Self::RequestVote => ("vote request", 'V'),
             Self::RequestVoteResponse => ("vote", 'v'),
@@ -280,13 +280,13 @@ impl MessageKind {
 
     /// Returns the name for sentences, for example `vote request`.
     pub const fn name(self) -> &'static str {
-        self.labels().0
+        self.name_and_diagram_letter().0
     }
 
     /// Returns the letter for diagrams. Requests have capital letters, and responses have small
     /// ones.
     pub const fn letter(self) -> char {
-        self.labels().1
+        self.name_and_diagram_letter().1
     }
 }
 

@@ -50,7 +50,7 @@ impl ParseContext<'_> {
             ));
         };
 
-        let is_misleading = custom_name_match.is_none() && self.names.is_misleading(text, id);
+        let is_misleading = custom_name_match.is_none() && self.names.is_misleading_default_name(text, id);
         if is_misleading || self.cluster.node(id).is_none() {
             return Err(self.format_missing_node_error(text, id));
         }

@@ -90,7 +90,7 @@ fn parse_configuration(text: &str, context: &ParseContext<'_>) -> Result<Command
 }
 
 /// Parses when to take snapshots: `8` (entries), `8 keep 3`, `4096 bytes keep 3` or `off`.
-pub(super) fn parse_compact(text: &str, _: &ParseContext<'_>) -> Result<Command, String> {
+pub(super) fn parse_compaction_policy(text: &str, _: &ParseContext<'_>) -> Result<Command, String> {
     let words: Vec<&str> = require_argument(text)?.split_whitespace().collect();
 
     // `keep 3` retains three entries in the log after a snapshot.
@@ -135,7 +135,7 @@ pub(super) fn parse_break_rule(text: &str, context: &ParseContext<'_>) -> Result
 
 /// Parses the rule to restore, e.g. `one-vote-per-term`. Naming a part of a rule restores the whole
 /// rule. Fails if the rule is not broken.
-pub(super) fn parse_keep_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+pub(super) fn parse_rule_to_restore(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let rule = parse_rule_or_part(text)?;
     let mut broken_rules = context.cluster.settings.rules.broken();
     if broken_rules.any(|broken_rule| broken_rule == rule.whole()) {

@@ -22,12 +22,12 @@ pub fn build_heal_all_commands(cluster: &ClusterView, disks: &DiskOverrides) -> 
     }
 
     let common_link = cluster.settings.link;
-    let is_faulty = |link: &LinkSettings| remove_link_faults(*link) != *link;
+    let is_faulty = |link: &LinkSettings| link_settings_without_faults(*link) != *link;
     if is_faulty(&common_link) || cluster.links.values().any(is_faulty) {
         commands.push(Command::Link {
             from: None,
             to: None,
-            settings: remove_link_faults(common_link),
+            settings: link_settings_without_faults(common_link),
         });
     }
 
@@ -49,7 +49,7 @@ pub fn build_heal_all_commands(cluster: &ClusterView, disks: &DiskOverrides) -> 
 }
 
 /// Returns the default link settings, but keeps the latency unless it is high enough to be a fault.
-fn remove_link_faults(link: LinkSettings) -> LinkSettings {
+fn link_settings_without_faults(link: LinkSettings) -> LinkSettings {
     let defaults = LinkSettings::default();
     if is_slower_than_usual(link.latency, defaults.latency) {
         return defaults;

@@ -83,10 +83,7 @@ fn matches_label(message: &MessageView, label: &str, context: &ParseContext<'_>)
 }
 
 /// Parses a one-way link, e.g. `1>3`. Returns its sender and receiver only if no message is on it.
-pub(crate) fn parse_link_without_messages(
-    text: &str,
-    context: &ParseContext<'_>,
-) -> Option<(NodeId, NodeId)> {
+pub(crate) fn parse_link_if_no_messages(text: &str, context: &ParseContext<'_>) -> Option<(NodeId, NodeId)> {
     let link = match context.parse_link(text) {
         Ok(link) if link.directions == LinkDirections::One => link,
         _ => {

@@ -30,7 +30,7 @@ pub struct ServerNameResolver<'a> {
 /// `S1` is the first. On the screen it is the reverse, because the second server is shown as `S1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum CommandSource {
-    File,
+    Script,
     Screen,
 }
 
@@ -49,7 +49,7 @@ impl<'a> ServerNameResolver<'a> {
 
     /// Creates a resolver for commands in a file. `names` must be in their typed form.
     pub(crate) const fn for_file(names: &'a ServerNames) -> Self {
-        let source = CommandSource::File;
+        let source = CommandSource::Script;
         Self { names, source }
     }
 
@@ -61,7 +61,7 @@ impl<'a> ServerNameResolver<'a> {
     /// Returns the names to write into commands. Each of them parses back to the same server.
     pub(super) fn names_for_commands(self) -> ServerNames {
         match self.source {
-            CommandSource::File => self.names.clone(),
+            CommandSource::Script => self.names.clone(),
             CommandSource::Screen => self.display_names(),
         }
     }
@@ -70,7 +70,7 @@ impl<'a> ServerNameResolver<'a> {
     /// another number. Among `S0` to `S4`, for example, `S5` would pick the server shown as `S4`.
     ///
     /// Always false for files, because a released file may rely on such a name.
-    pub(super) fn is_misleading(self, word: &str, id: NodeId) -> bool {
+    pub(super) fn is_misleading_default_name(self, word: &str, id: NodeId) -> bool {
         if self.source != CommandSource::Screen || !word.starts_with(['S', 's']) {
             return false;
         }
@@ -82,7 +82,7 @@ impl<'a> ServerNameResolver<'a> {
     /// Returns the server among `ids` that joined after the custom names were assigned, and that
     /// the screen shows as `word`.
     pub(super) fn find_joined_server(self, word: &str, ids: impl Iterator<Item = NodeId>) -> Option<NodeId> {
-        if self.names.is_empty() || self.source == CommandSource::File {
+        if self.names.is_empty() || self.source == CommandSource::Script {
             return None;
         }
 
@@ -106,8 +106,8 @@ impl<'a> ServerNameResolver<'a> {
         let displayed = self.display_names();
         let short = displayed.shortened();
         let forms: &[&ServerNames] = match self.source {
-            CommandSource::File if is_default_name => &[typed],
-            CommandSource::File => &[typed, &displayed, &short],
+            CommandSource::Script if is_default_name => &[typed],
+            CommandSource::Script => &[typed, &displayed, &short],
             CommandSource::Screen if is_default_name => &[&short, &displayed],
             CommandSource::Screen => &[&short, &displayed, typed],
         };

@@ -76,13 +76,13 @@ fn build_reconnect_command(id: NodeId, context: &ParseContext<'_>) -> Result<Com
     if other_groups.len() < 2 {
         Ok(Command::CutOnly(other_cuts))
     } else {
-        move_to_largest_group(id, other_groups, context)
+        partition_joining_largest_group(id, other_groups, context)
     }
 }
 
 /// Returns the partition in which server `id` has moved to the largest group. `groups` are the
 /// current groups without that server. There must be at least two, and none may be empty.
-fn move_to_largest_group(
+fn partition_joining_largest_group(
     id: NodeId,
     mut groups: Vec<Vec<NodeId>>,
     context: &ParseContext<'_>,

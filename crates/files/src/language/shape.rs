@@ -85,7 +85,7 @@ pub(super) fn find_shape_arguments(command: &Command, ids: &[NodeId]) -> Option<
 
 /// Returns a command that cuts all links except those of `centre`.
 fn build_star(ids: &[NodeId], centre: NodeId) -> Command {
-    cut_links_where(ids, |from, to| from != centre && to != centre)
+    build_cut_links_command(ids, |from, to| from != centre && to != centre)
 }
 
 /// Returns a command that splits the other servers into two halves, which both reach `bridge`.
@@ -93,7 +93,7 @@ fn build_bridge(ids: &[NodeId], bridge: NodeId) -> Command {
     let others: BTreeSet<NodeId> = ids.iter().copied().filter(|id| *id != bridge).collect();
     let left_half: BTreeSet<NodeId> = others.iter().copied().take(others.len() / 2).collect();
 
-    cut_links_where(ids, |from, to| {
+    build_cut_links_command(ids, |from, to| {
         let touches_bridge = from == bridge || to == bridge;
         let crosses_halves = left_half.contains(&from) != left_half.contains(&to);
         crosses_halves && !touches_bridge
@@ -102,11 +102,11 @@ fn build_bridge(ids: &[NodeId], bridge: NodeId) -> Command {
 
 /// Returns a command after which `sender` still receives messages, but reaches no other server.
 fn cut_outgoing_links(ids: &[NodeId], sender: NodeId) -> Command {
-    cut_links_where(ids, |from, _| from == sender)
+    build_cut_links_command(ids, |from, _| from == sender)
 }
 
 /// Returns a command that cuts the links for which `is_cut` returns true, and restores all others.
-fn cut_links_where(ids: &[NodeId], is_cut: impl Fn(NodeId, NodeId) -> bool) -> Command {
+fn build_cut_links_command(ids: &[NodeId], is_cut: impl Fn(NodeId, NodeId) -> bool) -> Command {
     let mut cut_links = Vec::new();
     for &from in ids {
         for &to in ids {

@@ -13,7 +13,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::parse_verb_and_arguments;
 use crate::language::command_kind::CommandKind;
 use crate::notation::scalar::{brief, is_unsafe_to_print};
-use crate::notation::{extract_keeping_position, ron_options};
+use crate::notation::{extract_with_position_padding, ron_options};
 
 /// A command as written in a file. After deserializing, [`locate_and_check_commands`] must validate it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -143,7 +143,7 @@ impl StoredCommand {
             CommandSpelling::Wrong(ron) => {
                 // Parse the command again with the text before it blanked out. RON then reports
                 // the error at its position in the file.
-                let isolated_text = extract_keeping_position(file_text, offset..offset + ron.len());
+                let isolated_text = extract_with_position_padding(file_text, offset..offset + ron.len());
                 ron_options().from_str::<Command>(&isolated_text)?;
                 Ok(())
             }

@@ -138,7 +138,7 @@ impl FromStr for TypedLogs {
     /// Parses logs such as `1 1 2 / 1 / 1 3` or `index: 4 5 / S1: 3 / S2: 3 3 leader`.
     fn from_str(text: &str) -> Result<Self, TypedLogsError> {
         let (text, is_figure_2) = rows::remove_keyword(text, FIGURE_2);
-        let first_column_ambiguity = numbered::check_first_column(&text)?;
+        let first_column_ambiguity = numbered::check_first_column_is_terms(&text)?;
 
         // Split the text into one row for each server, and remove all indices.
         let mut row_texts = rows::split_into_rows(&text);
@@ -150,7 +150,7 @@ impl FromStr for TypedLogs {
 
         // Parse the rows, and reject likely typos.
         let mut rows = parse_rows(&row_texts, header.unwritten_count)?;
-        check_bare_commands(&rows)?;
+        reject_likely_typo_commands(&rows)?;
         if header.unwritten_count == 0 && lacks_spaces_between_terms(&rows) {
             return Err(TypedLogsError::NoSpaces);
         }
@@ -162,9 +162,9 @@ impl FromStr for TypedLogs {
         ];
 
         // Fill in what the user has left out.
-        resolve_position_clashes(&mut rows)?;
+        resolve_default_name_clashes(&mut rows)?;
         check_unique_names(&rows)?;
-        sort_numbered_rows(&mut rows);
+        sort_and_unname_numbered_rows(&mut rows);
         for row in &mut rows {
             row.entries.splice(..0, unwritten_entries(header.unwritten_count));
         }
@@ -186,7 +186,7 @@ impl FromStr for TypedLogs {
 
 /// True if a text is rejected because its rows seem to begin with server numbers.
 pub fn has_numbered_rows(text: &str) -> bool {
-    numbered::check_first_column(text).is_err()
+    numbered::check_first_column_is_terms(text).is_err()
 }
 
 /// True if each row of a text is a valid log, but two of them have the same name.
@@ -253,7 +253,7 @@ fn row_name_or_default(row: &TypedLogRow, row_number: u64) -> String {
 
 /// Rejects a word after a term, as in `1 2 lader`, unless every entry has a command. Such a word is
 /// more likely a typo than a command.
-fn check_bare_commands(rows: &[TypedLogRow]) -> Result<(), TypedLogsError> {
+fn reject_likely_typo_commands(rows: &[TypedLogRow]) -> Result<(), TypedLogsError> {
     let mut entries = rows.iter().flat_map(|row| &row.entries);
     if entries.all(|entry| entry.command.is_some()) {
         return Ok(());
@@ -290,7 +290,7 @@ fn find_leader_name_ambiguity(rows: &[TypedLogRow]) -> Option<LogNotationAmbigui
 ///
 /// In `Leader Log: 1 2 / Follower 1: 1`, both rows would be S1, so the first is named `Leader`. If
 /// the unnamed row is not the only leader, the clash is an error.
-fn resolve_position_clashes(rows: &mut [TypedLogRow]) -> Result<(), TypedLogsError> {
+fn resolve_default_name_clashes(rows: &mut [TypedLogRow]) -> Result<(), TypedLogsError> {
     let has_one_leader = rows.iter().filter(|row| row.is_leader).count() == 1;
     let taken_names: BTreeSet<String> = rows
         .iter()
@@ -334,7 +334,7 @@ fn check_unique_names(rows: &[TypedLogRow]) -> Result<(), TypedLogsError> {
 
 /// If the names of the rows contain the numbers 1 to N, sorts the rows by these numbers. Names such
 /// as `S2` and `2` then only repeat the server's ID, and are removed.
-fn sort_numbered_rows(rows: &mut Vec<TypedLogRow>) {
+fn sort_and_unname_numbered_rows(rows: &mut Vec<TypedLogRow>) {
     let numbers: Vec<Option<u64>> = rows
         .iter()
         .zip(1..)

@@ -21,7 +21,7 @@ pub(crate) fn unparse_command(command: &Command, context: &ParseContext<'_>) -> 
     let parses_back =
         |line: &str| parse_cluster_commands(line, context).is_ok_and(|parsed| parsed == [command.clone()]);
 
-    list_candidate_lines(command, context)
+    list_candidate_command_lines(command, context)
         .into_iter()
         .find(|line| is_safe_in_lesson(line) && parses_back(line))
         .unwrap_or_else(|| format_as_ron(command))
@@ -36,7 +36,7 @@ fn is_safe_in_lesson(line: &str) -> bool {
 
 /// Returns the line that sends a client request to `server` instead of the leader, e.g.
 /// `write S2 x=1`. Returns `None` for any other command.
-pub fn format_request_to_server(
+pub fn format_redirected_request(
     request: &Command,
     server: NodeId,
     context: &ParseContext<'_>,
@@ -63,7 +63,7 @@ pub(super) fn format_as_ron(command: &Command) -> String {
 }
 
 /// Returns lines that may parse to `command`, the most natural one first. They are not verified.
-fn list_candidate_lines(command: &Command, context: &ParseContext<'_>) -> Vec<String> {
+fn list_candidate_command_lines(command: &Command, context: &ParseContext<'_>) -> Vec<String> {
     let names = context.names.names_for_commands();
     if let Some(line) = format_client_command(command, &names) {
         return vec![line];
@@ -75,7 +75,7 @@ fn list_candidate_lines(command: &Command, context: &ParseContext<'_>) -> Vec<St
     lines.iter().map(|line| names.replace_usual_names(line)).collect()
 }
 
-/// Like [`list_candidate_lines`], for commands other than client requests. The lines use default
+/// Like [`list_candidate_command_lines`], for commands other than client requests. The lines use default
 /// server names, e.g. `elect S2` and `fire-timer S2`.
 fn list_candidates_with_default_names(
     command: &Command,
@@ -99,12 +99,12 @@ fn list_candidates_with_default_names(
                 None => Vec::new(),
             }
         }
-        Command::Link { from, to, settings } => list_link_candidates(from.zip(*to), settings),
-        Command::Drop(id) => list_message_candidates("drop", *id, context),
-        Command::Hold(id) => list_message_candidates("hold", *id, context),
-        Command::Release(id) => list_message_candidates("release", *id, context),
-        Command::Deliver(id) => list_message_candidates("deliver", *id, context),
-        Command::Duplicate(id) => list_message_candidates("duplicate", *id, context),
+        Command::Link { from, to, settings } => format_link_setting_lines(from.zip(*to), settings),
+        Command::Drop(id) => format_message_command_variants("drop", *id, context),
+        Command::Hold(id) => format_message_command_variants("hold", *id, context),
+        Command::Release(id) => format_message_command_variants("release", *id, context),
+        Command::Deliver(id) => format_message_command_variants("deliver", *id, context),
+        Command::Duplicate(id) => format_message_command_variants("duplicate", *id, context),
         Command::Via { node, command } => {
             let lines = list_candidates_with_default_names(command, context, names);
             lines.iter().map(|line| format!("{line} via {node}")).collect()
@@ -279,7 +279,7 @@ fn format_partition(groups: &[Vec<NodeId>], names: &ServerNames) -> String {
 
 /// Returns one line for each setting of a link, e.g. `loss S1>S2 30%`, and then `shape flaky`.
 /// Usually the user has changed only one setting. A `link` of `None` means all links.
-fn list_link_candidates(link: Option<(NodeId, NodeId)>, settings: &LinkSettings) -> Vec<String> {
+fn format_link_setting_lines(link: Option<(NodeId, NodeId)>, settings: &LinkSettings) -> Vec<String> {
     let link = match link {
         Some((from, to)) => format!(" {from}>{to}"),
         None => String::new(),
@@ -306,7 +306,7 @@ fn list_link_candidates(link: Option<(NodeId, NodeId)>, settings: &LinkSettings)
 
 /// Returns lines that name a message by its link and by its number, e.g. `drop S1>S2` and
 /// `drop 17`.
-fn list_message_candidates(verb: &str, id: MessageId, context: &ParseContext<'_>) -> Vec<String> {
+fn format_message_command_variants(verb: &str, id: MessageId, context: &ParseContext<'_>) -> Vec<String> {
     let mut lines = Vec::new();
     if let Some(message) = context.cluster.messages.iter().find(|message| message.id == id) {
         lines.push(format!(

@@ -236,7 +236,7 @@ impl CommandVocabulary {
         }
 
         // Try the synonyms. Skip those whose command is not in this vocabulary.
-        let cleaned_line = strip_punctuation(line);
+        let cleaned_line = strip_punctuation_and_call_parens(line);
         let words: Vec<&str> = cleaned_line.split_whitespace().collect();
         for synonym in self.all_synonyms() {
             let translated_line = match synonym.match_line(&words, self.machine_vtable) {
@@ -277,7 +277,7 @@ fn strip_preambles(mut line: &str) -> &str {
 
 /// Removes trailing punctuation and the parentheses of a call, e.g. turns `crash(2);` into
 /// `crash 2`. A line that consists only of punctuation is returned unchanged.
-fn strip_punctuation(line: &str) -> String {
+fn strip_punctuation_and_call_parens(line: &str) -> String {
     let trimmed = line.trim_end_matches([';', '.', '!', ' ']);
     if trimmed.is_empty() {
         return line.to_owned();

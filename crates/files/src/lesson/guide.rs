@@ -59,7 +59,7 @@ impl Guide {
             self.begin_step(step, step_index, commands.len());
         }
 
-        self.check_condition(cluster, commands);
+        self.finish_step_if_condition_newly_met(cluster, commands);
         std::mem::take(&mut self.is_step_finished)
     }
 
@@ -77,7 +77,7 @@ impl Guide {
     }
 
     /// Marks the step as finished if its condition has changed from unmet to met.
-    fn check_condition(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) {
+    fn finish_step_if_condition_newly_met(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) {
         let commands_in_step = commands.get(self.commands_before_step..).unwrap_or_default();
         let is_met = match &mut self.watch {
             Some(watch) => watch.is_met(cluster, commands_in_step),
@@ -102,6 +102,6 @@ pub fn awaited_condition(guide: &Guide) -> Option<&Condition> {
 /// Checks the current step's condition after an event, and returns true if the step is finished. In
 /// that case, the next call of [`Guide::follow`] returns true as well.
 pub fn check_step_finished(guide: &mut Guide, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
-    guide.check_condition(cluster, commands);
+    guide.finish_step_if_condition_newly_met(cluster, commands);
     guide.is_step_finished
 }

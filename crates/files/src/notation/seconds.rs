@@ -30,13 +30,13 @@ pub struct SecondsError(String);
 
 /// Parses a time in seconds, e.g. `12.402`, `12.` or `12`.
 pub fn parse(text: &str) -> Result<VirtualTime, SecondsError> {
-    parse_as_nanos(text)
+    parse_seconds_as_nanos(text)
         .map(VirtualTime::from_nanos)
         .ok_or_else(|| SecondsError(excerpt_for_error(text)))
 }
 
 /// Parses seconds such as `1.5` into nanoseconds. Returns `None` if they are malformed or overflow.
-fn parse_as_nanos(text: &str) -> Option<u64> {
+fn parse_seconds_as_nanos(text: &str) -> Option<u64> {
     let (integer_part, decimals) = text.split_once('.').unwrap_or((text, ""));
 
     let has_only_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());

@@ -77,7 +77,7 @@ impl PlaybackGoal {
         }
     }
 
-    /// Makes the next [`check_reached`](Self::check_reached) evaluate the condition again.
+    /// Makes the next [`update_and_check_reached`](Self::update_and_check_reached) evaluate the condition again.
     pub(super) fn request_recheck(&mut self) {
         if let Self::Condition(awaited) = self {
             awaited.is_checked = false;
@@ -118,7 +118,7 @@ impl PlaybackGoal {
     }
 
     /// Returns true if the cluster has reached the goal. From then on, the goal stays reached.
-    pub(super) fn check_reached(&mut self, cluster: &mut impl PlayableCluster) -> bool {
+    pub(super) fn update_and_check_reached(&mut self, cluster: &mut impl PlayableCluster) -> bool {
         let is_reached = match self {
             Self::Moment { time, event_count } => {
                 cluster.now() >= *time && !cluster.has_event_before_moment(*time, *event_count)

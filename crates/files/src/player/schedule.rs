@@ -71,7 +71,10 @@ impl CommandSchedule {
 
     /// If the next command is due before the world's next event, advances time to the command and
     /// removes it from the queue. The caller must execute the returned command.
-    pub fn take_due_command<M: Inspect + Default>(&mut self, world: &mut World<M>) -> Option<TimedCommand> {
+    pub fn advance_to_and_take_due_command<M: Inspect + Default>(
+        &mut self,
+        world: &mut World<M>,
+    ) -> Option<TimedCommand> {
         let command = self.peek_reachable_command(world)?;
         if world.is_halted() {
             return None;

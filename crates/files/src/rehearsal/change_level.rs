@@ -6,7 +6,7 @@ use raft_simulator::playground::{Record, TraceEvent};
 use crate::language::ChangeLevel;
 
 /// Returns how much of the cluster's state the recorded event can have changed.
-pub(super) fn classify_record(record: &Record) -> ChangeLevel {
+pub(super) fn change_level_of_record(record: &Record) -> ChangeLevel {
     match &record.what {
         TraceEvent::Sent { .. }
         | TraceEvent::Delivered { .. }

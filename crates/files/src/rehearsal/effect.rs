@@ -7,7 +7,7 @@ use raft_server::machine::Inspect;
 use raft_simulator::playground::{ClusterView, Command, Condition, NodeView, Requests, RoleView};
 
 use super::{Rehearsal, RehearsalError};
-use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, parse_link_without_messages};
+use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, parse_link_if_no_messages};
 use crate::lesson::{self, CommandKind};
 use crate::player::{CommandPlayer, PlayableCluster};
 
@@ -136,7 +136,7 @@ impl CommandPrerequisite {
             return None;
         }
 
-        let (sender, receiver) = parse_link_without_messages(arguments, context)?;
+        let (sender, receiver) = parse_link_if_no_messages(arguments, context)?;
         Some(Self::Message(sender, receiver))
     }
 
@@ -170,7 +170,7 @@ pub fn default_effect_duration(cluster: &ClusterView) -> Duration {
 ///
 /// A change is only known to be the last one after a quiet period, so `execute_event` takes the
 /// cluster beyond the returned moment.
-pub fn find_moment_of_last_change<S: PlayableCluster, E>(
+pub fn run_ahead_to_find_last_change<S: PlayableCluster, E>(
     cluster: &mut S,
     includes_elections: bool,
     count_requests: impl Fn(&mut S) -> Requests,
@@ -225,7 +225,7 @@ pub fn find_moment_of_last_change<S: PlayableCluster, E>(
 }
 
 impl<M: Inspect + Default> Rehearsal<M> {
-    /// Runs until the latest commands have taken full effect. See [`find_moment_of_last_change`].
+    /// Runs until the latest commands have taken full effect. See [`run_ahead_to_find_last_change`].
     pub(crate) fn run_until_settled(&mut self, includes_elections: bool) -> Result<(), RehearsalError> {
         // Looking ahead needs a checkpoint to return to. Without one, run for a fixed duration.
         let Some(checkpoint) = self.create_checkpoint() else {
@@ -238,7 +238,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
         let execute_event =
             |rehearsal: &mut Self| rehearsal.play(CommandPlayer::for_event_count(1)).map(drop);
         let (end_time, event_count) =
-            find_moment_of_last_change(self, includes_elections, count_requests, execute_event)?;
+            run_ahead_to_find_last_change(self, includes_elections, count_requests, execute_event)?;
 
         // The search has overshot, so rewind and replay up to that change.
         self.restore_checkpoint(&checkpoint);

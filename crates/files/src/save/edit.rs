@@ -51,7 +51,7 @@ pub fn edited(save: &Save, server: &EditedServer, vtable: &MachineVtable) -> Res
         node.backlog.0.retain(still_exists);
         node.peers.0.retain(|peer| peer.node != server.id);
         if id == server.id {
-            *node = apply_edit_to_node(std::mem::take(node), server, &original_nodes);
+            *node = build_edited_node_file(std::mem::take(node), server, &original_nodes);
         }
     }
     validate_and_build_save(file, "", "the edited logs", vtable)
@@ -59,7 +59,7 @@ pub fn edited(save: &Save, server: &EditedServer, vtable: &MachineVtable) -> Res
 
 /// Returns the edited node in the form of a handwritten save, so that loading derives its disk
 /// from its log.
-fn apply_edit_to_node(old: NodeFile, edit: &EditedServer, all_nodes: &[NodeFile]) -> NodeFile {
+fn build_edited_node_file(old: NodeFile, edit: &EditedServer, all_nodes: &[NodeFile]) -> NodeFile {
     let log = edit
         .log
         .iter()

@@ -40,7 +40,7 @@ impl SyntaxError {
         {
             match struct_name.as_str() {
                 "Node" => *expected = NodeFile::HAND_WRITTEN_FIELDS,
-                "Save" => *expected = without_servers_alias(expected),
+                "Save" => *expected = cached_fields_without_servers_alias(expected),
                 _ => {}
             }
         }
@@ -58,7 +58,7 @@ impl SyntaxError {
 /// Returns the field names of a save without `servers`, which is an alias of `nodes`.
 ///
 /// RON's error needs a `'static` slice, so the first result is cached. The input never varies.
-fn without_servers_alias(save_fields: &[&'static str]) -> &'static [&'static str] {
+fn cached_fields_without_servers_alias(save_fields: &[&'static str]) -> &'static [&'static str] {
     static FIELDS: OnceLock<Vec<&str>> = OnceLock::new();
     FIELDS.get_or_init(|| {
         save_fields

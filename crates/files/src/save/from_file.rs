@@ -118,7 +118,7 @@ fn ensure_not_in_past(event: &str, due: VirtualTime, now: VirtualTime) -> Result
 
 /// Checks that the violations name existing nodes. Also replaces terminal control characters in
 /// their descriptions, which may be hand-written.
-fn sanitize_violations(
+fn validate_and_sanitize_violations(
     mut violations: Vec<Violation>,
     members: MemberCount,
 ) -> Result<Vec<Violation>, SaveProblem> {
@@ -133,7 +133,7 @@ fn sanitize_violations(
 pub(super) fn check_total_disk_size(file: &SaveFile) -> Result<(), String> {
     match &file.nodes {
         NodesFile::Listed(nodes) => {
-            disk::check_total_size(nodes.iter()).map_err(|SaveProblem(message)| message)
+            disk::check_total_disk_bytes(nodes.iter()).map_err(|SaveProblem(message)| message)
         }
         NodesFile::Count(_) | NodesFile::Typed(_) => Ok(()),
     }
@@ -185,7 +185,8 @@ pub(super) fn build_world_image(file: SaveFile) -> Result<WorldImage, LocatedSav
         next_ordinal: counters.records,
         trace_hash: trace_hash.0,
         delivered: counters.delivered,
-        violations: sanitize_violations(violations.0, members).map_err(locate_in_field("violations"))?,
+        violations: validate_and_sanitize_violations(violations.0, members)
+            .map_err(locate_in_field("violations"))?,
         is_halted: stopped,
         next_order: 0,
         next_proposal: ProposalId::default(),
@@ -205,13 +206,14 @@ pub(super) fn build_world_image(file: SaveFile) -> Result<WorldImage, LocatedSav
             .map(|(id, file)| build_placeholder_node(*id, file))
             .collect(),
     };
-    disk::check_total_size(node_files.values())?;
+    disk::check_total_disk_bytes(node_files.values())?;
 
     // Fill in the parts with scheduled events: the workload, the messages and the nodes.
     let mut order_counter =
-        EventOrderCounter::after_saved_orders(&counters, saved_next_request, &messages, &node_files);
-    image.asking.next = client::schedule_next_request(saved_next_request, &image, &mut order_counter)
-        .map_err(locate_in_field("clients"))?;
+        EventOrderCounter::starting_after_saved_orders(&counters, saved_next_request, &messages, &node_files);
+    image.asking.next =
+        client::restore_or_schedule_next_request(saved_next_request, &image, &mut order_counter)
+            .map_err(locate_in_field("clients"))?;
 
     let context = message::MessageRestoreContext {
         image: &image,
@@ -322,7 +324,7 @@ struct EventOrderCounter {
 impl EventOrderCounter {
     /// Creates a counter that starts above every order in the save, and at least at
     /// `counters.order`.
-    fn after_saved_orders(
+    fn starting_after_saved_orders(
         counters: &WorldCountersFile,
         next_client_request: Option<(VirtualTime, u64)>,
         messages: &[MessageFile],

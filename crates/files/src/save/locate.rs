@@ -23,9 +23,9 @@ pub(crate) enum SaveProblemLocation {
 /// Returns the line and column where a part of a save begins, both counted from 1.
 pub(crate) fn find_line_and_column(text: &str, location: SaveProblemLocation) -> Option<(usize, usize)> {
     let save_body = range_inside_brackets(text, 0..text.len())?;
-    let find_top_level_field = |name: &str| match find_field_value(text, save_body.clone(), name) {
+    let find_top_level_field = |name: &str| match find_field_value_range(text, save_body.clone(), name) {
         // `servers` is an alias of `nodes`.
-        None if name == "nodes" => find_field_value(text, save_body.clone(), "servers"),
+        None if name == "nodes" => find_field_value_range(text, save_body.clone(), "servers"),
         value => value,
     };
 
@@ -35,13 +35,13 @@ pub(crate) fn find_line_and_column(text: &str, location: SaveProblemLocation) ->
             let list = find_top_level_field(list_name)?;
             split_list(text, list)?.into_iter().nth(index)?
         }
-        SaveProblemLocation::Node(id) => find_node(text, find_top_level_field("nodes")?, id)?,
+        SaveProblemLocation::Node(id) => find_node_byte_range(text, find_top_level_field("nodes")?, id)?,
     };
     Some(position(text, range.start))
 }
 
 /// Returns the byte range of a node within the list `nodes`.
-fn find_node(text: &str, nodes: Range<usize>, id: NodeId) -> Option<Range<usize>> {
+fn find_node_byte_range(text: &str, nodes: Range<usize>, id: NodeId) -> Option<Range<usize>> {
     // A node without an `id` field is numbered by its position in the list.
     for (default_id, node) in (1..).zip(split_list(text, nodes)?) {
         let node_id = parse_id_field(text, node.clone()).unwrap_or(default_id);
@@ -55,12 +55,12 @@ fn find_node(text: &str, nodes: Range<usize>, id: NodeId) -> Option<Range<usize>
 /// Returns the `id` field of a node, e.g. 3 for `(id: 3, term: 2)`.
 fn parse_id_field(text: &str, node: Range<usize>) -> Option<u64> {
     let node_body = range_inside_brackets(text, node)?;
-    let value = find_field_value(text, node_body, "id")?;
+    let value = find_field_value_range(text, node_body, "id")?;
     text.get(value)?.trim().parse().ok()
 }
 
 /// Returns the byte range of a field's value within a struct body such as `id: 3, term: 2`.
-fn find_field_value(text: &str, struct_body: Range<usize>, name: &str) -> Option<Range<usize>> {
+fn find_field_value_range(text: &str, struct_body: Range<usize>, name: &str) -> Option<Range<usize>> {
     split_at_top_level_commas(text, struct_body)
         .into_iter()
         .find_map(|field| {

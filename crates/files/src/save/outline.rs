@@ -12,7 +12,7 @@ use super::{Fingerprint, SaveError, SavedRun, render};
 
 impl SavedRun {
     /// Returns the shortest text with the same past and the same visible state.
-    pub(super) fn render_shortest_text(&self, max_bytes: u64) -> Result<String, SaveError> {
+    pub(super) fn render_minified_outline_or_full(&self, max_bytes: u64) -> Result<String, SaveError> {
         // Only the key-value store can be rebuilt from an outline.
         if self.machine_vtable.is_custom_machine() {
             return Ok(minify_ron(&self.text(max_bytes)?));

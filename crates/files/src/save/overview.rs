@@ -14,7 +14,7 @@ use super::format::{NodeFile, NodesFile, SaveFile};
 use super::joined::JoinedCommandPositions;
 use super::past::{Begun, Past, Position};
 use super::scalar::neutralised;
-use super::{Save, SaveError, check_machine_name, parse_save_file, shipped, take_past};
+use super::{Save, SaveError, check_machine_name, parse_save_file, shipped, take_and_validate_past};
 use crate::language::RunCommandFormatter;
 use crate::language::typed_logs::LogTableLabels;
 
@@ -57,7 +57,7 @@ pub fn description_of(text: &str, name: &str, vtable: &MachineVtable) -> Result<
     let mut file = parse_save_file(text, name)?;
     check_machine_name(&file, name, vtable)?;
 
-    let past_and_pose = take_past(&mut file, text, name, vtable)?;
+    let past_and_pose = take_and_validate_past(&mut file, text, name, vtable)?;
     let past = past_and_pose.as_ref().map(|(past, pose)| (past, &pose.joined));
     Ok(SaveOverview::new(&file, past).format_one_line_summary())
 }

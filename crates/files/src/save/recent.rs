@@ -70,7 +70,7 @@ impl Shelf {
     }
 
     fn recent_list_path(&self) -> Option<PathBuf> {
-        Some(self.last_save_path()?.with_file_name(LIST_FILE_NAME))
+        Some(self.last_autosave_path()?.with_file_name(LIST_FILE_NAME))
     }
 }
 

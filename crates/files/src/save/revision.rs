@@ -63,7 +63,7 @@ impl Included {
     }
 
     /// Returns the text for a name such as `figure-8` or `figure-8@1`.
-    pub(crate) fn find_text(&self, name: &str) -> Option<&'static str> {
+    pub(crate) fn find_text_by_name_and_revision(&self, name: &str) -> Option<&'static str> {
         let (base_name, revision) = self.split(name);
         if revision != self.latest_revision(base_name) {
             return self.find_earlier_text(base_name, revision);
@@ -119,7 +119,7 @@ impl Included {
             .map(|name| {
                 format!(
                     "{name} {:032x}",
-                    crate::digest::digest(self.find_text(&name).unwrap())
+                    crate::digest::digest(self.find_text_by_name_and_revision(&name).unwrap())
                 )
             })
             .collect()

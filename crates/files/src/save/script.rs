@@ -261,7 +261,7 @@ impl Script {
 
     /// Parses a script, e.g. `(commands: [(at: 1.5, do: Crash(3))])`. Rejects typed commands.
     pub fn parse(text: &str) -> Result<Self, FormatError> {
-        WrittenScript::parse(text)?.into_untyped_script()
+        WrittenScript::parse(text)?.into_script_if_no_typed_commands()
     }
 
     /// Like [`text`](Self::text), but fails if the result exceeds `max_bytes` or another limit of
@@ -511,7 +511,7 @@ impl TryFrom<ScriptFile> for Script {
     type Error = FormatError;
 
     fn try_from(file: ScriptFile) -> Result<Self, FormatError> {
-        WrittenScript::try_from(file)?.into_untyped_script()
+        WrittenScript::try_from(file)?.into_script_if_no_typed_commands()
     }
 }
 

@@ -90,7 +90,7 @@ impl SavedRun {
     ///
     /// If the code would be too long.
     pub fn code(&self) -> Result<String, ShareError> {
-        let text = self.render_shortest_text(SHARE_TEXT_MAX as u64)?;
+        let text = self.render_minified_outline_or_full(SHARE_TEXT_MAX as u64)?;
 
         // Older builds understand this header too, so they can report the unsupported save version.
         encode_share_code(SHARE_PREFIX, &format!("save {}\n{text}", text.len()))

@@ -152,7 +152,7 @@ impl Shelf {
     }
 
     /// Returns the path of the automatic save `last`, whether it exists or not.
-    pub(super) fn last_save_path(&self) -> Option<PathBuf> {
+    pub(super) fn last_autosave_path(&self) -> Option<PathBuf> {
         let default_path = self.last.as_ref()?;
         let Some(machine_name) = self.machine_vtable.name else {
             return Some(default_path.clone());
@@ -187,7 +187,7 @@ impl Shelf {
                 Some(path) if path.exists() => self.read_run(&path),
                 _ if name == LAST => Err(SaveError::NoLast),
                 _ if PREVIOUS.contains(&name) => Err(SaveError::NoPrevious),
-                _ => Err(self.unknown_name_error(name, &[])),
+                _ => Err(self.build_unknown_save_error(name, &[])),
             };
         }
         if let Some(path) = self.find_history_file(name) {
@@ -206,7 +206,7 @@ impl Shelf {
         }
         match shipped_text(name) {
             Some(text) => parse_run(text, name, self.machine_vtable),
-            None => Err(self.unknown_name_error(name, &[])),
+            None => Err(self.build_unknown_save_error(name, &[])),
         }
     }
 
@@ -347,7 +347,7 @@ impl Shelf {
 
     /// Returns the remembered files that still exist, except for `local_saves` and `last`.
     fn find_saves_in_other_folders(&self, local_saves: &[(String, PathBuf)]) -> Vec<PathBuf> {
-        let last_path = self.last_save_path();
+        let last_path = self.last_autosave_path();
         let is_listed_already = |path: &PathBuf| {
             let is_local = local_saves.iter().any(|(_, local_path)| {
                 std::path::absolute(local_path).is_ok_and(|absolute_path| absolute_path == *path)
@@ -363,22 +363,22 @@ impl Shelf {
     }
 
     fn add_automatic_saves(&self, builder: &mut SaveListBuilder) {
-        if let Some(path) = self.last_save_path()
+        if let Some(path) = self.last_autosave_path()
             && path.is_file()
         {
-            builder.add_file(LAST, &path, Origin::Last);
+            builder.add_file_if_save(LAST, &path, Origin::Last);
         }
 
         for name in [SPARE].into_iter().chain(PREVIOUS) {
             if let Some(path) = self.automatic(name)
                 && path.is_file()
             {
-                builder.add_file(name, &path, Origin::Previous);
+                builder.add_file_if_save(name, &path, Origin::Previous);
             }
         }
 
         for (name, path) in self.find_unfinished_tasks() {
-            builder.add_file(&name, &path, Origin::Unfinished);
+            builder.add_file_if_save(&name, &path, Origin::Unfinished);
         }
     }
 
@@ -394,7 +394,7 @@ impl Shelf {
                 match local_saves.iter().position(|(name, _)| name == scene_name) {
                     Some(index) => {
                         let (name, path) = local_saves.remove(index);
-                        builder.add_file(&name, &path, Origin::File);
+                        builder.add_file_if_save(&name, &path, Origin::File);
                     }
                     None => builder.add_scene(scene_name, scene_text),
                 }
@@ -410,7 +410,7 @@ impl Shelf {
                 name
             };
             if !builder.has_entry_named(&name) {
-                builder.add_file(&name, &path, Origin::File);
+                builder.add_file_if_save(&name, &path, Origin::File);
             }
         }
     }
@@ -459,7 +459,7 @@ impl Shelf {
 
     /// Returns the names and paths of the automatic saves of unfinished tasks, ordered by name.
     fn find_unfinished_tasks(&self) -> Vec<(String, PathBuf)> {
-        let last_path = self.last_save_path();
+        let last_path = self.last_autosave_path();
         let Some(folder) = last_path.as_deref().and_then(Path::parent) else {
             return Vec::new();
         };
@@ -474,7 +474,7 @@ impl Shelf {
     /// `None` if the shelf has no folder for automatic saves.
     #[doc(hidden)]
     pub fn automatic(&self, name: &str) -> Option<PathBuf> {
-        let last_path = self.last_save_path()?;
+        let last_path = self.last_autosave_path()?;
         Some(last_path.with_file_name(format!("{name}.{EXTENSION}")))
     }
 
@@ -542,7 +542,7 @@ impl Shelf {
         let run = SavedRun::parse_without_size_limit(&text, &name, self.machine_vtable)?;
 
         // An earlier release stored the solution of a task in a separate file next to `last`.
-        let is_last_save = self.last_save_path().as_deref() == Some(path);
+        let is_last_save = self.last_autosave_path().as_deref() == Some(path);
         if is_last_save && let Some(solution) = last_task::read_version_1_solution(path, &text)? {
             let solution = Some(Box::new(solution));
             return Ok(self.run_from_save(&Save { solution, ..run.save }));
@@ -581,7 +581,7 @@ impl Shelf {
 
     /// Returns the error for a name that matches no save. It lists the saves, and suggests the most
     /// similar name among them and `extra_suggestions`.
-    fn unknown_name_error(&self, name: &str, extra_suggestions: &[&str]) -> SaveError {
+    fn build_unknown_save_error(&self, name: &str, extra_suggestions: &[&str]) -> SaveError {
         let scene_names: Vec<&str> = shipped_names().collect();
         let mut user_save_names = self.list_user_save_names();
 
@@ -634,7 +634,7 @@ pub fn shipped(name: &str) -> Option<Result<Save, SaveError>> {
 /// Returns the text of the built-in scene with this name.
 #[doc(hidden)]
 pub fn shipped_text(name: &str) -> Option<&'static str> {
-    SCENES.find_text(name)
+    SCENES.find_text_by_name_and_revision(name)
 }
 
 /// Returns the names of the built-in scenes.
@@ -776,7 +776,7 @@ impl SaveListBuilder {
     /// Adds a file with its title, unless it turns out to be another kind of RON, such as a script.
     ///
     /// A file that is large or exceeds the budget is not read, and is listed without a title.
-    fn add_file(&mut self, name: &str, path: &Path, make_origin: fn(PathBuf) -> Origin) {
+    fn add_file_if_save(&mut self, name: &str, path: &Path, make_origin: fn(PathBuf) -> Origin) {
         let file_size = fs::metadata(path).map_or(0, |metadata| metadata.len());
         let title = if file_size > self.title_budget.min(TITLED_MAX) {
             Ok(None)
@@ -803,7 +803,7 @@ impl SaveListBuilder {
     fn add_files_from_other_folders(&mut self, paths: &[PathBuf]) {
         for path in paths {
             if let Some(name) = path.to_str() {
-                self.add_file(name, path, Origin::Recent);
+                self.add_file_if_save(name, path, Origin::Recent);
             }
         }
     }

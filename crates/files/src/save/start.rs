@@ -48,7 +48,7 @@ pub fn start_after(
         Err(error) => {
             // Positions in the merged text mean nothing to the user, so prefer the other error.
             standalone?;
-            return Err(typed::relocate_error(error, place_of(text, "start")));
+            return Err(typed::replace_error_position(error, place_of(text, "start")));
         }
     };
 

@@ -61,11 +61,11 @@ pub fn read_text(path: &Path, max_bytes: u64) -> Result<String, TextError> {
 
 /// Like [`read_text`], for the output of a program. Invalid bytes become `U+FFFD`.
 pub fn read_output(path: &Path, max_bytes: u64) -> Result<String, TextError> {
-    let text = match try_decode(read_bytes(path, max_bytes)?) {
+    let text = match try_decode_text(read_bytes(path, max_bytes)?) {
         Ok(text) => text,
         Err(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
     };
-    Ok(normalize_line_endings(text))
+    Ok(normalize_newlines_and_strip_markers(text))
 }
 
 /// Like [`read_text`], without decoding.
@@ -101,14 +101,14 @@ pub fn bytes_of(source: impl Read, max_bytes: u64) -> Result<Vec<u8>, TextError>
 /// Decodes UTF-8, UTF-16 or Windows-1252, and normalizes the result with [`tidy`]. A NUL character
 /// is an error, because it indicates a binary file.
 pub fn text_of(bytes: Vec<u8>) -> Result<String, TextError> {
-    let text = try_decode(bytes).map_err(|bytes| diagnose_undecodable_bytes(&bytes))?;
+    let text = try_decode_text(bytes).map_err(|bytes| diagnose_undecodable_bytes(&bytes))?;
     if let Some(offset) = text.find('\0') {
         return Err(TextError::NotText { at: offset });
     }
     Ok(tidy(text))
 }
 
-/// Returns the error for bytes that [`try_decode`] has rejected.
+/// Returns the error for bytes that [`try_decode_text`] has rejected.
 fn diagnose_undecodable_bytes(bytes: &[u8]) -> TextError {
     if detect_utf16_byte_order(bytes).is_some() {
         return TextError::Utf16;
@@ -132,7 +132,7 @@ fn detect_utf16_byte_order(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
 }
 
 /// Decodes UTF-16, UTF-8 or Windows-1252. Gives the bytes back if no encoding fits.
-fn try_decode(bytes: Vec<u8>) -> Result<String, Vec<u8>> {
+fn try_decode_text(bytes: Vec<u8>) -> Result<String, Vec<u8>> {
     if let Some(read_code_unit) = detect_utf16_byte_order(&bytes) {
         let (byte_pairs, leftover) = bytes.as_chunks();
         if !leftover.is_empty() {
@@ -157,7 +157,7 @@ fn try_decode(bytes: Vec<u8>) -> Result<String, Vec<u8>> {
 }
 
 /// Ends all lines with `\n`, and removes the markers that some systems put around a text.
-fn normalize_line_endings(mut text: String) -> String {
+fn normalize_newlines_and_strip_markers(mut text: String) -> String {
     // A pipe on Windows can double the `\r`.
     for line_ending in ["\r\r\n", "\r\n", "\r"] {
         if text.contains(line_ending) {
@@ -182,7 +182,7 @@ fn is_unusual_space(character: char) -> bool {
 /// Removes the byte order mark, and ends lines with `\n`. Outside of quoted strings and comments,
 /// no-break spaces and other unusual spaces become plain ones.
 pub fn tidy(text: String) -> String {
-    let text = normalize_line_endings(text);
+    let text = normalize_newlines_and_strip_markers(text);
     if text.is_ascii() || !text.contains(is_unusual_space) {
         return text;
     }
@@ -225,7 +225,7 @@ mod tests {
         for (encoding, bytes) in texts {
             let expected = encoding.decode_without_bom_handling_and_without_replacement(&bytes);
             assert_eq!(
-                try_decode(bytes.clone()).ok().as_deref(),
+                try_decode_text(bytes.clone()).ok().as_deref(),
                 expected.as_deref(),
                 "{bytes:?}"
             );

@@ -139,7 +139,7 @@ impl UnresolvedSaveParts {
             // `raft-play check` reports it.
             let mut commands = Vec::new();
             let outcome = rehearsal.play_lecture_note(note, |rehearsal| {
-                commands = resolve_and_execute(rehearsal, &step_file.orders)?;
+                commands = resolve_and_execute_commands(rehearsal, &step_file.orders)?;
                 Ok(())
             })?;
             drop(outcome);
@@ -158,7 +158,7 @@ impl UnresolvedSaveParts {
 
 /// Resolves and executes stored commands one by one, so that each sees the effects of the previous
 /// ones. Returns the concrete commands, including those that the cluster refused.
-fn resolve_and_execute(
+fn resolve_and_execute_commands(
     rehearsal: &mut Rehearsal,
     stored_commands: &[StoredCommand],
 ) -> Result<Vec<Command>, StoredCommandError> {
@@ -199,7 +199,7 @@ fn looks_like_typed_logs(text: &str) -> bool {
 ///
 /// Used for errors in a save text that was generated from a `start` field, because positions in
 /// that text mean nothing to the user.
-pub(super) fn relocate_error(error: SaveError, place: String) -> SaveError {
+pub(super) fn replace_error_position(error: SaveError, place: String) -> SaveError {
     match error {
         SaveError::Syntax(super::SyntaxError { name, problem, .. })
         | SaveError::Scene { name, problem, .. } => SaveError::Scene { name, place, problem },

@@ -24,7 +24,7 @@ pub fn find_included_task(name: &str) -> Option<TaskText> {
 }
 
 /// Returns `"task"` or `"lecture"` if a built-in task or lecture has this name.
-fn find_included_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
+fn find_built_in_task_or_lecture_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
     // An application with a custom state machine can't open either kind.
     if machine_of_shelf(shelf).is_custom_machine() {
         return None;
@@ -41,14 +41,14 @@ fn find_included_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
 
 /// True if a name opens a built-in lecture or task, even if a save in another folder has that name.
 pub fn is_included_lecture_or_task(shelf: &Shelf, name: &str) -> bool {
-    find_included_kind(shelf, name).is_some() && shelf.find_local_file(name).is_none()
+    find_built_in_task_or_lecture_kind(shelf, name).is_some() && shelf.find_local_file(name).is_none()
 }
 
 /// Returns a warning if the name of a save, scene, lecture or task may not open what the user
 /// expects, e.g.
 /// `` `grow` is the included task. For your save with that name, open /old/grow.ron ``.
 pub fn find_ambiguous_name_warning(shelf: &Shelf, name: &str) -> Option<String> {
-    if let Some(kind) = find_included_kind(shelf, name)
+    if let Some(kind) = find_built_in_task_or_lecture_kind(shelf, name)
         && let Some(save_path) = shelf.find_remembered_file(name)
     {
         return Some(neutralised(&format!(
@@ -84,7 +84,7 @@ pub fn find_ambiguous_save_warning(shelf: &Shelf, name: &str) -> Option<String> 
     }
 
     // Otherwise, the file is loaded. It may hide built-in content, or a file of lower priority.
-    let hidden = match describe_hidden_included(shelf, name, &path) {
+    let hidden = match describe_shadowed_built_in(shelf, name, &path) {
         Some(description) => description,
         None => files.next()?.display().to_string(),
     };
@@ -94,13 +94,13 @@ pub fn find_ambiguous_save_warning(shelf: &Shelf, name: &str) -> Option<String> 
 
 /// Describes the built-in scene, lecture or task that the file at `path` hides, because both are
 /// called `name`. Returns e.g. `` the included scene `figure-8` ``.
-fn describe_hidden_included(shelf: &Shelf, name: &str, path: &Path) -> Option<String> {
+fn describe_shadowed_built_in(shelf: &Shelf, name: &str, path: &Path) -> Option<String> {
     let kind = match shipped_text(name) {
         Some(_) if machine_of_shelf(shelf).is_custom_machine() => return None,
         // An exact copy hides nothing. The program's source tree has a copy of each scene.
         Some(scene_text) if has_file_content(path, scene_text) => return None,
         Some(_) => "scene",
-        None => find_included_kind(shelf, name)?,
+        None => find_built_in_task_or_lecture_kind(shelf, name)?,
     };
     Some(format!("the included {kind} `{name}`"))
 }
@@ -128,7 +128,7 @@ fn format_missing_save_warning(name: &str, used_path: &Path) -> String {
 
 /// Returns a finding for each scene of a lecture that comes from another folder, or hides something
 /// else with the same name.
-pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<AuthorFinding> {
+pub fn find_ambiguous_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<AuthorFinding> {
     // Loading has replaced the names of scenes next to the lecture file with paths. Parse the file
     // again to get the names that the author wrote.
     let lecture_file = path_named(&lecture.name, Path::is_file).filter(|file| file.is_file());
@@ -146,7 +146,7 @@ pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<AuthorFinding>
         let source = lecture.source_of(scene);
         let warning = match (&lecture_file, original_scenes.get(index)) {
             (Some(file), Some(original_scene)) => {
-                check_scene_file(shelf, file, &original_scene.name, &source)
+                find_scene_file_warning(shelf, file, &original_scene.name, &source)
             }
             _ => find_ambiguous_save_warning(shelf, &source),
         };
@@ -169,13 +169,13 @@ pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<AuthorFinding>
 /// lecture's folder is copied to another computer.
 ///
 /// `name` is what the lecture file calls the scene, and `source` is what the shelf loads for it.
-fn check_scene_file(shelf: &Shelf, lecture_file: &Path, name: &str, source: &str) -> Option<String> {
+fn find_scene_file_warning(shelf: &Shelf, lecture_file: &Path, name: &str, source: &str) -> Option<String> {
     if shelf.find_remembered_file(source).is_some() {
         return find_distant_save_warning(shelf, source);
     }
 
     let path = shelf.find_local_file(source)?;
-    if let Some(hidden) = describe_hidden_included(shelf, name, &path) {
+    if let Some(hidden) = describe_shadowed_built_in(shelf, name, &path) {
         return Some(format!(
             "{} hides {hidden}. To show that, rename the file",
             path.display()

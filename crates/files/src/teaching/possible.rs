@@ -115,7 +115,7 @@ impl Answer {
     }
 
     /// Returns a yes if the simulator has replayed `rounds` as `run`, and otherwise an unknown.
-    fn from_replay(rounds: &[TermTransition], reason: String, run: Option<(Box<Save>, Run)>) -> Self {
+    fn yes_if_replayed(rounds: &[TermTransition], reason: String, run: Option<(Box<Save>, Run)>) -> Self {
         if run.is_none() {
             return Self::without_run(
                 Verdict::Unknown,

@@ -174,7 +174,7 @@ fn generate_state_and_question(
             let prefix = logs[server_index].prefix_up_to(entry.index - 1);
             let suffix_term = random.between((prefix.last().term.max(1), size.terms));
             let suffix_length = random.between((1, 2));
-            logs[server_index] = prefix.with_entries(suffix_term, suffix_length);
+            logs[server_index] = prefix.with_appended_entries(suffix_term, suffix_length);
         }
     }
 
@@ -216,7 +216,7 @@ fn generate_logs(random: &mut Random, size: QuizClusterSize, leaders_need_votes:
             .collect();
         let leader = random.one_of(&eligible_servers);
         let new_entry_count = random.between((1, 2));
-        let leader_log = logs[leader].clone().with_entries(term, new_entry_count);
+        let leader_log = logs[leader].clone().with_appended_entries(term, new_entry_count);
 
         // Replicate a random prefix of its log: to all followers in term 1, later to one in three.
         for (server, log) in logs.iter_mut().enumerate() {

@@ -34,7 +34,7 @@ use std::path::Path;
 use raft_play_syntax::skip_blank;
 use raft_simulator::playground::ClusterView;
 
-pub use self::check::{check_scene, check_script, find_scene_note_line};
+pub use self::check::{find_scene_note_line, rehearse_scene_for_findings, rehearse_script_for_findings};
 pub use self::compile::{
     ClusterSetup, ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat,
 };
@@ -44,7 +44,7 @@ pub use self::content::{
 };
 pub use self::finding::{AuthorFinding, SlideContentProblem};
 pub use self::link::{SlideAddress, pack_lesson, unpack_lesson};
-pub use self::markdown::extract_command;
+pub use self::markdown::strip_colon_and_comment;
 pub use self::picture::{
     PICTURE_BYTES_MAX, PictureData, PictureError, SlidePicture, data_in, parse_path_within_folder,
 };
@@ -54,7 +54,7 @@ pub use self::slide::{
 };
 pub(crate) use self::transcript::extract_slide_transcripts;
 pub use self::write::{
-    ExportedLecture, FirstSlideMoment, LectureExportError, has_exportable_bookmarks, write_lesson,
+    ExportedLecture, FirstSlideMoment, LectureExportError, export_run_as_lesson, has_exportable_bookmarks,
 };
 use crate::save::SavedRun;
 use crate::teaching::lecture;

@@ -233,11 +233,11 @@ impl Story {
     ///
     /// If the simulator does not do what the story says. A test plays all stories.
     pub fn scene(&self) -> Result<SavedRun, String> {
-        let mut start = self.prepare_start()?;
+        let mut start = self.build_start_with_broken_rule()?;
         let recording = self.record_actions(&start)?;
 
         start.title = Some(format!("Without {}", rule_broken_by(self)));
-        start.notes = self.timed_notes(&recording.note_ends);
+        start.notes = self.build_timed_notes_with_hint(&recording.note_ends);
         start.then = recording.commands;
 
         let moment = |time, command_count| Moment {
@@ -308,7 +308,7 @@ impl Story {
 
     /// Returns the [`notes`](Self::notes), each of which waits for its time in `note_ends`, and a
     /// closing hint on how to compare the branches.
-    fn timed_notes(&self, note_ends: &[VirtualTime]) -> Vec<Step> {
+    fn build_timed_notes_with_hint(&self, note_ends: &[VirtualTime]) -> Vec<Step> {
         let mut notes = Vec::new();
         for (text, end) in self.notes().iter().zip(note_ends) {
             let end_ms = end.nanos() / NANOS_PER_MILLI;
@@ -325,7 +325,7 @@ impl Story {
 
     /// Returns the cluster before the first action: the setup is done, and the rule is switched
     /// off.
-    pub(crate) fn prepare_start(&self) -> Result<Save, String> {
+    pub(crate) fn build_start_with_broken_rule(&self) -> Result<Save, String> {
         let mut start = self.build_initial_cluster()?;
 
         // A command can only switch off a whole rule, so a part is removed from the settings.
@@ -423,7 +423,7 @@ impl CounterexampleRecorder {
         }
 
         if let Some(condition) = &action.until {
-            return self.run_until(condition.clone());
+            return self.run_until_and_round_up_to_ms(condition.clone());
         }
         let duration_ms = action.for_ms.unwrap_or(DEFAULT_ACTION_MS);
         self.advance_time(Duration::from_millis(duration_ms))?;
@@ -443,7 +443,7 @@ impl CounterexampleRecorder {
 
     /// Runs until `condition` holds, and then on to the next whole millisecond, because that is the
     /// unit in which a note names its end. Does nothing if the condition already holds.
-    fn run_until(&mut self, condition: Condition) -> Result<(), String> {
+    fn run_until_and_round_up_to_ms(&mut self, condition: Condition) -> Result<(), String> {
         let moment_before = self.rehearsal.current_moment();
         self.execute_wait(&WaitCommand::Until(condition))?;
         if self.rehearsal.current_moment() == moment_before {

@@ -12,10 +12,10 @@ const LISTED_COPIES: usize = 3;
 
 /// Adds a warning to each solution that could be a copy. The warnings never change a grade.
 pub fn flag_possible_copies(rows: &mut [SubmissionGradeRow], roster: &Roster) {
-    flag_rows_with_equal_key(rows, roster, "is of the same student", |graded| {
+    warn_about_rows_with_equal_key(rows, roster, "is of the same student", |graded| {
         graded.task.variant.student.as_deref().map(plain_name)
     });
-    flag_rows_with_equal_key(rows, roster, "has the same commands", |graded| {
+    warn_about_rows_with_equal_key(rows, roster, "has the same commands", |graded| {
         graded.commands_hash
     });
     flag_solutions_without_name(rows);
@@ -40,7 +40,7 @@ fn flag_solutions_without_name(rows: &mut [SubmissionGradeRow]) {
 }
 
 /// Groups the solutions by `key_of`, and gives each a warning about the others in its group.
-fn flag_rows_with_equal_key<K: Ord>(
+fn warn_about_rows_with_equal_key<K: Ord>(
     rows: &mut [SubmissionGradeRow],
     roster: &Roster,
     similarity: &str,

@@ -191,7 +191,7 @@ impl GradedSolution {
 ///
 /// If `expected_student` is given, a solution with another name gets a fault. `time_limit` is the
 /// wall-clock limit for each replay.
-pub fn grade_solution(
+pub fn replay_and_grade_solution(
     task_text: &TaskText,
     solution: &Solution,
     expected_student: Option<&str>,

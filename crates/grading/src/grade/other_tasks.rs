@@ -16,7 +16,7 @@ pub(super) fn may_fit_task(file: &Submission) -> bool {
 /// Returns the positions of the solutions that fit the task worse than another file of the same student.
 ///
 /// A solution that names no task is never among them, because it could be another attempt at this task.
-pub(super) fn find_worse_fits(files: &[&Submission]) -> Vec<usize> {
+pub(super) fn find_worse_fitting_solutions(files: &[&Submission]) -> Vec<usize> {
     // A file with a classmate's name must not displace the student's own solution of an edited task.
     let correctly_named_files = files.iter().filter(|file| !file.names_other_student());
     let best_correctly_named_fit = correctly_named_files.filter_map(|file| file.fit).max();
@@ -57,11 +57,14 @@ enum StudentKey {
 /// Skips the solutions of other tasks among the files that don't come from Moodle or Canvas.
 ///
 /// The name in a solution identifies its student. Without a name, a folder or an archive can do so.
-pub(super) fn skip_in_plain_folders(submissions: &mut Vec<Submission>, skipped: &mut Vec<String>) {
+pub(super) fn skip_other_tasks_in_plain_folders(
+    submissions: &mut Vec<Submission>,
+    skipped: &mut Vec<String>,
+) {
     let mut is_skipped = vec![false; submissions.len()];
-    for positions in group_by_student(submissions).into_values() {
+    for positions in group_positions_by_student(submissions).into_values() {
         let files: Vec<&Submission> = positions.iter().map(|position| &submissions[*position]).collect();
-        for index in find_worse_fits(&files) {
+        for index in find_worse_fitting_solutions(&files) {
             // A solution that could be another attempt at this task keeps its row.
             let may_be_another_attempt = files[index].fit >= Some(SolutionTaskFit::SameContent);
             is_skipped[positions[index]] = !may_be_another_attempt;
@@ -78,7 +81,7 @@ pub(super) fn skip_in_plain_folders(submissions: &mut Vec<Submission>, skipped: 
 }
 
 /// Returns the positions of each student's solutions.
-fn group_by_student(submissions: &[Submission]) -> BTreeMap<StudentKey, Vec<usize>> {
+fn group_positions_by_student(submissions: &[Submission]) -> BTreeMap<StudentKey, Vec<usize>> {
     let folders = group_by_top_folder(submissions);
     let has_folder_per_student = is_one_folder_per_student(submissions, &folders);
 
@@ -130,7 +133,7 @@ fn is_one_folder_per_student(
 /// True if exactly one of the submissions at `positions` is left after removing the worse fits.
 fn has_one_best_fit(submissions: &[Submission], positions: &[usize]) -> bool {
     let files: Vec<&Submission> = positions.iter().map(|position| &submissions[*position]).collect();
-    files.len() - find_worse_fits(&files).len() == 1
+    files.len() - find_worse_fitting_solutions(&files).len() == 1
 }
 
 /// Groups the solutions without an owner by the folder or archive directly below their common folder.

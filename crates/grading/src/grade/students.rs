@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use raft_play_files::__private::SolutionTaskFit;
 use regex::Regex;
 
-use super::other_tasks::{describe_skipped, find_worse_fits, may_fit_task};
+use super::other_tasks::{describe_skipped, find_worse_fitting_solutions, may_fit_task};
 use super::roster::Roster;
 use super::submissions::Submission;
 
@@ -101,7 +101,10 @@ impl SubmissionOwner {
 
 /// Keeps one submission for each owner, at the position of the owner's first file. The other files
 /// are listed in `skipped`. All files without an owner are kept.
-pub(crate) fn keep_one_per_owner(submissions: Vec<Submission>, skipped: &mut Vec<String>) -> Vec<Submission> {
+pub(crate) fn keep_best_submission_per_owner(
+    submissions: Vec<Submission>,
+    skipped: &mut Vec<String>,
+) -> Vec<Submission> {
     let mut file_groups: Vec<Vec<Submission>> = Vec::new();
     let mut group_index_by_owner = BTreeMap::new();
     for submission in submissions {
@@ -186,7 +189,7 @@ pub fn choose_best_submission(files: Vec<Submission>, skipped: &mut Vec<String>)
 
 /// Sorts a student's files so that the most likely solution of this task comes first.
 fn rank_files(files: Vec<Submission>) -> Vec<RankedFile> {
-    let worse_fits = find_worse_fits(&files.iter().collect::<Vec<_>>());
+    let worse_fits = find_worse_fitting_solutions(&files.iter().collect::<Vec<_>>());
     let mut ranked_files = Vec::new();
     for (position, submission) in files.into_iter().enumerate() {
         let is_worse_fit = worse_fits.binary_search(&position).is_ok();

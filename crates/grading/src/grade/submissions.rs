@@ -5,7 +5,7 @@ use std::fs;
 use std::io::{Cursor, Read, Seek};
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::{SolutionTaskFit, compare_with_task};
+use raft_play_files::__private::{SolutionTaskFit, rate_task_fit};
 use raft_play_files::homework::{SUBMISSION_BYTES_MAX, Solution, TaskText, is_task};
 use raft_play_files::save::text::{bytes_of, read_bytes, text_of};
 use zip::ZipArchive;
@@ -117,11 +117,11 @@ pub fn collect_submissions<'a>(
         ignored_prefix: PathBuf::new(),
     };
     for (argument_index, path) in paths.iter().enumerate() {
-        collector.add_argument(argument_index, path, task);
+        collector.add_submissions_under_path(argument_index, path, task);
     }
 
     // Skip other tasks first, because attachments are only recognised beside a single solution.
-    other_tasks::skip_in_plain_folders(&mut collector.submissions, &mut collector.skipped);
+    other_tasks::skip_other_tasks_in_plain_folders(&mut collector.submissions, &mut collector.skipped);
 
     // Skip attachments, separately for each argument.
     let mut by_argument = BTreeMap::<_, Vec<_>>::new();
@@ -135,7 +135,8 @@ pub fn collect_submissions<'a>(
         collector.add_without_attachments(submissions, &paths[argument_index]);
     }
 
-    collector.submissions = students::keep_one_per_owner(collector.submissions, &mut collector.skipped);
+    collector.submissions =
+        students::keep_best_submission_per_owner(collector.submissions, &mut collector.skipped);
     collector
 }
 
@@ -185,7 +186,7 @@ fn is_office_document(archive: &ZipArchive<impl Read + Seek>) -> bool {
 
 impl SubmissionCollector<'_> {
     /// Adds everything under one path from the command line.
-    fn add_argument(&mut self, argument_index: usize, path: &Path, task: &TaskText) {
+    fn add_submissions_under_path(&mut self, argument_index: usize, path: &Path, task: &TaskText) {
         let first_new_index = self.submissions.len();
         self.ignored_prefix = find_prefix_above_owner(path, self.roster);
         if path.is_dir() {
@@ -200,7 +201,7 @@ impl SubmissionCollector<'_> {
             submission.anonymize_file_name();
             submission.argument_index = argument_index;
             if let Ok(solution) = &submission.solution {
-                submission.fit = compare_with_task(solution, task);
+                submission.fit = rate_task_fit(solution, task);
             }
         }
     }

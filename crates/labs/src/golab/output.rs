@@ -101,7 +101,7 @@ pub struct TestOutput {
 
 impl TestOutput {
     /// Appends a frame. If the prints exceed `max_printed_bytes`, drops the earlier ones.
-    pub(super) fn add_frame(&mut self, incoming: IncomingFrame, max_printed_bytes: u64) {
+    pub(super) fn add_frame_and_limit_prints(&mut self, incoming: IncomingFrame, max_printed_bytes: u64) {
         let IncomingFrame {
             frame,
             declared_length,
@@ -292,7 +292,7 @@ mod tests {
                 ]
                 .concat();
                 let frame = IncomingFrame::read_from(&mut io::Cursor::new(bytes), 1_000).unwrap();
-                output.add_frame(frame, 1_000);
+                output.add_frame_and_limit_prints(frame, 1_000);
             }
             assert_eq!(output.printed_bytes > 1_000, is_flood);
             assert_eq!(output.frames.len() > 10, is_flood);

@@ -87,7 +87,9 @@ impl CompiledGoLab<'_> {
             .spawn()
             .map_err(GoLabError::Run)?;
 
-        let (outcome, output) = self.collect_output(&mut child).map_err(GoLabError::Run)?;
+        let (outcome, output) = self
+            .collect_output_within_limits(&mut child)
+            .map_err(GoLabError::Run)?;
         Ok(TestRun {
             outcome,
             output,
@@ -96,7 +98,7 @@ impl CompiledGoLab<'_> {
     }
 
     /// Reads the output of `child` until it exits, or is killed for exceeding a limit.
-    fn collect_output(&self, child: &mut Child) -> io::Result<(GoTestOutcome, TestOutput)> {
+    fn collect_output_within_limits(&self, child: &mut Child) -> io::Result<(GoTestOutcome, TestOutput)> {
         let stdout = child.stdout.take().expect("it is piped");
         let mut pipe = BufReader::with_capacity(PIPE_BUFFER_BYTES, stdout);
         let output = Mutex::new(TestOutput::default());
@@ -107,11 +109,14 @@ impl CompiledGoLab<'_> {
             scope.spawn(|| {
                 // Read without the lock, so that a silent child can't block the limit checks.
                 while let Ok(frame) = IncomingFrame::read_from(&mut pipe, PRINTED_MAX) {
-                    output.lock().expect(NEVER_POISONED).add_frame(frame, PRINTED_MAX);
+                    output
+                        .lock()
+                        .expect(NEVER_POISONED)
+                        .add_frame_and_limit_prints(frame, PRINTED_MAX);
                 }
                 drop(end_sender);
             });
-            self.enforce_limits(child, &output, &end_receiver)
+            self.kill_child_if_over_limit(child, &output, &end_receiver)
         });
 
         let exit_status = child.wait()?;
@@ -125,7 +130,7 @@ impl CompiledGoLab<'_> {
 
     /// Checks the limits periodically until `end_of_output` disconnects. If the child exceeds a
     /// limit or the user interrupts, kills the child and returns the reason.
-    fn enforce_limits(
+    fn kill_child_if_over_limit(
         &self,
         child: &mut Child,
         output: &Mutex<TestOutput>,

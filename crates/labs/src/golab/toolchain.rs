@@ -116,7 +116,7 @@ impl GoToolchain {
 
         let needed_patches = patches.iter().filter(|patch| patch.since <= minor_version);
         let files = patch_library_files(needed_patches, &library_folder, &go.version).map_err(with_advice)?;
-        let overlay_file = write_overlay(files, &library_folder, build_folder)?;
+        let overlay_file = write_patched_files_and_overlay(files, &library_folder, build_folder)?;
         Ok(Self {
             goroot,
             overlay_file,
@@ -210,7 +210,7 @@ fn patch_library_files<'a>(
 
 /// Writes the patched files to `build_folder`, along with a JSON file that tells Go to use them
 /// instead of those in `library_folder`. Returns the path of the JSON file.
-fn write_overlay(
+fn write_patched_files_and_overlay(
     files: BTreeMap<&str, String>,
     library_folder: &Path,
     build_folder: &Path,

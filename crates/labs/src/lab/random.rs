@@ -15,7 +15,7 @@ use raft_simulator::playground::WrongStep;
 
 use super::situation::{FailedRun, describe_property_rule};
 use crate::programs::Programs;
-use crate::programs::open_files::max_parallel_clusters;
+use crate::programs::open_files::raise_file_limit_and_fit_clusters;
 
 /// The rule to show for a failure that violates no guarantee, such as a lack of progress.
 pub const LIVENESS_RULE: &str = "§5.2, §5.3: while a majority of the servers is up and connected, they elect a \
@@ -31,7 +31,7 @@ const SHRINK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Tests the programs in `run_count` runs with random faults, split evenly among the cluster sizes.
 /// Returns the first failed run, shrunk as far as possible.
-pub fn find_failed_run(
+pub fn fuzz_for_shrunk_failed_run(
     programs: &Programs,
     first_seed: u64,
     run_count: u64,
@@ -66,7 +66,7 @@ fn find_and_shrink_failed_run(
         first: seeds.start,
         end: Some(seeds.end),
         options: build_fuzz_options(programs, nodes),
-        threads: max_parallel_clusters(cpu_count, nodes),
+        threads: raise_file_limit_and_fit_clusters(cpu_count, nodes),
         // No determinism check: it continues runs from saves, and a save can't contain programs.
         watch_every: 0,
     };

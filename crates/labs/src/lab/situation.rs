@@ -46,7 +46,7 @@ impl LabTestSituation {
     ///
     /// Appends all steps that break a rule of Figure 2 to `wrong_steps`. If the program passes,
     /// these steps only break rules of later stages.
-    pub fn find_mistake(
+    pub fn run_and_report_mistake(
         &self,
         programs: &Programs,
         (stage, seed): (usize, u64),
@@ -63,7 +63,7 @@ impl LabTestSituation {
             run = self.shrink_run(programs, seed, run, property)?;
         }
 
-        Ok(self.report_failure(run, stage, seed))
+        Ok(self.build_report_if_failed(run, stage, seed))
     }
 
     /// Removes the commands that `run` does not need to violate `property`. A situation can have
@@ -93,7 +93,7 @@ impl LabTestSituation {
     }
 
     /// Returns the report for `run`, or `None` if the run passes `stage`.
-    fn report_failure(&self, run: LabSituationRun, stage: usize, seed: u64) -> Option<FailedRun> {
+    fn build_report_if_failed(&self, run: LabSituationRun, stage: usize, seed: u64) -> Option<FailedRun> {
         let violated_property = run.violated_property();
         let is_protocol_error = violated_property == Some(Property::ProgramAnswers);
         let world = &run.world;

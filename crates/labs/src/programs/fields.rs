@@ -42,7 +42,7 @@ impl<T> TypoCheckedObject<T> {
     /// # Errors
     ///
     /// Returns e.g. ``there is no field `id`. The fields are `index`, `term` ``.
-    pub(crate) fn into_strict_value(self) -> Result<T, String> {
+    pub(crate) fn require_no_unknown_fields(self) -> Result<T, String> {
         let Some(unknown_fields) = self.unknown_fields else {
             return Ok(self.value);
         };
@@ -285,7 +285,9 @@ mod tests {
                 granted: None
             }
         );
-        let error = with_extra_field.into_strict_value().expect_err("a third field");
+        let error = with_extra_field
+            .require_no_unknown_fields()
+            .expect_err("a third field");
         assert_eq!(
             error,
             "there is no field `terms`. The fields are `term`, `granted`"

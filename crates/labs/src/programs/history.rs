@@ -48,7 +48,7 @@ impl LiveProgram {
 
     /// Sends an event to the process, and returns its answer and clock. `now` is `Some` if the
     /// program has declared a clock. After a failure, the process can't be used again.
-    fn request_answer(
+    fn send_event_and_read_answer(
         &mut self,
         launcher: &ProgramLauncher,
         event: &ProgramEvent,
@@ -59,7 +59,7 @@ impl LiveProgram {
             .process
             .send_and_receive(lines::event_name(event, now), &event_line)
             .and_then(|answer_line| lines::parse_answer(event, now, &answer_line, &mut self.log))
-            .map_err(|problem| self.record_failure(launcher, &problem))?;
+            .map_err(|problem| self.build_failure_and_store_stderr(launcher, &problem))?;
 
         let declares_clock = now.is_none() && parsed.clock.is_some();
         if declares_clock {
@@ -82,7 +82,7 @@ impl LiveProgram {
             .process
             .send_and_receive("dump", lines::DUMP_EVENT)
             .and_then(|answer_line| lines::parse_dump_answer(&answer_line))
-            .map_err(|problem| self.record_failure(launcher, &problem))?;
+            .map_err(|problem| self.build_failure_and_store_stderr(launcher, &problem))?;
         let log = self.log.clone();
         Ok(ProgramDump { json, log })
     }
@@ -92,7 +92,7 @@ impl LiveProgram {
         self.process
             .send_and_receive("restore", &lines::format_restore_event(&dump.json))
             .and_then(|answer_line| lines::check_restore_answer(&answer_line))
-            .map_err(|problem| self.record_failure(launcher, &problem))?;
+            .map_err(|problem| self.build_failure_and_store_stderr(launcher, &problem))?;
         self.log = dump.log.clone();
         Ok(())
     }
@@ -101,7 +101,11 @@ impl LiveProgram {
     /// interrupted`, followed by the error that the process has printed.
     ///
     /// If this is the first failure of any program, its standard error is stored for reports.
-    fn record_failure(&mut self, launcher: &ProgramLauncher, problem: &str) -> ProgramFailure {
+    fn build_failure_and_store_stderr(
+        &mut self,
+        launcher: &ProgramLauncher,
+        problem: &str,
+    ) -> ProgramFailure {
         let printed = self.process.take_stderr_lines();
         launcher.failure_stderr.get_or_init(|| printed.clone());
 
@@ -178,7 +182,8 @@ impl Program for ForwardOnlyProgram {
 
         // A process declares its clock in its first answer, so its first event has no time.
         let needs_time = self.has_clock && after.is_some();
-        let (answer, clock) = live.request_answer(&self.launcher, event, needs_time.then_some(now))?;
+        let (answer, clock) =
+            live.send_event_and_read_answer(&self.launcher, event, needs_time.then_some(now))?;
         self.has_clock = clock.is_some();
 
         self.event_count += 1;
@@ -374,7 +379,7 @@ impl RewindableProgram {
     /// # Errors
     ///
     /// If the process fails, or if it answers a replayed event differently than before.
-    fn bring_process_to_event(&mut self, target: Option<EventId>) -> Result<LiveProgram, ProgramFailure> {
+    fn replay_process_to_event(&mut self, target: Option<EventId>) -> Result<LiveProgram, ProgramFailure> {
         // Replay as few events as possible: start at the current process or at a dump.
         let current_process = self.live.take();
         let current_event = current_process.as_ref().and_then(|live| live.last_event);
@@ -451,14 +456,14 @@ impl RewindableProgram {
             remaining_events = later_events;
             live.process
                 .send_events(self.event_record(first_id).event.name(), &event_lines)
-                .map_err(|problem| live.record_failure(&self.launcher, &problem))?;
+                .map_err(|problem| live.build_failure_and_store_stderr(&self.launcher, &problem))?;
 
             for &id in batch {
                 let record = self.event_record(id);
                 let answer_line = live
                     .process
                     .receive_answer(record.event.name())
-                    .map_err(|problem| live.record_failure(&self.launcher, &problem))?;
+                    .map_err(|problem| live.build_failure_and_store_stderr(&self.launcher, &problem))?;
 
                 // The earlier answer was valid, so an invalid answer is a mismatch too.
                 let parsed = lines::parse_answer(&record.event, record.now, &answer_line, &mut live.log);
@@ -575,8 +580,8 @@ impl Program for RewindableProgram {
         }
 
         // The event is new, or its answer was evicted, so ask a process.
-        let mut live = self.bring_process_to_event(after)?;
-        let (answer, clock) = live.request_answer(&self.launcher, event, now)?;
+        let mut live = self.replay_process_to_event(after)?;
+        let (answer, clock) = live.send_event_and_read_answer(&self.launcher, event, now)?;
 
         let id = match recorded_id {
             Some(id) => id,

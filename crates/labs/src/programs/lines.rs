@@ -421,7 +421,7 @@ fn reject_unknown_fields<T>(object: TypoCheckedObject<T>) -> Result<T, JsonLineE
         .first()
         .map(|name| format!("\"{name}\""));
     object
-        .into_strict_value()
+        .require_no_unknown_fields()
         .map_err(|description| JsonLineError::InvalidContent {
             description,
             text_up_to_error: quoted_field_name,

@@ -14,7 +14,7 @@ const FILES_DURING_SPAWN: u64 = 5;
 
 /// Returns how many clusters of `nodes` programs can run in parallel, from 1 up to `wanted`. Tries
 /// to raise the limit of open files as far as that needs.
-pub fn max_parallel_clusters(wanted: NonZeroUsize, nodes: u64) -> NonZeroUsize {
+pub fn raise_file_limit_and_fit_clusters(wanted: NonZeroUsize, nodes: u64) -> NonZeroUsize {
     let files_per_cluster = FILES_PER_SERVER * nodes + FILES_DURING_SPAWN;
     let needed_files = files_per_cluster
         .saturating_mul(wanted.get() as u64)

@@ -268,7 +268,7 @@ impl ProgramProcess {
         // The I/O thread keeps accepting batches, unless the program has exited.
         self.event_sender
             .send(batch)
-            .map_err(|_| self.describe_exit(first_event_name))
+            .map_err(|_| self.wait_for_exit_and_describe(first_event_name))
     }
 
     /// Waits for the next answer, and returns its line.
@@ -298,7 +298,7 @@ impl ProgramProcess {
                 "answered `{event_name}` with a line of more than {} MiB",
                 LINE_MAX >> 20
             )),
-            ProgramOutput::Closed => Err(self.describe_exit(event_name)),
+            ProgramOutput::Closed => Err(self.wait_for_exit_and_describe(event_name)),
         }
     }
 
@@ -336,7 +336,7 @@ impl ProgramProcess {
 
     /// Waits briefly for the program to exit, and describes what happened, e.g.
     /// ``ended with exit code 1 instead of answering `start` ``.
-    fn describe_exit(&mut self, event_name: &str) -> String {
+    fn wait_for_exit_and_describe(&mut self, event_name: &str) -> String {
         let start_time = Instant::now();
         while start_time.elapsed() < EXIT_TIMEOUT {
             if let Some(exit_description) = self.child.end() {

@@ -121,7 +121,11 @@ struct ReceivedEntries {
 impl EtcdTraceReader {
     /// Parses a JSON line of the form `{"ts": 1.5, "event": {"name": "InitState", "nid": "1", …}}`,
     /// and records its event. Returns false if the line has no event.
-    pub(super) fn read_line(&mut self, line_number: usize, line: &str) -> Result<bool, String> {
+    pub(super) fn record_event_from_trace_line(
+        &mut self,
+        line_number: usize,
+        line: &str,
+    ) -> Result<bool, String> {
         let EtcdTraceLine { ts, event } = serde_json::from_str(line).map_err(|error| error.to_string())?;
         let Some(event) = event else {
             return Ok(false);

@@ -95,7 +95,7 @@ impl ParsedTestLogFile {
                 line: line_number,
                 problem,
             };
-            match parser.parse_line(line_number, line, is_translated) {
+            match parser.record_event_from_line(line_number, line, is_translated) {
                 Ok(true) => {}
                 Err(problem) if is_translated => {
                     let quoted_line = shorten_for_quoting(line);
@@ -160,10 +160,17 @@ impl<'a> EventLineParser<'a> {
 
     /// Parses a line of an etcd trace, of raft-play's JSON protocol, or of a library's text log.
     /// Returns false if the line contains no event.
-    fn parse_line(&mut self, line_number: usize, line: &str, is_translated: bool) -> Result<bool, String> {
+    fn record_event_from_line(
+        &mut self,
+        line_number: usize,
+        line: &str,
+        is_translated: bool,
+    ) -> Result<bool, String> {
         let json_object = extract_json_object(line);
         if json_object.contains("\"nid\"") {
-            return self.trace_reader.read_line(line_number, json_object);
+            return self
+                .trace_reader
+                .record_event_from_trace_line(line_number, json_object);
         }
 
         if !is_translated && !words::looks_like_event(line) {
@@ -197,7 +204,7 @@ impl<'a> EventLineParser<'a> {
     /// Parses a line of a library's text log. Returns false if the line contains no event.
     fn parse_library_line(&mut self, line_number: usize, line: &str) -> bool {
         self.library_reader
-            .read_line(line_number, line, self.names, &mut self.events)
+            .append_event_from_line(line_number, line, self.names, &mut self.events)
     }
 
     /// Removes and returns the events collected so far, followed by those of the etcd trace.

@@ -539,7 +539,7 @@ impl LibraryLogReader {
 
     /// Parses a line such as `1 became leader at term 2`, and adds its event to `events`. Returns
     /// false if the line has no event, or if its server is unknown.
-    pub(super) fn read_line(
+    pub(super) fn append_event_from_line(
         &mut self,
         line_number: usize,
         line: &str,

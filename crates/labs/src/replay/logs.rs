@@ -9,7 +9,7 @@ use raft_simulator::playground::{RecordedPrint, Recording};
 use super::builder::{LocatedEvent, LogLineError, build_run};
 use super::file::ParsedTestLogFile;
 use super::names::LoggedServerNames;
-use super::outline::{LogFileOutline, outline_files};
+use super::outline::{LogFileOutline, take_file_outlines};
 use super::pairing::merge_runs_across_files;
 use super::suspicion::{LogLineProvenance, RunBoundaryAmbiguity};
 use super::{Mapping, ReplayError, shorten_for_quoting};
@@ -96,7 +96,7 @@ pub fn parse_log_texts(
         files.push(file);
     }
 
-    let outlines = outline_files(&mut files, mapping.and_then(|mapping| mapping.unit_us));
+    let outlines = take_file_outlines(&mut files, mapping.and_then(|mapping| mapping.unit_us));
     let runs = build_runs(outlines, named_texts, &names)?;
     if runs.is_empty() {
         let remedy = if mapping.is_some() {

@@ -81,7 +81,10 @@ pub(super) struct LogFileOutline {
 ///
 /// A title is *stray* if it is informal, and the files don't all have it equally often. A stray
 /// title begins no test, and is added to the skipped lines.
-pub(super) fn outline_files(files: &mut [ParsedTestLogFile], unit_us: Option<f64>) -> Vec<LogFileOutline> {
+pub(super) fn take_file_outlines(
+    files: &mut [ParsedTestLogFile],
+    unit_us: Option<f64>,
+) -> Vec<LogFileOutline> {
     let title_counts_by_file: Vec<_> = files
         .iter()
         .filter(|file| has_events(file))

@@ -97,7 +97,11 @@ struct StepsWithProvenance<'a> {
 impl LoggedRun {
     /// Checks whether a violation that was detected at `time` may come from misreading the log.
     /// Returns `None` if the violation is certain.
-    pub fn find_suspicion(&self, violation: &Violation, time: VirtualTime) -> Option<DoubtfulViolation> {
+    pub fn find_doubt_about_violation(
+        &self,
+        violation: &Violation,
+        time: VirtualTime,
+    ) -> Option<DoubtfulViolation> {
         let steps = &self.recording.steps;
         let evidence = StepsWithProvenance {
             steps,
@@ -106,9 +110,9 @@ impl LoggedRun {
 
         let first_disputed_step = steps.get(self.undisputed_steps);
         if first_disputed_step.is_some_and(|step| step.at <= time) {
-            Some(evidence.build_mixed_runs_suspicion(violation, time))
+            Some(evidence.build_mixed_runs_doubt(violation, time))
         } else if self.is_library_log {
-            evidence.find_text_log_suspicion(violation, time)
+            evidence.find_doubt_from_text_log(violation, time)
         } else {
             None
         }
@@ -118,7 +122,11 @@ impl LoggedRun {
 impl StepsWithProvenance<'_> {
     /// Checks the evidence for a violation that was detected at `time` in a library's text log.
     /// Returns `None` if the violation is certain.
-    fn find_text_log_suspicion(&self, violation: &Violation, time: VirtualTime) -> Option<DoubtfulViolation> {
+    fn find_doubt_from_text_log(
+        &self,
+        violation: &Violation,
+        time: VirtualTime,
+    ) -> Option<DoubtfulViolation> {
         let conflicting_steps = self.find_conflicting_steps(violation);
         let detection_step = self.steps.iter().position(|step| step.at == time)?;
         let reason = match conflicting_steps {
@@ -139,7 +147,7 @@ impl StepsWithProvenance<'_> {
     }
 
     /// Returns the suspicion for a violation at `time` whose lines may come from different runs.
-    fn build_mixed_runs_suspicion(&self, violation: &Violation, time: VirtualTime) -> DoubtfulViolation {
+    fn build_mixed_runs_doubt(&self, violation: &Violation, time: VirtualTime) -> DoubtfulViolation {
         // Several steps can have this time, and any of them can be the cause. So the suspicion
         // starts at the first of them.
         let first_step = self.steps.partition_point(|step| step.at < time);
@@ -259,13 +267,13 @@ impl StepsWithProvenance<'_> {
     /// True if one server mentions the other, or if both deal with the same third server.
     fn have_common_contact(&self, [first, second]: [NodeId; 2]) -> bool {
         !self
-            .collect_contacts(first)
-            .is_disjoint(&self.collect_contacts(second))
+            .collect_servers_linked_by_mentions(first)
+            .is_disjoint(&self.collect_servers_linked_by_mentions(second))
     }
 
     /// Returns the servers that mention `node` or that it mentions. If there are any, the result
     /// also includes `node` itself.
-    fn collect_contacts(&self, node: NodeId) -> BTreeSet<NodeId> {
+    fn collect_servers_linked_by_mentions(&self, node: NodeId) -> BTreeSet<NodeId> {
         let mut contacts = BTreeSet::new();
         for (step, provenance) in self.steps.iter().zip(self.provenances) {
             let is_author_certain = provenance.has_server_name || provenance.origin.is_some();

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::super::history::{Action, Answer, History, Moment, Operation};
-use super::super::words::quoted;
+use super::super::words::shorten_and_quote_if_needed;
 
 /// Event in a line of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,8 +105,8 @@ impl HistoryBuilder {
             return Err(format!(
                 "process {process} ends a :{} of {}, but has called a :{function} of {}",
                 end.function,
-                quoted(&end.key),
-                quoted(&operation.key)
+                shorten_and_quote_if_needed(&end.key),
+                shorten_and_quote_if_needed(&operation.key)
             ));
         }
         Ok(operation)

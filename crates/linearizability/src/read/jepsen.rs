@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use clojure_reader::edn::{self, Edn};
 
 use super::super::history::{Action, Answer, History, Outcome};
-use super::super::words::quoted;
+use super::super::words::shorten_and_quote_if_needed;
 use super::ReadError;
 use super::events::{HistoryBuilder, LogEventKind, OperationEnd};
 
@@ -60,7 +60,7 @@ impl JepsenReader {
         let function = function.ok_or_else(|| {
             format!(
                 "{} is no function of a register; there are :read, :write and :cas",
-                quoted(&format!(":{}", line.function))
+                shorten_and_quote_if_needed(&format!(":{}", line.function))
             )
         })?;
 

@@ -8,7 +8,7 @@ use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use super::super::history::{Action, Answer, History, Operation, Outcome};
-use super::super::words::quoted;
+use super::super::words::shorten_and_quote_if_needed;
 use super::ReadError;
 use raft_play_syntax::Problem;
 
@@ -140,7 +140,10 @@ fn deserialize_unique_keys<'de, D: Deserializer<'de>>(
             let mut entries = BTreeMap::new();
             while let Some((key, value)) = map.next_entry::<String, String>()? {
                 if entries.contains_key(&key) {
-                    return Err(A::Error::custom(format!("the key {} comes twice", quoted(&key))));
+                    return Err(A::Error::custom(format!(
+                        "the key {} comes twice",
+                        shorten_and_quote_if_needed(&key)
+                    )));
                 }
                 entries.insert(key, value);
             }
@@ -157,7 +160,7 @@ fn ron_options() -> ron::Options {
 pub(super) fn read_ron(text: &str) -> Result<History, ReadError> {
     let parsed = ron_options().from_str::<StoredHistory>(text);
     let parse_header = || ron_options().from_str::<HistoryVersionHeader>(text).ok();
-    check_version(
+    into_history_if_version_matches(
         parsed.map_err(|error| to_read_error(Problem::in_ron(&error, text, EXAMPLE))),
         parse_header,
     )
@@ -167,7 +170,7 @@ pub(super) fn read_ron(text: &str) -> Result<History, ReadError> {
 pub(super) fn read_json(text: &str) -> Result<History, ReadError> {
     let parsed = serde_json::from_str::<StoredHistory>(text);
     let parse_header = || serde_json::from_str::<HistoryVersionHeader>(text).ok();
-    check_version(
+    into_history_if_version_matches(
         parsed.map_err(|error| to_read_error(Problem::in_json(&error, text))),
         parse_header,
     )
@@ -175,7 +178,7 @@ pub(super) fn read_json(text: &str) -> Result<History, ReadError> {
 
 /// Converts a parsed file to a history. If the file has another version, reports that instead of the
 /// parse errors that it causes.
-fn check_version(
+fn into_history_if_version_matches(
     parsed: Result<StoredHistory, ReadError>,
     parse_header: impl FnOnce() -> Option<HistoryVersionHeader>,
 ) -> Result<History, ReadError> {
@@ -211,7 +214,7 @@ pub fn ron_text(history: &History) -> String {
             pairs.join(",\n        ")
         )
     };
-    let lines: String = history.operations.iter().map(ron_line).collect();
+    let lines: String = history.operations.iter().map(format_operation_as_ron).collect();
     format!("(\n    history: {HISTORY_VERSION},\n{unwritten}{initial}    operations: [\n{lines}    ],\n)\n")
 }
 
@@ -281,7 +284,7 @@ fn json_line(operation: &Operation) -> String {
     format!("    {{\"client\": {process}, \"at\": {called}, \"do\": {action}{outcome_fields}}}")
 }
 
-fn ron_line(operation: &Operation) -> String {
+fn format_operation_as_ron(operation: &Operation) -> String {
     let Operation {
         process,
         key,

@@ -1,7 +1,7 @@
 //! Reads Porcupine's key-value logs, which contain one Clojure map per line.
 
 use super::super::history::{Action, History};
-use super::super::words::quoted;
+use super::super::words::shorten_and_quote_if_needed;
 use super::ReadError;
 use super::events::{HistoryBuilder, LogEventKind, OperationEnd};
 
@@ -145,7 +145,7 @@ impl<'a> PorcupineLine<'a> {
             (key, _) => {
                 return Err(format!(
                     "`:{}` does not fit: there are a number as :process, a :type, an :f, a \"text\" as :key, and a \"text\" or nil as :value",
-                    quoted(key)
+                    shorten_and_quote_if_needed(key)
                 ));
             }
         };
@@ -169,7 +169,7 @@ impl<'a> PorcupineLine<'a> {
             unknown => {
                 return Err(format!(
                     "`:{}` is no function; there are :get, :put and :append",
-                    quoted(unknown)
+                    shorten_and_quote_if_needed(unknown)
                 ));
             }
         };
@@ -203,7 +203,7 @@ impl<'a> PorcupineLine<'a> {
             unknown => {
                 return Err(format!(
                     "`:{}` is no type; there are :invoke, :ok, :fail and :info",
-                    quoted(unknown)
+                    shorten_and_quote_if_needed(unknown)
                 ));
             }
         };

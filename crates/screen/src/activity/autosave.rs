@@ -115,7 +115,7 @@ impl<W: Playable> ActivityContext<'_, W> {
     pub(crate) fn autosave_if_due(&mut self, wall_time: Duration) {
         let had_failed = self.autosave.saver.failure.is_some();
 
-        let is_save_due = self.autosave.saver.advance_countdown(wall_time);
+        let is_save_due = self.autosave.saver.advance_and_check_if_save_is_due(wall_time);
         if is_save_due {
             self.start_autosave();
         }
@@ -278,11 +278,11 @@ impl<W: Playable> ActivityContext<'_, W> {
     /// the user may be opening `previous` itself.
     pub(crate) fn save_as_previous(&mut self, work: &WorkBeingClosed) -> Result<(), String> {
         match (work, &self.autosave.saver.slots) {
-            (WorkBeingClosed::Saved(version), Some(slots)) => {
-                slots.promote_to_previous(*version).map_err(|reason| {
+            (WorkBeingClosed::Saved(version), Some(slots)) => slots
+                .move_version_to_front_of_history(*version)
+                .map_err(|reason| {
                     format!("Your cluster is saved as `last`, but not as `previous`: {reason}")
-                })
-            }
+                }),
             (WorkBeingClosed::Saved(_), None) => Ok(()),
             (WorkBeingClosed::Run(run), _) => self
                 .files

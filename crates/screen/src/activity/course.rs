@@ -258,7 +258,7 @@ impl CourseActivity {
     /// Moves the playback one position forward or back.
     pub(super) fn step_playback<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, direction: Step) {
         let was_at_unplayed_step = self.playback.has_unplayed_note();
-        self.playback.turn_note(cx, direction);
+        self.playback.go_to_adjacent_position(cx, direction);
         if direction == Step::Back || !self.is_story() {
             return;
         }
@@ -266,7 +266,7 @@ impl CourseActivity {
         // A story's text narrates what happens, so its step plays as soon as the text appears.
         let has_reached_unplayed_step = !was_at_unplayed_step && self.playback.has_unplayed_note();
         if has_reached_unplayed_step && self.current_step().choices.is_empty() {
-            self.playback.turn_note(cx, direction);
+            self.playback.go_to_adjacent_position(cx, direction);
         }
 
         // Skip actions that the learner has already watched.
@@ -349,8 +349,8 @@ impl CourseActivity {
         }
 
         match action {
-            Learn::Next => return self.handle_next(cx, panel),
-            Learn::Back => self.handle_back(cx)?,
+            Learn::Next => return self.handle_next_button(cx, panel),
+            Learn::Back => self.handle_back_button(cx)?,
             Learn::Show => self.handle_show_me(cx, panel)?,
             Learn::Hint => self.shows_hint = true,
             Learn::Number(number) if self.step_phase() == CourseStepPhase::Predicting => {
@@ -374,7 +374,7 @@ impl CourseActivity {
 
             // Leaving a story within a quiz only skips that story.
             Learn::Leave | Learn::Close if self.is_story() && panel.quiz.is_some() => {
-                return self.finish_chapter(cx);
+                return self.continue_after_chapter(cx);
             }
             Learn::Leave => return Ok(Some(CourseAppRequest::Leave)),
 
@@ -392,7 +392,11 @@ impl CourseActivity {
 
     /// Handles `Enter`: returns to the planned state, or continues. Shows a hint if the step needs
     /// another action first.
-    fn handle_next<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, panel: &Panel) -> CourseResult {
+    fn handle_next_button<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        panel: &Panel,
+    ) -> CourseResult {
         if self.has_deviated_from_step(cx) {
             self.playback.restore_position(cx, self.playback.position)?;
             return Ok(None);
@@ -403,7 +407,7 @@ impl CourseActivity {
             CourseStepPhase::Predicting if self.lecture.is_some() => self.step_playback(cx, Step::Forward),
             _ if panel.next.is_none() => self.shows_hint = true,
             CourseStepPhase::Done | CourseStepPhase::Reading if self.is_at_chapter_end() => {
-                return self.finish_chapter(cx);
+                return self.continue_after_chapter(cx);
             }
             _ => self.step_playback(cx, Step::Forward),
         }
@@ -412,7 +416,7 @@ impl CourseActivity {
 
     /// Handles “Back”: withdraws a prediction whose task is still to be done, or else goes back one
     /// position.
-    fn handle_back<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+    fn handle_back_button<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
         let phase = self.step_phase();
         let has_deviated = self.has_deviated_from_step(cx);
 
@@ -525,7 +529,7 @@ impl CourseActivity {
 
     /// Continues with what follows the chapter: the next chapter, the map, a new quiz, the
     /// playground or the lecture.
-    fn finish_chapter<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> CourseResult {
+    fn continue_after_chapter<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> CourseResult {
         let next_chapter = self.playback.position.scene + 1;
         let chapter_count = self.course().chapters.len();
 
@@ -566,7 +570,7 @@ impl CourseActivity {
             // A turn of a level has ended.
             (Ticked::Goal, Some(attempt)) => {
                 attempt.advance_to_next_turn(cx.session);
-                self.sync_with_attempt(cx);
+                self.sync_view_and_record_win(cx);
             }
             // The learner's experiment has ended.
             (Ticked::Goal, None) => {

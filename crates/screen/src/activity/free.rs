@@ -144,7 +144,7 @@ impl FreePlay {
         has_time_passed: bool,
     ) {
         let Some(first_steps) = &mut self.first_steps else {
-            notes::advance_if_condition_met(&mut self.guide, cx, has_time_passed);
+            notes::advance_note_if_condition_met(&mut self.guide, cx, has_time_passed);
             return;
         };
         if cx.view.mode() == Mode::Why {

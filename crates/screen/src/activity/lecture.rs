@@ -11,7 +11,7 @@ use raft_play_files::lecture::{Lecture, SpeakerNotes};
 
 use self::editing::WatchedLessonFile;
 use self::pace::SlidePace;
-pub(crate) use self::showing::for_each_slide;
+pub(crate) use self::showing::play_and_visit_each_slide;
 use super::context::ActivityContext;
 use super::playback::ScenePlayback;
 use crate::cluster::session::{Playable, Ticked};
@@ -215,13 +215,13 @@ impl LectureActivity {
     }
 
     /// Handles `PgDn` or `PgUp`. The first call starts the lecture's clock.
-    pub(super) fn turn_slide<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
+    pub(super) fn go_to_adjacent_slide<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
         self.elapsed.get_or_insert(Duration::ZERO);
         let run_end = self.playback.current_slide().run.as_ref().map(|run| run.until);
         self.pace = SlidePace::new(run_end);
 
         let previous_position = self.playback.position;
-        self.playback.turn_note(cx, step);
+        self.playback.go_to_adjacent_position(cx, step);
 
         if step == Step::Back {
             // Going back to a question lets the student answer it again.
@@ -243,7 +243,7 @@ impl LectureActivity {
         cx: &mut ActivityContext<'_, W>,
         wall_time: Duration,
     ) -> Ticked {
-        self.pace.play_frame(cx, wall_time)
+        self.pace.advance_cluster_for_frame(cx, wall_time)
     }
 
     /// Ends the slide that is playing if its goal is met or its deadline has passed.
@@ -336,7 +336,7 @@ impl ScenePlayback<Lecture> {
 
     /// Tells the lecturer what the next `PgDn` shows: the next text for the audience, or e.g.
     /// `the lecture ends here`.
-    fn describe_next_turn(&self) -> String {
+    fn describe_next_page_down(&self) -> String {
         if self.is_playing() {
             return "skip to the end of this note".to_owned();
         }
@@ -358,7 +358,7 @@ impl ScenePlayback<Lecture> {
 
     /// Returns the first line of the next slide's speaker notes. That line has the planned minute, and
     /// says whether the slide is optional.
-    fn next_slide_cue(&self) -> Option<&str> {
+    fn next_slide_first_speaker_line(&self) -> Option<&str> {
         let next = self.next_position()?;
         if next.is_played {
             // The next `PgDn` stays on the current slide.
@@ -376,9 +376,9 @@ impl ScenePlayback<Lecture> {
             Some(answer) if self.position.is_played => answer,
             Some(_) | None => &note.show,
         };
-        let next = match self.next_slide_cue() {
-            Some(cue) if !self.is_playing() => format!("{}\n• {cue}", self.describe_next_turn()),
-            Some(_) | None => self.describe_next_turn(),
+        let next = match self.next_slide_first_speaker_line() {
+            Some(cue) if !self.is_playing() => format!("{}\n• {cue}", self.describe_next_page_down()),
+            Some(_) | None => self.describe_next_page_down(),
         };
         let elapsed_ms = elapsed.map(|elapsed| u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX));
 

@@ -12,7 +12,7 @@ use crate::state::view::{Notes, Pace};
 
 /// Shows the next note if the condition of the current one is met. `has_time_passed` is true if the
 /// cluster has run since the last call.
-pub(super) fn advance_if_condition_met<W: Playable>(
+pub(super) fn advance_note_if_condition_met<W: Playable>(
     guide: &mut Guide,
     cx: &mut ActivityContext<'_, W>,
     has_time_passed: bool,
@@ -76,11 +76,15 @@ fn play_or_skip_to<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, 
 
     cx.view.violation = cx.session.violation();
     cx.pause();
-    advance_if_condition_met(guide, cx, true);
+    advance_note_if_condition_met(guide, cx, true);
 }
 
 /// Goes to the next or the previous note. If the notes are hidden, only shows them again.
-pub(super) fn turn_note<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, W>, step: Step) {
+pub(super) fn go_to_adjacent_note<W: Playable>(
+    guide: &mut Guide,
+    cx: &mut ActivityContext<'_, W>,
+    step: Step,
+) {
     // A note that waits for a time needs no command, so a presentation clicker can play it.
     if step == Step::Forward
         && let Some(until) = find_awaited_time(cx)

@@ -20,7 +20,7 @@ pub(super) use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace, View};
 use crate::store::lesson::apply_view_command;
 use crate::store::open::LectureClusterOpener;
-use crate::store::open::lecture::open_part;
+use crate::store::open::lecture::open_cluster_of_lecture_part;
 
 /// Scenes with their notes, and a position in them.
 #[derive(Clone, Debug)]
@@ -77,7 +77,10 @@ const fn count_played_slides(position: SlidePosition) -> usize {
 }
 
 /// Executes the commands of a slide, and sets the goal that it waits for.
-fn execute_slide<W: Playable>(cx: &mut ActivityContext<'_, W>, slide: &LectureSlide) -> Result<(), String> {
+fn execute_slide_and_set_goal<W: Playable>(
+    cx: &mut ActivityContext<'_, W>,
+    slide: &LectureSlide,
+) -> Result<(), String> {
     cx.session.go_on();
     cx.view.violation = None;
 
@@ -235,7 +238,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Returns what the next `PgDn` does.
-    pub(super) fn next_turn(&self) -> NextTurn {
+    pub(super) fn next_page_down_action(&self) -> NextTurn {
         if self.is_playing() {
             return NextTurn::Skip;
         }
@@ -249,7 +252,11 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Goes to the next or the previous position. A failure is shown to the user.
-    pub(super) fn turn_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
+    pub(super) fn go_to_adjacent_position<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        step: Step,
+    ) {
         if step == Step::Forward && self.is_playing() {
             self.skip_to_end_of_note(cx);
             return;
@@ -334,7 +341,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         self.apply_view_settings(cx, self.position_after_playing());
 
         // A note that fails also ends, so that the next `PgDn` does not repeat the error.
-        let result = execute_slide(cx, self.current_slide());
+        let result = execute_slide_and_set_goal(cx, self.current_slide());
         if result.is_err() || cx.session.is_at_goal() {
             self.pause_after_note(cx);
             return result;
@@ -498,7 +505,8 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     ) -> Result<(), String> {
         cx.save_before_opening()?;
         let closed_work = cx.capture_work_being_closed();
-        let opened = open_part(&self.source, cx.files, &self.scenes, (scene, played_count))?;
+        let opened =
+            open_cluster_of_lecture_part(&self.source, cx.files, &self.scenes, (scene, played_count))?;
 
         // The audience keeps seeing the same note.
         let notes = std::mem::take(&mut cx.view.notes);
@@ -535,7 +543,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         let last_restart = played_slides.iter().rposition(|slide| slide.note.again);
         for slide in &played_slides[last_restart.unwrap_or(0)..] {
             // If a slide can't be played, the user has already seen the error.
-            let result = execute_slide(cx, slide);
+            let result = execute_slide_and_set_goal(cx, slide);
             if result.is_ok() {
                 cx.session.finish_goal(cx.session.goal_deadline());
             }

@@ -32,14 +32,14 @@ struct GradedState {
 impl TaskActivity {
     /// Advances the notes, and grades the run again if it has changed. `wall_time` is the duration
     /// of a tick, or `None` after a user action.
-    pub(super) fn update<W: Playable>(
+    pub(super) fn advance_notes_and_regrade<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         wall_time: Option<Duration>,
     ) {
         match wall_time {
             Some(wall_time) => self.time_since_grading += wall_time,
-            None => notes::advance_if_condition_met(&mut self.guide, cx, false),
+            None => notes::advance_note_if_condition_met(&mut self.guide, cx, false),
         }
 
         let cluster = cx.session.snapshot();

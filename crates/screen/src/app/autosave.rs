@@ -39,7 +39,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Asks the host to exit, unless the user must first be warned that work would be lost.
-    pub(super) fn quit_if_work_is_saved(&mut self, exit: Exit) {
+    pub(super) fn save_and_quit_or_warn(&mut self, exit: Exit) {
         let save_outcome = self.wait_for_background_save(Duration::MAX);
 
         let is_requested_by_user = matches!(exit, Exit::Quit | Exit::Interrupt);
@@ -214,7 +214,7 @@ impl<W: Playable> App<W> {
     pub(super) fn list_saves(&self) -> Vec<OpenRow> {
         let mut file_rows = self.files.get().list_saves();
         let mut autosaves = match &self.autosave.saver.slots {
-            Some(slots) => slots.list_open_rows(),
+            Some(slots) => slots.list_autosaves_as_open_dialog_rows(),
             None => Vec::new(),
         };
 

@@ -23,8 +23,8 @@ struct ProposalNotice {
 impl<W: Playable> App<W> {
     /// Gives a command to the cluster. If the task or the cluster refuses it, shows the reason and
     /// returns false.
-    pub(super) fn give_command(&mut self, command: Command) -> bool {
-        let is_permitted = self.check_task_permits(slice::from_ref(&command));
+    pub(super) fn execute_cluster_command(&mut self, command: Command) -> bool {
+        let is_permitted = self.check_task_permits_or_show_error(slice::from_ref(&command));
         if !is_permitted {
             return false;
         }
@@ -67,13 +67,13 @@ impl<W: Playable> App<W> {
 
     /// Executes the commands of one typed line at the same moment, as a single undo step.
     /// Executes none if the task refuses any, and stops at the first that the cluster refuses.
-    pub(super) fn give_commands(&mut self, commands: Vec<Command>) {
+    pub(super) fn execute_commands_as_one_undo_step(&mut self, commands: Vec<Command>) {
         // Commands in the past of an opened save count towards the task's limit.
         let is_past_recovered = self.try_finish_recovery();
         if !is_past_recovered {
             return;
         }
-        let is_permitted = self.check_task_permits(&commands);
+        let is_permitted = self.check_task_permits_or_show_error(&commands);
         if !is_permitted {
             return;
         }
@@ -103,7 +103,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns true if the current task permits all these commands. Otherwise shows the reason.
-    fn check_task_permits(&mut self, commands: &[Command]) -> bool {
+    fn check_task_permits_or_show_error(&mut self, commands: &[Command]) -> bool {
         let Some(first_command) = commands.first() else {
             return true;
         };
@@ -143,7 +143,7 @@ impl<W: Playable> App<W> {
             return self.show_error("There is no server.");
         };
 
-        self.give_command(verb.command(node));
+        self.execute_cluster_command(verb.command(node));
     }
 
     /// Returns the selected server if it is stopped, else the stopped server that the user stopped
@@ -185,7 +185,7 @@ impl<W: Playable> App<W> {
     pub(super) fn toggle_workload(&mut self) {
         let is_running = self.session.snapshot().settings.load.is_some();
         let load = if is_running { None } else { Some(Load::default()) };
-        self.give_command(Command::Load(load));
+        self.execute_cluster_command(Command::Load(load));
     }
 
     /// Proposes a state machine command at the server `to`. The default is the selected server if
@@ -213,7 +213,7 @@ impl<W: Playable> App<W> {
             to: receiver,
             command: command.to_owned(),
         };
-        let is_permitted = self.check_task_permits(slice::from_ref(&proposal));
+        let is_permitted = self.check_task_permits_or_show_error(slice::from_ref(&proposal));
         if !is_permitted {
             return false;
         }

@@ -43,7 +43,7 @@ impl<W: Playable> App<W> {
         match course.handle_action(&mut cx, action) {
             Ok(Some(CourseAppRequest::SelectServer(id))) => self.select_server(id),
             Ok(Some(CourseAppRequest::Open(opening))) => self.open_or_show_error(opening),
-            Ok(Some(CourseAppRequest::Leave)) => self.leave_course(),
+            Ok(Some(CourseAppRequest::Leave)) => self.leave_course_quiz_or_story(),
             Ok(None) => {}
             Err(message) => self.show_error(message),
         }

@@ -7,7 +7,7 @@ use raft_server::machine::KeyValue;
 
 use super::start::showing;
 use super::{App, Start};
-use crate::activity::lecture::for_each_slide;
+use crate::activity::lecture::play_and_visit_each_slide;
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::describe::request;
@@ -44,7 +44,7 @@ pub fn handout<S: Store + 'static>(
         opened,
         activity: ActivityAfterOpen::Lecture(prepared),
         ..
-    } = cx.files.open_request(opening)?
+    } = cx.files.open_cluster_and_choose_activity(opening)?
     else {
         return Err("Only a lecture has slides".to_owned().into());
     };
@@ -64,7 +64,7 @@ pub fn handout<S: Store + 'static>(
         };
     }
 
-    for_each_slide(&mut cx, *prepared, |cx, slide, position| {
+    play_and_visit_each_slide(&mut cx, *prepared, |cx, slide, position| {
         cx.view.last_leader = cx.view.followed_leader(cx.session.snapshot());
         cx.view.requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
         cx.view.toast = None;

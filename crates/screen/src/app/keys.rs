@@ -91,7 +91,7 @@ impl<W: Playable> App<W> {
     /// refresh the view, which [`update`](Self::update) does for it if the change is an action.
     const KEY_HANDLERS: [KeyHandler<W>; 6] = [
         Self::handle_search_key,
-        Self::handle_rule_help_key,
+        Self::handle_rule_counterexample_key,
         Self::handle_clicker_key,
         Self::handle_link_digit_key,
         Self::handle_answer_key,
@@ -104,7 +104,7 @@ impl<W: Playable> App<W> {
 
         // A clicker has no `Esc`, so it can turn to the next note from any window.
         let is_page_key = matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
-        let is_in_lecture = self.activity.next_turn().is_some();
+        let is_in_lecture = self.activity.next_page_down_effect().is_some();
         if is_page_key && is_in_lecture {
             self.view.overlay = None;
         }
@@ -120,13 +120,13 @@ impl<W: Playable> App<W> {
         }
 
         let action = self
-            .complete_server_number(first_digit, key)
-            .unwrap_or_else(|| self.look_up_key(key));
+            .resolve_two_digit_server_number(first_digit, key)
+            .unwrap_or_else(|| self.look_up_key_and_remember_digit(key));
         self.update(action);
     }
 
     /// Returns the action that the key table has for a key in the current mode.
-    fn look_up_key(&mut self, key: KeyPress) -> Action {
+    fn look_up_key_and_remember_digit(&mut self, key: KeyPress) -> Action {
         let action = keymap::action(self.mode(), key)
             .or_else(|| keymap::action(self.mode(), russian_key_to_latin(key)?))
             .unwrap_or_else(|| Action::Unbound(key.to_string()));
@@ -143,7 +143,11 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the action for S12 if `key` is a `2` that follows a `1`, and if that server exists.
-    fn complete_server_number(&mut self, first_digit: Option<PendingDigit>, key: KeyPress) -> Option<Action> {
+    fn resolve_two_digit_server_number(
+        &mut self,
+        first_digit: Option<PendingDigit>,
+        key: KeyPress,
+    ) -> Option<Action> {
         let first_digit = first_digit?;
         let second_digit = key_to_digit(key)?;
         let id = NodeId::new(10 * first_digit.number + second_digit);
@@ -161,7 +165,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Handles `?` on a rule in the palette, which shows the harm of breaking that rule.
-    fn handle_rule_help_key(&mut self, key: KeyPress) -> KeyOutcome {
+    fn handle_rule_counterexample_key(&mut self, key: KeyPress) -> KeyOutcome {
         if key.code != KeyCode::Char('?') {
             return KeyOutcome::Ignored;
         }

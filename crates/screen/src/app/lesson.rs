@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use raft_play_files::__private::slides::{
-    ExportedLecture, FirstSlideMoment, SlideAddress, pack_lesson, write_lesson,
+    ExportedLecture, FirstSlideMoment, SlideAddress, export_run_as_lesson, pack_lesson,
 };
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::share::ShareError;
@@ -100,7 +100,7 @@ impl<W: Playable> App<W> {
             .capture_run_for_save()
             .and_then(|run| run.past);
         let past = past.ok_or(UnsupportedError::LessonOfPrograms)?;
-        let exported = write_lesson(
+        let exported = export_run_as_lesson(
             &past,
             self.session.story().labels(),
             name,

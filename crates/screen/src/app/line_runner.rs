@@ -11,7 +11,7 @@ use raft_play_files::__private::language::{
 use raft_play_files::__private::player::{
     CommandPrerequisite, effect_includes_elections, must_finish_before_next, refers_to_missing_leader,
 };
-use raft_play_files::__private::slides::extract_command;
+use raft_play_files::__private::slides::strip_colon_and_comment;
 use raft_play_files::save::scalar::{brief, neutralised};
 use raft_simulator::playground::{BranchId, Command, Moment};
 
@@ -102,7 +102,7 @@ pub fn run_startup_lines<W: Playable>(app: &mut App<W>, lines: &[String]) -> Res
 
     let mut runner = LineRunner::new(app);
     for line in lines {
-        if let Some(parsed) = runner.parse_line(line)? {
+        if let Some(parsed) = runner.parse_line_and_await_prerequisites(line)? {
             runner.execute_line(&parsed)?;
         }
     }
@@ -169,10 +169,10 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     fn finish_opening(&mut self) {
         self.app.clear_recovery_progress_toast();
         self.collect_toasts();
-        self.app.finish_recovery();
+        self.app.block_until_past_recovered();
         self.collect_toasts();
         self.app.catch_up();
-        self.app.advance_activity(Some(Duration::ZERO));
+        self.app.update_activity_and_autosave(Some(Duration::ZERO));
         self.collect_toasts();
     }
 
@@ -186,7 +186,10 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     ///
     /// May let time run first, because the meaning of a line depends on the cluster: `crash leader`
     /// waits until there is a leader.
-    pub(super) fn parse_line(&mut self, raw_line: &str) -> Result<Option<ParsedLine>, LineError> {
+    pub(super) fn parse_line_and_await_prerequisites(
+        &mut self,
+        raw_line: &str,
+    ) -> Result<Option<ParsedLine>, LineError> {
         let to_line_error = |problem: String| LineError::new(raw_line.trim(), problem);
 
         let mut text = validate_and_extract_command(raw_line).map_err(to_line_error)?;
@@ -204,7 +207,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             raw_line.trim().trim_start_matches(':').clone_into(&mut text);
         }
 
-        let intent = match self.resolve_intent(&text, &line) {
+        let intent = match self.await_prerequisites_and_parse_intent(&text, &line) {
             Ok(intent) => intent,
             // A question can begin with a command, such as `why`.
             Err(problem) if is_question => {
@@ -223,7 +226,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
     /// Returns the intent of a line. For a cluster command, first lets time run until the command
     /// can be given, as a script does.
-    fn resolve_intent(&mut self, text: &str, line: &CanonicalLine) -> Result<PaletteIntent, String> {
+    fn await_prerequisites_and_parse_intent(
+        &mut self,
+        text: &str,
+        line: &CanonicalLine,
+    ) -> Result<PaletteIntent, String> {
         let Some(verb) = find_verb_by_name(line.name) else {
             return palette::parse_intent(text, &self.command_scope());
         };
@@ -407,7 +414,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         let pending = self.pending_commands();
         let outcome = self
             .app
-            .let_time_run(|session| session.run_wait_command(&wait, None));
+            .advance_session_with_guide(|session| session.run_wait_command(&wait, None));
         self.app.announce_new_branch();
 
         // Pending commands stay pending at the new position.
@@ -421,7 +428,9 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     fn complete_previous_command(&mut self) {
         let position_before = self.run_position();
         let awaits_elections = false;
-        self.advance_cluster(|session| session.run_until_commands_take_effect(awaits_elections));
+        self.advance_cluster_and_report_stop(|session| {
+            session.run_until_commands_take_effect(awaits_elections)
+        });
 
         if self.run_position() != position_before && self.app.toast_state.is_at_prompt {
             self.app.show_notice(
@@ -441,7 +450,9 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         let timed_commands = &self.app.session.commands()[pending.first_index..];
         let commands = timed_commands.iter().map(|timed| &timed.command);
         let includes_election = pending.had_leader && effect_includes_elections(commands);
-        self.advance_cluster(|session| session.run_until_commands_take_effect(includes_election));
+        self.advance_cluster_and_report_stop(|session| {
+            session.run_until_commands_take_effect(includes_election)
+        });
     }
 
     /// True if commands have not had their effect yet, and no violation has stopped time.
@@ -453,7 +464,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     pub(super) fn run_until_settled(&mut self) {
         let follows_command = self.pending_commands().is_some();
         let start_line_count = self.app.session.world_mut().told();
-        self.advance_cluster(|session| session.run_until_settled(follows_command));
+        self.advance_cluster_and_report_stop(|session| session.run_until_settled(follows_command));
 
         // A later `until` line may wait for something that has happened in this period.
         self.last_settling = if follows_command {
@@ -468,7 +479,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
     /// Lets `run_session` advance the cluster's time, and reports why it stopped. In manual mode,
     /// no time passes.
-    fn advance_cluster(&mut self, run_session: impl FnOnce(&mut Session<W>) -> WaitOutcome) {
+    fn advance_cluster_and_report_stop(&mut self, run_session: impl FnOnce(&mut Session<W>) -> WaitOutcome) {
         self.pending = None;
         let app = &mut *self.app;
         if app.session.is_manual() {
@@ -476,7 +487,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         app.activity.stop_playback();
-        let outcome = app.let_time_run(run_session);
+        let outcome = app.advance_session_with_guide(run_session);
         app.view.violation = app.session.violation();
 
         app.announce_new_branch();
@@ -496,7 +507,7 @@ fn validate_and_extract_command(raw_line: &str) -> Result<String, String> {
         return Err("These lines end with CR alone. Save them with LF or CRLF".to_owned());
     }
 
-    let command = extract_command(raw_line);
+    let command = strip_colon_and_comment(raw_line);
     if neutralised(&command) != command {
         return Err("This line has an invisible or control character. Delete it".to_owned());
     }

@@ -93,7 +93,7 @@ impl<W: Playable> App<W> {
             LinkVerb::LessLoss => settings.loss_ppm = settings.loss_ppm.saturating_sub(LOSS_STEP_PPM),
         }
 
-        self.give_command(Command::Link {
+        self.execute_cluster_command(Command::Link {
             from: Some(from),
             to: Some(to),
             settings,
@@ -105,7 +105,7 @@ impl<W: Playable> App<W> {
         match prompt::toggle_link_command(self.session.snapshot(), self.server_names(), from, to, is_one_way)
         {
             Ok(command) => {
-                self.give_command(command);
+                self.execute_cluster_command(command);
             }
             Err(error) => self.show_error(error),
         }
@@ -117,7 +117,7 @@ impl<W: Playable> App<W> {
             return;
         };
         if let Some(command) = slider.moved(&self.session.snapshot().settings, step) {
-            self.give_command(command);
+            self.execute_cluster_command(command);
         }
     }
 
@@ -129,7 +129,7 @@ impl<W: Playable> App<W> {
         if let Some(value) = clicked_value
             && value != slider.value(settings)
         {
-            self.give_command(slider.set(settings, value));
+            self.execute_cluster_command(slider.set(settings, value));
         }
     }
 }

@@ -33,9 +33,9 @@ impl<W: Playable> App<W> {
         }
 
         if let Choice::Message(id) = event {
-            self.give_command(verb.command(id));
+            self.execute_cluster_command(verb.command(id));
         } else if verb == MessageVerb::Deliver {
-            self.give_command(event.command());
+            self.execute_cluster_command(event.command());
         } else {
             self.show_error("This is not a message. g executes it now");
         }
@@ -95,7 +95,7 @@ impl<W: Playable> App<W> {
     /// Switches manual mode on or off. Manual mode opens the list of events.
     pub(super) fn toggle_manual_mode(&mut self) {
         let was_manual = self.session.is_manual();
-        let is_accepted = self.give_command(Command::Manual(Switch::from(!was_manual)));
+        let is_accepted = self.execute_cluster_command(Command::Manual(Switch::from(!was_manual)));
         if !is_accepted {
             return;
         }

@@ -45,7 +45,7 @@ impl OpenDialogState {
 
 impl<W: Playable> App<W> {
     /// Lists the saves, and returns a dialog that shows them all.
-    pub(super) fn new_open_dialog(&mut self) -> OpenDialog {
+    pub(super) fn autosave_and_build_open_dialog(&mut self) -> OpenDialog {
         // An automatic save renames the older ones, which must not happen while the user chooses.
         // So save first. A failure can be ignored here, because the header shows it.
         let is_autosave_on = self.autosave.saver.clock.is_some();

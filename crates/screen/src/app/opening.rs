@@ -111,7 +111,7 @@ pub(crate) enum NavigationKind {
 }
 
 /// Returns the hash of the automatic save that `opening` refers to, if there is one.
-pub(super) fn find_saved_version(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<SaveHash> {
+pub(super) fn find_autosave_hash(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<SaveHash> {
     match opening {
         Opening::Name(name) => slots.read_work_version(name),
         Opening::Run(run) => {
@@ -144,7 +144,7 @@ impl<W: Playable> App<W> {
             _ => None,
         };
 
-        self.replace_cluster(|files| files.open_request(opening), None)?;
+        self.replace_cluster(|files| files.open_cluster_and_choose_activity(opening), None)?;
         if let Some(warning) = warning {
             self.show_file_warning(warning);
         }
@@ -236,7 +236,7 @@ impl<W: Playable> App<W> {
         }
         self.begin_activity(opening, pose, purpose);
         self.catch_up();
-        self.carry_over_lecture(old_lecture);
+        self.hold_or_end_interrupted_lecture(old_lecture);
         self.report_closed_cluster(previous_save_result, loses_data_folder);
         self.navigation_history.is_in_data_folder = false;
 
@@ -427,14 +427,14 @@ impl<W: Playable> App<W> {
             let mut free_play = Box::<FreePlay>::default();
             free_play.has_typed_logs = true;
             self.activity = UserActivity::Free(free_play);
-            self.show_reachability_verdict(&state);
+            self.check_and_show_reachability(&state);
             if let Some(question) = question {
                 self.answer_possibility_question(question);
             }
         }
 
         self.refresh_view();
-        self.advance_activity(Some(std::time::Duration::ZERO));
+        self.update_activity_and_autosave(Some(std::time::Duration::ZERO));
     }
 
     /// Begins the homework task if the opened file has one, and free play otherwise.
@@ -448,13 +448,13 @@ impl<W: Playable> App<W> {
 
         self.pending_run_replay.run = files.take_run_to_repeat();
         self.warn_if_start_is_unreachable();
-        self.begin_recovery(pose.unwrap_or_default());
+        self.begin_recovering_past(pose.unwrap_or_default());
         self.refresh_view();
     }
 
     /// Keeps an interrupted lecture on hold during free play or a story, so that it can be resumed.
     /// Any other activity ends the lecture.
-    fn carry_over_lecture(&mut self, lecture: Option<Box<LectureActivity>>) {
+    fn hold_or_end_interrupted_lecture(&mut self, lecture: Option<Box<LectureActivity>>) {
         match (&mut self.activity, lecture) {
             (UserActivity::Free(free_play), lecture) => free_play.lecture = lecture,
             (UserActivity::Story(story), lecture) => story.lecture = lecture,
@@ -518,7 +518,7 @@ impl<W: Playable> App<W> {
     /// Counts an action as user activity on this screen, and returns true if it was counted.
     ///
     /// Actions that only type, close a dialog or lead to another action are not counted.
-    pub(super) fn count_action(&mut self, action: &Action) -> bool {
+    pub(super) fn count_action_unless_passive(&mut self, action: &Action) -> bool {
         let is_passive = match action {
             Action::Confirm | Action::Choose(_) | Action::Complete => self.mode() == Mode::Palette,
             Action::Resize(_)
@@ -653,7 +653,10 @@ impl<W: Playable> App<W> {
         // Opening clears the redo stack, and can push to the undo stack. So set both aside.
         let undo_screens = std::mem::take(&mut self.navigation_history.undo_screens);
         let redo_screens = std::mem::take(&mut self.navigation_history.redo_screens);
-        let open_result = self.replace_cluster(|files| files.open_request(opening), Some(kind));
+        let open_result = self.replace_cluster(
+            |files| files.open_cluster_and_choose_activity(opening),
+            Some(kind),
+        );
         let replaced_screen = self.navigation_history.undo_screens.pop();
 
         // Put the stacks back. The redo stack is dropped once the user has left the edited logs.
@@ -725,7 +728,7 @@ impl<W: Playable> App<W> {
     /// Leaves the course, a quiz or a story, and continues with its cluster in the playground.
     ///
     /// A story that has interrupted a lecture returns to that lecture instead.
-    pub(super) fn leave_course(&mut self) {
+    pub(super) fn leave_course_quiz_or_story(&mut self) {
         self.session.forget_goal();
 
         let interrupted_lecture = match &mut self.activity {

@@ -88,7 +88,7 @@ fn find_paste_error(
 /// keys walk through it while no candidate is selected.
 ///
 /// Returns true if the step was within the list, which leaves the typed line unchanged.
-fn step_through_palette(palette: &mut Palette, history: &mut History, step: Step) -> bool {
+fn step_palette_history_or_selection(palette: &mut Palette, history: &mut History, step: Step) -> bool {
     if palette.selected.is_none() {
         let has_recalled_line = history.walk(step, &mut palette.input);
         if has_recalled_line {
@@ -135,7 +135,7 @@ impl<W: Playable> App<W> {
             Question::Sliders => Some(Overlay::Sliders(Slider::default())),
             Question::Point => self.open_log_cursor(),
             Question::Save => Some(Overlay::Save(self.new_save_dialog())),
-            Question::Open => Some(Overlay::Open(self.new_open_dialog())),
+            Question::Open => Some(Overlay::Open(self.autosave_and_build_open_dialog())),
         };
 
         let previous = std::mem::replace(&mut self.view.overlay, overlay);
@@ -167,7 +167,7 @@ impl<W: Playable> App<W> {
             Err(error) => return self.show_error(error),
         };
 
-        let is_accepted = self.give_command(command);
+        let is_accepted = self.execute_cluster_command(command);
         if is_accepted {
             self.view.overlay = None;
         }
@@ -215,7 +215,7 @@ impl<W: Playable> App<W> {
             }
 
             (Overlay::Palette(palette), OverlayInput::MoveSelection(step)) => {
-                let is_within_list = step_through_palette(palette, history, step);
+                let is_within_list = step_palette_history_or_selection(palette, history, step);
                 if !is_within_list {
                     self.with_palette(palette::refresh_candidates);
                 }
@@ -229,7 +229,7 @@ impl<W: Playable> App<W> {
                 palette.selected = Some(row);
                 self.confirm_on_second_click(was_selected);
             }
-            (Overlay::Palette(_), OverlayInput::Confirm) => self.enter_palette(),
+            (Overlay::Palette(_), OverlayInput::Confirm) => self.submit_palette_line(),
 
             (Overlay::Open(_), input) => self.handle_open_dialog_input(input),
 
@@ -328,7 +328,7 @@ impl<W: Playable> App<W> {
 
     /// Handles `Enter` in the palette: parses its line, closes it, and dispatches the action. If
     /// the action is refused, the palette opens again.
-    fn enter_palette(&mut self) {
+    fn submit_palette_line(&mut self) {
         let Some(Entered::Run(action)) = self.with_palette(palette::handle_enter) else {
             return;
         };

@@ -28,7 +28,7 @@ impl<W: Playable> App<W> {
     /// Selects the previous or the next server in the order of the rows on the screen. Wraps around
     /// at both ends.
     pub(super) fn select_adjacent_server(&mut self, step: Step) {
-        let groups = self.scene().partition_groups();
+        let groups = self.scene().visible_or_drafted_partition_groups();
         let ids: Vec<NodeId> = groups.into_iter().flat_map(|group| group.servers).collect();
         let selected = self.view.selected(self.session.snapshot());
         let Some(index) = ids.iter().position(|id| Some(*id) == selected) else {

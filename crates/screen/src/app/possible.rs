@@ -74,7 +74,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Runs a short search, and tells the user whether Raft can reach the typed logs.
-    pub(super) fn show_reachability_verdict(&mut self, state: &State) {
+    pub(super) fn check_and_show_reachability(&mut self, state: &State) {
         // The answer must use the names on the screen, which are not always the typed ones.
         let unnamed_state = typed::without_custom_names(state.clone());
         let mut may_search_longer = || false;
@@ -113,7 +113,7 @@ impl<W: Playable> App<W> {
     /// Returns the remarks on typed logs, each after a space, e.g. ` The key 1 picks S0.`
     fn format_state_remarks(&self, state: &State) -> String {
         let mut remarks = typed::list_parser_remarks(state);
-        if let Some(legend) = typed::describe_filled_logs(state) {
+        if let Some(legend) = typed::describe_fill_ins_for_unknown_logs(state) {
             remarks.push(legend);
         }
 
@@ -227,7 +227,7 @@ impl<W: Playable> App<W> {
 
     /// Answers whether the selected server can lead next, or whether the entry at the cursor can be
     /// lost or committed.
-    pub(super) fn answer_question_at_cursor(&mut self, outcome: Outcome) {
+    pub(super) fn answer_possibility_at_cursor(&mut self, outcome: Outcome) {
         let cluster = self.session.snapshot();
         let Some(node) = self.view.selected(cluster).and_then(|id| cluster.node(id)) else {
             return;
@@ -277,7 +277,7 @@ impl<W: Playable> App<W> {
             None => names.replace_usual_names(&question.sentence()),
         };
 
-        let SearchOutcome { answer, can_branch } = match self.search_for_answer(question) {
+        let SearchOutcome { answer, can_branch } = match self.search_for_possibility_answer(question) {
             Ok(outcome) => outcome,
             Err(error) => return self.show_error(error),
         };
@@ -324,7 +324,7 @@ impl<W: Playable> App<W> {
 
     /// Searches until the question is answered, the user stops the search, or a web page runs out
     /// of time.
-    fn search_for_answer(&mut self, question: Question) -> Result<SearchOutcome, String> {
+    fn search_for_possibility_answer(&mut self, question: Question) -> Result<SearchOutcome, String> {
         self.activity.check_may_ask_possibility(&self.view)?;
         let run = self.files.get_mut().capture_run(self.session.world_mut());
         let save = run.ok_or("This can't be asked about your own programs")?.save;
@@ -359,7 +359,7 @@ impl<W: Playable> App<W> {
 
         if can_branch {
             self.set_lecture_aside();
-            let has_branched = self.session.add_branch(&save.then);
+            let has_branched = self.session.add_branch_with_commands(&save.then);
             if has_branched {
                 self.view.overlay = None;
                 self.view.pace = Pace::Paused;

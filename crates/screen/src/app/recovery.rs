@@ -21,7 +21,7 @@ const TIME_LIMIT_PER_ACTION: Duration = Duration::from_secs(1);
 
 impl<W: Playable> App<W> {
     /// Starts to recover the past of the cluster, if its save has one.
-    pub(super) fn begin_recovery(&mut self, pose: Pose) {
+    pub(super) fn begin_recovering_past(&mut self, pose: Pose) {
         self.recovery = None;
         let Some(past) = self.session.world_mut().replace_past(None) else {
             return;
@@ -38,7 +38,7 @@ impl<W: Playable> App<W> {
                 label(&mut initial_world, self.session.story().labels().cloned());
                 self.recovery = Some(Box::new(SessionHistoryRecovery::new(initial_world, past, pose)));
             }
-            Err(error) => self.end_recovery(Err(error.to_string())),
+            Err(error) => self.apply_recovery_result(Err(error.to_string())),
         }
     }
 
@@ -48,7 +48,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Blocks until the whole past is recovered. If the user cancels, continues without the past.
-    pub(super) fn finish_recovery(&mut self) {
+    pub(super) fn block_until_past_recovered(&mut self) {
         let mut work = self.session.start_progress_tracker("recovering the past");
         while self.recovery.is_some() {
             let is_cancelled = !work.goes_on(VirtualTime::default());
@@ -64,7 +64,7 @@ impl<W: Playable> App<W> {
     /// Stops the running recovery, and continues with the stored state alone.
     fn cancel_recovery(&mut self) {
         self.recovery = None;
-        self.end_recovery(Err("you skipped it".to_owned()));
+        self.apply_recovery_result(Err("you skipped it".to_owned()));
     }
 
     /// Removes the toast with the progress of the recovery, as the next frame would.
@@ -119,12 +119,12 @@ impl<W: Playable> App<W> {
 
         let is_complete = match recovery.continue_replay(self.session.start_wall_time_limit(time_limit)) {
             Ok(is_complete) => is_complete,
-            Err(reason) => return self.end_recovery(Err(reason)),
+            Err(reason) => return self.apply_recovery_result(Err(reason)),
         };
 
         if is_complete {
             let recovery_result = recovery.replace_stored_session(&mut self.session);
-            self.end_recovery(recovery_result);
+            self.apply_recovery_result(recovery_result);
         } else {
             self.show_recovery_progress(&recovery);
             self.recovery = Some(recovery);
@@ -144,7 +144,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Adopts the recovered past. After a failure, pauses at the stored state and says why.
-    fn end_recovery(&mut self, recovery_result: Result<Past, String>) {
+    fn apply_recovery_result(&mut self, recovery_result: Result<Past, String>) {
         // Check for a task first, because a task is dropped together with its past.
         let had_task = self.files.get().task_end_time().is_some();
         let has_failed = recovery_result.is_err();

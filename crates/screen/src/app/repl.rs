@@ -8,7 +8,7 @@ mod topic;
 
 use std::time::Duration;
 
-use raft_play_files::__private::language::format_request_to_server;
+use raft_play_files::__private::language::format_redirected_request;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::Command;
 
@@ -158,7 +158,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// Parses and executes a line, and adds its output to the reply.
     fn execute_line(&mut self, line: &str) -> Result<(), LineError> {
         let refused_save_name = self.refused_save_name.take();
-        let Some(parsed) = self.runner.parse_line(line)? else {
+        let Some(parsed) = self.runner.parse_line_and_await_prerequisites(line)? else {
             return Ok(());
         };
 
@@ -182,7 +182,7 @@ impl<'a, W: Playable> Repl<'a, W> {
                 let is_repeated = refused_save_name.as_ref() == Some(&name);
                 self.execute_save(&parsed, &name, is_repeated)?;
             }
-            ReplReplyKind::Run => self.resume_time(),
+            ReplReplyKind::Run => self.unpause_and_run_until_settled(),
             ReplReplyKind::Pause => {
                 self.is_paused = true;
                 self.print_text(
@@ -234,7 +234,7 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         self.runner
             .execute_line(parsed)
-            .map_err(|error| self.suggest_running_server(parsed, error))?;
+            .map_err(|error| self.add_server_suggestion_to_error(parsed, error))?;
 
         // A note would play over many frames. Turning a second time skips to its end.
         let turns_notes = matches!(parsed.intent, PaletteIntent::Action(Action::TurnNotes(_)));
@@ -265,7 +265,7 @@ impl<'a, W: Playable> Repl<'a, W> {
             self.print_current_situation();
         }
         self.print_updates();
-        self.print_pane(&PrintedPane::Window);
+        self.print_and_close_pane(&PrintedPane::Window);
 
         // Always print something, unless the host will respond to the line, e.g. by exiting.
         if self.reply.printout.is_empty() && !self.runner.app.has_request() {
@@ -302,13 +302,13 @@ impl<'a, W: Playable> Repl<'a, W> {
     ///
     /// A request that finds no leader ends a piped script. A request that names a server does not,
     /// because only that server refuses it.
-    fn suggest_running_server(&self, parsed: &ParsedLine, error: LineError) -> LineError {
+    fn add_server_suggestion_to_error(&self, parsed: &ParsedLine, error: LineError) -> LineError {
         let scope = self.runner.command_scope();
         if self.runner.app.toast_state.reports_missing_leader
             && let PaletteIntent::Action(Action::Do(request)) = &parsed.intent
             && let Some(server) = scope.cluster.nodes.iter().find(|node| node.is_up())
             && let Some(suggested_line) =
-                format_request_to_server(request, server.id, &scope.to_parse_context())
+                format_redirected_request(request, server.id, &scope.to_parse_context())
         {
             let problem = error.problem.trim_end_matches('.');
             let server_name = scope.names.of(server.id);
@@ -358,7 +358,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     }
 
     /// Ends the pause, and lets time run until the cluster has settled.
-    fn resume_time(&mut self) {
+    fn unpause_and_run_until_settled(&mut self) {
         self.is_paused = false;
 
         // If time can't run, the action shows the reason and leaves the view paused.
@@ -415,7 +415,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         let app = &mut *self.runner.app;
         let mut has_time_left = app.session.start_wait_timer();
         while app.view.pace == Pace::ToNextLine && has_time_left() {
-            let tick_outcome = app.let_time_run(Session::finish_line);
+            let tick_outcome = app.advance_session_with_guide(Session::finish_line);
             app.handle_tick_result(tick_outcome);
             app.announce_new_branch();
         }
@@ -472,12 +472,12 @@ impl<'a, W: Playable> Repl<'a, W> {
             self.printed.mark_story_as_printed(&self.runner.app.scene());
         }
 
-        self.print_pane(pane);
+        self.print_and_close_pane(pane);
         Ok(())
     }
 
     /// Prints a pane, and closes it again.
-    fn print_pane(&mut self, pane: &PrintedPane) {
+    fn print_and_close_pane(&mut self, pane: &PrintedPane) {
         let app = &mut *self.runner.app;
         let out = &mut self.reply.printout;
         match pane {
@@ -531,7 +531,7 @@ impl<'a, W: Playable> Repl<'a, W> {
                 out.push_text(&toast.text);
             }
         }
-        self.printed.print_guidance(&frame, out);
+        self.printed.print_new_violation_note_and_task(&frame, out);
     }
 
     /// Prints the time and the situation, after the rows that have led to it.

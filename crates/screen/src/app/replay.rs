@@ -52,7 +52,7 @@ impl<W: Playable> App<W> {
 
         // A paused screen gets no tick, so the goals of a task would wait for the next key.
         if had_pending_work {
-            self.advance_activity(Some(std::time::Duration::ZERO));
+            self.update_activity_and_autosave(Some(std::time::Duration::ZERO));
         }
     }
 

@@ -16,7 +16,7 @@ use crate::store::open::ResolvedOpenRequest;
 
 impl<W: Playable> App<W> {
     /// Restarts the run with plain Figure 2 if `is_subject_unmodified` is true, or with the whole algorithm.
-    pub(super) fn restart_with_algorithm(&mut self, is_plain: bool) {
+    pub(super) fn restart_as_figure_2_or_full_raft(&mut self, is_plain: bool) {
         let algorithm_name = if is_plain {
             "plain Figure 2"
         } else {

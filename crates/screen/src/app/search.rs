@@ -25,7 +25,7 @@ pub fn results_for<W: Playable>(app: &App<W>, question: &str) -> impl Serialize 
 
 /// Returns a notice for the web page's search field that lists corrected and unknown words.
 pub fn format_search_notice(question: &str) -> Option<String> {
-    palette::format_query_notice(question, &[])
+    palette::describe_misspelled_query_words(question, &[])
 }
 
 /// Opens a search result. `line` is the command that the result links to, e.g. `open figure-7`.
@@ -44,7 +44,7 @@ impl<W: Playable> App<W> {
     /// Opens the first page of the help, or the search results for `question`.
     pub(super) fn open_help(&mut self, question: Option<String>) {
         self.view.overlay = Some(Overlay::Help(0));
-        self.windows.search = question.map(|question| self.run_search(question.into()));
+        self.windows.search = question.map(|question| self.search_help_and_legend(question.into()));
     }
 
     /// Returns the search that is on the screen.
@@ -79,7 +79,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Searches for the typed text, and returns a session with the first result selected.
-    fn run_search(&self, input: Input) -> SearchSession {
+    fn search_help_and_legend(&self, input: Input) -> SearchSession {
         let is_course = self.view.course.is_some();
         let keys = if is_course {
             keymap::list_course_keys()
@@ -103,7 +103,7 @@ impl<W: Playable> App<W> {
         }
 
         SearchSession {
-            notice: palette::format_query_notice(input.value(), &keys),
+            notice: palette::describe_misspelled_query_words(input.value(), &keys),
             input,
             results,
             ..SearchSession::default()
@@ -173,7 +173,7 @@ impl<W: Playable> App<W> {
             OverlayInput::ClickRow(row) if row != selected_row => self.select_search_result(row),
             // A click on the selected row confirms it. The open dialog opens saves itself.
             OverlayInput::Confirm | OverlayInput::ClickRow(_) => {
-                if self.is_save_requested(selected_row) {
+                if self.should_open_save_on_confirm(selected_row) {
                     return Some(OverlayInput::Confirm);
                 }
                 self.open_selected_result();
@@ -191,7 +191,7 @@ impl<W: Playable> App<W> {
         self.view.overlay = Some(Overlay::Help(0));
         self.windows.search = Some(SearchSession {
             returns_to_keys: previous_search.returns_to_keys,
-            ..self.run_search(previous_search.input)
+            ..self.search_help_and_legend(previous_search.input)
         });
     }
 
@@ -204,7 +204,7 @@ impl<W: Playable> App<W> {
             return;
         }
 
-        let mut search = self.run_search(dialog.filter.clone());
+        let mut search = self.search_help_and_legend(dialog.filter.clone());
         let saves: Vec<SearchResult> = dialog.rows.iter().map(save_to_search_result).collect();
 
         // The search does not know the names of the user's saves, so its notice could be wrong.
@@ -245,7 +245,7 @@ impl<W: Playable> App<W> {
 
     /// True if the user has selected a save in the open dialog, or has typed the name of one that
     /// the list lacks.
-    fn is_save_requested(&mut self, selected_row: usize) -> bool {
+    fn should_open_save_on_confirm(&mut self, selected_row: usize) -> bool {
         let Some(Overlay::Open(dialog)) = &self.view.overlay else {
             return false;
         };

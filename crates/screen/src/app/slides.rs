@@ -26,7 +26,7 @@ pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Resul
     lecture.go_to_slide(&mut cx, address)?;
 
     app.refresh_view();
-    app.advance_activity(None);
+    app.update_activity_and_autosave(None);
     Ok(())
 }
 
@@ -62,7 +62,7 @@ impl<W: Playable> App<W> {
         {
             lecture.scroll_to_screenful(screenful);
         } else {
-            activity.turn_note(&mut cx, step);
+            activity.go_to_adjacent_note_or_slide(&mut cx, step);
         }
     }
 
@@ -129,7 +129,7 @@ impl<W: Playable> App<W> {
             lecture.choose_answer(&mut cx, choice);
         }
         self.refresh_view();
-        self.advance_activity(None);
+        self.update_activity_and_autosave(None);
         KeyOutcome::Consumed
     }
 }

@@ -8,7 +8,7 @@ use raft_play_files::__private::{LogTableLabels, plan_with_latest_generator};
 use raft_play_files::possible::State;
 use raft_server::machine::{Inspect, KeyValue};
 
-use super::opening::find_saved_version;
+use super::opening::find_autosave_hash;
 use super::{App, Start};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
@@ -58,7 +58,7 @@ impl<W: Playable> App<W> {
     pub(crate) fn from_open_cluster(world: W, files: ScreenFilesOwner<W>, start: Start) -> Self {
         let mut app = Self::new_without_activity(world, files, start);
         app.begin_free_play_or_task(None);
-        app.advance_activity(Some(Duration::ZERO));
+        app.update_activity_and_autosave(Some(Duration::ZERO));
         app
     }
 }
@@ -73,7 +73,7 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
 ) -> Result<App<NarratedWorld<M>>, OpenError> {
     let saved_version = history
         .as_deref()
-        .and_then(|slots| find_saved_version(&opening, slots));
+        .and_then(|slots| find_autosave_hash(&opening, slots));
     let is_in_data_folder = data_dir.is_some();
 
     let (mut files, resolved) = open_first_cluster(opening, desk, data_dir)?;
@@ -139,7 +139,7 @@ fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
     // The folder may contain a cluster already, which then continues.
     if let (&Opening::New(nodes, seed), Some(folder)) = (&opening, &data_dir) {
         let seed = seed.unwrap_or_else(|| desk.store.seed());
-        let opened = desk.open_data_folder(folder.clone(), nodes, seed)?;
+        let opened = desk.open_or_create_cluster_in_folder(folder.clone(), nodes, seed)?;
         let resolved = ResolvedOpenRequest::for_play(opened, Opening::New(nodes, Some(seed)));
         return Ok((ScreenFilesOwner::new(desk), resolved));
     }
@@ -153,7 +153,7 @@ fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
     };
 
     let mut files = ScreenFilesOwner::<NarratedWorld<M>>::new(desk);
-    let mut resolved = files.get_mut().open_request(opening)?;
+    let mut resolved = files.get_mut().open_cluster_and_choose_activity(opening)?;
     if let Some(folder) = data_dir {
         resolved.opened.world.move_to_data_folder(folder.path)?;
     }

@@ -104,7 +104,7 @@ impl<W: Playable> App<W> {
         if self.runs() {
             self.run_cluster_for_frame(elapsed.min(TICK_MAX));
         }
-        self.advance_activity(Some(elapsed));
+        self.update_activity_and_autosave(Some(elapsed));
     }
 
     /// Counts down the toast's time, and removes the toast when it runs out.
@@ -126,10 +126,13 @@ impl<W: Playable> App<W> {
 
         let ticked = match self.view.pace {
             Pace::Running if lecture_sets_speed => self.play_slide_frame(elapsed),
-            Pace::Running => self.let_time_run(|session| {
-                session.tick_until_note_time(note_goal.as_ref(), |session| session.tick(elapsed, speed))
+            Pace::Running => self.advance_session_with_guide(|session| {
+                session
+                    .run_tick_capped_at_note_time(note_goal.as_ref(), |session| session.tick(elapsed, speed))
             }),
-            Pace::ToNextLine => self.let_time_run(|session| session.tick_to_line(elapsed, speed)),
+            Pace::ToNextLine => {
+                self.advance_session_with_guide(|session| session.tick_to_line(elapsed, speed))
+            }
             Pace::Paused => return,
         };
 
@@ -147,7 +150,10 @@ impl<W: Playable> App<W> {
 
     /// Calls `run_session`, which advances the cluster's time, while the notes follow each event.
     /// Shows an error if the cluster refuses a scheduled command meanwhile.
-    pub(super) fn let_time_run<T>(&mut self, run_session: impl FnOnce(&mut Session<W>) -> T) -> T {
+    pub(super) fn advance_session_with_guide<T>(
+        &mut self,
+        run_session: impl FnOnce(&mut Session<W>) -> T,
+    ) -> T {
         // Lectures and levels have no guide, and expect refusals: while a rule is on, a step of its
         // counterexample can be impossible.
         let Some(guide) = self.activity.guide_mut() else {
@@ -184,7 +190,7 @@ impl<W: Playable> App<W> {
 
         // The activity follows the cluster in either case.
         let (activity, mut cx) = self.activity_and_context();
-        activity.handle_time_passed(&mut cx, ticked);
+        activity.advance_if_note_or_goal_is_done(&mut cx, ticked);
     }
 
     /// Pauses if the tick has reached something that stops time, and tells the user why.
@@ -267,7 +273,7 @@ impl<W: Playable> App<W> {
         self.activity.stop_playback();
         let position_before = self.session.position_and_branch_end();
 
-        let outcome = self.let_time_run(|session| session.run_wait_command(wait, last_leader));
+        let outcome = self.advance_session_with_guide(|session| session.run_wait_command(wait, last_leader));
         self.pause();
         self.view.violation = self.session.violation();
 
@@ -346,14 +352,14 @@ impl<W: Playable> App<W> {
     pub(super) fn go_to_next_line(&mut self) {
         // If the previous step is still running, finish it at once.
         if self.view.pace == Pace::ToNextLine && self.session.is_searching() {
-            let ticked = self.let_time_run(Session::finish_line);
+            let ticked = self.advance_session_with_guide(Session::finish_line);
             self.handle_tick_result(ticked);
         }
 
-        match self.find_next_recorded_line() {
+        match self.find_next_visible_story_line() {
             Some(line) => {
                 let has_arrived = self.session.go_to_line(line);
-                self.finish_jump(has_arrived);
+                self.pause_and_report_jump(has_arrived);
             }
             None => self.resume_time(Pace::ToNextLine),
         }

@@ -90,7 +90,7 @@ fn find_adjacent_row(input: &PaneInput<'_>, current_row: Option<usize>, step: St
 impl<W: Playable> App<W> {
     /// Pauses and updates the view after a jump in time. `has_arrived` is the session's result of
     /// the jump. If the jump failed or the user stopped it, shows that and returns false.
-    pub(super) fn finish_jump(&mut self, has_arrived: bool) -> bool {
+    pub(super) fn pause_and_report_jump(&mut self, has_arrived: bool) -> bool {
         self.view.pace = Pace::Paused;
         self.view.story_scroll = None;
         self.view.violation = self.session.violation();
@@ -121,7 +121,7 @@ impl<W: Playable> App<W> {
             Some(line) => self.session.go_to_line(line),
             None => self.session.go_home(),
         };
-        self.finish_jump(has_arrived);
+        self.pause_and_report_jump(has_arrived);
     }
 
     /// Goes to the previous or the next row of the Story. In an unfolded row, steps through its
@@ -156,13 +156,13 @@ impl<W: Playable> App<W> {
             (StoryCursorTarget::Edge, Step::Forward) => self.session.go_to_end(),
         };
 
-        // This jump is no `Action`, so `count_action` has not counted it.
+        // This jump is no `Action`, so `count_action_unless_passive` has not counted it.
         self.navigation_history.action_count += 1;
-        self.finish_jump(has_arrived);
+        self.pause_and_report_jump(has_arrived);
     }
 
     /// Returns the next line that the filter shows, or `None` if it has not happened yet.
-    pub(super) fn find_next_recorded_line(&self) -> Option<usize> {
+    pub(super) fn find_next_visible_story_line(&self) -> Option<usize> {
         let journey = self.session.journey();
         let is_at_present = journey.past.is_none() && journey.cursor.is_none();
         if is_at_present {
@@ -192,7 +192,7 @@ impl<W: Playable> App<W> {
                 );
             }
         };
-        self.finish_jump(has_arrived);
+        self.pause_and_report_jump(has_arrived);
     }
 
     /// Returns the nearest line in this direction that has a mark and that the filter shows.
@@ -212,13 +212,13 @@ impl<W: Playable> App<W> {
 
     pub(super) fn go_to_beginning(&mut self) {
         let has_arrived = self.session.go_home();
-        self.finish_jump(has_arrived);
+        self.pause_and_report_jump(has_arrived);
     }
 
     /// Goes to the end of the known run. For a real cluster, the screen then follows it again.
     pub(super) fn go_to_end(&mut self) {
         let has_arrived = self.session.go_to_end();
-        self.finish_jump(has_arrived);
+        self.pause_and_report_jump(has_arrived);
 
         if self.session.is_live() {
             self.view.pace = Pace::Running;
@@ -232,7 +232,7 @@ impl<W: Playable> App<W> {
         }
 
         let has_arrived = self.session.go_to_time(time);
-        self.finish_jump(has_arrived);
+        self.pause_and_report_jump(has_arrived);
 
         if has_arrived && self.session.snapshot().now < time {
             self.announce_end_of_run();
@@ -264,7 +264,7 @@ impl<W: Playable> App<W> {
         self.view.toast = None;
 
         let has_arrived = self.session.go_to_line(line);
-        let has_succeeded = self.finish_jump(has_arrived);
+        let has_succeeded = self.pause_and_report_jump(has_arrived);
         if has_succeeded {
             self.update(Action::WhyLine(line));
         }
@@ -275,10 +275,10 @@ impl<W: Playable> App<W> {
         match self.session.undo() {
             Undone::Nothing => self.show_notice("There is nothing to undo"),
             Undone::Lost => {
-                self.finish_jump(false);
+                self.pause_and_report_jump(false);
             }
             Undone::Back(undone_command) => {
-                self.finish_jump(true);
+                self.pause_and_report_jump(true);
 
                 let now = self.session.snapshot().now;
                 let notice = format!("back to {now} s, before: {undone_command}");
@@ -294,7 +294,7 @@ impl<W: Playable> App<W> {
             return self.show_notice("There is nothing to redo");
         };
 
-        let has_succeeded = self.finish_jump(has_arrived);
+        let has_succeeded = self.pause_and_report_jump(has_arrived);
         if has_succeeded {
             self.show_notice(format!("back at {} s", self.session.snapshot().now));
         }
@@ -306,7 +306,7 @@ impl<W: Playable> App<W> {
             return self.show_error(format!("There is no branch `{name}`. :branches lists them"));
         };
 
-        let has_succeeded = self.finish_jump(has_arrived);
+        let has_succeeded = self.pause_and_report_jump(has_arrived);
         if has_succeeded {
             self.show_notice(format!("Branch {name}, at its end"));
         }
@@ -367,7 +367,7 @@ impl<W: Playable> App<W> {
         let branch = other_side.branch;
 
         let has_arrived = self.session.switch_at(branch, comparison.at());
-        let has_succeeded = self.finish_jump(has_arrived);
+        let has_succeeded = self.pause_and_report_jump(has_arrived);
         if has_succeeded {
             let now = self.session.snapshot().now;
             self.show_notice(format!("Branch {branch}, at {now} s"));
@@ -387,7 +387,7 @@ impl<W: Playable> App<W> {
                 "`{name}` is neither a time in seconds nor a bookmark. :bookmark NAME creates one"
             ));
         };
-        self.finish_jump(has_arrived);
+        self.pause_and_report_jump(has_arrived);
     }
 
     /// Tells the user if the last command has started a branch.

@@ -66,7 +66,7 @@ impl<W: Playable> App<W> {
     /// Updates everything that depends on the cluster, after an action of the user.
     pub(super) fn refresh_after_action(&mut self) {
         self.refresh_view();
-        self.advance_activity(None);
+        self.update_activity_and_autosave(None);
         self.show_session_error();
     }
 
@@ -93,7 +93,7 @@ impl<W: Playable> App<W> {
         }
 
         // If the user keeps working after a warning on quitting, they may have forgotten it.
-        let is_deliberate_action = self.count_action(&action);
+        let is_deliberate_action = self.count_action_unless_passive(&action);
         if is_deliberate_action && self.autosave.refused_leave == Some(LeaveReason::Quitting) {
             self.autosave.refused_leave = None;
         }
@@ -149,7 +149,7 @@ impl<W: Playable> App<W> {
             Action::Back => self.handle_escape(),
             Action::OnSelected(verb) => self.apply_server_verb(verb),
             Action::Do(command) => {
-                self.give_command(command);
+                self.execute_cluster_command(command);
             }
             Action::ProposeNext => self.propose_next_value(),
             Action::ToggleWorkload => self.toggle_workload(),
@@ -170,7 +170,7 @@ impl<W: Playable> App<W> {
             Action::Logs(state) => self.open_typed_logs(state),
             Action::EditLogs(edit) => self.edit_logs(edit),
             Action::Possible(question) => self.answer_possibility_question(question),
-            Action::PossibleHere(outcome) => self.answer_question_at_cursor(outcome),
+            Action::PossibleHere(outcome) => self.answer_possibility_at_cursor(outcome),
             Action::ShowNotes(is_visible) => self.view.notes.hidden = !is_visible,
             Action::Scroll(step) => self.scroll_disk_or_logs(step),
             Action::CycleZoom => self.cycle_zoom(),
@@ -223,7 +223,7 @@ impl<W: Playable> App<W> {
             Action::Leave(_) | Action::Suspend if self.view.host == Host::Page => {
                 self.show_error("Close the page to leave.");
             }
-            Action::Leave(exit) => self.quit_if_work_is_saved(exit),
+            Action::Leave(exit) => self.save_and_quit_or_warn(exit),
             Action::Suspend => self.save_and_suspend(),
             Action::Repaint => self.host_output.request = Some(AppRequest::Repaint),
         }
@@ -266,10 +266,10 @@ impl<W: Playable> App<W> {
         match intent {
             PaletteIntent::Action(action) => self.dispatch_if_supported(action),
             PaletteIntent::Help(question) => self.open_help(Some(question)),
-            PaletteIntent::Each(commands) => self.give_commands(commands),
+            PaletteIntent::Each(commands) => self.execute_commands_as_one_undo_step(commands),
             PaletteIntent::EndFaults => self.end_all_faults(),
             PaletteIntent::Open(opening) => self.open_or_show_error(opening),
-            PaletteIntent::Figure2(is_plain) => self.restart_with_algorithm(is_plain),
+            PaletteIntent::Figure2(is_plain) => self.restart_as_figure_2_or_full_raft(is_plain),
             PaletteIntent::Wait(wait) => self.run_wait_command(&wait, self.view.last_leader),
             PaletteIntent::Slide(address) => self.go_to_slide(address),
             PaletteIntent::Row(step) => self.go_to_adjacent_row(step),
@@ -288,7 +288,7 @@ impl<W: Playable> App<W> {
         } else if commands.is_empty() {
             self.show_notice("No fault is on");
         }
-        self.give_commands(commands);
+        self.execute_commands_as_one_undo_step(commands);
     }
 
     /// Tells the user that a key has no function, and which key helps.

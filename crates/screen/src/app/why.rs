@@ -198,7 +198,7 @@ impl<W: Playable> App<W> {
         let story = self.session.story();
         let passed_lines = &story[..self.passed_line_count()];
 
-        match explanation::explain(subject, cluster, story.names(), passed_lines) {
+        match explanation::explain_cause_of_subject(subject, cluster, story.names(), passed_lines) {
             Ok(because) => {
                 self.windows.why.arrival = MessageArrivalPreview::for_message(subject, cluster);
                 self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
@@ -262,7 +262,7 @@ impl<W: Playable> App<W> {
         self.view.overlay = None;
         if self.session.journey().cursor != Some(line) {
             let has_arrived = self.session.go_to_line(line);
-            self.finish_jump(has_arrived);
+            self.pause_and_report_jump(has_arrived);
         }
     }
 }

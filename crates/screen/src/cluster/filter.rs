@@ -48,7 +48,7 @@ impl Filter {
 
     /// Parses the filter again, so that custom server names such as `Ann` select servers. A custom
     /// name wins over a default one: if the servers are called `S0` and `S1`, `S1` is the second.
-    pub(super) fn with_names(mut self, names: &ServerNames) -> Self {
+    pub(super) fn reparse_with_server_names(mut self, names: &ServerNames) -> Self {
         // Short names must match in case: `To`, short for Tom, must not capture the word `to`.
         let short_names = names.shortened();
         let find_by_short_name = |word: &str| {
@@ -161,7 +161,10 @@ mod tests {
         };
         let finds = |word: &str, names: [&str; 2]| {
             let names: ServerNames = names.into_iter().map(|name| Some(name.to_owned())).collect();
-            Filter::new(word).unwrap().with_names(&names).shows(&line)
+            Filter::new(word)
+                .unwrap()
+                .reparse_with_server_names(&names)
+                .shows(&line)
         };
         assert!(finds("bob", ["Ann", "Bob"]));
         assert!(finds("S2", ["Ann", "Bob"]));

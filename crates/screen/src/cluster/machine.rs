@@ -6,7 +6,8 @@ use std::sync::Arc;
 use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::{
-    AppliedStateChange, StateComparisonSide, StateMachineFinding, finding_in, last_change_in, played_in,
+    AppliedStateChange, StateComparisonSide, StateMachineFinding, find_state_machine_mistake, last_change_in,
+    played_in,
 };
 use raft_simulator::playground::{ClusterView, NodeView, World};
 
@@ -43,7 +44,7 @@ impl StateMachineFacts {
                 facts.changes.insert(node.id, change);
             }
         }
-        facts.finding = finding_in(world);
+        facts.finding = find_state_machine_mistake(world);
         facts
     }
 

@@ -114,7 +114,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         let client_history_error = world.keep_calls().err().map(|error| error.to_string());
         Self {
             client_history_error,
-            narrator: raft_simulator::__private::narrator_for(&world, narrator),
+            narrator: raft_simulator::__private::configure_narrator_for_world(&world, narrator),
             world,
             schedule: CommandSchedule::default(),
             user_commands: Vec::new(),
@@ -234,7 +234,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
 
     /// Executes the next scheduled command. Returns false if an event comes first.
     fn execute_due_command(&mut self) -> bool {
-        let Some(scheduled) = self.schedule.take_due_command(&mut self.world) else {
+        let Some(scheduled) = self.schedule.advance_to_and_take_due_command(&mut self.world) else {
             return false;
         };
         // Narrate the earlier records first, so that they aren't credited to the script.

@@ -117,7 +117,7 @@ impl Story {
         self.chosen = None;
         self.filtered = filter.map(|filter| {
             let mut filtered = FilteredStoryLines {
-                filter: filter.with_names(self.names()),
+                filter: filter.reparse_with_server_names(self.names()),
                 shown: Vec::new(),
             };
             filtered.append_matches(self, 0);

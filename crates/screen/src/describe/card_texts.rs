@@ -51,7 +51,7 @@ impl ServerCardTexts {
         vocabulary: &IntroducedVocabulary,
         electors_text: Option<String>,
     ) -> Self {
-        let details = list_course_details(node, cluster, vocabulary, electors_text);
+        let details = list_course_card_detail_texts(node, cluster, vocabulary, electors_text);
         let mut texts = Self::new(node, cluster, details);
 
         let role_name = vocabulary.role_name(node, cluster);
@@ -75,7 +75,7 @@ impl ServerCardTexts {
 
 /// Lists the texts that a card in the course can show below its role, in order of preference, e.g.
 /// `x=1, voted for S1`, `voted for S1`, `for S1` and `x=1`.
-fn list_course_details(
+fn list_course_card_detail_texts(
     node: &NodeView,
     cluster: &ClusterView,
     vocabulary: &IntroducedVocabulary,

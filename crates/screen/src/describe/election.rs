@@ -149,7 +149,7 @@ impl VoteTally {
 
     /// Lists the voters for a label beside the card, in two lengths, e.g. `✓S1 S3` and `✓1,3`. A
     /// single vote is not worth a label.
-    pub(crate) fn format_voter_labels(&self, names: &ServerNames) -> Vec<String> {
+    pub(crate) fn format_voter_list_variants(&self, names: &ServerNames) -> Vec<String> {
         match self.format_voter_names(names) {
             Some(voter_names) if self.voters.len() > 1 => {
                 vec![
@@ -163,7 +163,7 @@ impl VoteTally {
 
     /// Describes the votes in several lengths, longest first, e.g. from `2 of 5 votes: S1 S3` to
     /// `2/5`. The count is shortened before the list of voters is.
-    pub(crate) fn format_longest_first(&self, names: &ServerNames) -> Vec<String> {
+    pub(crate) fn format_votes_longest_first(&self, names: &ServerNames) -> Vec<String> {
         if self.is_saving_own_vote {
             return ["saves its own vote", "saving vote", "saving"]
                 .map(str::to_owned)

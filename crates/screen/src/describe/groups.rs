@@ -87,7 +87,7 @@ impl PartitionGroup {
 
     /// Returns the group's title in several lengths, longest first, e.g. from `3 of 5: a majority`
     /// to `3/5`.
-    pub(crate) fn format_titles(&self) -> Vec<String> {
+    pub(crate) fn format_titles_longest_first(&self) -> Vec<String> {
         let mut titles = Vec::new();
         if let Some(verdict) = self.verdict {
             titles.push(format!("{}: {verdict}", self.share));

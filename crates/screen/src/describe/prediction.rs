@@ -65,7 +65,8 @@ pub fn counted(leader: &NodeView, cluster: &ClusterView) -> Option<Counted> {
 
 /// Counts the voters that have `node`'s entry at `index` on disk. All panes use this count.
 pub(crate) fn count_copies_on_disk(node: &NodeView, index: LogIndex, cluster: &ClusterView) -> Count {
-    let (holders, counting_node) = ClusterOutlook::from_cluster(cluster).find_entry_copies(node, index);
+    let (holders, counting_node) =
+        ClusterOutlook::from_cluster(cluster).find_holders_and_counting_server(node, index);
     Count::of(&holders, counting_node, cluster)
 }
 

@@ -151,7 +151,7 @@ pub(crate) fn describe_activity(node: &NodeView, cluster: &ClusterView, names: &
         }
         (_, RoleView::Candidate { .. } | RoleView::PreCandidate { .. }) => {
             VoteTally::for_candidate(node, cluster)
-                .map_or_else(Vec::new, |tally| tally.format_longest_first(names))
+                .map_or_else(Vec::new, |tally| tally.format_votes_longest_first(names))
         }
         (_, RoleView::Follower { .. }) => describe_incoming_snapshot(node, cluster),
     }
@@ -194,7 +194,7 @@ pub(crate) fn find_vote_in_open_election(node: &NodeView, cluster: &ClusterView)
         // A server that is down knows no leader. Its log shows if it has had one in this term.
         node.log.last_position().term < node.term
     };
-    if is_election_open || has_rival_in_term(candidate, node.term, cluster) {
+    if is_election_open || has_current_or_potential_rival(candidate, node.term, cluster) {
         Some(candidate)
     } else {
         None
@@ -203,7 +203,7 @@ pub(crate) fn find_vote_in_open_election(node: &NodeView, cluster: &ClusterView)
 
 /// True if another server competes with `candidate` for `term`, or would campaign for that term
 /// next.
-fn has_rival_in_term(candidate: NodeId, term: Term, cluster: &ClusterView) -> bool {
+fn has_current_or_potential_rival(candidate: NodeId, term: Term, cluster: &ClusterView) -> bool {
     let leads_or_campaigns =
         |node: &NodeView| ServerStatus::from_node(node, cluster).is_leader_or_candidate();
     let competes = |node: &NodeView| leads_or_campaigns(node) && node.term == term;

@@ -203,7 +203,7 @@ fn describe_outdated_leader(
 /// Describes a leader during joint consensus, e.g.
 /// `S1 changes the voters, but hears only 1 of the 3 new ones.` Returns `None` at other times.
 /// `reachable` counts the voters in `reach`.
-fn describe_voter_change(
+fn describe_joint_consensus_leader(
     leader: &NodeView,
     reach: &ReachableVoters,
     reachable: Count,
@@ -272,7 +272,7 @@ fn describe_single_leader(
 ) -> StyledSentence {
     let names = story.names();
     let reachable = Count::in_configuration(&outlook.effective_configuration(leader), &reach.reached);
-    if let Some(text) = describe_voter_change(leader, reach, reachable, names) {
+    if let Some(text) = describe_joint_consensus_leader(leader, reach, reachable, names) {
         return vec![plain_part(text)];
     }
     if let Some(text) = describe_snapshot_transfer(leader, reach, names) {

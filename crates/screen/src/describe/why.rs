@@ -81,22 +81,29 @@ impl RowExplanation {
         let row_index = subject::find_last_row_of_same_request(story, row_index, passed_lines);
         let row = &story.rows().all()[row_index];
         let content = row.content_after(passed_lines);
-        let deciding_line = row.deciding_line(passed_lines);
+        let deciding_line = row.deciding_line_index(passed_lines);
 
         // Collect the steps. Only elections and requests can have a verdict.
         let mut chain = CauseChain::new(story);
         let mut verdict = None;
         match content {
             RowContent::Election(election) => {
-                verdict = explain_election(&mut chain, row, election, passed_lines, outlook);
+                verdict =
+                    add_election_steps_and_get_verdict(&mut chain, row, election, passed_lines, outlook);
             }
-            RowContent::Violation(violation) => explain_violation(&mut chain, violation, deciding_line),
-            RowContent::Repair(repair) => explain_log_repair(&mut chain, row, repair, passed_lines),
+            RowContent::Violation(violation) => add_violation_steps(&mut chain, violation, deciding_line),
+            RowContent::Repair(repair) => add_log_repair_steps(&mut chain, row, repair, passed_lines),
             RowContent::Event(RowEventKind::NewServer(_), _) => explain_new_server(&mut chain, deciding_line),
             _ => match content.requests().last() {
                 Some(request) => {
                     let outlook = if is_future_row { None } else { Some(outlook) };
-                    verdict = requests::explain_request(&mut chain, row, request, passed_lines, outlook);
+                    verdict = requests::add_request_steps_and_get_verdict(
+                        &mut chain,
+                        row,
+                        request,
+                        passed_lines,
+                        outlook,
+                    );
                 }
                 None => chain.add_step_with_causes(deciding_line),
             },
@@ -105,13 +112,13 @@ impl RowExplanation {
         let blamed = chain.blamed_line();
         let mut steps = chain.into_steps(deciding_line);
         if let RowContent::Violation(violation) = content {
-            correct_section_of_second_vote(&mut steps, violation, story);
+            cite_vote_rule_at_second_vote(&mut steps, violation, story);
         }
 
         Self {
             row: row_index,
             passed_lines,
-            titles: format_row_titles(row, passed_lines),
+            titles: format_row_titles_longest_first(row, passed_lines),
             is_command: matches!(row.latest_content(), RowContent::Actions(_)),
             steps,
             blamed_line: blamed,
@@ -145,7 +152,7 @@ impl RowExplanation {
 
 /// If a server has voted twice, makes that step cite the rule of one vote per term. The line of a
 /// vote cites the rule about up-to-date logs, which a second vote does not break.
-fn correct_section_of_second_vote(steps: &mut [CauseStep], violation: &ExplainedViolation, story: &Story) {
+fn cite_vote_rule_at_second_vote(steps: &mut [CauseStep], violation: &ExplainedViolation, story: &Story) {
     if matches!(violation.unsafe_step, Some(UnsafeStep::TwoVotes { .. }))
         && let Some(line_id) = violation.line
         && let Some(vote_line) = story.history().find_line_index(line_id)
@@ -222,7 +229,7 @@ fn describe_why_stuck(
 }
 
 /// Returns the title of a row's explanation in several lengths, longest first.
-fn format_row_titles(row: &StoryRow, passed_lines: usize) -> Vec<String> {
+fn format_row_titles_longest_first(row: &StoryRow, passed_lines: usize) -> Vec<String> {
     // A closed row names the copies at its own moment, but the explanation is about the present.
     if let RowContent::Request(request) = row.content_after(passed_lines)
         && request.status() == RequestStatus::Pending
@@ -242,7 +249,7 @@ fn format_row_titles(row: &StoryRow, passed_lines: usize) -> Vec<String> {
 }
 
 /// Adds the steps that have led to an election, and returns the verdict on it, if there is one.
-fn explain_election(
+fn add_election_steps_and_get_verdict(
     chain: &mut CauseChain<'_>,
     row: &StoryRow,
     election: &ElectionSummary,
@@ -251,7 +258,7 @@ fn explain_election(
 ) -> Option<String> {
     let story = chain.story;
     if election.winner.is_some() {
-        let win_line = row.deciding_line(passed_lines);
+        let win_line = row.deciding_line_index(passed_lines);
         chain.add_step_with_causes(win_line);
         chain.add_ends_of_faults(win_line);
         return describe_removed_candidate(election, story.names());
@@ -268,7 +275,9 @@ fn explain_election(
     chain.add_step_with_causes(campaign_line);
 
     match election.failure {
-        Some(failure) => explain_election_failure(chain, election, failure, campaign_line, outlook),
+        Some(failure) => {
+            add_election_faults_and_get_verdict(chain, election, failure, campaign_line, outlook)
+        }
         None => predict_defeat_by_old_log(election, outlook, story.names()),
     }
 }
@@ -307,7 +316,7 @@ fn was_decided_by_voters(failure: ElectionFailure) -> bool {
 
 /// Adds the faults behind a failed election. Returns a verdict if the steps leave something unsaid,
 /// e.g. `A timeout must be much longer than a round trip (§5.6).`
-fn explain_election_failure(
+fn add_election_faults_and_get_verdict(
     chain: &mut CauseChain<'_>,
     election: &ElectionSummary,
     failure: ElectionFailure,
@@ -388,7 +397,7 @@ fn predict_defeat_by_old_log(
 }
 
 /// Adds the violation of a guarantee, the unsafe step behind it, and its causes.
-fn explain_violation(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, violation_line: usize) {
+fn add_violation_steps(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, violation_line: usize) {
     // The title already names the guarantee, so the step only gives the detail.
     if violation.detail.is_empty() {
         chain.add_step(violation_line);
@@ -400,7 +409,7 @@ fn explain_violation(chain: &mut CauseChain<'_>, violation: &ExplainedViolation,
     chain.add_causes_of_line(violation_line);
 
     if violation.property == Some(Property::ReadsSeeAcknowledged) {
-        stale::explain_stale_read(chain, violation_line);
+        stale::add_stale_read_steps(chain, violation_line);
     }
     if let Some(UnsafeStep::OldLog { candidate, .. }) = violation.unsafe_step {
         add_missed_write(chain, candidate, violation_line);
@@ -453,7 +462,7 @@ fn add_missed_write(chain: &mut CauseChain<'_>, server: NodeId, before_line: usi
 }
 
 /// Adds the steps in which a leader brings a follower's log up to date, and their causes.
-fn explain_log_repair(
+fn add_log_repair_steps(
     chain: &mut CauseChain<'_>,
     row: &StoryRow,
     repair: &LogRepairSummary,
@@ -470,7 +479,7 @@ fn explain_log_repair(
     }
 
     chain.add_step_with_causes(row.first_line_index);
-    chain.add_step_with_causes(row.deciding_line(passed_lines));
+    chain.add_step_with_causes(row.deciding_line_index(passed_lines));
     add_snapshot_steps(chain, row, repair.follower, passed_lines);
 }
 

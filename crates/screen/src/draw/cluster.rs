@@ -44,7 +44,8 @@ impl ClusterPaneLayout {
     fn new(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
         let view = input.view;
         let has_frame = !view.presents
-            && (area.height >= MIN_HEIGHT_FOR_NESTED_FRAMES || input.partition_groups().len() < 2);
+            && (area.height >= MIN_HEIGHT_FOR_NESTED_FRAMES
+                || input.visible_or_drafted_partition_groups().len() < 2);
         let inner = if has_frame {
             pane::area_inside_frame(area)
         } else {
@@ -107,7 +108,7 @@ pub(super) fn draw_cluster_pane(
         pane::draw_titled_frame("Cluster", &format_legend(input), theme, area, buffer);
     }
 
-    let servers_with_remark = draw_islands(input, &layout.servers, faults, theme, buffer);
+    let servers_with_remark = draw_partition_groups(input, &layout.servers, faults, theme, buffer);
     if let Some(client) = &layout.client {
         client.draw_verdicts_and_progress(input, shows_counts, theme, buffer);
         client.draw_card_and_link(input, &layout.servers, layout.inner, theme, buffer);
@@ -157,7 +158,7 @@ fn has_split_vote(cluster: &ClusterView) -> bool {
 
 /// Draws the islands with their cards, links and messages. Returns the servers that got a remark on
 /// their role, such as `(stale)`.
-pub(super) fn draw_islands(
+pub(super) fn draw_partition_groups(
     input: &PaneInput<'_>,
     layout: &ServerLayout,
     faults: &[FaultLabel],
@@ -167,7 +168,7 @@ pub(super) fn draw_islands(
     let mut servers_with_remark = BTreeSet::new();
     for island in &layout.islands {
         if let Some(frame) = island.frame {
-            draw_island_frame(&island.group, theme, frame, buffer);
+            draw_partition_group_frame(&island.group, theme, frame, buffer);
         }
 
         for &(id, card_area) in &island.cards {
@@ -192,7 +193,7 @@ fn find_server_fault(faults: &[FaultLabel], server: NodeId) -> Option<&FaultLabe
 }
 
 /// Draws a dashed frame with the group's title. Its colour shows whether the group is a majority.
-fn draw_island_frame(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+fn draw_partition_group_frame(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let style = match group.is_majority {
         Some(true) => theme.good,
         Some(false) => theme.wall,
@@ -201,7 +202,7 @@ fn draw_island_frame(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: 
     pane::draw_border(pane::DASHED, style.remove_modifier(Modifier::BOLD), area, buffer);
 
     // The title leaves room for a corner and a space on each side.
-    let title = choose_longest_fitting(&group.format_titles(), area.width.saturating_sub(4));
+    let title = choose_longest_fitting(&group.format_titles_longest_first(), area.width.saturating_sub(4));
     if !title.is_empty() {
         Pen::new(buffer, area, 0)
             .skip(1)

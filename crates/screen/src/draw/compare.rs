@@ -68,7 +68,7 @@ pub fn draw(
     let free_rows = rest.height.saturating_sub(1 + request_rows + MIN_STORY_ROWS);
     let [left_log_rows, right_log_rows] = inputs
         .each_ref()
-        .map(|input| table::height_in_blocks(input, 1) - 1);
+        .map(|input| table::table_height_for_block_count(input, 1) - 1);
     let log_rows = left_log_rows.max(right_log_rows).min(free_rows);
     let card_rows = (free_rows - log_rows).min(MAX_CARD_ROWS);
 
@@ -104,7 +104,7 @@ fn draw_cards(inputs: &[PaneInput<'_>; 2], height: u16, rest: &mut Rect, theme: 
 
     take_top(rest, height);
     for (input, layout) in inputs.iter().zip([left_layout, right_layout]) {
-        cluster::draw_islands(input, &layout, &[], theme, buffer);
+        cluster::draw_partition_groups(input, &layout, &[], theme, buffer);
     }
     columns.draw_divider(theme, buffer);
 }

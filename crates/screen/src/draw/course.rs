@@ -400,7 +400,7 @@ fn lay_out_buttons(input: &PaneInput<'_>, panel: &Panel, area: Rect) -> Vec<Plac
 }
 
 /// Returns the key that a click at `position` presses.
-pub(super) fn key_at(
+pub(super) fn find_clicked_key_name(
     input: &PaneInput<'_>,
     panel: &Panel,
     screen: Rect,
@@ -417,7 +417,7 @@ pub(super) fn key_at(
             return Some(choice.to_string());
         }
         if areas.text.contains(position) {
-            return text_box_key_at(panel, areas.text, position);
+            return find_clicked_key_in_text_box(panel, areas.text, position);
         }
     }
 
@@ -429,7 +429,7 @@ pub(super) fn key_at(
 
 /// Returns the key for a click inside the text box: the number of a choice, or `Enter` on the
 /// lower edge.
-fn text_box_key_at(panel: &Panel, area: Rect, position: Position) -> Option<String> {
+fn find_clicked_key_in_text_box(panel: &Panel, area: Rect, position: Position) -> Option<String> {
     // The first row is the upper edge.
     let line_index = usize::from(position.y - area.y).checked_sub(1)?;
     let lines = wrap_step_text(panel, area.width);

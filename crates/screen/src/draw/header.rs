@@ -115,7 +115,7 @@ pub fn draw(
 
 /// Draws what an audience can't see in the picture: the faults, and the settings that differ from
 /// the paper. The title of the lecture gets the rest of the row.
-pub(super) fn draw_in_slide_footer(
+pub(super) fn draw_title_and_status_in_footer(
     frame: &FrameInput<'_>,
     lecture_title: Option<&str>,
     has_cluster: bool,
@@ -144,7 +144,7 @@ pub(super) fn draw_in_slide_footer(
 
 /// Draws the parts from left to right, each in the longest form that fits.
 fn draw_parts(mut parts: Vec<HeaderPart>, mut area: Rect, buffer: &mut Buffer) {
-    choose_forms(&mut parts, area.width);
+    choose_part_wordings_to_fit(&mut parts, area.width);
     area.width = area.width.saturating_sub(GAP);
 
     let mut pen = Pen::new(buffer, area, 0);
@@ -161,7 +161,7 @@ pub(super) fn draw_unsaved_warning(theme: &Theme, area: Rect, buffer: &mut Buffe
 }
 
 /// Chooses a form for each part, so that as many parts as possible fit into `max_width` columns.
-fn choose_forms(parts: &mut [HeaderPart], max_width: u16) {
+fn choose_part_wordings_to_fit(parts: &mut [HeaderPart], max_width: u16) {
     let mut indices_by_rank: Vec<usize> = (0..parts.len()).collect();
     indices_by_rank.sort_by_key(|index| parts[*index].rank);
 
@@ -343,8 +343,8 @@ fn build_settings_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart>
 
     let cut_link_style = with_screen_background(theme.wall, theme);
     let mut parts = vec![
-        HeaderPart::new_optional(RANK_REMARK, cut_link_style, format_cut_links(input)),
-        HeaderPart::new_optional(RANK_RULES, theme.bad, format_broken_rules(cluster)),
+        HeaderPart::new_optional(RANK_REMARK, cut_link_style, format_cut_links_longest_first(input)),
+        HeaderPart::new_optional(RANK_RULES, theme.bad, format_broken_rules_longest_first(cluster)),
     ];
     if is_plain_figure_2(cluster.settings.rules) {
         let forms = ["plain Figure 2", "Figure 2"].map(str::to_owned);
@@ -367,7 +367,7 @@ fn build_settings_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart>
 
 /// Returns a long and a short form, e.g. `cut: S1–S2 S3→S4` and `cut links: 2`, or nothing if no
 /// link is cut.
-fn format_cut_links(input: &PaneInput<'_>) -> Vec<String> {
+fn format_cut_links_longest_first(input: &PaneInput<'_>) -> Vec<String> {
     let names = input.story.names();
     let mut links = Vec::new();
     for link in input.cut_links() {
@@ -386,7 +386,7 @@ fn format_cut_links(input: &PaneInput<'_>) -> Vec<String> {
 
 /// Returns a long and a short form, e.g. `rule broken: up-to-date-check` and `rule broken`, or
 /// nothing if all rules are kept.
-fn format_broken_rules(cluster: &ClusterView) -> Vec<String> {
+fn format_broken_rules_longest_first(cluster: &ClusterView) -> Vec<String> {
     let rules: Vec<&str> = AnyRule::broken_in(cluster.settings.rules)
         .map(AnyRule::word)
         .collect();

@@ -377,14 +377,14 @@ impl Layout {
     /// possible.
     fn place_presentation_panes(&mut self, input: &PaneInput<'_>, screen: Rect, area: Rect) {
         // The notes of a presentation can be tall, and the cards must still fit.
-        let max_pitch = choose_log_pitch(input, screen).max(2);
+        let max_pitch = choose_rows_per_log_lane(input, screen).max(2);
         let log_rows = fit_log_rows_below_cards(input, max_pitch, LARGE_CARDS_ROWS, area);
         self.place_cards_above_logs(input, log_rows, area);
     }
 
     /// Places the panes for a slide about the logs. They get all rows that small cards can spare.
     fn place_logs_as_subject(&mut self, input: &PaneInput<'_>, screen: Rect, area: Rect) {
-        let max_pitch = choose_log_pitch(input, screen).max(USUAL_MAX_PITCH);
+        let max_pitch = choose_rows_per_log_lane(input, screen).max(USUAL_MAX_PITCH);
         let log_rows = fit_log_rows_below_cards(input, max_pitch, SMALL_CARDS_ROWS, area);
         self.place_cards_above_logs(input, log_rows, area);
     }
@@ -482,7 +482,7 @@ fn needs_story_pane(input: &PaneInput<'_>) -> bool {
 
 /// Returns the largest pitch of the logs that leaves enough of the screen to the other panes.
 /// A partition does not change it.
-fn choose_log_pitch(input: &PaneInput<'_>, screen: Rect) -> u16 {
+fn choose_rows_per_log_lane(input: &PaneInput<'_>, screen: Rect) -> u16 {
     let is_subject = input.is_about_logs();
     let max_pitch = if is_subject {
         table::MAX_PITCH
@@ -520,14 +520,14 @@ fn choose_logs_height(input: &PaneInput<'_>, screen: Rect, area: Rect) -> u16 {
     // Take the most generous table that leaves room above it: first with spread-out rows, then
     // with more and more blocks of servers side by side.
     let max_blocks = (area.width.saturating_sub(2) / table::MIN_BLOCK_WIDTH).max(1);
-    let spread_heights = (2..=choose_log_pitch(input, screen))
+    let spread_heights = (2..=choose_rows_per_log_lane(input, screen))
         .rev()
         .map(|pitch| table::height_at_pitch(input, pitch));
-    let compact_heights = (1..=max_blocks).map(|blocks| table::height_in_blocks(input, blocks));
+    let compact_heights = (1..=max_blocks).map(|blocks| table::table_height_for_block_count(input, blocks));
     let table_rows = spread_heights
         .chain(compact_heights)
         .find(|rows| rows + 2 + ROWS_ABOVE_LOGS <= area.height)
-        .unwrap_or_else(|| table::height_in_blocks(input, max_blocks));
+        .unwrap_or_else(|| table::table_height_for_block_count(input, max_blocks));
     let framed_rows = table_rows + 2;
     if !input.is_about_logs() {
         return framed_rows;

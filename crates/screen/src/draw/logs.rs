@@ -46,7 +46,7 @@ pub(super) fn draw_pane(
 ) {
     let table = LogTableLayout::new(input, pane::area_inside_frame(area), true)
         .without_remarks_on(servers_with_remark);
-    let hint_text = format_hint(
+    let hint_text = format_legend_or_cursor_keys(
         input,
         &table,
         theme,
@@ -63,7 +63,7 @@ pub(super) fn draw_pane(
 
 /// Returns the hint in the pane's frame. With a cursor in the logs, it lists the cursor's keys.
 /// Otherwise it is a legend, e.g. `≠ differs from S1 · filled: committed`.
-pub(super) fn format_hint(
+pub(super) fn format_legend_or_cursor_keys(
     input: &PaneInput<'_>,
     table: &LogTableLayout<'_>,
     theme: &Theme,
@@ -251,7 +251,7 @@ fn draw_lane(
     let shows_remark = !table.servers_with_remark.contains(&lane.node.id);
     table
         .heading
-        .draw_for_lane(input, lane, shows_remark, theme, buffer);
+        .draw_server_heading(input, lane, shows_remark, theme, buffer);
 
     let snapshot_column_count = draw_snapshot_block(input, table, lane, theme, buffer);
     for column in &table.columns[snapshot_column_count..] {

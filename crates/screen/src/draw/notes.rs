@@ -50,7 +50,7 @@ fn wrap_note(text: &str, columns: u16) -> Vec<String> {
 
 /// Returns the number of rows that a note needs on a screen of this width.
 pub(crate) fn count_note_rows(note: &str, screen_width: u16) -> u16 {
-    let (text, _) = strip_backticks(note);
+    let (text, _) = strip_backticks_and_flag_keys(note);
     let lines = wrap_note(&text, screen_width.saturating_sub(MARGIN_WIDTH));
     u16::try_from(lines.len()).unwrap_or(u16::MAX)
 }
@@ -63,7 +63,7 @@ pub fn draw_current_note(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffe
     };
 
     let text_width = area.width.saturating_sub(MARGIN_WIDTH);
-    let (text, mut key_flags) = strip_backticks(&theme.spelled(step.shown(notes.is_answered)));
+    let (text, mut key_flags) = strip_backticks_and_flag_keys(&theme.spelled(step.shown(notes.is_answered)));
     let mut lines = wrap_note(&text, text_width);
     if lines.len() > usize::from(area.height) {
         lines = wrap_rows(&text, text_width, area.height);
@@ -74,8 +74,8 @@ pub fn draw_current_note(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffe
     let used_width = lines.get(usize::from(last_row)).map_or(0, |line| width(line));
     let names = input.story.names();
     let hints = [
-        format_long_hint(notes, names, input.view.presents),
-        format_short_hint(notes, names),
+        format_long_navigation_hint(notes, names, input.view.presents),
+        format_short_navigation_hint(notes, names),
     ];
     let hint = hints
         .into_iter()
@@ -96,7 +96,7 @@ pub fn draw_current_note(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffe
 
 /// Writes a line of a note, and consumes one of `key_flags` for each character except spaces.
 ///
-/// Wrapping only changes whitespace, so the flags from [`strip_backticks`] still match in order.
+/// Wrapping only changes whitespace, so the flags from [`strip_backticks_and_flag_keys`] still match in order.
 fn write_with_highlighted_keys(
     line: &str,
     key_flags: &mut impl Iterator<Item = bool>,
@@ -114,7 +114,12 @@ fn write_with_highlighted_keys(
 }
 
 /// Draws a sentence about the event at which time has stopped, or else about the situation.
-pub(super) fn draw_headline(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub(super) fn draw_event_or_situation_headline(
+    input: &PaneInput<'_>,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
     let wordings: Vec<String> = input
         .headline_forms()
         .iter()
@@ -169,7 +174,7 @@ pub(super) fn measure_height(input: &PaneInput<'_>, screen: Rect) -> u16 {
 /// backtick is kept.
 ///
 /// Also returns a flag for each character except whitespace: true if it was between backticks.
-fn strip_backticks(note: &str) -> (String, std::vec::IntoIter<bool>) {
+fn strip_backticks_and_flag_keys(note: &str) -> (String, std::vec::IntoIter<bool>) {
     // An even number of segments means that the last backtick has no partner.
     let mut segments: Vec<&str> = note.split('`').collect();
     let after_unpaired = if segments.len().is_multiple_of(2) {
@@ -206,7 +211,7 @@ fn current_step_index(notes: &Notes) -> usize {
 }
 
 /// Returns e.g. `PgDn next · PgUp back · Esc hide   2/5`.
-fn format_long_hint(notes: &Notes, names: &ServerNames, is_presenting: bool) -> String {
+fn format_long_navigation_hint(notes: &Notes, names: &ServerNames, is_presenting: bool) -> String {
     let step_count = notes.steps.len();
     let step_number = current_step_index(notes) + 1;
     let wait_hint = format_wait_hint(notes, names);
@@ -258,7 +263,7 @@ fn format_wait_hint(notes: &Notes, names: &ServerNames) -> Option<String> {
 }
 
 /// Returns what the step waits for, or else e.g. `PgDn 2/5`.
-fn format_short_hint(notes: &Notes, names: &ServerNames) -> String {
+fn format_short_navigation_hint(notes: &Notes, names: &ServerNames) -> String {
     if let Some(wait_hint) = format_wait_hint(notes, names) {
         return wait_hint;
     }
@@ -279,7 +284,7 @@ mod tests {
     /// Asserts the text that is drawn for `note`, and the characters that are highlighted as keys.
     #[track_caller]
     fn assert_text_and_keys(note: &str, expected_text: &str, expected_keys: &str) {
-        let (text, key_flags) = strip_backticks(note);
+        let (text, key_flags) = strip_backticks_and_flag_keys(note);
         let keys: String = text
             .chars()
             .filter(|character| !character.is_whitespace())

@@ -47,17 +47,21 @@ pub fn draw(
                 None => open::draw(dialog, theme, screen, buffer),
             };
         }
-        Overlay::Propose(field) => return prompt::draw_propose(input, field, theme, prompt_area, buffer),
-        Overlay::Filter(field) => return prompt::draw_filter(field, names, theme, prompt_area, buffer),
-        Overlay::Save(dialog) if frame.offers_previous_name => {
-            return prompt::draw_save_again(dialog, theme, prompt_area, buffer);
+        Overlay::Propose(field) => {
+            return prompt::draw_propose_prompt(input, field, theme, prompt_area, buffer);
         }
-        Overlay::Save(dialog) => return prompt::draw_save(dialog, theme, prompt_area, buffer),
+        Overlay::Filter(field) => {
+            return prompt::draw_filter_prompt(field, names, theme, prompt_area, buffer);
+        }
+        Overlay::Save(dialog) if frame.offers_previous_name => {
+            return prompt::draw_save_prompt_with_previous_name(dialog, theme, prompt_area, buffer);
+        }
+        Overlay::Save(dialog) => return prompt::draw_save_prompt(dialog, theme, prompt_area, buffer),
 
         // These have none.
-        Overlay::Partition(draft) => prompt::draw_partition(draft, names, theme, prompt_area, buffer),
+        Overlay::Partition(draft) => prompt::draw_partition_prompt(draft, names, theme, prompt_area, buffer),
         Overlay::Link { from, one_way } => {
-            prompt::draw_link(names.of(*from), *one_way, theme, prompt_area, buffer);
+            prompt::draw_cut_or_restore_link_prompt(names.of(*from), *one_way, theme, prompt_area, buffer);
         }
         Overlay::Messages(list) => messages::draw(input, list, theme, layout, buffer),
         Overlay::Links(selected) => links::draw(input, *selected, theme, screen, buffer),

@@ -125,7 +125,7 @@ pub fn draw(
         }
     }
 
-    draw_details(palette, vtable, &layout, theme, buffer);
+    draw_selected_command_details(palette, vtable, &layout, theme, buffer);
     cursor
 }
 
@@ -144,7 +144,7 @@ fn draw_command(command: &PaletteRow, layout: &PaletteLayout, theme: &Theme, pen
 
 /// Draws the text below the list: the selected command's explanation if its row truncates it, and
 /// the command's syntax.
-fn draw_details(
+fn draw_selected_command_details(
     palette: &Palette,
     vtable: &'static MachineVtable,
     layout: &PaletteLayout,

@@ -108,13 +108,13 @@ pub fn draw_box(title: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut
 /// Like [`draw_box`], for a modal window. Fades the panes, and clears the whole rows that the window
 /// covers, because the ends of their texts would distract.
 pub(super) fn draw_window(title: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
-    fade_panes(theme, buffer);
+    fade_all_but_header_and_key_bar(theme, buffer);
     clear_area(theme, widen_to_screen(area, buffer), buffer);
     draw_box(title, hint, theme, area, buffer)
 }
 
 /// Fades the whole screen except the header and the key bar, which still apply.
-fn fade_panes(theme: &Theme, buffer: &mut Buffer) {
+fn fade_all_but_header_and_key_bar(theme: &Theme, buffer: &mut Buffer) {
     let faded = Style::reset().patch(theme.base).patch(theme.faint);
     let panes_area = buffer.area().inner(Margin::new(0, 1));
     for position in panes_area.positions() {

@@ -70,7 +70,7 @@ fn skip_columns(text: &str, columns: usize) -> &str {
 }
 
 /// Draws the prompt for a value to propose. Returns the position of the text cursor.
-pub fn draw_propose(
+pub fn draw_propose_prompt(
     input: &PaneInput<'_>,
     field: &Input,
     theme: &Theme,
@@ -110,7 +110,7 @@ fn format_custom_examples(vtable: &MachineVtable) -> String {
 }
 
 /// Draws the prompt for a story filter. Returns the position of the text cursor.
-pub fn draw_filter(
+pub fn draw_filter_prompt(
     field: &Input,
     names: &ServerNames,
     theme: &Theme,
@@ -129,7 +129,12 @@ pub fn draw_filter(
 }
 
 /// Draws the prompt for the name of a save. Returns the position of the text cursor.
-pub fn draw_save(dialog: &SaveDialog, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Option<Position> {
+pub fn draw_save_prompt(
+    dialog: &SaveDialog,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> Option<Position> {
     draw_background(theme, area, buffer);
 
     if let Some(existing_file) = &dialog.overwrite {
@@ -147,8 +152,8 @@ pub fn draw_save(dialog: &SaveDialog, theme: &Theme, area: Rect, buffer: &mut Bu
     draw_input_line(SAVE_LABEL, &dialog.name, theme, area, buffer)
 }
 
-/// Like [`draw_save`], while the prompt offers the previous name.
-pub(super) fn draw_save_again(
+/// Like [`draw_save_prompt`], while the prompt offers the previous name.
+pub(super) fn draw_save_prompt_with_previous_name(
     dialog: &SaveDialog,
     theme: &Theme,
     area: Rect,
@@ -167,7 +172,7 @@ pub(super) fn draw_save_again(
 }
 
 /// Draws the prompt for a partition, and highlights the group into which digits move servers.
-pub fn draw_partition(
+pub fn draw_partition_prompt(
     draft: &PartitionDraft,
     names: &ServerNames,
     theme: &Theme,
@@ -231,7 +236,13 @@ fn format_partition_groups(draft: &PartitionDraft, names: &ServerNames, max_widt
 }
 
 /// Draws the prompt for the other end of a link to cut or restore.
-pub fn draw_link(from: ServerName<'_>, is_one_way: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn draw_cut_or_restore_link_prompt(
+    from: ServerName<'_>,
+    is_one_way: bool,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
     draw_background(theme, area, buffer);
 
     let (label, hint) = if is_one_way {

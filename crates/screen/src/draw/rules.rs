@@ -32,7 +32,7 @@ struct RuleListLayout {
 }
 
 impl RuleListLayout {
-    fn new(palette: &Palette, screen: Rect) -> Self {
+    fn scrolled_to_selected_rule(palette: &Palette, screen: Rect) -> Self {
         // The header and the key bar stay visible.
         let max_height = screen.height.saturating_sub(2);
         let mut window = pane::center_horizontally(screen, palette::MAX_WIDTH, max_height, 1);
@@ -93,7 +93,7 @@ fn choose_visible_rules(wrapped_texts: &[Vec<String>], selected: usize, max_rows
 
 /// Draws a palette that has at least one rule. Returns the position of the text cursor.
 pub(super) fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer) -> Option<Position> {
-    let layout = RuleListLayout::new(palette, screen);
+    let layout = RuleListLayout::scrolled_to_selected_rule(palette, screen);
     let title = pane::format_list_title("Rules", &layout.visible_rules, palette.candidates.len());
     let hint = "↓ select · Enter break the rule · ? see an example · Esc";
     let inner = pane::draw_window(&title, hint, theme, layout.window, buffer);
@@ -118,7 +118,7 @@ pub(super) fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut 
 
 /// Returns the rule at `position`, as a row of the palette.
 pub(super) fn hit_test(palette: &Palette, screen: Rect, position: Position) -> Hit {
-    let layout = RuleListLayout::new(palette, screen);
+    let layout = RuleListLayout::scrolled_to_selected_rule(palette, screen);
     let list = pane::area_below_input(layout.window);
     if !list.contains(position) {
         return Hit::Nothing;

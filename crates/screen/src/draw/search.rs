@@ -71,7 +71,7 @@ struct SearchLayout {
 
 impl SearchLayout {
     /// Splits the results into pages, and lays out the page with the selected result.
-    fn new(search: &SearchSession, screen: Rect) -> Self {
+    fn for_selected_page(search: &SearchSession, screen: Rect) -> Self {
         let top_margin = if screen.height < 24 { 1 } else { 2 };
         let max_height = screen.height.saturating_sub(top_margin);
         let largest_window = pane::center_horizontally(screen, MAX_WIDTH, max_height, top_margin);
@@ -133,7 +133,7 @@ pub(super) fn draw(
     screen: Rect,
     buffer: &mut Buffer,
 ) -> Option<Position> {
-    let layout = SearchLayout::new(search, screen);
+    let layout = SearchLayout::for_selected_page(search, screen);
     let title = pane::format_list_title(title, &layout.visible_results, search.results.len());
     let inner = pane::draw_window(&title, choose_key_hint(search), theme, layout.window, buffer);
 
@@ -206,7 +206,7 @@ fn draw_result(
 
 /// Returns the index of the result at `position`.
 pub(crate) fn result_at(search: &SearchSession, screen: Rect, position: Position) -> Option<usize> {
-    let layout = SearchLayout::new(search, screen);
+    let layout = SearchLayout::for_selected_page(search, screen);
     let results = layout.place_results();
     let result = results.iter().find(|result| result.area.contains(position))?;
     Some(result.index)

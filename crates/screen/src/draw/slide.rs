@@ -97,7 +97,7 @@ pub(super) fn draw_footer(
     } else {
         Some(slide.lecture_title.as_str())
     };
-    header::draw_in_slide_footer(
+    header::draw_title_and_status_in_footer(
         frame,
         lecture_title,
         layout.cluster.is_some(),

@@ -106,7 +106,7 @@ fn draw_server_state(
     }
 
     let table = StateDiffTable::new(&diffs, &[ShownDiffSides::Change], inner.as_size());
-    table.draw_lines(&table.split_into_columns(inner), theme, buffer)
+    table.draw_lines(&table.split_area_into_columns(inner), theme, buffer)
 }
 
 /// Returns `changed by entry 7: ` or `not changed by entry 7: `, followed by that entry's

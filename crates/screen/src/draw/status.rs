@@ -37,7 +37,12 @@ pub(super) fn draw_requests(input: &PaneInput<'_>, theme: &Theme, area: Rect, bu
 }
 
 /// Like [`draw`], but puts the lines side by side on the lower edge of a pane.
-pub(super) fn draw_on_edge(input: &PaneInput<'_>, theme: &Theme, edge: Rect, buffer: &mut Buffer) {
+pub(super) fn draw_status_on_pane_edge(
+    input: &PaneInput<'_>,
+    theme: &Theme,
+    edge: Rect,
+    buffer: &mut Buffer,
+) {
     let mut lines = build_status_lines(input, theme, edge.width.saturating_sub(2));
 
     // If both lines don't fit, shorten the leader's progress. Failing that, drop the first line.

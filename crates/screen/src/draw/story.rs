@@ -293,7 +293,7 @@ fn draw_item_sentence(
     let sentence_width = pen.left().saturating_sub(width(&time_label));
     let style = choose_sentence_style(input, item, has_cursor, theme);
     let is_future = is_future_item(input, item);
-    draw_longest_wording(&wordings, sentence_width, style, is_future, theme, pen);
+    draw_longest_fitting_wording(&wordings, sentence_width, style, is_future, theme, pen);
     pen.align_right(width(&time_label))
         .write(&time_label, theme.faint);
 }
@@ -331,7 +331,7 @@ fn choose_sentence_style(
 
 /// Draws the first of `wordings` that fits into `max_width`, or else the last one, shortened.
 /// `wordings` are ordered from longest to shortest.
-fn draw_longest_wording(
+fn draw_longest_fitting_wording(
     wordings: &[StyledSentence],
     max_width: u16,
     plain_style: Style,

@@ -34,7 +34,7 @@ struct TaskLine {
 pub fn draw_window(progress: &TaskProgress, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
     let screen = *buffer.area();
     let width = MAX_WIDTH.min(screen.width.saturating_sub(2));
-    let lines = wrap_progress_rows(&progress.rows, width, theme);
+    let lines = wrap_goals_and_questions(&progress.rows, width, theme);
 
     // Centre the window, but keep it above the timeline: the toast there says what to do next.
     let rows_above_timeline = layout.timeline.y;
@@ -49,7 +49,7 @@ pub fn draw_window(progress: &TaskProgress, theme: &Theme, layout: &Layout, buff
 }
 
 /// Wraps goals and questions, each followed by its detail, for a box of this width.
-fn wrap_progress_rows(rows: &[ProgressRow], box_width: u16, theme: &Theme) -> Vec<TaskLine> {
+fn wrap_goals_and_questions(rows: &[ProgressRow], box_width: u16, theme: &Theme) -> Vec<TaskLine> {
     let text_width = box_width.saturating_sub(4 + MARK_WIDTH);
     let unmarked_line = |text, text_style| TaskLine {
         mark: ' ',
@@ -100,23 +100,23 @@ pub(super) fn measure_pane_height(assignment: &Assignment, story_area: Rect) -> 
         height: max_height,
         ..story_area
     };
-    let lines = fit_lines_to_pane(assignment, largest_pane, &Theme::named(ThemeName::Mono));
+    let lines = choose_task_lines_that_fit_pane(assignment, largest_pane, &Theme::named(ThemeName::Mono));
     Some(u16::try_from(lines.len() + 2).unwrap_or(u16::MAX).min(max_height))
 }
 
 /// Returns as much as fits: the goals and the questions, only the goals, or the goals unwrapped.
-fn fit_lines_to_pane(assignment: &Assignment, area: Rect, theme: &Theme) -> Vec<TaskLine> {
+fn choose_task_lines_that_fit_pane(assignment: &Assignment, area: Rect, theme: &Theme) -> Vec<TaskLine> {
     // The questions come after the goals.
     let all_rows = assignment.to_task_progress().rows;
     let goals = &all_rows[..all_rows.len() - assignment.questions.len()];
 
     for rows in [&all_rows[..], goals] {
-        let lines = wrap_progress_rows(rows, area.width, theme);
+        let lines = wrap_goals_and_questions(rows, area.width, theme);
         if lines.len() + 2 <= usize::from(area.height) {
             return lines;
         }
     }
-    wrap_progress_rows(goals, u16::MAX, theme)
+    wrap_goals_and_questions(goals, u16::MAX, theme)
 }
 
 /// Draws the pane that is always visible during a task.
@@ -124,7 +124,7 @@ pub(super) fn draw_pane(assignment: &Assignment, theme: &Theme, area: Rect, buff
     let student = assignment.student.as_deref().unwrap_or("no name yet");
     pane::draw_titled_frame(&format!("Task · {student}"), "", theme, area, buffer);
 
-    let lines = fit_lines_to_pane(assignment, area, theme);
+    let lines = choose_task_lines_that_fit_pane(assignment, area, theme);
     draw_lines(&lines, theme, pane::area_inside_box(area), buffer);
 
     pane::draw_footer(&format_hand_in_hint(assignment), theme, area, buffer);

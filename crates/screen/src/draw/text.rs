@@ -251,7 +251,7 @@ impl<'b> Pen<'b> {
                 Some(name) => (name, style.add_modifier(Modifier::BOLD)),
                 None => (
                     up_to_last_digit(word),
-                    colour_if_term(previous_word, word, style, theme),
+                    colour_if_term_number(previous_word, word, style, theme),
                 ),
             };
             let suffix = &word_with_space[prefix.len()..];
@@ -308,7 +308,7 @@ fn server_name_prefix<'w>(word: &'w str, names: &ServerNames) -> Option<&'w str>
 
 /// Returns `style` in the term's colour if `word` is the number in `term 3` or `(t 3)`. Otherwise
 /// returns `style` unchanged.
-fn colour_if_term(previous_word: &str, word: &str, style: Style, theme: &Theme) -> Style {
+fn colour_if_term_number(previous_word: &str, word: &str, style: Style, theme: &Theme) -> Style {
     if !matches!(previous_word.trim_start_matches('('), "term" | "t") {
         return style;
     }

@@ -22,7 +22,10 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffe
 
     let mut pen = Pen::new(buffer, area, 0);
     pen.skip(LEFT_MARGIN);
-    for (column, mark) in choose_column_marks(input, line_width).into_iter().enumerate() {
+    for (column, mark) in choose_top_priority_mark_per_column(input, line_width)
+        .into_iter()
+        .enumerate()
+    {
         if is_past && column == current_column {
             pen.put(glyph::FOLLOWER, theme.strong);
         } else if let Some(mark) = mark {
@@ -65,7 +68,7 @@ pub fn hit_test(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
 }
 
 /// Returns the most important mark for each column of the line.
-fn choose_column_marks(input: &PaneInput<'_>, line_width: u16) -> Vec<Option<Mark>> {
+fn choose_top_priority_mark_per_column(input: &PaneInput<'_>, line_width: u16) -> Vec<Option<Mark>> {
     let end_time = run_end_time(input);
 
     let mut marks = vec![None; usize::from(line_width)];

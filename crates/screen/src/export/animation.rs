@@ -93,11 +93,11 @@ impl Format {
 ///
 /// Returns a message for the user if the part is too long, or if it is not reached.
 pub fn record<W: Playable>(session: Session<W>, shot: &Shot, format: Format) -> Result<String, String> {
-    record_with_slide(None, session, shot, format)
+    record_animation_with_slide(None, session, shot, format)
 }
 
 /// Like [`record`], but also draws `slide` in every picture.
-pub(crate) fn record_with_slide<W: Playable>(
+pub(crate) fn record_animation_with_slide<W: Playable>(
     slide: Option<&ShownSlide>,
     mut session: Session<W>,
     shot: &Shot,
@@ -107,7 +107,7 @@ pub(crate) fn record_with_slide<W: Playable>(
     let mut recorder = FrameRecorder::new(shot, slide, format)?;
     let mut view = view_for_recording(&shot.view);
     view.violation = session.violation();
-    recorder.capture_screen(&session, &mut view, LINE_FRAMES)?;
+    recorder.draw_and_append_picture(&session, &mut view, LINE_FRAMES)?;
 
     while session.snapshot().now < shot.to {
         // Advance by one line of the Story, or by one frame.
@@ -140,10 +140,10 @@ pub(crate) fn record_with_slide<W: Playable>(
         } else {
             1
         };
-        recorder.capture_screen(&session, &mut view, frame_count)?;
+        recorder.draw_and_append_picture(&session, &mut view, frame_count)?;
     }
 
-    recorder.capture_screen(&session, &mut view, END_FRAMES)?;
+    recorder.draw_and_append_picture(&session, &mut view, END_FRAMES)?;
     Ok(recorder.finish())
 }
 
@@ -217,7 +217,7 @@ impl<'a> FrameRecorder<'a> {
     /// Draws the session's current moment, and appends the picture for `frame_count` frames.
     ///
     /// Returns a message for the user if the recording becomes too long or too large.
-    fn capture_screen<W: Playable>(
+    fn draw_and_append_picture<W: Playable>(
         &mut self,
         session: &Session<W>,
         view: &mut View,

@@ -27,7 +27,7 @@ const BASELINE: u32 = 14;
 /// Closes the elements that [`svg_header`] opens.
 const SVG_FOOTER: &str = "</g>\n</svg>\n";
 
-// The bit of each quarter of a cell, in the result of `filled_quarters`.
+// The bit of each quarter of a cell, in the result of `filled_quarters_mask`.
 const TOP_LEFT: u8 = 1;
 const TOP_RIGHT: u8 = 2;
 const BOTTOM_LEFT: u8 = 4;
@@ -418,12 +418,12 @@ impl StyledCells<'_> {
 
 /// True for block characters such as `▀`, and for Braille patterns with at least one dot.
 fn is_drawn_as_shape(character: char) -> bool {
-    filled_quarters(character) > 0 || braille_dot_bits(character) > 0
+    filled_quarters_mask(character) > 0 || braille_dot_bits(character) > 0
 }
 
 /// Returns a bit mask of the quarters of its cell that a block character fills: 1 is top left,
 /// 2 top right, 4 bottom left, and 8 bottom right. Returns 0 for other characters.
-const fn filled_quarters(character: char) -> u8 {
+const fn filled_quarters_mask(character: char) -> u8 {
     match character {
         '▘' => 1,
         '▝' => 2,
@@ -475,7 +475,7 @@ fn find_filled_spans(text: &str, left: u32, left_quarter: u8, right_quarter: u8)
 
     let mut cell_left = left;
     for character in text.chars() {
-        let quarters = filled_quarters(character);
+        let quarters = filled_quarters_mask(character);
         let cell_middle = cell_left + CELL_WIDTH / 2;
         if quarters & left_quarter != 0 {
             add_span(cell_left..cell_middle);

@@ -40,7 +40,7 @@ const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Store for Shelf {
     fn list(&self) -> Vec<OpenRow> {
-        super::listing::list_saves(self)
+        super::listing::list_saves_as_open_dialog_rows(self)
     }
 
     fn load(&self, name: &str) -> Result<Save, String> {
@@ -55,7 +55,7 @@ impl Store for Shelf {
     fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String> {
         let name = expand_typed_path(name);
         if self.is_large(&name) {
-            load_run_in_background(self.clone(), name, watcher)
+            load_save_with_cancellable_wait(self.clone(), name, watcher)
         } else {
             Shelf::load_run(self, &name).map_err(|error| error.to_string())
         }
@@ -245,7 +245,7 @@ impl Store for Shelf {
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
-        super::speaker::publish_notes(notes)
+        super::speaker::write_speaker_notes_file(notes)
     }
 
     fn course_progress(&self) -> Option<Result<String, String>> {
@@ -275,7 +275,11 @@ impl Store for Shelf {
 
 /// Loads a save on another thread, while this thread reports progress to `watcher` and lets the
 /// user cancel.
-fn load_run_in_background(shelf: Shelf, name: String, watcher: &Watcher) -> Result<SavedRun, String> {
+fn load_save_with_cancellable_wait(
+    shelf: Shelf,
+    name: String,
+    watcher: &Watcher,
+) -> Result<SavedRun, String> {
     let (sender, receiver) = crossbeam_channel::bounded(1);
     let load = move || {
         // Sending fails if the user has cancelled.

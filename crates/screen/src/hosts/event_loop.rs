@@ -103,7 +103,11 @@ pub fn play<W: Playable>(app: &mut App<W>, options: &ScreenOptions) -> Result<Ex
         let headless = options.headless.clone();
         return Err(ScreenError::NoTerminal { missing, headless });
     }
-    let log = options.log.as_ref().map(open_log_file).transpose()?;
+    let log = options
+        .log
+        .as_ref()
+        .map(open_log_and_mark_session_start)
+        .transpose()?;
 
     terminal::guard_panics();
     let loop_result = catch_unwind(AssertUnwindSafe(|| run_event_loop(app, options, log)));
@@ -126,7 +130,7 @@ pub fn play<W: Playable>(app: &mut App<W>, options: &ScreenOptions) -> Result<Ex
 }
 
 /// Opens the log file for appending, and writes a line that marks the start of this session.
-pub(super) fn open_log_file(path: &PathBuf) -> Result<File, ScreenError> {
+pub(super) fn open_log_and_mark_session_start(path: &PathBuf) -> Result<File, ScreenError> {
     let to_log_error = |source| ScreenError::Log {
         path: path.clone(),
         source,
@@ -381,7 +385,7 @@ fn run_event_loop<W: Playable>(
 
     loop {
         event_loop.draw_frame(app, &key_hints)?;
-        event_loop.wait_and_handle_events(app)?;
+        event_loop.wait_then_tick_and_handle_events(app)?;
         append_events_to_log(app, &mut log);
         if let Some(exit) = event_loop.execute_app_request(app)? {
             return Ok(exit);
@@ -415,7 +419,7 @@ impl EventLoop {
 
     /// Waits for input, a signal or the next frame. Then advances the application's time, and
     /// handles the signals and the input, in that order.
-    fn wait_and_handle_events<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<()> {
+    fn wait_then_tick_and_handle_events<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<()> {
         let mut time_to_next_frame = app.rests_for();
         if !self.has_focus {
             time_to_next_frame = time_to_next_frame.map(|time| time.max(UNFOCUSED_FRAME_INTERVAL));
@@ -573,7 +577,7 @@ fn spawn_input_thread() -> io::Result<Receiver<io::Result<Event>>> {
             };
 
             for event in events.into_iter().filter(is_relevant_event) {
-                let must_force_exit = stall_detector.record_event(&event, sender.len());
+                let must_force_exit = stall_detector.record_event_and_check_forced_exit(&event, sender.len());
                 if must_force_exit {
                     exit_without_saving(Signal::Interrupt);
                 }

@@ -27,7 +27,7 @@ enum SaveListSection {
 }
 
 /// Returns a row of the Open dialog for each save, sorted by section and then newest first.
-pub(super) fn list_saves(shelf: &Shelf) -> Vec<OpenRow> {
+pub(super) fn list_saves_as_open_dialog_rows(shelf: &Shelf) -> Vec<OpenRow> {
     let mut saves = shelf.list();
 
     // Included scenes have no date. The sort is stable, so they keep their order.
@@ -39,7 +39,7 @@ pub(super) fn list_saves(shelf: &Shelf) -> Vec<OpenRow> {
     let mut read_budget = DESCRIBED_MAX;
     saves
         .iter()
-        .map(|save| build_row(shelf, save, &mut read_budget))
+        .map(|save| build_open_dialog_row(shelf, save, &mut read_budget))
         .collect()
 }
 
@@ -69,7 +69,7 @@ fn is_copy_of_included_scene(name: &str, path: &Path) -> bool {
 
 /// Builds the row for one save. `read_budget` is the number of bytes that may still be read to
 /// describe saves.
-fn build_row(shelf: &Shelf, save: &Listed, read_budget: &mut u64) -> OpenRow {
+fn build_open_dialog_row(shelf: &Shelf, save: &Listed, read_budget: &mut u64) -> OpenRow {
     let name = save.name.clone();
     let title = match &save.title {
         Ok(title) => title.clone().unwrap_or_default(),
@@ -86,7 +86,7 @@ fn build_row(shelf: &Shelf, save: &Listed, read_budget: &mut u64) -> OpenRow {
         // For the user's saves, the date takes the place of the origin.
         Some(path) => OpenRow {
             name,
-            title: describe_save(shelf, path, read_budget).unwrap_or(title),
+            title: describe_save_within_read_budget(shelf, path, read_budget).unwrap_or(title),
             origin: modification_time(path).map(format_local_time).unwrap_or_default(),
         },
     }
@@ -96,7 +96,7 @@ fn build_row(shelf: &Shelf, save: &Listed, read_budget: &mut u64) -> OpenRow {
 /// reads from `read_budget`.
 ///
 /// Returns `None` if the file can't be read or the remaining budget is too small.
-fn describe_save(shelf: &Shelf, path: &Path, read_budget: &mut u64) -> Option<String> {
+fn describe_save_within_read_budget(shelf: &Shelf, path: &Path, read_budget: &mut u64) -> Option<String> {
     let file_size = fs::metadata(path).ok()?.len();
     if file_size > DESCRIBED_MAX {
         let mebibytes = file_size >> 20;

@@ -296,7 +296,7 @@ impl<W: Playable> App<W> {
 
         PageFrameData {
             stage,
-            groups: input.partition_groups(),
+            groups: input.visible_or_drafted_partition_groups(),
             doing: self.activity_info(),
             picture,
             outcomes: PageStory::from_frame(&frame),
@@ -368,11 +368,11 @@ impl Stage {
         let view = input.view;
         let names = input.story.names();
 
-        let first_column = choose_first_column(input, requested_column);
+        let first_column = choose_first_visible_log_index(input, requested_column);
         let reference_server = cluster.reference();
         let selected_server = view.selected(cluster).and_then(|id| cluster.node(id));
         let current_line = input.journey.here(input.story.len());
-        let (events, current_event) = sentence::collect_nearby_events(input.story, current_line);
+        let (events, current_event) = sentence::collect_events_around_line(input.story, current_line);
         let longest_timeout = cluster.settings.election_timeout.max();
 
         let messages = cluster
@@ -400,17 +400,17 @@ impl Stage {
             speed: format_speed(view.speed),
             rate: view.speed_now(cluster).ratio(cluster),
             title: view.title.clone(),
-            servers: build_servers(cluster, names, first_column, view.shows_values()),
+            servers: build_page_servers(cluster, names, first_column, view.shows_values()),
             model: reference_server.map(|node| node.id),
             copies: count_copies_per_entry(reference_server, cluster, first_column),
             first: first_column,
             messages,
-            lost: message::collect_recently_lost(lost_messages, cluster),
+            lost: message::collect_recently_lost_messages(lost_messages, cluster),
             partition,
             cut: list_individually_cut_links(cluster),
             story: events,
             here: current_event,
-            why: sentence::find_explanation(input, current_line),
+            why: sentence::explain_requested_or_current_event(input, current_line),
             open: view
                 .overlay
                 .as_ref()
@@ -446,7 +446,7 @@ impl Stage {
 }
 
 /// Converts all servers of a cluster, with their logs from the index `first_column` on.
-fn build_servers(
+fn build_page_servers(
     cluster: &ClusterView,
     names: &ServerNames,
     first_column: u64,
@@ -492,7 +492,7 @@ fn list_overlay_keys(input: &PaneInput<'_>) -> Vec<(String, String)> {
 
 /// Returns the first log index to show. That is the requested one if possible. Without a request,
 /// the newest entries are shown.
-fn choose_first_column(input: &PaneInput<'_>, requested_column: Option<u64>) -> u64 {
+fn choose_first_visible_log_index(input: &PaneInput<'_>, requested_column: Option<u64>) -> u64 {
     let newest_start = first_column_showing_newest_entries(input.snapshot);
     let mut first_column = match requested_column {
         Some(column) => column.clamp(1, newest_start),

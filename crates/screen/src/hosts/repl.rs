@@ -21,7 +21,7 @@ use raft_play_system::signals::{Signal, is_hang_up_ignored};
 use self::input::{LineReaderThread, PROMPT, ReplInput};
 use super::event_loop::{
     CLOCK, IS_SIGNAL_HANDLED, ScreenError, WORK_TIME_PER_FRAME, WORK_TIMEOUT, append_events_to_log,
-    listen_for_signals, open_log_file,
+    listen_for_signals, open_log_and_mark_session_start,
 };
 use super::terminal;
 use crate::app::line_runner::LineError;
@@ -73,7 +73,7 @@ struct ReplLoop<'a, W: Playable> {
 /// Reads and executes lines until the input ends, and returns the exit code. Always saves the
 /// cluster as `last`, even after a panic.
 pub fn run_repl<W: Playable>(app: &mut App<W>, options: &ReplOptions<'_, W>) -> Result<u8, ScreenError> {
-    let log = options.log.map(open_log_file).transpose()?;
+    let log = options.log.map(open_log_and_mark_session_start).transpose()?;
     let signals = listen_for_signals(if is_hang_up_ignored() {
         Signal::STOPPING
     } else {
@@ -150,7 +150,7 @@ impl<W: Playable> ReplLoop<'_, W> {
 
         self.repl.set_columns(terminal::columns());
         let greeting = self.repl.begin(options.first_lines);
-        let line_error = self.print_reply(greeting)?;
+        let line_error = self.print_reply_and_return_line_error(greeting)?;
         if let Some(error) = line_error {
             print_to_stderr(&format!("--do {error}"));
             return Ok(ReplEnding::InvalidLine);
@@ -207,7 +207,7 @@ impl<W: Playable> ReplLoop<'_, W> {
                 ReplInput::End if self.is_interactive => return self.execute_line("quit"),
                 ReplInput::End => {
                     let reply = self.repl.end();
-                    self.print_reply(reply)?;
+                    self.print_reply_and_return_line_error(reply)?;
                     return Ok(Some(ReplEnding::Exited(Exit::Quit)));
                 }
                 ReplInput::Failed(error) => return Err(error),
@@ -230,7 +230,7 @@ impl<W: Playable> ReplLoop<'_, W> {
             self.repl.postpone_autosave();
         }
 
-        let line_error = self.print_reply(reply)?;
+        let line_error = self.print_reply_and_return_line_error(reply)?;
         let Some(error) = line_error else {
             return Ok(None);
         };
@@ -277,7 +277,7 @@ impl<W: Playable> ReplLoop<'_, W> {
 
     /// Prints a reply and its warnings, logs new events, and records any safety violation. Returns
     /// the reply's error, which the caller must report.
-    fn print_reply(&mut self, reply: ReplReply) -> io::Result<Option<LineError>> {
+    fn print_reply_and_return_line_error(&mut self, reply: ReplReply) -> io::Result<Option<LineError>> {
         let app = self.repl.app();
         append_events_to_log(app, &mut self.log);
         if !app.scene().snapshot.broken.is_empty() {

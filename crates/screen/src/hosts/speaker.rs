@@ -59,7 +59,7 @@ pub fn now_ms() -> u64 {
 /// # Errors
 ///
 /// Returns a message for the user if the file can't be written.
-pub(crate) fn publish_notes(notes: &SpeakerNotes) -> Result<(), String> {
+pub(crate) fn write_speaker_notes_file(notes: &SpeakerNotes) -> Result<(), String> {
     let format_error = |reason: String| format!("`raft-play notes` can't follow this lecture: {reason}");
     let path = notes_file_path().ok_or_else(|| format_error("set XDG_STATE_HOME or HOME".to_owned()))?;
 

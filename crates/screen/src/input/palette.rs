@@ -19,7 +19,7 @@ pub(crate) use self::answer::{CommandFeedback, prepare_command_feedback, preview
 pub(crate) use self::lookup::{canonicalize_line, canonicalize_line_without_scope};
 pub(crate) use self::scope::CommandScope;
 pub(crate) use self::search::{
-    format_query_notice, is_command_list_query, list_commands_by_topic, search_help,
+    describe_misspelled_query_words, is_command_list_query, list_commands_by_topic, search_help,
 };
 
 use raft_play_files::__private::language::{CanonicalLine, split_command_and_arguments};
@@ -127,7 +127,7 @@ pub(crate) fn refresh_candidates(palette: &mut Palette, scope: &CommandScope<'_>
 
     // The typed command comes first, except after a space, where the user wants to see what can
     // follow it.
-    let exact_row = match resolve_line(line, scope) {
+    let exact_row = match resolve_and_complete_line(line, scope) {
         _ if line.ends_with(char::is_whitespace) => None,
         ResolvedPaletteLine::Runnable(row, _) | ResolvedPaletteLine::Incomplete(row) => Some(row),
         ResolvedPaletteLine::Invalid(_) => None,
@@ -215,7 +215,7 @@ pub(crate) fn handle_enter(palette: &mut Palette, scope: &CommandScope<'_>) -> E
 /// Handles Enter while no candidate is selected.
 fn confirm_typed_line(palette: &mut Palette, scope: &CommandScope<'_>) -> Entered {
     let line = palette.input.value().to_owned();
-    match resolve_line(&line, scope) {
+    match resolve_and_complete_line(&line, scope) {
         // This action would only reopen the palette with the same text, e.g. `break `.
         ResolvedPaletteLine::Runnable(_, Action::Ask(Question::Palette(prefix))) if prefix == line => {
             stay_with_error(palette, format_missing_argument_error(line.trim(), scope))
@@ -255,7 +255,7 @@ enum ResolvedPaletteLine {
 
 /// Decides what Enter would do with a typed line. Unambiguous arguments are completed, so
 /// `theme li` resolves to `theme light`.
-fn resolve_line(line: &str, scope: &CommandScope<'_>) -> ResolvedPaletteLine {
+fn resolve_and_complete_line(line: &str, scope: &CommandScope<'_>) -> ResolvedPaletteLine {
     let (command, CanonicalLine { arguments, .. }) = match identify_command(line, scope) {
         Ok(identified) => identified,
         Err(error) => return ResolvedPaletteLine::Invalid(error),
@@ -308,7 +308,7 @@ fn resolve_with_arguments(
 ) -> Result<ResolvedPaletteLine, String> {
     let intent = parse_arguments(command, arguments, scope)?;
     let line = command
-        .reword_line(arguments, scope)
+        .canonical_line_if_different(arguments, scope)
         .unwrap_or_else(|| join_command_line(command.name, arguments));
     let action = intent.into_action(&line);
 
@@ -345,7 +345,7 @@ fn find_candidates(line: &str, scope: &CommandScope<'_>) -> Vec<PaletteRow> {
 
     match find_command_by_prefix(name, scope.machine_vtable) {
         Ok(command) if has_space_after_name => find_argument_candidates(command, arguments.trim(), scope),
-        Ok(_) => rank_rows(line.trim_end(), list_command_rows(scope)),
+        Ok(_) => filter_and_rank_rows(line.trim_end(), list_command_rows(scope)),
         Err(_) if name.is_empty() && scope.servers == Servers::Simulated => {
             commands::rows_for_empty_palette(scope)
         }
@@ -361,7 +361,7 @@ fn find_candidates(line: &str, scope: &CommandScope<'_>) -> Vec<PaletteRow> {
                     rows.push(row.clone());
                 }
             }
-            rows.extend(rank_rows(line.trim_end(), command_rows));
+            rows.extend(filter_and_rank_rows(line.trim_end(), command_rows));
             rows
         }
     }
@@ -387,7 +387,7 @@ fn find_argument_candidates(
     if arguments.is_empty() {
         return rows;
     }
-    rank_rows(&join_command_line(command.name, arguments), rows)
+    filter_and_rank_rows(&join_command_line(command.name, arguments), rows)
 }
 
 /// The commands that do nothing at the prompt.
@@ -532,7 +532,7 @@ fn new_row(line: String, explanation: String) -> PaletteRow {
 }
 
 /// Returns the rows whose command or explanation matches `query`, best first.
-fn rank_rows(query: &str, rows: Vec<PaletteRow>) -> Vec<PaletteRow> {
+fn filter_and_rank_rows(query: &str, rows: Vec<PaletteRow>) -> Vec<PaletteRow> {
     if query.is_empty() {
         return rows;
     }

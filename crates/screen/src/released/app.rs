@@ -41,7 +41,10 @@ impl<W: Playable> App<W> {
     /// Returns a message for the user if a scene can't be opened, or if there is no such note.
     #[deprecated = "use `open`"]
     pub fn begin_lecture(&mut self, lecture: Lecture, scene_and_note: (usize, usize)) -> Result<(), String> {
-        self.replace_cluster(|files| files.open_lecture(lecture, scene_and_note), None)
+        self.replace_cluster(
+            |files| files.open_scene_list_as_lecture(lecture, scene_and_note),
+            None,
+        )
     }
 
     /// Begins the course at a chapter and a step, both from 1. `None` continues from the stored progress.

@@ -6,7 +6,7 @@ use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{ClusterView, Command, MessageView, StoryLine};
 
 use crate::describe::message::{describe_delivery_status, format_kind_and_route};
-use crate::state::explanation::{Because, Explainable, explain};
+use crate::state::explanation::{Because, Explainable, explain_cause_of_subject};
 use crate::state::message_list::MessageList;
 use crate::state::prompt::{format_missing_server_error, toggle_link_command};
 
@@ -33,7 +33,7 @@ pub fn find(
     cluster: &ClusterView,
     story_so_far: &[StoryLine],
 ) -> Result<Because, String> {
-    explain(subject, cluster, ServerNames::usual(), story_so_far)
+    explain_cause_of_subject(subject, cluster, ServerNames::usual(), story_so_far)
 }
 
 /// Returns the command that toggles a link: cuts it, or restores it if it is cut.

@@ -107,7 +107,7 @@ pub fn thing_of(cluster: &ClusterView, choice: Choice) -> Explainable {
 /// # Errors
 ///
 /// Returns a message for the user if the subject doesn't exist.
-pub(crate) fn explain(
+pub(crate) fn explain_cause_of_subject(
     subject: Explainable,
     cluster: &ClusterView,
     names: &ServerNames,

@@ -61,13 +61,15 @@ impl FirstSteps {
             return;
         }
 
-        self.furthest_hint = self.furthest_hint.max(self.latest_unlocked_hint(cluster));
+        self.furthest_hint = self
+            .furthest_hint
+            .max(self.last_hint_with_precondition_met(cluster));
         self.has_partitioned |= !cluster.partition.is_empty();
         notes.current = self.furthest_hint;
     }
 
     /// Returns the index of the last hint whose precondition holds.
-    fn latest_unlocked_hint(&self, cluster: &ClusterView) -> usize {
+    fn last_hint_with_precondition_met(&self, cluster: &ClusterView) -> usize {
         let is_up = |id| cluster.node(id).is_some_and(NodeView::is_up);
         let has_restarted_leader = self.stopped_leader.is_some_and(is_up);
 

@@ -22,7 +22,7 @@ const RING_MAX: usize = 12;
 impl PaneInput<'_> {
     /// Chooses the one server of a crowded group whose links are drawn. Returns `None` if the group
     /// is small enough to draw all links.
-    pub(crate) fn focused_server(&self, group: &BTreeSet<NodeId>) -> Option<NodeId> {
+    pub(crate) fn focused_server_if_group_is_crowded(&self, group: &BTreeSet<NodeId>) -> Option<NodeId> {
         if group.len() < CROWDED_GROUP_SIZE {
             return None;
         }
@@ -65,7 +65,7 @@ impl PaneInput<'_> {
         ring_from_sender.skip(group.len() / 2).copied().collect()
     }
 
-    /// Returns the [focused server](Self::focused_server) of each crowded group. Empty if no server
+    /// Returns the [focused server](Self::focused_server_if_group_is_crowded) of each crowded group. Empty if no server
     /// sends requests, because then no link is in use.
     pub(crate) fn focused_servers(&self) -> Vec<NodeId> {
         let cluster = self.snapshot;
@@ -74,9 +74,9 @@ impl PaneInput<'_> {
             return Vec::new();
         }
 
-        self.partition_groups()
+        self.visible_or_drafted_partition_groups()
             .iter()
-            .filter_map(|group| self.focused_server(&group.servers))
+            .filter_map(|group| self.focused_server_if_group_is_crowded(&group.servers))
             .collect()
     }
 
@@ -90,8 +90,8 @@ impl PaneInput<'_> {
 
         let mut hidden = BTreeSet::new();
         let event_servers = self.current_event_servers();
-        for group in self.partition_groups() {
-            let focused_server = self.focused_server(&group.servers);
+        for group in self.visible_or_drafted_partition_groups() {
+            let focused_server = self.focused_server_if_group_is_crowded(&group.servers);
             for message in &self.snapshot.messages {
                 let sender = message.envelope.from;
                 let receiver = message.envelope.to;
@@ -157,7 +157,7 @@ impl PaneInput<'_> {
     /// two servers, both follow.
     fn current_event_servers(&self) -> Vec<NodeId> {
         let mut servers = Vec::new();
-        if let Some(line) = self.current_event_line()
+        if let Some(line) = self.visible_event_line_while_stopped()
             && let Some(server) = self.story[line].node
         {
             servers.push(server);

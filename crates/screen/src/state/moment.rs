@@ -53,7 +53,7 @@ impl PaneInput<'_> {
             return Some(row);
         }
 
-        let is_at_event = self.journey.cursor.is_some() || self.current_event_line().is_some();
+        let is_at_event = self.journey.cursor.is_some() || self.visible_event_line_while_stopped().is_some();
         if is_at_event {
             return None;
         }
@@ -61,7 +61,7 @@ impl PaneInput<'_> {
     }
 
     /// Returns the index of the Story line at which time is stopped, if the picture may show it.
-    pub(super) fn current_event_line(&self) -> Option<usize> {
+    pub(super) fn visible_event_line_while_stopped(&self) -> Option<usize> {
         let is_explaining = matches!(self.view.overlay, Some(Overlay::Why(_)));
         let is_time_stopped =
             is_explaining || self.view.pace == Pace::Paused || self.snapshot.settings.manual;
@@ -105,7 +105,7 @@ impl PaneInput<'_> {
         if let Some(panel) = &self.view.course {
             return panel.marks.clone();
         }
-        let line = self.current_event_line()?;
+        let line = self.visible_event_line_while_stopped()?;
 
         // Show no marks while the user asks about something else.
         let explains_other_line = self.view.explained().is_some_and(|explained| explained != line);
@@ -130,7 +130,7 @@ impl PaneInput<'_> {
                 .collect();
         }
 
-        let Some(line) = self.current_event_line() else {
+        let Some(line) = self.visible_event_line_while_stopped() else {
             return vec![self.describe_situation()];
         };
 

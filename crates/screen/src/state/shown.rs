@@ -37,7 +37,7 @@ impl<'a> PaneInput<'a> {
 
     /// Returns the groups of the current partition, or of the partition that the user is drafting.
     /// Their voter counts are removed if the course or a question must not show them.
-    pub(crate) fn partition_groups(&self) -> Vec<PartitionGroup> {
+    pub(crate) fn visible_or_drafted_partition_groups(&self) -> Vec<PartitionGroup> {
         let partition = match self.view.draft() {
             Some(draft) => &draft.groups,
             None => &self.snapshot.partition,
@@ -183,7 +183,7 @@ impl<'a> PaneInput<'a> {
     /// Returns the detail line of a server's card in several lengths, longest first. It shows the
     /// first of these that applies: a rival leader's voters, the server's activity, its vote, or
     /// its values.
-    pub(crate) fn card_detail_forms(&self, node: &NodeView) -> Vec<String> {
+    pub(crate) fn server_card_detail_wordings(&self, node: &NodeView) -> Vec<String> {
         if let Some(forms) = self.describe_voters_of_rival_leader(node) {
             return forms;
         }
@@ -291,13 +291,13 @@ impl<'a> PaneInput<'a> {
                     .and_then(|forms| forms.into_iter().next());
                 ServerCardTexts::for_course(node, self.snapshot, vocabulary, electors_text)
             }
-            None => ServerCardTexts::new(node, self.snapshot, self.card_detail_forms(node)),
+            None => ServerCardTexts::new(node, self.snapshot, self.server_card_detail_wordings(node)),
         }
     }
 
     /// Describes what a server is doing, in the vocabulary of the course. If the server is one of
     /// two leaders of a term, names its voters instead.
-    pub(crate) fn describe_activity_for_learner(
+    pub(crate) fn describe_server_activity_in_course(
         &self,
         node: &NodeView,
         vocabulary: &IntroducedVocabulary,

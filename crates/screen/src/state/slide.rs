@@ -188,7 +188,10 @@ impl LectureSlides<'_> {
 
     /// Returns the choices of the question that a student can answer at `position`. Returns `None`
     /// if the slide was played already, or if the author has marked no choice as right.
-    pub(crate) fn open_question_choices(&self, position: SlidePosition) -> Option<&[QuestionChoice]> {
+    pub(crate) fn choices_of_answerable_question(
+        &self,
+        position: SlidePosition,
+    ) -> Option<&[QuestionChoice]> {
         let part = &self.parts[position.scene];
         let (_, choices) = find_new_question(part, position.note)?;
 

@@ -113,7 +113,7 @@ impl Autosaver {
 
     /// Counts `wall_time` towards the scheduled save, and collects the result of a finished save.
     /// Returns true if the caller must start a save now.
-    pub(crate) fn advance_countdown(&mut self, wall_time: Duration) -> bool {
+    pub(crate) fn advance_and_check_if_save_is_due(&mut self, wall_time: Duration) -> bool {
         self.countdown = self
             .countdown
             .map(|time_left| time_left.saturating_sub(wall_time));

@@ -172,7 +172,7 @@ impl dyn Slots {
     }
 
     /// Returns a row for each automatic save: `last` first, then the history.
-    pub(crate) fn list_open_rows(&self) -> Vec<OpenRow> {
+    pub(crate) fn list_autosaves_as_open_dialog_rows(&self) -> Vec<OpenRow> {
         let mut rows = Vec::new();
         for name in [LAST, SPARE] {
             if self.save_exists(name) {
@@ -229,7 +229,7 @@ impl dyn Slots {
 
         let moves_other_work = has_other_work && !self.has_copy_in_history(name);
         if moves_other_work {
-            self.compact_history();
+            self.compact_and_prune_history();
             self.move_to_front(name)?;
         }
 
@@ -237,7 +237,7 @@ impl dyn Slots {
             if moves_other_work {
                 // Undo the move. If this fails too, the other work is still in the history.
                 let _ = self.rename(&history_name(0), name);
-                self.compact_history();
+                self.compact_and_prune_history();
             }
             return Err(error);
         }
@@ -250,7 +250,7 @@ impl dyn Slots {
             self.remove(superseded_name);
         }
         if moves_other_work || superseded_name.is_some() {
-            self.compact_history();
+            self.compact_and_prune_history();
         }
 
         Ok(SaveReceipt {
@@ -312,9 +312,9 @@ impl dyn Slots {
     }
 
     /// Makes a version that is already saved the first one of the history, which is named `previous`.
-    pub(crate) fn promote_to_previous(&self, version: SaveHash) -> Result<(), String> {
+    pub(crate) fn move_version_to_front_of_history(&self, version: SaveHash) -> Result<(), String> {
         let _lock = self.lock();
-        self.compact_history();
+        self.compact_and_prune_history();
 
         let result = match self.find_version_in_history(version) {
             Some(name) if name == history_name(0) => return Ok(()),
@@ -335,7 +335,7 @@ impl dyn Slots {
             }
         };
 
-        self.compact_history();
+        self.compact_and_prune_history();
         result
     }
 
@@ -360,7 +360,7 @@ impl dyn Slots {
 
     /// Closes the gaps in the history, and deletes the oldest saves that exceed its limits. The latest
     /// save always stays.
-    fn compact_history(&self) {
+    fn compact_and_prune_history(&self) {
         // Collect the names first, because the loop renames the saves.
         let names: Vec<String> = self.existing_history_names().collect();
         let (_, max_total_bytes) = self.limits();

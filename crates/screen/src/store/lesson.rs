@@ -253,7 +253,7 @@ fn compile_lesson(text: &str, file_name: &str, host: &dyn LectureCompileHost) ->
 }
 
 /// Fails with all mistakes of a lesson, if it has any. Each one is prefixed with the lesson's `name`.
-pub(crate) fn check_for_mistakes(lecture: &CompiledLecture, name: &str) -> Result<(), FileError> {
+pub(crate) fn require_no_mistakes(lecture: &CompiledLecture, name: &str) -> Result<(), FileError> {
     let name = neutralised(name);
     let mistakes: Vec<String> = lecture
         .mistakes()

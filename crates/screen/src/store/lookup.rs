@@ -29,9 +29,9 @@ pub(super) fn unambiguous_save_name(store: &impl Store, name: String) -> String 
 }
 
 /// Returns the opening for an included task, an included list of scenes, or a file with typed logs.
-pub(super) fn resolve_name(store: &impl Store, name: &str) -> Option<Opening> {
+pub(super) fn resolve_included_name_or_logs_file(store: &impl Store, name: &str) -> Option<Opening> {
     if !is_included_name(store, name) {
-        return read_typed_logs(store, name);
+        return opening_from_typed_logs_file(store, name);
     }
 
     if lookup::find_included_task(name).is_some() {
@@ -51,7 +51,7 @@ pub(super) fn resolve_name(store: &impl Store, name: &str) -> Option<Opening> {
 
 /// Returns the opening for the file `name` if it contains typed logs, and is neither a script nor a
 /// save.
-fn read_typed_logs(store: &impl Store, name: &str) -> Option<Opening> {
+fn opening_from_typed_logs_file(store: &impl Store, name: &str) -> Option<Opening> {
     let typed_path = store.path(name, "");
     let path = store.__private_shelf()?.file_of(typed_path.to_str()?)?;
     let text = read_text(&path, LOGS_BYTES_MAX).ok()?;
@@ -61,7 +61,7 @@ fn read_typed_logs(store: &impl Store, name: &str) -> Option<Opening> {
 
     // A script can look like logs: `crash 2` is also the log of a server called `crash`.
     let is_script = with_compile_host(store, name, |host| {
-        ParsedCommandScript::has_cluster_command(&text, host)
+        ParsedCommandScript::has_non_view_command(&text, host)
     });
     if is_script || store.load(name).is_ok() {
         return None;

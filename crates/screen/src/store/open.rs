@@ -137,7 +137,10 @@ impl<W> ResolvedOpenRequest<W> {
 impl<W: Playable> dyn ScreenFiles<W> + '_ {
     /// Opens the cluster that `opening` asks for, and decides which activity follows. After a failure,
     /// the current cluster is still the one that is saved and shared.
-    pub(crate) fn open_request(&mut self, opening: Opening) -> Result<ResolvedOpenRequest<W>, FileError> {
+    pub(crate) fn open_cluster_and_choose_activity(
+        &mut self,
+        opening: Opening,
+    ) -> Result<ResolvedOpenRequest<W>, FileError> {
         let lesson = self.load_lesson_file(&opening);
 
         // Lessons, tasks, share codes and the course only work with the key-value store.
@@ -157,17 +160,17 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             }
             Opening::Name(name) => {
                 if let Some(lecture) = self.load_lecture(name) {
-                    return self.open_lecture(lecture?, FIRST_STEP);
+                    return self.open_scene_list_as_lecture(lecture?, FIRST_STEP);
                 }
                 if let Some(resolved) = self.resolve_name(name) {
-                    return self.open_request(resolved);
+                    return self.open_cluster_and_choose_activity(resolved);
                 }
                 ClusterSource::Name(name.clone())
             }
             Opening::Run(run) => ClusterSource::Run(run.clone()),
             Opening::Code(code) => match Code::parse(code)? {
                 Code::Run(run) => ClusterSource::Run(run),
-                Code::Commands(shared) => return self.open_shared_commands(*shared, opening),
+                Code::Commands(shared) => return self.open_start_of_shared_run(*shared, opening),
                 _ => return Err(FileError::UnknownCode),
             },
             Opening::Task(text) => ClusterSource::Task(text.clone()),
@@ -184,14 +187,16 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
                     Some(lecture_from_file) => lecture_from_file?,
                     None => Lecture::listed(name)?,
                 };
-                return self.open_lecture(lecture, *first_slide);
+                return self.open_scene_list_as_lecture(lecture, *first_slide);
             }
             Opening::Course(place) => return self.open_course(place.clone()),
             &Opening::Quiz(plan, question_count) => {
                 let course = plan.unwrap_or(quiz::Plan::new(0)).course(question_count);
                 return self.open_chapter(course, Ok(Progress::default()), FIRST_STEP, opening);
             }
-            Opening::Without(rule) => return self.open_request(Opening::Story(rule.to_string())),
+            Opening::Without(rule) => {
+                return self.open_cluster_and_choose_activity(Opening::Story(rule.to_string()));
+            }
             Opening::Story(name) => {
                 let rule = parse_rule_or_part(name).map_err(FileError::Invalid)?;
                 let course = story_as_course(&story_of(rule)).map_err(FileError::Invalid)?;
@@ -241,7 +246,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     }
 
     /// Opens the start of a shared run. Its commands are replayed afterwards.
-    fn open_shared_commands(
+    fn open_start_of_shared_run(
         &mut self,
         shared: Shared,
         opening: Opening,

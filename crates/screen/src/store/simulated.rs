@@ -112,7 +112,7 @@ impl<S: Store> Desk<S> {
 
     /// Returns the command that starts the same cluster on the screen, e.g.
     /// `raft-play --nodes 5 --seed 1` or `raft-play --load figure-8`.
-    fn format_restart_command(&self) -> String {
+    fn format_command_for_same_cluster(&self) -> String {
         let program = self.machine_vtable().program;
         let arguments = format_start_arguments(&self.begun);
 

@@ -116,7 +116,7 @@ impl AskError {
     }
 
     /// Returns an error if the answer is a failure, and the answer itself otherwise.
-    pub(crate) fn check_answer(answer: ClientAnswer) -> Result<ClientAnswer, Self> {
+    pub(crate) fn answer_to_result(answer: ClientAnswer) -> Result<ClientAnswer, Self> {
         match answer {
             ClientAnswer::Refused(ProposalRefusal::NotLeader { leader }) => Err(Self::NotLeader { leader }),
             ClientAnswer::Refused(ProposalRefusal::NotAMember) => Err(Self::NotAMember),

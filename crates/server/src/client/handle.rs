@@ -118,7 +118,11 @@ impl<T: Machine> Handle<T> {
         let handle = self.clone();
         Call::new(async move {
             let done = handle
-                .explain_failure(handle.requester.propose(command?, Client::propose_verified))
+                .await_request_and_diagnose_error(
+                    handle
+                        .requester
+                        .propose_exactly_once(command?, Client::propose_verified),
+                )
                 .await?;
             Ok(Typed::<T>::decode(&done.answer)?)
         })
@@ -148,7 +152,11 @@ impl<T: Machine> Handle<T> {
     pub fn until<R: Send + 'static>(&self, find: impl FnMut(&T) -> Option<R> + Send + 'static) -> Call<R> {
         let query = ClosureQuery::new(find);
         let handle = self.clone();
-        Call::new(async move { handle.explain_failure(handle.run_query(query)).await })
+        Call::new(async move {
+            handle
+                .await_request_and_diagnose_error(handle.run_query_until_result(query))
+                .await
+        })
     }
 
     /// Waits until this server is the leader, and returns its term.
@@ -168,7 +176,7 @@ impl<T: Machine> Handle<T> {
     fn until_role<R: 'static>(&self, find: impl Fn(&Status) -> Option<R> + Send + Sync + 'static) -> Call<R> {
         let handle = self.clone();
         Call::new(async move {
-            let result = handle.client().watch.until_role(find).await;
+            let result = handle.client().watch.wait_for_role_or_term_condition(find).await;
             result.map_err(|error| handle.requester.to_typed_error(error))
         })
     }
@@ -194,7 +202,7 @@ impl<T> Handle<T> {
     }
 
     /// Runs the closure of `query` on an up-to-date state, and then on later states until it has a result.
-    async fn run_query<R: Send + 'static>(&self, query: ClosureQuery<R>) -> Result<R, AskError> {
+    async fn run_query_until_result<R: Send + 'static>(&self, query: ClosureQuery<R>) -> Result<R, AskError> {
         // After this read, the server has applied every acknowledged command. Its state never goes back, so
         // each later local read is linearizable, too.
         self.requester
@@ -221,7 +229,7 @@ impl<T> Handle<T> {
     }
 
     /// Runs a request. If it fails, names the cause as far as this server knows it.
-    async fn explain_failure<R>(
+    async fn await_request_and_diagnose_error<R>(
         &self,
         request: impl Future<Output = Result<R, AskError>>,
     ) -> Result<R, TypedError> {
@@ -232,7 +240,7 @@ impl<T> Handle<T> {
         };
 
         let has_no_leader = error == AskError::NotLeader { leader: None };
-        match self.foreign_server_since(earlier_link_errors) {
+        match self.other_cluster_server_refused_since(earlier_link_errors) {
             Some(server) if has_no_leader => Err(TypedError::OtherCluster { server }),
             _ => Err(self.requester.to_typed_error(error)),
         }
@@ -240,7 +248,7 @@ impl<T> Handle<T> {
 
     /// Returns the sender of the last refused link, if it belongs to another cluster. Ignores the first
     /// `earlier_errors` link errors.
-    fn foreign_server_since(&self, earlier_errors: u64) -> Option<NodeId> {
+    fn other_cluster_server_refused_since(&self, earlier_errors: u64) -> Option<NodeId> {
         let status = self.client().status().ok()?;
         if status.link_errors <= earlier_errors {
             return None;

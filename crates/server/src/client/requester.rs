@@ -74,19 +74,20 @@ impl RetryingRequester {
     }
 
     /// Replicates and applies a command, exactly once. `send` makes one attempt.
-    pub(super) async fn propose(
+    pub(super) async fn propose_exactly_once(
         &self,
         command: Bytes,
         send: fn(&Client, SessionCommand) -> Ticket<Done>,
     ) -> Result<Done, AskError> {
         let deadline = self.deadline();
         loop {
-            let slot = self.acquire_slot(deadline).await?;
+            let slot = self.wait_for_serial_number_in_session(deadline).await?;
             let propose = |server: &Client| send(server, slot.wrap_command(command.clone()));
-            let RetriesExhaustedError { error, is_uncertain } = match self.retry(deadline, propose).await {
-                Ok(done) => return Ok(done),
-                Err(failure) => failure,
-            };
+            let RetriesExhaustedError { error, is_uncertain } =
+                match self.send_to_servers_until_answered(deadline, propose).await {
+                    Ok(done) => return Ok(done),
+                    Err(failure) => failure,
+                };
 
             if error == AskError::Session(SessionRefusal::NoSession) {
                 slot.forget_session();
@@ -104,7 +105,7 @@ impl RetryingRequester {
         &self,
         send: impl Fn(&Client) -> Ticket<T>,
     ) -> Result<T, AskError> {
-        let answer = self.retry(self.deadline(), send).await;
+        let answer = self.send_to_servers_until_answered(self.deadline(), send).await;
         answer.map_err(|failure| failure.error)
     }
 
@@ -125,13 +126,18 @@ impl RetryingRequester {
     }
 
     /// Reserves a serial number in a session. Opens a session, or waits for one, if all are full.
-    async fn acquire_slot(&self, deadline: Instant) -> Result<SessionSlot<'_>, AskError> {
+    async fn wait_for_serial_number_in_session(
+        &self,
+        deadline: Instant,
+    ) -> Result<SessionSlot<'_>, AskError> {
         loop {
-            match self.shared.sessions.try_acquire_slot() {
+            match self.shared.sessions.try_reserve_serial_number() {
                 SessionAcquireStep::Send(slot) => return Ok(slot),
                 SessionAcquireStep::Open(opening) => {
                     // If an answer is lost, an unused session stays until it expires.
-                    let opened = self.retry(deadline, |server| server.open_session(SESSION_TIMEOUT));
+                    let opened = self.send_to_servers_until_answered(deadline, |server| {
+                        server.open_session(SESSION_TIMEOUT)
+                    });
                     opening.finish(opened.await.map_err(|failure| failure.error)?);
                 }
                 SessionAcquireStep::Wait(opened) => {
@@ -147,7 +153,7 @@ impl RetryingRequester {
     }
 
     /// Repeats a request at one server after the other, until it is answered or can't succeed.
-    async fn retry<T>(
+    async fn send_to_servers_until_answered<T>(
         &self,
         deadline: Instant,
         send: impl Fn(&Client) -> Ticket<T>,
@@ -228,7 +234,7 @@ mod tests {
         let cluster = Cluster::local(1, KeyValue::default).unwrap();
         let server = &cluster.servers()[0];
         let requester = RetryingRequester::new(vec![server.client()], Duration::from_secs(60));
-        let result = block_on(requester.propose("append x a".into(), lose_answer_and_session));
+        let result = block_on(requester.propose_exactly_once("append x a".into(), lose_answer_and_session));
         assert_eq!(result, Err(AskError::Unknown));
         assert_eq!(server.read("x").wait().unwrap().answer, "a");
     }
@@ -239,7 +245,7 @@ mod tests {
         let server = &cluster.servers()[0];
         let requester = RetryingRequester::new(vec![server.client()], Duration::from_secs(60));
         let propose = |command: &'static str| {
-            block_on(requester.propose(command.into(), Client::propose_in))
+            block_on(requester.propose_exactly_once(command.into(), Client::propose_in))
                 .unwrap()
                 .answer
         };

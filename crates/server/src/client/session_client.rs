@@ -65,7 +65,9 @@ impl SessionClient {
     ///
     /// The same as for [`propose`](Self::propose).
     pub async fn propose_async(&mut self, command: impl Into<Bytes>) -> Result<Done, AskError> {
-        self.requester.propose(command.into(), Client::propose_in).await
+        self.requester
+            .propose_exactly_once(command.into(), Client::propose_in)
+            .await
     }
 
     /// Sends a query to the state machine. The read is linearizable, like [`Client::read`].

@@ -76,7 +76,7 @@ pub(super) struct SessionOpeningGuard<'a> {
 
 impl SessionPool {
     /// Reserves a slot in an open session. If all are full, the caller must open a session, or wait for one.
-    pub(super) fn try_acquire_slot(&self) -> SessionAcquireStep<'_> {
+    pub(super) fn try_reserve_serial_number(&self) -> SessionAcquireStep<'_> {
         let mut pool = self.lock();
         for (&session, serials) in &mut pool.open {
             // The servers keep every answer from the oldest awaited one on.
@@ -165,7 +165,7 @@ mod tests {
 
     fn pool_with_session() -> SessionPool {
         let pool = SessionPool::default();
-        let SessionAcquireStep::Open(opening) = pool.try_acquire_slot() else {
+        let SessionAcquireStep::Open(opening) = pool.try_reserve_serial_number() else {
             panic!("a new pool has no session");
         };
         opening.finish(SessionId::new(7));
@@ -173,7 +173,7 @@ mod tests {
     }
 
     fn slot(pool: &SessionPool) -> Option<SessionSlot<'_>> {
-        match pool.try_acquire_slot() {
+        match pool.try_reserve_serial_number() {
             SessionAcquireStep::Send(slot) => Some(slot),
             SessionAcquireStep::Open(_) | SessionAcquireStep::Wait(_) => None,
         }
@@ -196,7 +196,9 @@ mod tests {
     #[test]
     fn callers_wait_for_a_session_until_its_opener_gives_up() {
         let pool = SessionPool::default();
-        let mut steps: Vec<_> = (0..2 * WINDOW).map(|_| pool.try_acquire_slot()).collect();
+        let mut steps: Vec<_> = (0..2 * WINDOW)
+            .map(|_| pool.try_reserve_serial_number())
+            .collect();
         let openers = steps
             .iter()
             .filter(|step| matches!(step, SessionAcquireStep::Open(_)));

@@ -105,7 +105,7 @@ impl Stream {
     /// Waits for the next answers. Returns an empty list after `timeout`, or if the server has
     /// stopped.
     pub fn wait(&self, timeout: Duration) -> Vec<StreamAnswer> {
-        yielding::receive(&self.receiver, timeout).unwrap_or_default()
+        yielding::recv_with_spin_and_yield(&self.receiver, timeout).unwrap_or_default()
     }
 }
 

@@ -113,7 +113,7 @@ fn to_result<T>(reply: ClientAnswer, extract: fn(&ClientAnswer) -> Option<T>) ->
     if let Some(answer) = extract(&reply) {
         return Ok(answer);
     }
-    AskError::check_answer(reply)?;
+    AskError::answer_to_result(reply)?;
 
     // A result of the wrong kind says nothing about the request.
     Err(AskError::Unknown)

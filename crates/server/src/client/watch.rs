@@ -61,7 +61,7 @@ struct WatchedStatus {
     is_removed: bool,
 }
 
-/// What [`Watch::until_role`] waits on. Any change of it wakes those callers.
+/// What [`Watch::wait_for_role_or_term_condition`] waits on. Any change of it wakes those callers.
 #[derive(PartialEq, Eq)]
 struct RoleState {
     role: RoleName,
@@ -141,13 +141,16 @@ impl Watch {
             Ok(status) => condition(&status).then_some(Some(status)),
             Err(_) => Some(None),
         };
-        check_after_each_event(&self.changes.any, check).await
+        recheck_on_each_event_until_some(&self.changes.any, check).await
     }
 
     /// Waits for a condition on the role and the term. Heartbeats and entries do not wake it.
     ///
     /// Fails if the server stops or is removed first.
-    pub(super) async fn until_role<R>(&self, find: impl Fn(&Status) -> Option<R>) -> Result<R, AskError> {
+    pub(super) async fn wait_for_role_or_term_condition<R>(
+        &self,
+        find: impl Fn(&Status) -> Option<R>,
+    ) -> Result<R, AskError> {
         let check = move || {
             let is_removed = self.is_removed();
             match self.status().map(|status| find(&status)) {
@@ -157,7 +160,7 @@ impl Watch {
                 Err(error) => Some(Err(error)),
             }
         };
-        check_after_each_event(&self.changes.of_role, check).await
+        recheck_on_each_event_until_some(&self.changes.of_role, check).await
     }
 
     pub(crate) fn health(&self) -> Health {
@@ -221,7 +224,7 @@ impl Watch {
 /// Calls `check` now and after each event, until it returns `Some`.
 ///
 /// It checks only once per poll, so that a busy server can't keep the caller from its timeout.
-async fn check_after_each_event<R>(event: &Event, mut check: impl FnMut() -> Option<R>) -> R {
+async fn recheck_on_each_event_until_some<R>(event: &Event, mut check: impl FnMut() -> Option<R>) -> R {
     let mut listener = event.listen();
     std::future::poll_fn(|context| {
         // A listener fires only once. Renew it before the check, so that no later event is missed.

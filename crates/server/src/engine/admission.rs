@@ -61,7 +61,7 @@ pub(crate) enum AdmissionVerdict {
 
 /// Returns what a request adds to the log, in bytes. `None` if it never waits. Membership changes
 /// do not wait, because they can be the remedy for a full log.
-pub(crate) fn log_bytes_of<S: Store>(input: &NodeInput<S>) -> Option<u64> {
+pub(crate) fn log_bytes_if_subject_to_admission<S: Store>(input: &NodeInput<S>) -> Option<u64> {
     let request = match input {
         NodeInput::ProposeMany { commands, .. } => return Some(commands.iter().map(with_overhead).sum()),
         NodeInput::Read {
@@ -94,7 +94,7 @@ fn with_overhead(content: &Bytes) -> u64 {
 impl<S: Store> WaitingWrite<S> {
     /// Keeps the commands that begin within `byte_limit`. Returns the others, if there are any. Only a
     /// batch of commands can be split.
-    fn split_off(&mut self, byte_limit: u64) -> Option<Self> {
+    fn split_off_commands_beyond_limit(&mut self, byte_limit: u64) -> Option<Self> {
         let NodeInput::ProposeMany { first, commands } = &mut self.request else {
             return None;
         };
@@ -158,7 +158,7 @@ impl<S: Store> WriteAdmission<S> {
     }
 
     /// Returns the next request whose wait is over. While `is_paused`, none is admitted.
-    pub(crate) fn next_verdict<M: StateMachine>(
+    pub(crate) fn take_next_admitted_or_refused<M: StateMachine>(
         &mut self,
         node: &Node<M, S>,
         now: LocalTime,
@@ -204,7 +204,11 @@ impl<S: Store> WriteAdmission<S> {
 
     /// True if the leader must step down now, because its own disk or state machine keeps a healthy majority
     /// from serving. A disk that hangs also withholds the old entries that a follower may need.
-    pub(crate) fn take_step_down<M: StateMachine>(&mut self, node: &Node<M, S>, now: LocalTime) -> bool {
+    pub(crate) fn decide_step_down_for_overload<M: StateMachine>(
+        &mut self,
+        node: &Node<M, S>,
+        now: LocalTime,
+    ) -> bool {
         let was_full = std::mem::take(&mut self.was_full);
         if !matches!(node.state().role, Role::Leader(_)) {
             return false;
@@ -262,7 +266,7 @@ impl<S: Store> WriteAdmission<S> {
     /// Removes the oldest write. Its commands that begin beyond `byte_limit` stay in the queue.
     fn take_first(&mut self, byte_limit: u64) -> Option<WaitingWrite<S>> {
         let mut first = self.waiting.pop_front()?;
-        if let Some(rest) = first.split_off(byte_limit) {
+        if let Some(rest) = first.split_off_commands_beyond_limit(byte_limit) {
             self.waiting.push_front(rest);
         }
 
@@ -277,7 +281,7 @@ impl<S: Store> WriteAdmission<S> {
         if bytes_before_last >= limit {
             self.waiting.pop_back()
         } else {
-            last.split_off(limit - bytes_before_last)
+            last.split_off_commands_beyond_limit(limit - bytes_before_last)
         }
     }
 }

@@ -68,7 +68,7 @@ impl<D: Disk> DeferringWal<D> {
         // Load the entries piece by piece, and evict old ones on the way.
         let log = &mut content.log;
         while log.last_index() < wal.last_index() {
-            let stored = wal.entries_from(log.last_index().next());
+            let stored = wal.open_entries_reader(log.last_index().next());
             let entries = stored
                 .and_then(StoredEntriesReader::read)
                 .map_err(|source| OpenError::Disk {
@@ -136,7 +136,7 @@ impl<D: Disk> SharedWal<D> {
             self.deferred_bytes
                 .fetch_sub(write.append.weight(), Ordering::Relaxed);
             if replaces_files(&write) {
-                wal.free_replaced_files(self.volume.measure())?;
+                wal.roll_segment_if_full_or_disk_low(self.volume.measure())?;
             }
         }
         Ok(last_sync)
@@ -219,7 +219,7 @@ impl<D: Disk> LogReader for WalEntryReader<D> {
             .wal
             .lock()
             .map_err(|_| io::Error::other(WalError::Failed))?;
-        let stored = wal.entries_from(first)?;
+        let stored = wal.open_entries_reader(first)?;
         // Writes need not wait for the read.
         drop(wal);
         stored.read()

@@ -35,7 +35,7 @@ impl<S: Store> HandoverRequestBuffer<S> {
     }
 
     /// Records the latest contact with a leader. Call this after each step.
-    pub(crate) fn track_leader(&mut self, state: &State, now: LocalTime) {
+    pub(crate) fn record_leader_contact(&mut self, state: &State, now: LocalTime) {
         let contact_time = match &state.role {
             Role::Leader(_) => Some(now),
             role if role.leader().is_some() => state.volatile.heard,
@@ -51,7 +51,7 @@ impl<S: Store> HandoverRequestBuffer<S> {
     ///
     /// Only a transfer ends a term so soon after its leader was heard. After a crash of the leader,
     /// requests are refused at once, so that clients can ask another server.
-    pub(crate) fn time_left(&self, state: &State, now: LocalTime) -> Option<Duration> {
+    pub(crate) fn time_left_to_wait_for_transfer(&self, state: &State, now: LocalTime) -> Option<Duration> {
         let transfer_started = match &state.role {
             Role::Leader(leader) => leader.transfer.as_ref()?.since,
             role if role.leader().is_some() => return None,

@@ -47,7 +47,7 @@ impl OpenRequests {
 
     /// Removes a request, and returns its reply channel. `None` if it was answered before.
     #[inline]
-    pub(crate) fn take(&mut self, id: ProposalId) -> Option<ReplyChannel> {
+    pub(crate) fn take_reply_channel(&mut self, id: ProposalId) -> Option<ReplyChannel> {
         // Usually the oldest request is answered, and the next one still waits.
         let is_waiting = |slot| self.replies.get(slot).is_some_and(Option::is_some);
         if id.number() == self.first_id && is_waiting(0) && is_waiting(1) {
@@ -132,14 +132,17 @@ mod tests {
             if number % 5_000 == 3 {
                 waiting.push((id, number));
             } else {
-                assert_eq!(token(open.take(id)), Some(number));
-                assert!(open.take(id).is_none(), "a request must be answered only once");
+                assert_eq!(token(open.take_reply_channel(id)), Some(number));
+                assert!(
+                    open.take_reply_channel(id).is_none(),
+                    "a request must be answered only once"
+                );
             }
             assert!(open.replies.len() <= MAX_SPARSE_LEN + 1);
         }
         assert_eq!(open.count(), waiting.len());
         for (id, number) in waiting {
-            assert_eq!(token(open.take(id)), Some(number));
+            assert_eq!(token(open.take_reply_channel(id)), Some(number));
         }
         assert_eq!((open.count(), open.late.len()), (0, 0));
     }
@@ -161,7 +164,7 @@ mod tests {
                 // The oldest request has a shorter path. A random one may be answered already.
                 let oldest = waiting.keys().next().copied().filter(|_| random.bool());
                 let id = oldest.unwrap_or_else(|| ids[random.usize(ids.len().saturating_sub(8)..ids.len())]);
-                let taken = match open.take(id) {
+                let taken = match open.take_reply_channel(id) {
                     Some(ReplyChannel::Stream(_, token)) => Some(token),
                     Some(ReplyChannel::Once(_) | ReplyChannel::Change(..)) | None => None,
                 };
@@ -183,7 +186,7 @@ mod tests {
             .collect();
         for id in ids {
             assert!(open.late.is_empty());
-            assert!(open.take(id).is_some());
+            assert!(open.take_reply_channel(id).is_some());
         }
         assert_eq!(open.count(), 0);
     }

@@ -84,7 +84,7 @@ impl ReadQueue {
     }
 
     /// Checks that there is room for a new read. Returns its query, wrapped so that a long one is counted.
-    pub(crate) fn admit<M: StateMachine, S: Store>(
+    pub(crate) fn admit_read_and_count_query_bytes<M: StateMachine, S: Store>(
         &self,
         query: Bytes,
         node: &Node<M, S>,
@@ -120,7 +120,7 @@ impl ReadQueue {
 
     /// Queues the parked closures if the state has changed. If their next round must wait, returns the time
     /// after which to call this again.
-    pub(crate) fn poll_conditional_reads<M: StateMachine, S: Store>(
+    pub(crate) fn requeue_parked_reads_if_due<M: StateMachine, S: Store>(
         &mut self,
         node: &Node<M, S>,
         now: LocalTime,
@@ -167,7 +167,10 @@ impl ReadQueue {
     }
 
     /// Answers quick queries. Returns the next task for the apply thread.
-    pub(crate) fn next_work<M: StateMachine, S: Store>(&mut self, node: &mut Node<M, S>) -> Option<Work<M>> {
+    pub(crate) fn answer_quick_reads_and_take_work<M: StateMachine, S: Store>(
+        &mut self,
+        node: &mut Node<M, S>,
+    ) -> Option<Work<M>> {
         // The apply thread still has the state machine.
         if node.is_machine_away() {
             return None;
@@ -188,7 +191,7 @@ impl ReadQueue {
             return None;
         }
 
-        // The queries stay in the queue until `finish_task` has their answers.
+        // The queries stay in the queue until `accept_answers_from_apply_thread` has their answers.
         self.running_task = Some(RunningQueryTask {
             applied,
             begun: Instant::now(),
@@ -221,7 +224,7 @@ impl ReadQueue {
     }
 
     /// Takes the answers of the apply thread.
-    pub(crate) fn finish_task(&mut self, answers: Vec<Bytes>) {
+    pub(crate) fn accept_answers_from_apply_thread(&mut self, answers: Vec<Bytes>) {
         let Some(RunningQueryTask { applied, begun }) = self.running_task.take() else {
             return;
         };

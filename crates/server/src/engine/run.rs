@@ -1,6 +1,6 @@
 //! The main thread of a server.
 //!
-//! Each round of `Engine::serve` passes a batch of inputs to the node, and then executes the node's effects:
+//! Each round of `Engine::run_main_loop` passes a batch of inputs to the node, and then executes the node's effects:
 //! messages, timers, answers and a write. `peers` handles the messages of other servers, and `requests`
 //! handles those of clients.
 
@@ -146,7 +146,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Runs until the server is shut down or fails. Returns the node, so that the caller can close
     /// the store last.
     pub(crate) fn run(mut self) -> Result<Node<M, S>, EngineError> {
-        let result = self.serve();
+        let result = self.run_main_loop();
         if let Err(error) = &result {
             // After these two kinds of error, the server would stop again at its next start.
             let is_machine_error = matches!(error.downcast_ref(), Some(NodeError::<S::Error>::Machine(_)));
@@ -155,24 +155,24 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             }
         }
 
-        self.answer_open_streams();
+        self.answer_open_streams_as_unknown();
         result.map(|()| self.node)
     }
 
     /// Runs the main loop.
-    fn serve(&mut self) -> Result<(), EngineError> {
-        self.addresses.update(&self.node)?;
+    fn run_main_loop(&mut self) -> Result<(), EngineError> {
+        self.addresses.store_if_changed(&self.node)?;
         // The first step must not wait for an input, because it greets the peers.
         self.timers.wake_within(Duration::ZERO);
         self.collect_due_reads();
         self.execute_effects()?;
 
         loop {
-            let after_inputs = self.receive_inputs()?;
+            let after_inputs = self.wait_for_and_handle_input_batch()?;
             self.receive_held_messages()?;
             self.handle_expired_timers()?;
             self.release_waiting_requests()?;
-            let after_effects = self.act()?;
+            let after_effects = self.step_node_until_no_work_is_left()?;
 
             let transfer = self.transfer.as_ref();
             let is_transfer_over =
@@ -205,7 +205,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             if self.handle_event(event)? == RunState::Stopping {
                 return Ok(());
             }
-            if self.act()? == RunState::Stopping {
+            if self.step_node_until_no_work_is_left()? == RunState::Stopping {
                 return Ok(());
             }
         }
@@ -214,7 +214,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Answers the requests whose result is still unknown when the server stops. A
     /// [`Ticket`](crate::Ticket) notices the closed channel, but a stream needs an answer to each
     /// of its commands.
-    fn answer_open_streams(&mut self) {
+    fn answer_open_streams_as_unknown(&mut self) {
         let replies = std::mem::take(&mut self.open_requests).into_replies();
         for reply in replies.chain(self.reads.abandon_all()) {
             if let ReplyChannel::Stream(stream, token) = reply {
@@ -226,7 +226,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Waits for an input. Then passes all available inputs to the node, up to [`MAX_BATCH_LEN`].
-    fn receive_inputs(&mut self) -> Result<RunState, EngineError> {
+    fn wait_for_and_handle_input_batch(&mut self) -> Result<RunState, EngineError> {
         let mut next_event = self.poll_or_wait_for_event();
 
         self.now = self.timers.now();
@@ -262,7 +262,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn poll_or_wait_for_event(&mut self) -> Option<EngineEvent<M, S>> {
         let available = self
             .try_next_event()
-            .or_else(|| yielding::poll(|| self.try_next_event()));
+            .or_else(|| yielding::poll_with_yields(|| self.try_next_event()));
         if available.is_some() {
             return available;
         }
@@ -326,7 +326,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             .saturating_duration_since(Instant::now());
         let can_only_get_messages = !self.syncer.has_thread() && !self.applier.is_busy();
         if can_only_get_messages {
-            return match yielding::receive(&self.messages, timeout) {
+            return match yielding::recv_with_spin_and_yield(&self.messages, timeout) {
                 Ok(message) => Some(EngineEvent::Message(message)),
                 Err(RecvTimeoutError::Timeout) => None,
                 Err(RecvTimeoutError::Disconnected) => Some(EngineEvent::Disconnected),
@@ -369,9 +369,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 let error = self.links.record_insecure_connection(host, reason);
                 self.reporter.report_closed_link(error, self.observer);
             }
-            MailboxMessage::LinkReport(to, failure) => self.on_link_report(to, failure.as_deref()),
+            MailboxMessage::LinkReport(to, failure) => self.record_link_reachability(to, failure.as_deref()),
             MailboxMessage::ReadJournal(after, sender) => self.journal_reads.push((after, sender)),
-            MailboxMessage::ReadLocal(query, sender) => self.on_local_read(query, sender),
+            MailboxMessage::ReadLocal(query, sender) => self.queue_or_refuse_local_read(query, sender),
             MailboxMessage::Await(closure, checked_at, sender) => {
                 self.reads.conditions.park(closure, checked_at, sender);
             }
@@ -386,7 +386,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 self.absorb(NodeInput::SnapshotReceived(*received))?;
             }
             MailboxMessage::EntriesRead(first, entries) => self.node.on_entries_read(first, *entries)?,
-            MailboxMessage::Shutdown => return self.begin_shutdown(),
+            MailboxMessage::Shutdown => return self.stop_or_start_leadership_transfer(),
         }
         Ok(RunState::Running)
     }
@@ -402,7 +402,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Records that an outgoing link has failed or works again, and logs it if that is a change.
-    fn on_link_report(&mut self, to: NodeId, failure: Option<&str>) {
+    fn record_link_reachability(&mut self, to: NodeId, failure: Option<&str>) {
         // New servers hear of removed ones by gossip, but need not reach them.
         if self.node.has_removed(to) {
             return;
@@ -416,7 +416,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Stops at once, or starts a leadership transfer. After a transfer was started, the server
     /// runs until it has ended.
-    fn begin_shutdown(&mut self) -> Result<RunState, EngineError> {
+    fn stop_or_start_leadership_transfer(&mut self) -> Result<RunState, EngineError> {
         let election_timeout = self.node.settings().raft.election_timeout;
         let heartbeat_interval = self.timers.heartbeat_interval;
         self.transfer =
@@ -435,7 +435,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn on_link_bytes(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Result<(), EngineError> {
         let length = chunks.iter().map(Bytes::len).sum();
         self.mailbox.unread.fetch_sub(length, Ordering::Relaxed);
-        let Some(mut incoming) = self.links.take_and_feed(link, chunks) else {
+        let Some(mut incoming) = self.links.take_link_and_feed_bytes(link, chunks) else {
             return Ok(());
         };
 
@@ -443,7 +443,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             let decoded = incoming.decoder.next_message();
             let senders_cluster = incoming.decoder.sender_cluster();
             let refusal = match (decoded, senders_cluster) {
-                (Ok(Some(message)), Some(cluster)) => self.receive(cluster, message)?,
+                (Ok(Some(message)), Some(cluster)) => {
+                    self.screen_and_deliver_peer_message(cluster, message)?
+                }
                 (Err(error), _) => Some(error),
                 // No complete message is left.
                 (Ok(_), _) => {
@@ -468,7 +470,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         senders_cluster: Option<ClusterId>,
     ) {
         let is_same_cluster = senders_cluster == Some(self.health.cluster);
-        match self.links.put_back(link, incoming, self.now) {
+        match self.links.put_back_and_check_progress(link, incoming, self.now) {
             Ok(Some(sender)) if is_same_cluster => self.node.on_message_arriving(self.now, sender),
             Ok(_) => {}
             Err(error) => self.reporter.report_closed_link(error, self.observer),
@@ -479,7 +481,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         while let Some(timer) = self.timers.take_expired() {
             // The gossip timer also drives the periodic cleanup.
             if timer == ExpiredTimer::Gossip {
-                self.disconnect_removed();
+                self.disconnect_removed_servers();
                 self.reads.conditions.forget_abandoned();
             }
             self.absorb(match timer {
@@ -496,7 +498,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Closes the connections with servers that were removed before the last call.
-    fn disconnect_removed(&mut self) {
+    fn disconnect_removed_servers(&mut self) {
         let previous_states = std::mem::take(&mut self.removed);
         let known_servers = self.node.routes().known().keys();
         for &node in known_servers.filter(|node| self.node.has_removed(**node)) {
@@ -510,7 +512,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 Some(RemovedPeerLinkState::Closed) => RemovedPeerLinkState::Closed,
             };
             if link_state == RemovedPeerLinkState::Closed {
-                let had_incoming_links = self.links.close_removed(node);
+                let had_incoming_links = self.links.close_links_of_removed_server(node);
                 if had_incoming_links {
                     self.observer.removed_disconnected(node);
                 }
@@ -558,21 +560,21 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Returns the state machine from the apply thread to the node, with the results of its task.
     fn take_back_machine(&mut self, mut worked: Worked<M>) -> Result<(), EngineError> {
         self.applier.mark_idle();
-        self.reads.finish_task(worked.take_answers());
+        self.reads.accept_answers_from_apply_thread(worked.take_answers());
         Ok(self
             .node
             .take_back(self.now, worked, &mut self.effects, &mut self.journal)?)
     }
 
     /// Acts on all inputs, until no immediate work is left.
-    fn act(&mut self) -> Result<RunState, EngineError> {
+    fn step_node_until_no_work_is_left(&mut self) -> Result<RunState, EngineError> {
         loop {
-            self.founding.draw_or_settle(self.node.state())?;
+            self.founding.generate_or_finalize_id(self.node.state())?;
             self.health.cluster = self.cluster();
-            self.greet_peers();
+            self.send_lost_folder_detection_gossip();
             self.node.act(self.now, &mut self.effects, &mut self.journal)?;
-            self.record_step();
-            self.handover.track_leader(self.node.state(), self.now);
+            self.journal_step_and_answer_readers();
+            self.handover.record_leader_contact(self.node.state(), self.now);
             self.collect_due_reads();
 
             // A client that gets an answer must see its effect in the status.
@@ -587,7 +589,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Adds the node's last step to the journal, counts its write, and answers the readers of the journal.
-    fn record_step(&mut self) {
+    fn journal_step_and_answer_readers(&mut self) {
         let write = self.effects.write.as_ref().map(|(write, _)| write);
         self.journal.add_step(self.node.state(), write);
         if let Some(write) = write
@@ -599,7 +601,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
         // Readers are answered here, between two steps, so that their state has no part of the next step.
         for (after, sender) in self.journal_reads.drain(..) {
-            drop(sender.send(self.journal.read(after, &self.node)));
+            drop(sender.send(self.journal.read_page_and_keep_recording(after, &self.node)));
         }
     }
 
@@ -609,7 +611,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let work = if self.is_finishing {
             self.node.take_work()
         } else {
-            self.reads.next_work(&mut self.node)
+            self.reads.answer_quick_reads_and_take_work(&mut self.node)
         };
         if let Some(work) = work {
             self.applier.start_task(work);
@@ -625,11 +627,11 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Queues the reads and the parked closures that the current state may answer.
     fn collect_due_reads(&mut self) {
         for (id, query) in self.node.take_due_reads() {
-            if let Some(reply) = self.open_requests.take(id) {
+            if let Some(reply) = self.open_requests.take_reply_channel(id) {
                 self.reads.add(StateQuery::Bytes(query), reply);
             }
         }
-        if let Some(pause) = self.reads.poll_conditional_reads(&self.node, self.now) {
+        if let Some(pause) = self.reads.requeue_parked_reads_if_due(&self.node, self.now) {
             self.timers.wake_within(pause);
         }
     }
@@ -653,10 +655,11 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn publish_status(&mut self) {
         let open_count = self.open_requests.count();
         let mut status = Status::from_node(&self.node, open_count, &self.links, self.now);
-        self.mark_emptied_peers(&mut status);
+        self.mark_voters_with_lost_folders(&mut status);
 
         self.health.shortage = self.node.shortage(self.now);
-        self.reporter.update(&status, self.now, self.observer);
+        self.reporter
+            .report_status_changes(&status, self.now, self.observer);
         self.reporter
             .report_shortage(self.health.shortage, self.now, self.observer);
 
@@ -692,14 +695,14 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
         let changed_routes = std::mem::take(&mut self.effects.routes);
         if !changed_routes.is_empty() {
-            self.addresses.update(&self.node)?;
+            self.addresses.store_if_changed(&self.node)?;
         }
 
         // The engine has no use for these effects.
         self.effects.applied.clear();
         self.effects.commit = None;
 
-        self.sync_write()
+        self.sync_write_or_pass_to_sync_thread()
     }
 
     fn send_messages(&mut self) {
@@ -742,11 +745,11 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     fn send_answers(&mut self) {
         for (id, end) in self.effects.answers.drain(..) {
-            match self.open_requests.take(id) {
+            match self.open_requests.take_reply_channel(id) {
                 Some(ReplyChannel::Once(sender)) => drop(sender.send(end)),
                 Some(ReplyChannel::Change(change, sender)) => {
                     let configuration = self.node.state().persistent.log.configuration();
-                    drop(sender.send(answer_to_change(end, &change, configuration)));
+                    drop(sender.send(adjust_answer_for_repeated_change(end, &change, configuration)));
                 }
                 Some(ReplyChannel::Stream(stream, token)) => {
                     self.streams.add_answer(stream, StreamAnswer { token, end });
@@ -771,7 +774,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Syncs the node's write, or passes it to the sync thread. Returns true if the sync has already
     /// finished.
-    fn sync_write(&mut self) -> Result<bool, EngineError> {
+    fn sync_write_or_pass_to_sync_thread(&mut self) -> Result<bool, EngineError> {
         let Some((write, pending)) = self.effects.write.take() else {
             return Ok(false);
         };
@@ -783,7 +786,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.reporter.sync_time().record(time);
             self.syncer.record_main_thread_sync(time);
             finished
-        } else if let Some(finished) = self.syncer.sync(pending) {
+        } else if let Some(finished) = self.syncer.sync_inline_or_queue(pending) {
             finished
         } else {
             return Ok(false);
@@ -797,7 +800,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 ///
 /// A client may repeat its request after a lost answer. The leader refuses that with
 /// [`ChangeRefusal::NoSuchServer`], but the client must learn that there is nothing left to change.
-fn answer_to_change(
+fn adjust_answer_for_repeated_change(
     answer: ClientAnswer,
     change: &MembershipChange,
     configuration: &Configuration,

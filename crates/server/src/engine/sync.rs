@@ -95,7 +95,7 @@ impl<S: GroupSync + 'static> WalSyncer<S> {
 
     /// Syncs a write. Without a sync thread, returns the result. Otherwise it arrives in the
     /// [`FinishedSyncReceiver`].
-    pub(crate) fn sync(&self, pending: Pending<S>) -> Option<Finished<S>> {
+    pub(crate) fn sync_inline_or_queue(&self, pending: Pending<S>) -> Option<Finished<S>> {
         match self {
             Self::MainThread => Some(pending.sync()),
             Self::SyncThread(writes, _) => {

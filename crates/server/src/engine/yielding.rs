@@ -67,7 +67,7 @@ impl ThreadYieldHistory {
 }
 
 /// Yields a few times, until `try_take` returns a value. Returns `None` at once during a pause.
-pub(crate) fn poll<T>(mut try_take: impl FnMut() -> Option<T>) -> Option<T> {
+pub(crate) fn poll_with_yields<T>(mut try_take: impl FnMut() -> Option<T>) -> Option<T> {
     // After a large write by any thread, forget the slow yields. `record_write` says why.
     let large_writes = LARGE_WRITES.load(Ordering::Relaxed);
     if HISTORY.with_borrow(|history| history.large_writes != large_writes) {
@@ -105,7 +105,10 @@ pub(crate) fn record_write(entries: usize) {
 }
 
 /// Replaces [`Receiver::recv_timeout`], which yields even while yields are slow.
-pub(crate) fn receive<T>(channel: &Receiver<T>, timeout: Duration) -> Result<T, RecvTimeoutError> {
+pub(crate) fn recv_with_spin_and_yield<T>(
+    channel: &Receiver<T>,
+    timeout: Duration,
+) -> Result<T, RecvTimeoutError> {
     // First spin, then yield, and only then sleep.
     let try_take = || channel.try_recv().ok();
     for spin in 0..SPINS {
@@ -117,7 +120,7 @@ pub(crate) fn receive<T>(channel: &Receiver<T>, timeout: Duration) -> Result<T, 
         }
     }
 
-    if let Some(message) = poll(try_take) {
+    if let Some(message) = poll_with_yields(try_take) {
         return Ok(message);
     }
 
@@ -131,7 +134,7 @@ pub(crate) fn receive<T>(channel: &Receiver<T>, timeout: Duration) -> Result<T, 
 
 /// Returns the messages of a channel, until it is closed.
 pub(crate) fn receive_until_closed<T>(channel: &Receiver<T>) -> impl Iterator<Item = T> {
-    std::iter::from_fn(|| receive(channel, Duration::MAX).ok())
+    std::iter::from_fn(|| recv_with_spin_and_yield(channel, Duration::MAX).ok())
 }
 
 #[cfg(test)]
@@ -181,7 +184,10 @@ mod tests {
     #[test]
     fn a_wait_ends_with_a_message_a_timeout_or_the_last_sender() {
         let (sender, channel) = crossbeam_channel::unbounded();
-        assert_eq!(receive(&channel, SLICE), Err(RecvTimeoutError::Timeout));
+        assert_eq!(
+            recv_with_spin_and_yield(&channel, SLICE),
+            Err(RecvTimeoutError::Timeout)
+        );
         let late = std::thread::Builder::new().spawn(move || {
             std::thread::sleep(SLICE);
             sender.send(7)

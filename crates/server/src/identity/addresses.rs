@@ -90,7 +90,10 @@ impl AddressBook {
     }
 
     /// Begins to store the addresses of a node if they have changed. Returns the error of an earlier call.
-    pub(crate) fn update<M: StateMachine, S: Store>(&mut self, node: &Node<M, S>) -> io::Result<()> {
+    pub(crate) fn store_if_changed<M: StateMachine, S: Store>(
+        &mut self,
+        node: &Node<M, S>,
+    ) -> io::Result<()> {
         let finished_writer = self.writer.take_if(|writer| writer.is_finished());
         join_writer(finished_writer)?;
 

@@ -31,7 +31,7 @@ pub(crate) enum DataLossAlarm {
 
 impl DataLossAlarm {
     /// Says what has happened to the server `node`, and what the operator must do.
-    pub(crate) fn explain(self, node: NodeId) -> String {
+    pub(crate) fn describe_with_advice(self, node: NodeId) -> String {
         match self {
             Self::LostFolder { witness } => format!(
                 "{witness} has seen {node} take part in this cluster, but this folder is new. So {node} has lost \
@@ -58,7 +58,7 @@ pub(crate) fn record(disk: &mut impl Disk, alarm: DataLossAlarm) -> io::Result<(
 /// Returns an error with advice if the server `node` must not start from this disk.
 pub(crate) fn check(disk: &impl Disk, node: NodeId) -> io::Result<()> {
     match side_file::read::<DataLossAlarm>(disk, FILE)? {
-        Some(alarm) => Err(io::Error::other(alarm.explain(node))),
+        Some(alarm) => Err(io::Error::other(alarm.describe_with_advice(node))),
         None => Ok(()),
     }
 }

@@ -127,7 +127,7 @@ impl Origin {
     }
 
     /// Returns an error if `stored` differs from this value.
-    pub(crate) fn check(&self, node: NodeId, stored: Self) -> Result<(), BeginError> {
+    pub(crate) fn check_matches_stored(&self, node: NodeId, stored: Self) -> Result<(), BeginError> {
         if stored == *self {
             return Ok(());
         }
@@ -183,7 +183,7 @@ impl Begin {
         // `Found` and `Join` can be repeated, but only in the same way, and only while the log is unused.
         let is_recorded = stored.is_some();
         if let Some(stored) = stored {
-            asked.check(node, stored)?;
+            asked.check_matches_stored(node, stored)?;
         }
         if !Wal::is_unused(&disk, identity)? {
             return Err(BeginError::Exists(node));

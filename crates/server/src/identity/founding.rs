@@ -98,7 +98,7 @@ impl FoundingIdFile {
     }
 
     /// Returns the cluster ID that a server with this log puts into its messages.
-    pub(crate) fn cluster(&self, log: &Log) -> ClusterId {
+    pub(crate) fn cluster_id_for_log(&self, log: &Log) -> ClusterId {
         let id_by_term = match &self.stored {
             StoredFoundingId::Settled(number) => return ClusterId::new(*number),
             StoredFoundingId::Open(id_by_term) => id_by_term,
@@ -115,7 +115,7 @@ impl FoundingIdFile {
 
     /// Draws an ID if this leader has written entry 1, and settles the ID once that entry is committed.
     /// Call it before the messages of a step leave, and before its write.
-    pub(crate) fn draw_or_settle(&mut self, state: &State) -> io::Result<()> {
+    pub(crate) fn generate_or_finalize_id(&mut self, state: &State) -> io::Result<()> {
         let StoredFoundingId::Open(id_by_term) = &mut self.stored else {
             return Ok(());
         };
@@ -131,7 +131,7 @@ impl FoundingIdFile {
 
         let durably_committed = state.volatile.commit.min(state.volatile.durability.through);
         if durably_committed >= FIRST_INDEX {
-            self.settle(self.cluster(log))?;
+            self.settle(self.cluster_id_for_log(log))?;
         }
         Ok(())
     }
@@ -142,8 +142,13 @@ impl FoundingIdFile {
 
     /// Returns false if a message with the cluster ID `sender_id` is from another founding than this log.
     /// If the message brings entry 1 or a snapshot, stores the sender's ID first.
-    pub(crate) fn admit(&mut self, sender_id: ClusterId, message: &Message, log: &Log) -> io::Result<bool> {
-        let own_id = self.cluster(log);
+    pub(crate) fn check_and_adopt_sender_id(
+        &mut self,
+        sender_id: ClusterId,
+        message: &Message,
+        log: &Log,
+    ) -> io::Result<bool> {
+        let own_id = self.cluster_id_for_log(log);
         if sender_id != own_id && !may_be_one_cluster(sender_id, own_id) {
             return Ok(false);
         }
@@ -249,7 +254,11 @@ mod tests {
         let open = |log: &Log| {
             FoundingIdFile::open(RealDisk::open(folder.path()).ok(), ClusterId::default(), log).unwrap()
         };
-        let admit = |log: &Log, theirs, message| open(log).admit(theirs, &message, log).unwrap();
+        let admit = |log: &Log, theirs, message| {
+            open(log)
+                .check_and_adopt_sender_id(theirs, &message, log)
+                .unwrap()
+        };
         let log_of = |term| {
             let mut log = Log::default();
             log.push(noop(term));
@@ -261,7 +270,7 @@ mod tests {
             "a log without the file keeps its 0"
         );
         assert!(admit(&Log::default(), first, append((0, 0), 1)));
-        assert_eq!(open(&Log::default()).cluster(&Log::default()), first);
+        assert_eq!(open(&Log::default()).cluster_id_for_log(&Log::default()), first);
         assert!(
             !admit(&log_of(1), second, append((0, 0), 1)),
             "two leaders of term 1"
@@ -272,7 +281,7 @@ mod tests {
             "the next leader of this founding"
         );
         for (term, expected) in [(1, first), (2, second)] {
-            assert_eq!(open(&log_of(term)).cluster(&log_of(term)), expected);
+            assert_eq!(open(&log_of(term)).cluster_id_for_log(&log_of(term)), expected);
         }
         open(&log_of(2)).settle(second).unwrap();
         assert!(!admit(&log_of(2), first, append((0, 0), 3)));

@@ -33,7 +33,7 @@ const HELD_MAX: usize = 4096;
 
 /// The peer `witness` has seen this server take part in the cluster, although its folder is new.
 #[derive(Debug, thiserror::Error)]
-#[error("{}", self.alarm().explain(self.node))]
+#[error("{}", self.alarm().describe_with_advice(self.node))]
 pub(crate) struct LostFolderEvidence {
     pub(crate) node: NodeId,
     pub(crate) witness: NodeId,
@@ -60,7 +60,7 @@ pub(crate) fn is_blank(term: Term, server_cluster: ClusterId, cluster: ClusterId
 ///
 /// It is gossip with a route to that server without an address. So every transport carries it, and
 /// earlier releases ignore it.
-pub(crate) fn notice(to: NodeId) -> Gossip {
+pub(crate) fn build_lost_folder_notice(to: NodeId) -> Gossip {
     Gossip::Reply(vec![RouteNews {
         node: to,
         route: Route::default(),
@@ -69,7 +69,7 @@ pub(crate) fn notice(to: NodeId) -> Gossip {
 }
 
 pub(crate) fn is_notice(envelope: &Envelope) -> bool {
-    matches!(&envelope.message, Message::Gossip(gossip) if *gossip == notice(envelope.to))
+    matches!(&envelope.message, Message::Gossip(gossip) if *gossip == build_lost_folder_notice(envelope.to))
 }
 
 /// Lets a server in term 0 ask its peers whether it has taken part before.
@@ -108,7 +108,7 @@ impl LostFolderInquiry {
     }
 
     /// Returns false if a message must wait, because a peer may still object. Also records gossip replies.
-    pub(crate) fn admit(&mut self, envelope: &Envelope, now: LocalTime) -> bool {
+    pub(crate) fn record_reply_and_admit(&mut self, envelope: &Envelope, now: LocalTime) -> bool {
         let is_harmless = match &envelope.message {
             Message::Gossip(Gossip::Reply(_)) => {
                 self.unanswered.remove(&envelope.from);

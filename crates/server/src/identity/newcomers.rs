@@ -62,7 +62,7 @@ impl ClusterIdMismatchFilter {
 
     /// Reduces a message with another cluster ID to what a newcomer needs. Returns false if the message
     /// must be dropped.
-    pub(crate) fn filter_message(
+    pub(crate) fn sanitize_or_reject_message(
         &self,
         envelope: &mut Envelope,
         (state, routes): (&State, &Routes),

@@ -13,7 +13,7 @@ use crate::storage::wal::{Identity, LOST};
 const FILE: &str = "owner";
 
 /// Refuses the directory of another server, and a new directory for a store that has entries.
-pub(crate) fn check(disk: &impl Disk, identity: Identity, log: &Log) -> io::Result<()> {
+pub(crate) fn check_directory_ownership(disk: &impl Disk, identity: Identity, log: &Log) -> io::Result<()> {
     let Identity { cluster, node } = identity;
     if let Some(owner) = side_file::read(disk, FILE)?.map(NodeId::new)
         && owner != node

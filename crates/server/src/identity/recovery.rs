@@ -87,7 +87,7 @@ impl Recovery {
             id: options.id,
             directory: directory.into(),
             wal,
-            has_drawn_number: founding.cluster(&content.log) != options.cluster,
+            has_drawn_number: founding.cluster_id_for_log(&content.log) != options.cluster,
             content,
         })
     }

@@ -49,11 +49,11 @@ struct SideFileVersionHeader {
 /// Stores a value with its checksum, atomically and durably.
 pub(crate) fn write(disk: &mut impl Disk, file: &str, value: &impl Serialize) -> io::Result<()> {
     let text = ron::to_string(value).map_err(io::Error::other)?;
-    replace(disk, file, &format!("{} {text}", checksum_of(&text)))
+    replace_atomically(disk, file, &format!("{} {text}", checksum_of(&text)))
 }
 
 /// Replaces the content of a file, atomically and durably.
-pub(crate) fn replace(disk: &mut impl Disk, file: &str, text: &str) -> io::Result<()> {
+pub(crate) fn replace_atomically(disk: &mut impl Disk, file: &str, text: &str) -> io::Result<()> {
     let temporary = format!("{file}.tmp");
     if exists(disk, &temporary)? {
         disk.remove(&temporary)?;
@@ -86,7 +86,7 @@ mod tests {
             ("(version:2,more:1)", "of version 2"),
             ("Other", "a later format"),
         ] {
-            replace(&mut disk, "file", &format!("{} {text}", checksum_of(text))).unwrap();
+            replace_atomically(&mut disk, "file", &format!("{} {text}", checksum_of(text))).unwrap();
             let error = read::<u64>(&disk, "file").unwrap_err().to_string();
             assert!(error.contains(expected) && !error.contains(LOST), "{error}");
         }

@@ -22,7 +22,7 @@ pub(crate) fn next_incarnation(disk: &impl Disk) -> io::Result<Incarnation> {
 }
 
 pub(crate) fn record(disk: &mut impl Disk, incarnation: Incarnation) -> io::Result<()> {
-    side_file::replace(disk, FILE, &incarnation.number().to_string())
+    side_file::replace_atomically(disk, FILE, &incarnation.number().to_string())
 }
 
 /// True if a server has been started from this disk. A disk that can't be read counts as used.

@@ -236,7 +236,7 @@ impl<M: StateMachine> Sessions<M> {
     // Keeps the code for a plain command small enough to be inlined into the loops over entries.
     #[inline(never)]
     fn apply_time(&mut self, index: LogIndex, time: ClusterTime) -> Execution {
-        let expired = self.table.advance_and_expire(time);
+        let expired = self.table.advance_time_and_expire_sessions(time);
         advance_time(&mut self.machine, index, self.table.time);
         if expired.is_empty() {
             Execution::Nothing
@@ -254,7 +254,7 @@ impl<M: StateMachine> Sessions<M> {
         check: SerialCheck,
     ) -> io::Result<Execution> {
         let time = self.table.time;
-        let session = match self.table.touch_session(request) {
+        let session = match self.table.touch_session_and_drop_acked(request) {
             Ok(session) => session,
             Err(refusal) => return Ok(Execution::Refused(refusal)),
         };
@@ -347,7 +347,7 @@ impl SessionTable {
 
     /// Advances the cluster time, which never decreases. Removes and returns the sessions that have
     /// expired.
-    fn advance_and_expire(&mut self, time: ClusterTime) -> Vec<SessionId> {
+    fn advance_time_and_expire_sessions(&mut self, time: ClusterTime) -> Vec<SessionId> {
         self.time = self.time.max(time);
         let now = self.time;
         let mut expired = Vec::new();
@@ -363,7 +363,10 @@ impl SessionTable {
 
     /// Marks the session of a command as used, and discards the answers that the client acknowledged.
     /// Fails if the session is not open, or if the command itself is already acknowledged.
-    fn touch_session(&mut self, request: &SessionCommand) -> Result<&mut Session, SessionRefusal> {
+    fn touch_session_and_drop_acked(
+        &mut self,
+        request: &SessionCommand,
+    ) -> Result<&mut Session, SessionRefusal> {
         let session = self.open.get_mut(&request.session);
         let session = session.ok_or(SessionRefusal::NoSession)?;
         session.used = self.time;

@@ -138,7 +138,7 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
         let copy: Option<Self> = encode_value(self)
             .and_then(|bytes| decode_ignoring_unknown_fields(&bytes))
             .ok();
-        fields::from_debug_text(&format!("{:?}", copy.as_ref().unwrap_or(self)))
+        fields::flatten_debug_text_to_fields(&format!("{:?}", copy.as_ref().unwrap_or(self)))
     }
 
     /// Returns an error if the state is one that must never occur. Only the playground calls this.
@@ -279,7 +279,7 @@ impl<T: Machine> Typed<T> {
     /// Applies a command that may be skipped. One that panics halfway must leave no trace, so this keeps a
     /// copy of the state.
     #[cold]
-    fn execute_or_skip(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, RoundTripError> {
+    fn execute_or_skip_on_panic(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, RoundTripError> {
         let backup = encode_for_storage(&self.state);
         // `apply_at` answers a command that can't be decoded with a refusal.
         if let Ok(answer) = catch_unwind(AssertUnwindSafe(|| self.apply_at(index, command))) {
@@ -331,7 +331,9 @@ impl<T: Machine> StateMachine for Typed<T> {
 
     fn try_apply(&mut self, index: LogIndex, command: &[u8]) -> io::Result<Bytes> {
         if self.skipped.contains(&index) {
-            return self.execute_or_skip(index, command).map_err(io::Error::other);
+            return self
+                .execute_or_skip_on_panic(index, command)
+                .map_err(io::Error::other);
         }
 
         self.execute(index, command).map_err(|mismatch| {

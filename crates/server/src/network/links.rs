@@ -157,7 +157,11 @@ impl IncomingLinks {
 
     /// Takes a link out of the map to decode its messages, after adding the received bytes. Returns
     /// `None` if the link was closed because of invalid bytes.
-    pub(crate) fn take_and_feed(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Option<IncomingLink> {
+    pub(crate) fn take_link_and_feed_bytes(
+        &mut self,
+        link: LinkId,
+        chunks: Vec<Bytes>,
+    ) -> Option<IncomingLink> {
         let existing = self.open.remove(&link);
         if existing.is_none() && self.closed.error(link).is_some() {
             return None;
@@ -183,7 +187,7 @@ impl IncomingLinks {
     ///
     /// Returns an error if the last frame has made no progress for too long. A wrong length or lost
     /// bytes could otherwise make one frame swallow minutes of messages.
-    pub(crate) fn put_back(
+    pub(crate) fn put_back_and_check_progress(
         &mut self,
         link: LinkId,
         mut incoming: IncomingLink,
@@ -257,7 +261,7 @@ impl IncomingLinks {
 
     /// Closes the links of a server that was removed from the cluster, and forgets it. Returns true
     /// if there were any.
-    pub(crate) fn close_removed(&mut self, node: NodeId) -> bool {
+    pub(crate) fn close_links_of_removed_server(&mut self, node: NodeId) -> bool {
         self.unreachable.remove(&node);
 
         let is_from_node = |incoming: &IncomingLink| incoming.sender() == Some(node);

@@ -150,7 +150,7 @@ impl<L: StreamLayer> Transport for TcpTransport<L> {
             .links
             .entry(hello.to)
             .or_insert_with(|| OutgoingLink::start(&self.mailbox, hello, address, Arc::clone(&self.layer)));
-        link.push(cluster, frame);
+        link.buffer_frame_unless_full(cluster, frame);
     }
 
     fn flush(&mut self) {

@@ -129,7 +129,7 @@ impl ByteLinks {
 
     /// Returns the link to a server. If the receiver was restarted or has closed the link, opens a
     /// new one that begins with a hello.
-    fn link_to(&mut self, cluster: ClusterId, node: NodeId, to: Mailbox) -> &mut InProcessByteLink {
+    fn get_or_open_link(&mut self, cluster: ClusterId, node: NodeId, to: Mailbox) -> &mut InProcessByteLink {
         let hello = Hello {
             cluster,
             ..self.mailbox.hello(node)
@@ -169,7 +169,7 @@ impl Transport for ByteLinks {
         };
         // Messages that are too large are dropped.
         if let Ok(frame) = self.encoder.encode(&sent.message) {
-            self.link_to(cluster, sent.message.get().to, to)
+            self.get_or_open_link(cluster, sent.message.get().to, to)
                 .chunks
                 .push(frame);
         }

@@ -96,11 +96,11 @@ impl MemoryBudget {
 
     /// Returns the size of the cache in bytes.
     pub(crate) fn cache_bytes(self, limits: &Limits) -> u64 {
-        MemoryBudgetShare::PART_OF_LOG.bytes_within(self.limit(limits, 0))
+        MemoryBudgetShare::PART_OF_LOG.bytes_within(self.limit_bytes(limits, 0))
     }
 
     /// Returns the memory limit in bytes. An automatic limit lets the log grow to `snapshot_bytes`.
-    fn limit(self, limits: &Limits, snapshot_bytes: u64) -> u64 {
+    fn limit_bytes(self, limits: &Limits, snapshot_bytes: u64) -> u64 {
         match self {
             Self::Unlimited => u64::MAX,
             Self::Fixed(limit) => limit,
@@ -138,7 +138,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         } else {
             self.snapshot_bytes()
         };
-        share.bytes_within(self.budget.limit(&self.settings.raft.limits, snapshot_bytes))
+        share.bytes_within(
+            self.budget
+                .limit_bytes(&self.settings.raft.limits, snapshot_bytes),
+        )
     }
 }
 
@@ -152,7 +155,7 @@ mod tests {
             let mut limits = Limits::default();
             limits.compaction.weight = Some(weight << 20);
             assert_eq!(
-                MemoryBudget::Automatic.limit(&limits, snapshot << 20),
+                MemoryBudget::Automatic.limit_bytes(&limits, snapshot << 20),
                 expected << 20
             );
         }

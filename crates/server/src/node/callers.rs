@@ -56,9 +56,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Handles the algorithm's answer to a request. The client gets a final answer now, or the request
     /// waits for an entry.
-    pub(super) fn on_raft_answer(&mut self, answer: &Answer, effects: &mut Effects<S>) {
-        let client_answer = match self.checked_outcome(answer) {
-            ProposalOutcome::Appended(position) => return self.await_entry(answer.id, position, effects),
+    pub(super) fn answer_client_or_keep_waiting(&mut self, answer: &Answer, effects: &mut Effects<S>) {
+        let client_answer = match self.outcome_or_unknown_if_mismatched(answer) {
+            ProposalOutcome::Appended(position) => {
+                return self.await_entry_or_answer_now(answer.id, position, effects);
+            }
             ProposalOutcome::ReadAt(index) => {
                 self.reads_awaiting_apply.insert((index, answer.id));
                 return;
@@ -76,7 +78,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Returns the outcome if it fits the request, and `Unknown` otherwise. Another server answers
     /// a forwarded request, and its answer can be wrong.
-    fn checked_outcome(&self, answer: &Answer) -> ProposalOutcome {
+    fn outcome_or_unknown_if_mismatched(&self, answer: &Answer) -> ProposalOutcome {
         let is_read = || self.read_queries.contains_key(&answer.id);
         let is_mismatch = match answer.outcome {
             ProposalOutcome::ReadAt(_) => !is_read(),
@@ -94,7 +96,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Lets a request wait until its entry is applied, or answers it now if waiting is useless.
-    fn await_entry(&mut self, id: ProposalId, position: LogPosition, effects: &mut Effects<S>) {
+    fn await_entry_or_answer_now(&mut self, id: ProposalId, position: LogPosition, effects: &mut Effects<S>) {
         let LogPosition { index, term } = position;
         let client_answer = if index <= self.raft.state().volatile.applied {
             // The entry was applied before the leader's response arrived, so its result is gone.

@@ -136,7 +136,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
         }
 
         let recovered = Wal::inspect(&disk, settings.identity())?;
-        check_recovered(&recovered, &state.persistent)?;
+        check_memory_matches_disk(&recovered, &state.persistent)?;
         let wal = Wal::restore(disk, settings.identity(), settings.wal, wal)?;
 
         let id = settings.raft.id;
@@ -160,7 +160,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
 
         let (machine, snapshot_in_progress) = rebuild_machine(raft.state(), taking, &executed_again)?;
         let proposals = import_proposals(proposals, raft.state())?;
-        check_reads(&reads, &proposals, raft.state())?;
+        check_each_read_awaits_one_event(&reads, &proposals, raft.state())?;
         let reads_awaiting_apply = reads
             .iter()
             .filter_map(|(id, _, awaited_index)| awaited_index.map(|index| (index, *id)))
@@ -198,7 +198,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
 }
 
 /// Checks that the memory of the node matches its disk.
-fn check_recovered(recovered: &Recovered, memory: &Persistent) -> Result<(), StartError> {
+fn check_memory_matches_disk(recovered: &Recovered, memory: &Persistent) -> Result<(), StartError> {
     let same_log = recovered.base == memory.log.base() && recovered.entries.iter().eq(memory.log.iter());
     if recovered.metadata == memory.metadata && same_log && recovered.snapshot == memory.snapshot {
         Ok(())
@@ -228,12 +228,12 @@ fn import_proposals(
 
 /// Checks that each read waits for exactly one thing: an index, its own entry, a round of
 /// heartbeats, or the response of a leader. Also checks that only reads wait for rounds.
-fn check_reads(
+fn check_each_read_awaits_one_event(
     reads: &[(ProposalId, Bytes, Option<LogIndex>)],
     proposals: &OpenProposals,
     state: &State,
 ) -> Result<(), StartError> {
-    let reads_in_rounds = local_reads_in_rounds(state);
+    let reads_in_rounds = local_reads_awaiting_heartbeats(state);
 
     let waits_for_one_event = |(id, _, index): &(ProposalId, Bytes, Option<LogIndex>)| {
         let rounds = reads_in_rounds.iter().filter(|waiting| *waiting == id).count();
@@ -258,7 +258,7 @@ fn check_reads(
 }
 
 /// Returns the reads of this server's own clients that wait for a round of heartbeats. Only a leader has any.
-fn local_reads_in_rounds(state: &State) -> Vec<ProposalId> {
+fn local_reads_awaiting_heartbeats(state: &State) -> Vec<ProposalId> {
     let Role::Leader(leader) = &state.role else {
         return Vec::new();
     };

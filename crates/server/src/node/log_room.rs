@@ -19,7 +19,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     pub(crate) fn room_for_waiting_writes(&self) -> u64 {
         // A log that uses its reserve takes that memory from the waiting writes.
         let borrowed = self
-            .log_bytes()
+            .log_bytes_charged_to_budget()
             .saturating_sub(self.share_bytes(MemoryBudgetShare::FOLLOWERS_LOG));
         self.share_bytes(MemoryBudgetShare::WAITING_WRITES)
             .saturating_sub(borrowed)
@@ -27,18 +27,19 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Returns the number of bytes that writers may still add to the log's memory.
     pub(crate) fn room_in_memory(&self) -> u64 {
-        self.log_limit().saturating_sub(self.log_bytes())
+        self.log_limit()
+            .saturating_sub(self.log_bytes_charged_to_budget())
     }
 
     /// Returns the refusal for new writes if the log fills its share of memory, or `None`.
     pub(crate) fn refusal_if_log_is_full(&self) -> Option<ProposalRefusal> {
-        let weight = self.log_bytes();
+        let weight = self.log_bytes_charged_to_budget();
         let limit = self.log_limit();
         (weight >= limit).then_some(ProposalRefusal::TooMuchUncommitted { weight, limit })
     }
 
     /// Tells the algorithm how much room the log has, so that a full follower makes its leader wait.
-    pub(super) fn throttle_leader(&mut self) {
+    pub(super) fn report_log_room_to_raft(&mut self) {
         if self.budget == MemoryBudget::Unlimited {
             return;
         }
@@ -54,8 +55,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let is_memory_full = volatile.commit > freed_through && self.room_in_memory() == 0;
 
         // The reserve is for the entries that can end the shortage, such as the no-op of a new leader.
-        let is_reserve_used_up =
-            is_memory_full && self.log_bytes() >= self.share_bytes(MemoryBudgetShare::LOG_WITH_RESERVE);
+        let is_reserve_used_up = is_memory_full
+            && self.log_bytes_charged_to_budget() >= self.share_bytes(MemoryBudgetShare::LOG_WITH_RESERVE);
         let room = if is_reserve_used_up {
             LogRoom::Exhausted
         } else if is_memory_full || self.is_disk_full() {
@@ -82,7 +83,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Returns the bytes of the log that count towards the memory limit.
-    pub(super) fn log_bytes(&self) -> u64 {
+    pub(super) fn log_bytes_charged_to_budget(&self) -> u64 {
         let log = &self.state().persistent.log;
         if self.cache.is_some() {
             return bytes_in_memory(log);

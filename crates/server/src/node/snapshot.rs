@@ -122,16 +122,16 @@ fn write_section(data: &mut BytesMut, name: &str, bytes: &[u8]) {
 /// Returns an error if the data does not have the format of [`encode`].
 pub fn decode(data: &Bytes) -> Result<(SessionTable, Bytes), RestoreError> {
     let mut rest = &data[..];
-    let sessions = read_sessions(&mut rest, data.len() as u64)?;
+    let sessions = read_session_table_section(&mut rest, data.len() as u64)?;
     Ok((sessions, data.slice_ref(rest)))
 }
 
 /// Reads everything before the bytes of the state machine. `length` is the length of the data.
-fn read_sessions(data: &mut impl BufRead, length: u64) -> Result<SessionTable, RestoreError> {
+fn read_session_table_section(data: &mut impl BufRead, length: u64) -> Result<SessionTable, RestoreError> {
     let malformed = || RestoreError::Malformed("the sections of the snapshot are invalid");
 
     // The section of the sessions is optional.
-    let first = read_header(data, length)?;
+    let first = read_section_header(data, length)?;
     if first.name != SESSIONS_SECTION {
         if !first.is_final_machine_section() {
             return Err(malformed());
@@ -148,7 +148,7 @@ fn read_sessions(data: &mut impl BufRead, length: u64) -> Result<SessionTable, R
     // Equal states must have equal bytes.
     let is_canonical = table != SessionTable::default() && table.encode() == encoded_table;
 
-    let second = read_header(data, first.remaining_bytes - first.length)?;
+    let second = read_section_header(data, first.remaining_bytes - first.length)?;
     if !is_canonical || !second.is_final_machine_section() {
         return Err(malformed());
     }
@@ -172,7 +172,7 @@ impl SectionHeader {
 }
 
 /// Reads the first line of a section. `unread_bytes` is the length of `data`, including that line.
-fn read_header(data: &mut impl BufRead, unread_bytes: u64) -> Result<SectionHeader, RestoreError> {
+fn read_section_header(data: &mut impl BufRead, unread_bytes: u64) -> Result<SectionHeader, RestoreError> {
     let malformed = || RestoreError::Malformed("the sections of the snapshot can't be read");
     let mut line = Vec::new();
     data.take(MAX_HEADER_BYTES).read_until(b'\n', &mut line)?;
@@ -209,7 +209,7 @@ fn read_header(data: &mut impl BufRead, unread_bytes: u64) -> Result<SectionHead
 /// can't restore its part. The state machine may be unusable then.
 pub fn restore<M: StateMachine>(machine: &mut Sessions<M>, data: &SnapshotData) -> Result<(), RestoreError> {
     let mut reader = BufReader::with_capacity(PART_BYTES, data.reader());
-    let sessions = read_sessions(&mut reader, data.len())?;
+    let sessions = read_session_table_section(&mut reader, data.len())?;
     machine.restore(sessions, &mut reader)
 }
 
@@ -223,7 +223,7 @@ pub(crate) fn restore_if_behind<M: StateMachine>(
         return restore(machine, &snapshot.data);
     }
     let mut reader = BufReader::new(snapshot.data.reader());
-    machine.restore_table(read_sessions(&mut reader, snapshot.data.len())?);
+    machine.restore_table(read_session_table_section(&mut reader, snapshot.data.len())?);
     Ok(())
 }
 
@@ -449,7 +449,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         let index = in_progress.index;
         let sessions = std::mem::take(&mut in_progress.sessions);
-        let job = result.and_then(|()| self.begin_writing(index, sessions));
+        let job = result.and_then(|()| self.create_snapshot_write_job(index, sessions));
         match job {
             Ok(job) => Some(job),
             Err(error) => {
@@ -463,7 +463,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Takes the state machine's finished snapshot at `index`, and opens a writer for it in the log store.
-    fn begin_writing(
+    fn create_snapshot_write_job(
         &mut self,
         index: LogIndex,
         sessions: SessionTable,
@@ -507,7 +507,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return;
         }
 
-        let is_disk_short = self.volume.is_short() || self.is_disk_tight();
+        let is_disk_short = self.volume.is_short() || self.is_snapshot_room_running_out();
         self.raft.__private_note_short_disk(is_disk_short);
         let is_storage_full = |error: &io::Error| error.kind() == ErrorKind::StorageFull;
         self.volume.lacks_room_for_snapshot = result.as_ref().is_err_and(is_storage_full);

@@ -69,7 +69,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// True if the log nearly fills its share of memory, and a snapshot would free enough of it.
     fn is_snapshot_overdue_for_memory(&self) -> bool {
-        if self.log_bytes() < self.share_bytes(MemoryBudgetShare::OVERDUE_LOG) {
+        if self.log_bytes_charged_to_budget() < self.share_bytes(MemoryBudgetShare::OVERDUE_LOG) {
             return false;
         }
 
@@ -87,7 +87,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// True if the applied entries take more of the disk than the log may keep.
     fn is_snapshot_overdue_for_disk(&self) -> bool {
-        let max_weight = if self.is_disk_tight() {
+        let max_weight = if self.is_snapshot_room_running_out() {
             self.volume.space.reserve() / 2
         } else {
             self.max_bytes_kept_for_followers()

@@ -83,7 +83,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         };
 
         let mut effects = Effects::default();
-        let flushed = node.flush_raft_output(&mut effects);
+        let flushed = node.process_raft_output(&mut effects);
         debug_assert!(flushed.is_ok(), "a start writes nothing");
         Ok((node, effects))
     }

@@ -50,7 +50,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     ///
     /// The old snapshot stays until the new one is complete. A growing state can become as large as the
     /// entries since the old snapshot.
-    pub(super) fn is_disk_tight(&self) -> bool {
+    pub(super) fn is_snapshot_room_running_out(&self) -> bool {
         let longest_command = self.settings.raft.limits.command_bytes;
         let fits = |snapshot_bytes: u64| self.volume.space.has_room_for(snapshot_bytes + longest_command);
 
@@ -113,7 +113,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// True if snapshots fail, and the log will soon have taken all but the room for the next one.
     pub(super) fn is_log_stuck(&self) -> bool {
-        self.snapshot_retry.has_failed() && self.can_compact() && self.is_disk_tight()
+        self.snapshot_retry.has_failed() && self.can_compact() && self.is_snapshot_room_running_out()
     }
 
     /// Returns what the next snapshot needs beyond the room that commands leave anyway.

@@ -240,7 +240,11 @@ impl ServerJournal {
 
     /// Returns the steps since the page that ended with `after`, or the current state if they are
     /// not known any more.
-    pub(crate) fn read<M, S: Store>(&mut self, after: u64, node: &Node<M, S>) -> JournalPage
+    pub(crate) fn read_page_and_keep_recording<M, S: Store>(
+        &mut self,
+        after: u64,
+        node: &Node<M, S>,
+    ) -> JournalPage
     where
         M: crate::machine::StateMachine,
     {

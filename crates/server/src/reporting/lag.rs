@@ -34,7 +34,12 @@ struct LagSample {
 impl FollowerLag {
     /// Records the follower's status, and returns true if it is new evidence that the follower falls behind.
     /// `snapshot` is the last index of the leader's snapshot.
-    pub(super) fn detect_growth(&mut self, peer: &PeerStatus, snapshot: LogIndex, now: LocalTime) -> bool {
+    pub(super) fn record_and_detect_growth(
+        &mut self,
+        peer: &PeerStatus,
+        snapshot: LogIndex,
+        now: LocalTime,
+    ) -> bool {
         // The sample survives only as long as the follower stays in the second case below.
         let sample = self.sample.take();
         let is_answering = peer.heard < INTERVAL / 2;
@@ -83,7 +88,7 @@ mod tests {
                 lost_data: None,
             };
             now = now.after(INTERVAL);
-            follower_lag.detect_growth(&peer, LogIndex::new(snapshot), now)
+            follower_lag.record_and_detect_growth(&peer, LogIndex::new(snapshot), now)
         })
     }
 

@@ -131,7 +131,7 @@ impl ServerMetrics {
             self.elections.increment(1);
         }
         self.update_lags(status);
-        self.measure_commit(status);
+        self.sample_commit_latency(status);
     }
 
     pub(crate) fn set_shortage(&self, shortage: Option<Shortage>) {
@@ -158,7 +158,7 @@ impl ServerMetrics {
         }
     }
 
-    fn measure_commit(&mut self, status: &Status) {
+    fn sample_commit_latency(&mut self, status: &Status) {
         if status.role != RoleName::Leader {
             self.measured = None;
             return;

@@ -99,7 +99,7 @@ impl StatusChangeReporter {
     }
 
     /// Reports what has changed since the last status.
-    pub(crate) fn update(&mut self, status: &Status, now: LocalTime, log: TracingObserver) {
+    pub(crate) fn report_status_changes(&mut self, status: &Status, now: LocalTime, log: TracingObserver) {
         #[cfg(feature = "metrics")]
         self.metrics.update(status, status.term > self.term);
         if status.term > self.term {
@@ -120,7 +120,7 @@ impl StatusChangeReporter {
             self.report_growing_lag(peer, status, now, log);
         }
         self.snapshot = status.snapshot;
-        self.report_lost_contact(status, now);
+        self.warn_if_leaderless_or_unreachable(status, now);
     }
 
     /// Reports a follower that has lost data, once per term.
@@ -155,7 +155,7 @@ impl StatusChangeReporter {
         }
 
         let lag = self.lags.entry(peer.id).or_default();
-        let is_growing = lag.detect_growth(peer, status.snapshot, now);
+        let is_growing = lag.record_and_detect_growth(peer, status.snapshot, now);
         if is_growing {
             log.follower_behind(peer.id, peer.lag);
             self.stderr.print_once(
@@ -169,7 +169,7 @@ impl StatusChangeReporter {
     }
 
     /// Prints a lasting lack of a leader, and the members that stay unreachable.
-    fn report_lost_contact(&mut self, status: &Status, now: LocalTime) {
+    fn warn_if_leaderless_or_unreachable(&mut self, status: &Status, now: LocalTime) {
         // A server that joins knows no members yet. A removed server never hears of a leader again.
         let members = &status.configuration;
         let needs_leader =

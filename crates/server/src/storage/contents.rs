@@ -90,14 +90,18 @@ pub fn difference(from: &BTreeMap<String, Vec<u8>>, to: &BTreeMap<String, Vec<u8
         if old_bytes.is_none() {
             changes.push(DiskOp::Create { name: name.clone() });
         }
-        changes.extend(content_changes(name, old_bytes.map_or(&[], Vec::as_slice), bytes));
+        changes.extend(diff_into_disk_ops(
+            name,
+            old_bytes.map_or(&[], Vec::as_slice),
+            bytes,
+        ));
     }
     changes
 }
 
 /// Returns the changes that turn the bytes `from` of one file into `to`: a truncation if the file
 /// gets shorter, and a write from the first byte that differs.
-fn content_changes(name: &str, from: &[u8], to: &[u8]) -> Vec<DiskOp> {
+fn diff_into_disk_ops(name: &str, from: &[u8], to: &[u8]) -> Vec<DiskOp> {
     let common_prefix = from
         .iter()
         .zip(to)

@@ -8,7 +8,7 @@ pub(super) const LOCK: &str = "lock";
 const MAX_LEN: usize = 64;
 
 /// Returns an error if `name` breaks the rules of [the module](super).
-pub(super) fn check(name: &str) -> io::Result<()> {
+pub(super) fn check_file_name(name: &str) -> io::Result<()> {
     if is_valid(name) {
         return Ok(());
     }
@@ -36,13 +36,13 @@ mod tests {
     #[test]
     fn only_valid_names_pass() {
         for name in ["wal-0000000001.log", "a", "snapshot_3.tmp"] {
-            assert!(check(name).is_ok(), "{name}");
+            assert!(check_file_name(name).is_ok(), "{name}");
         }
         let long = "a".repeat(65);
         for name in [
             "", ".", "..", "../a", "a/b", "a\\b", "/a", ".a", "lock", "Lock", "a b", "a\0", "ü", &long,
         ] {
-            assert!(check(name).is_err(), "{name}");
+            assert!(check_file_name(name).is_err(), "{name}");
         }
     }
 }

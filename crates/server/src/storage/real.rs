@@ -59,7 +59,7 @@ impl FileIdentity {
     ///
     /// On exFAT, macOS gives an empty file another inode number at its first write. So the current number of
     /// `open_file`, if given, replaces the recorded one.
-    fn check_unchanged(&self, open_file: Option<&File>) -> io::Result<()> {
+    fn check_path_still_names_file(&self, open_file: Option<&File>) -> io::Result<()> {
         let reason = match inode_at(&self.path) {
             Ok(inode) => {
                 let expected_inode = match open_file {
@@ -140,7 +140,8 @@ impl RealDisk {
     /// Like [`open`](Self::open), for copies of a log. The log of a real server is safe only with
     /// [`Syncing::Required`].
     pub fn open_with(directory: &Path, syncing: Syncing) -> Result<Self, DirectoryError> {
-        let created = create_durably(directory, syncing).and_then(|()| FileIdentity::from_path(directory));
+        let created =
+            create_directory_durably(directory, syncing).and_then(|()| FileIdentity::from_path(directory));
         let identity = created.map_err(|source| DirectoryError::Io {
             path: directory.into(),
             source,
@@ -175,7 +176,7 @@ impl RealDisk {
 
     /// Returns the path of `name`, or an error if it is not an existing regular file.
     fn existing_path(&self, name: &str) -> io::Result<PathBuf> {
-        name::check(name)?;
+        name::check_file_name(name)?;
         let path = self.directory.join(name);
         require_regular(&path)?;
         Ok(path)
@@ -191,7 +192,7 @@ impl RealDisk {
     /// Returns the handle of an existing file, and opens the file for writing if needed.
     fn writable_file(&mut self, name: &str) -> io::Result<&mut WritableFile> {
         if !self.files.contains_key(name) {
-            self.lock.directory.check_unchanged(None)?;
+            self.lock.directory.check_path_still_names_file(None)?;
             let file = OpenOptions::new()
                 .read(true)
                 .write(true)
@@ -279,9 +280,9 @@ impl Disk for RealDisk {
     }
 
     fn create(&mut self, name: &str) -> io::Result<()> {
-        name::check(name)?;
+        name::check_file_name(name)?;
         let path = self.directory.join(name);
-        self.lock.directory.check_unchanged(None)?;
+        self.lock.directory.check_path_still_names_file(None)?;
 
         let mut options = OpenOptions::new();
         #[cfg(unix)]
@@ -307,7 +308,7 @@ impl Disk for RealDisk {
     }
 
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
-        name::check(to)?;
+        name::check_file_name(to)?;
         self.allow_deletion(from);
         self.allow_deletion(to);
         fs::rename(self.existing_path(from)?, self.directory.join(to))?;
@@ -323,7 +324,7 @@ impl Disk for RealDisk {
     }
 
     fn remove(&mut self, name: &str) -> io::Result<()> {
-        self.lock.directory.check_unchanged(None)?;
+        self.lock.directory.check_path_still_names_file(None)?;
         self.allow_deletion(name);
         fs::remove_file(self.existing_path(name)?)?;
         self.files.remove(name);
@@ -339,7 +340,7 @@ impl Disk for RealDisk {
 
     fn begin_sync(&mut self, name: &str) -> io::Result<RealSync> {
         let file = self.writable_file(name)?;
-        file.identity.check_unchanged(Some(&file.file))?;
+        file.identity.check_path_still_names_file(Some(&file.file))?;
         Ok(RealSync {
             name: name.to_owned(),
             file: Arc::clone(&file.file),
@@ -366,7 +367,7 @@ impl Disk for RealDisk {
 
 /// Creates a directory and its missing parents, and syncs each parent. Otherwise a power failure
 /// could remove a directory whose files are synced.
-fn create_durably(directory: &Path, syncing: Syncing) -> io::Result<()> {
+fn create_directory_durably(directory: &Path, syncing: Syncing) -> io::Result<()> {
     let is_missing = |path: &&Path| !path.as_os_str().is_empty() && !path.exists();
     let missing: Vec<&Path> = directory.ancestors().take_while(is_missing).collect();
 
@@ -489,7 +490,7 @@ fn forbid_deletion(path: &Path) -> io::Result<Option<File>> {
         .map(Some)
 }
 
-/// Only Windows can forbid deletion. Unix notices it with [`FileIdentity::check_unchanged`].
+/// Only Windows can forbid deletion. Unix notices it with [`FileIdentity::check_path_still_names_file`].
 #[cfg(not(windows))]
 #[expect(clippy::unnecessary_wraps, reason = "the same signature as on Windows")]
 fn forbid_deletion(_: &Path) -> io::Result<Option<File>> {

@@ -291,8 +291,8 @@ impl SimulatedDisk {
     pub fn power_cut(&mut self, choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
         let old_contents = self.journal.is_enabled().then(|| self.contents());
 
-        self.power_cut_directory(choose_survivors);
-        self.power_cut_last_write(choose_survivors);
+        self.lose_unsynced_directory_ops(choose_survivors);
+        self.tear_last_unsynced_write(choose_survivors);
         for (name, number) in &self.visible_names {
             if let Some(file) = self.files.get_mut(number) {
                 file.power_cut(name, choose_survivors);
@@ -312,7 +312,7 @@ impl SimulatedDisk {
     }
 
     /// Keeps the first N unsynced changes to the directory, where `choose_survivors` picks N.
-    fn power_cut_directory(&mut self, choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
+    fn lose_unsynced_directory_ops(&mut self, choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
         if !self.unsynced_directory_ops.is_empty() {
             let op_count = self.unsynced_directory_ops.len();
             let surviving_ops = min_usize(choose_survivors(Unsynced::Directory, op_count as u64), op_count);
@@ -325,7 +325,7 @@ impl SimulatedDisk {
     }
 
     /// Shortens the last change to the disk, if it is an unsynced write.
-    fn power_cut_last_write(&mut self, choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
+    fn tear_last_unsynced_write(&mut self, choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
         for (name, number) in &self.visible_names {
             let Some(file) = self.files.get_mut(number) else {
                 continue;
@@ -359,7 +359,7 @@ impl SimulatedDisk {
             return Ok(*number);
         }
         // Report an invalid name as invalid, not as missing.
-        name::check(name)?;
+        name::check_file_name(name)?;
         Err(not_found(name))
     }
 
@@ -407,7 +407,7 @@ impl Disk for SimulatedDisk {
     }
 
     fn create(&mut self, name: &str) -> io::Result<()> {
-        name::check(name)?;
+        name::check_file_name(name)?;
         if self.visible_names.contains_key(name) {
             return Err(io::Error::new(
                 ErrorKind::AlreadyExists,
@@ -486,7 +486,7 @@ impl Disk for SimulatedDisk {
 
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
         self.check_exists(from)?;
-        name::check(to)?;
+        name::check_file_name(to)?;
         self.change_directory(DirectoryOp::Rename {
             from: from.to_owned(),
             to: to.to_owned(),

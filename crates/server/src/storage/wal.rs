@@ -410,7 +410,7 @@ impl<D: Disk> Wal<D> {
     }
 
     /// Writes one batch to the current segment, or to a new one if that is full, and begins its sync.
-    fn begin_batch(&mut self, write: &Write) -> Result<WalSync<D::Sync>, WalError> {
+    fn write_batch_and_begin_sync(&mut self, write: &Write) -> Result<WalSync<D::Sync>, WalError> {
         if self.is_segment_full() {
             self.start_next_segment()?;
         }
@@ -492,7 +492,7 @@ impl<D: Disk> Wal<D> {
     ///
     /// Does so only if the segment is full, or if the volume has no room to fill it. Otherwise the files stay
     /// until later writes fill the segment.
-    pub(crate) fn free_replaced_files(&mut self, space: DiskSpace) -> Result<(), WalError> {
+    pub(crate) fn roll_segment_if_full_or_disk_low(&mut self, space: DiskSpace) -> Result<(), WalError> {
         if !self.is_segment_full() && space.has_room_for(self.options.segment_bytes) {
             return Ok(());
         }
@@ -580,10 +580,11 @@ impl<D: Disk> Wal<D> {
             summary: self.state.summary.clone(),
         };
         let old_file = self.position.segment.file_name();
-        self.close_segment(&old_file).map_err(|source| WalError::Disk {
-            file: old_file,
-            source,
-        })?;
+        self.trim_and_sync_segment(&old_file)
+            .map_err(|source| WalError::Disk {
+                file: old_file,
+                source,
+            })?;
 
         let file = header.number.file_name();
         let written = self
@@ -633,7 +634,7 @@ impl<D: Disk> Wal<D> {
     /// Truncates the segment to its last batch and makes it durable. Data that no finished sync
     /// covers is written again: a running sync may have failed, and another sync of the same pages
     /// would then succeed without writing them.
-    fn close_segment(&mut self, file: &str) -> io::Result<()> {
+    fn trim_and_sync_segment(&mut self, file: &str) -> io::Result<()> {
         let SegmentWritePosition {
             synced,
             end,
@@ -679,7 +680,7 @@ impl<D: Disk> Store for Wal<D> {
         if self.has_failed {
             return Err(WalError::Failed);
         }
-        let result = self.begin_batch(write);
+        let result = self.write_batch_and_begin_sync(write);
         self.has_failed = result.is_err();
         result
     }

@@ -127,17 +127,17 @@ fn write_membership_change(writer: &mut FrameWriter, change: &MembershipChange) 
 /// Reads what [`write()`] wrote.
 pub(super) fn read(reader: &mut FrameReader<'_>) -> Result<ClientRequest, WireError> {
     use MembershipChange::{Demote, ForcePromote, ForceReplace, Join, Promote, Remove, Replace};
-    Ok(match reader.code()? {
+    Ok(match reader.read_one_byte_enum()? {
         RequestCode::Propose => ClientRequest::Propose(reader.blob()?),
         RequestCode::OpenSession => ClientRequest::OpenSession {
             timeout: reader.duration()?,
         },
-        RequestCode::CloseSession => ClientRequest::CloseSession(SessionId::new(reader.number()?)),
+        RequestCode::CloseSession => ClientRequest::CloseSession(SessionId::new(reader.read_varint()?)),
         RequestCode::ProposeIn => ClientRequest::ProposeIn(read_session_command(reader)?),
         RequestCode::ReadByLog => ClientRequest::Read(ReadWay::Log),
         RequestCode::ReadByIndex => ClientRequest::Read(ReadWay::Index),
         RequestCode::ReadByLease => ClientRequest::Read(ReadWay::Lease),
-        RequestCode::Join => ClientRequest::Reconfigure(Join(JoinToken::new(reader.number()?))),
+        RequestCode::Join => ClientRequest::Reconfigure(Join(JoinToken::new(reader.read_varint()?))),
         RequestCode::Promote => ClientRequest::Reconfigure(Promote(reader.node()?)),
         RequestCode::ForcePromote => ClientRequest::Reconfigure(ForcePromote(reader.node()?)),
         RequestCode::Demote => ClientRequest::Reconfigure(Demote(reader.node()?)),
@@ -267,7 +267,7 @@ pub(super) fn read_outcome(
     sender_term: Term,
 ) -> Result<ProposalOutcome, WireError> {
     use ProposalOutcome::{ChangeRefused, Refused, TransferRefused};
-    Ok(match reader.code()? {
+    Ok(match reader.read_one_byte_enum()? {
         OutcomeCode::Appended => ProposalOutcome::Appended(reader.position(sender_term)?),
         OutcomeCode::Unknown => ProposalOutcome::Unknown,
         OutcomeCode::ReadAt => ProposalOutcome::ReadAt(reader.index()?),
@@ -280,12 +280,12 @@ pub(super) fn read_outcome(
             target: reader.node()?,
         }),
         OutcomeCode::TooMuchUncommitted => Refused(ProposalRefusal::TooMuchUncommitted {
-            weight: reader.number()?,
-            limit: reader.number()?,
+            weight: reader.read_varint()?,
+            limit: reader.read_varint()?,
         }),
         OutcomeCode::TooLong => Refused(ProposalRefusal::TooLong {
-            bytes: reader.number()?,
-            limit: reader.number()?,
+            bytes: reader.read_varint()?,
+            limit: reader.read_varint()?,
         }),
         OutcomeCode::NotAMember => Refused(ProposalRefusal::NotAMember),
         OutcomeCode::ChangeNotLeader => ChangeRefused(ChangeRefusal::NotLeader {
@@ -307,11 +307,11 @@ pub(super) fn read_outcome(
         OutcomeCode::ChangeNoMoreIds => ChangeRefused(ChangeRefusal::NoMoreIds),
         OutcomeCode::ChangeNotAnswering => ChangeRefused(ChangeRefusal::NotAnswering {
             server: reader.node()?,
-            silent_ms: reader.number()?,
+            silent_ms: reader.read_varint()?,
         }),
         OutcomeCode::ChangeLagsBehind => ChangeRefused(ChangeRefusal::LagsBehind {
             server: reader.node()?,
-            entries: reader.number()?,
+            entries: reader.read_varint()?,
         }),
         OutcomeCode::TransferNotLeader => TransferRefused(TransferRefusal::NotLeader {
             leader: reader.optional_node()?,

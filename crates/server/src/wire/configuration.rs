@@ -38,7 +38,7 @@ pub(super) fn write(writer: &mut FrameWriter, configuration: &Configuration) -> 
 pub(super) fn read(reader: &mut FrameReader<'_>) -> Result<Configuration, WireError> {
     Ok(Configuration {
         voters: read_ids(reader)?,
-        outgoing: match reader.code()? {
+        outgoing: match reader.read_one_byte_enum()? {
             Presence::Absent => None,
             Presence::Present => Some(read_ids(reader)?),
         },
@@ -78,7 +78,7 @@ fn read_joined(reader: &mut FrameReader<'_>) -> Result<BTreeMap<JoinToken, NodeI
     let mut joined = BTreeMap::new();
     for _ in 0..count {
         let start = reader.position_in_frame();
-        let token = JoinToken::new(reader.number()?);
+        let token = JoinToken::new(reader.read_varint()?);
         if joined.last_key_value().is_some_and(|(last, _)| *last >= token) {
             return Err(reader.fault_at(start, Fault::Order));
         }

@@ -177,7 +177,7 @@ impl Decoder {
                     let Some(frame) = self.next_frame()? else {
                         return Ok(None);
                     };
-                    self.state = LinkDecoderState::Open(self.accept_hello(&frame)?);
+                    self.state = LinkDecoderState::Open(self.decode_and_check_hello(&frame)?);
                 }
                 LinkDecoderState::Open(hello) => {
                     let current_hello = *hello;
@@ -194,7 +194,7 @@ impl Decoder {
                             });
                         }
                         HELLO if self.allows_cluster_change => {
-                            let new_hello = self.accept_repeated_hello(&frame, current_hello)?;
+                            let new_hello = self.decode_cluster_change_hello(&frame, current_hello)?;
                             self.state = LinkDecoderState::Open(new_hello);
                         }
                         _ => return self.decode_message(current_hello.from, &frame).map(Some),
@@ -205,7 +205,7 @@ impl Decoder {
     }
 
     /// Decodes a hello, and checks that it is meant for this server.
-    fn accept_hello(&self, frame: &WireFrame) -> Result<Hello, WireError> {
+    fn decode_and_check_hello(&self, frame: &WireFrame) -> Result<Hello, WireError> {
         let hello = Hello::decode(frame, self.versions)?;
 
         // Servers of a new cluster can have different cluster IDs until they agree on one.
@@ -218,8 +218,8 @@ impl Decoder {
     }
 
     /// Decodes a hello on an open link. It must change the cluster ID of `current`, and nothing else.
-    fn accept_repeated_hello(&self, frame: &WireFrame, current: Hello) -> Result<Hello, WireError> {
-        let hello = self.accept_hello(frame)?;
+    fn decode_cluster_change_hello(&self, frame: &WireFrame, current: Hello) -> Result<Hello, WireError> {
+        let hello = self.decode_and_check_hello(frame)?;
         let expected = Hello {
             cluster: hello.cluster,
             ..current
@@ -235,7 +235,7 @@ impl Decoder {
     fn read_cluster(&self, frame: &WireFrame) -> Result<ClusterId, WireError> {
         frame.verify_checksum()?;
         let mut body = frame.body(self.limits);
-        let cluster = ClusterId::new(body.number()?);
+        let cluster = ClusterId::new(body.read_varint()?);
         body.finish()?;
         Ok(cluster)
     }
@@ -266,7 +266,7 @@ impl Decoder {
             let frame_prefix = if is_partial { &self.partial } else { &chunk[..] };
             let Some(extent) = self.read_extent(frame_prefix)? else {
                 // The length itself is incomplete, so one more byte is needed.
-                self.collect_partial(self.partial.len() + 1);
+                self.fill_partial_frame(self.partial.len() + 1);
                 continue;
             };
 
@@ -274,7 +274,7 @@ impl Decoder {
             let bytes = if is_within_chunk {
                 self.take_from_first_chunk(extent.total)
             } else {
-                let is_complete = self.collect_partial(extent.total);
+                let is_complete = self.fill_partial_frame(extent.total);
                 if !is_complete {
                     continue;
                 }
@@ -316,7 +316,7 @@ impl Decoder {
 
     /// Moves bytes of the first chunk to the incomplete frame, up to `total` bytes. Returns true if
     /// it then has `total` bytes.
-    fn collect_partial(&mut self, total: usize) -> bool {
+    fn fill_partial_frame(&mut self, total: usize) -> bool {
         let chunk_len = self.chunks.front().map_or(0, Bytes::len);
         let part = self.take_from_first_chunk(chunk_len.min(total - self.partial.len()));
         let length = self.partial.len() + part.len();

@@ -47,7 +47,7 @@ impl Encoder {
     ///
     /// Panics if the message is from another server than `own_id`.
     pub fn encode(&mut self, outbound: &Outbound<Envelope>) -> Result<Bytes, EncodeError> {
-        let message_frame = self.cached_or_new_frame(outbound)?;
+        let message_frame = self.get_or_encode_frame(outbound)?;
         let Some(Stamp::InFrame(cluster)) = outbound.stamp() else {
             return Ok(message_frame);
         };
@@ -60,7 +60,7 @@ impl Encoder {
         Ok([cluster_frame, message_frame].concat().into())
     }
 
-    fn cached_or_new_frame(&mut self, outbound: &Outbound<Envelope>) -> Result<Bytes, EncodeError> {
+    fn get_or_encode_frame(&mut self, outbound: &Outbound<Envelope>) -> Result<Bytes, EncodeError> {
         let Envelope {
             from,
             to: _,

@@ -201,7 +201,7 @@ fn read_run(
 /// Reads the form of a run and its number of entries.
 fn read_run_header(reader: &mut FrameReader<'_>) -> Result<(Form, u64), WireError> {
     let start = reader.position_in_frame();
-    let header = reader.number()?;
+    let header = reader.read_varint()?;
     let form_bits = header & ((1 << FORM_BITS) - 1);
     let form = u8::try_from(form_bits).ok().and_then(Form::from_byte);
     let form = form.ok_or_else(|| {
@@ -228,7 +228,7 @@ fn read_same_length_commands(
     entries: &mut Vec<Entry>,
 ) -> Result<(), WireError> {
     let start = reader.position_in_frame();
-    let length = reader.number()?;
+    let length = reader.read_varint()?;
     if length == 0 {
         return Err(reader.fault_at(
             start,
@@ -257,9 +257,9 @@ fn read_payload(reader: &mut FrameReader<'_>, form: Form) -> Result<Payload, Wir
         Form::OpenSessions => Payload::OpenSession {
             timeout: reader.duration()?,
         },
-        Form::CloseSessions => Payload::CloseSession(SessionId::new(reader.number()?)),
+        Form::CloseSessions => Payload::CloseSession(SessionId::new(reader.read_varint()?)),
         Form::SessionCommands => Payload::SessionCommand(read_session_command(reader)?),
-        Form::ClusterTimes => Payload::ClusterTime(ClusterTime::from_nanos(reader.number()?)),
+        Form::ClusterTimes => Payload::ClusterTime(ClusterTime::from_nanos(reader.read_varint()?)),
     })
 }
 
@@ -278,9 +278,9 @@ pub(super) fn write_session_command(writer: &mut FrameWriter, session_command: &
 
 pub(super) fn read_session_command(reader: &mut FrameReader<'_>) -> Result<SessionCommand, WireError> {
     Ok(SessionCommand {
-        session: SessionId::new(reader.number()?),
-        serial: SerialNumber::new(reader.number()?),
-        acknowledged: SerialNumber::new(reader.number()?),
+        session: SessionId::new(reader.read_varint()?),
+        serial: SerialNumber::new(reader.read_varint()?),
+        acknowledged: SerialNumber::new(reader.read_varint()?),
         command: reader.blob()?,
     })
 }

@@ -30,8 +30,8 @@ fn read_route_news(reader: &mut FrameReader<'_>) -> Result<RouteNews, WireError>
         route: Route {
             address: read_address(reader)?,
             version: RouteVersion {
-                incarnation: Incarnation::new(reader.number()?),
-                change: reader.number()?,
+                incarnation: Incarnation::new(reader.read_varint()?),
+                change: reader.read_varint()?,
             },
         },
         age: reader.duration()?,

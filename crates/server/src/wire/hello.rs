@@ -138,9 +138,9 @@ impl Hello {
         let hello = Self {
             version,
             supported: Versions { oldest, newest },
-            cluster: ClusterId::new(body.number()?),
+            cluster: ClusterId::new(body.read_varint()?),
             from: body.node()?,
-            incarnation: Incarnation::new(body.number()?),
+            incarnation: Incarnation::new(body.read_varint()?),
             to: body.node()?,
         };
         body.finish()?;

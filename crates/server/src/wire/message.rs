@@ -187,7 +187,7 @@ fn write_request_id(writer: &mut FrameWriter, incarnation: Incarnation, id: Prop
 
 /// Reads the whole body of a frame. Returns the term of the sender, and the message.
 pub(super) fn read(kind: Kind, reader: &mut FrameReader<'_>) -> Result<(Term, Message), WireError> {
-    let term = Term::new(reader.number()?);
+    let term = Term::new(reader.read_varint()?);
     let message = match kind {
         Kind::Append => Message::AppendEntries(read_append(reader, term, entries::read)?),
         Kind::Heartbeat => {
@@ -208,7 +208,7 @@ pub(super) fn read(kind: Kind, reader: &mut FrameReader<'_>) -> Result<(Term, Me
         Kind::Piece => Message::InstallSnapshot(read_install_snapshot(reader, term)?),
         Kind::Received => Message::InstallSnapshotResponse(InstallSnapshotResponse::Received {
             last: reader.position(term)?,
-            bytes: reader.number()?,
+            bytes: reader.read_varint()?,
             round: read_round(reader)?,
         }),
         Kind::StalePiece => Message::InstallSnapshotResponse(InstallSnapshotResponse::StaleTerm),
@@ -228,13 +228,13 @@ pub(super) fn read(kind: Kind, reader: &mut FrameReader<'_>) -> Result<(Term, Me
             last: reader.position(term)?,
         }),
         Kind::Forward => Message::Forward(Forward {
-            incarnation: Incarnation::new(reader.number()?),
-            id: ProposalId::new(reader.number()?),
+            incarnation: Incarnation::new(reader.read_varint()?),
+            id: ProposalId::new(reader.read_varint()?),
             request: client_request::read(reader)?,
         }),
         Kind::ForwardResponse => Message::ForwardResponse(ForwardResponse {
-            incarnation: Incarnation::new(reader.number()?),
-            id: ProposalId::new(reader.number()?),
+            incarnation: Incarnation::new(reader.read_varint()?),
+            id: ProposalId::new(reader.read_varint()?),
             outcome: client_request::read_outcome(reader, term)?,
         }),
         Kind::GossipPush => Message::Gossip(Gossip::Push(gossip::read(reader)?)),
@@ -270,8 +270,8 @@ fn read_install_snapshot(reader: &mut FrameReader<'_>, term: Term) -> Result<Ins
     Ok(InstallSnapshot {
         last: reader.position(term)?,
         configuration: configuration::read(reader)?.into(),
-        offset: reader.number()?,
-        total: reader.number()?,
+        offset: reader.read_varint()?,
+        total: reader.read_varint()?,
         round: read_round(reader)?,
         data: reader.blob()?,
     })
@@ -287,5 +287,5 @@ fn read_vote_request(
 }
 
 fn read_round(reader: &mut FrameReader<'_>) -> Result<Round, WireError> {
-    reader.number().map(Round::new)
+    reader.read_varint().map(Round::new)
 }

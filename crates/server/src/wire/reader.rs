@@ -71,7 +71,7 @@ impl<'a> FrameReader<'a> {
 
     /// Reads a number of variable length. A number below 128 is a single byte.
     #[inline]
-    pub(super) fn number(&mut self) -> Result<u64, WireError> {
+    pub(super) fn read_varint(&mut self) -> Result<u64, WireError> {
         match self.rest {
             [byte @ ..0x80, rest @ ..] => {
                 self.rest = rest;
@@ -104,13 +104,13 @@ impl<'a> FrameReader<'a> {
 
     /// Reads a length and that many bytes. They share the memory of the frame.
     pub(super) fn blob(&mut self) -> Result<Bytes, WireError> {
-        let count = self.number()?;
+        let count = self.read_varint()?;
         self.bytes(count)
     }
 
     /// Reads the number of elements in a list. Each element must take at least one byte.
     pub(super) fn count(&mut self) -> Result<usize, WireError> {
-        let count = self.number()?;
+        let count = self.read_varint()?;
         self.check_count(count, 0)
     }
 
@@ -132,7 +132,7 @@ impl<'a> FrameReader<'a> {
     }
 
     /// Reads a one-byte code.
-    pub(super) fn code<T: OneByteWireEnum>(&mut self) -> Result<T, WireError> {
+    pub(super) fn read_one_byte_enum<T: OneByteWireEnum>(&mut self) -> Result<T, WireError> {
         let (byte, rest) = self
             .rest
             .split_first()
@@ -149,7 +149,7 @@ impl<'a> FrameReader<'a> {
 
     /// Reads a number that is encoded as its distance from `reference`.
     pub(super) fn relative_number(&mut self, reference: u64) -> Result<u64, WireError> {
-        let number = self.number()?;
+        let number = self.read_varint()?;
         // Undo the zigzag encoding: the low bit is the sign.
         let distance = number >> 1 ^ (number & 1).wrapping_neg();
         Ok(reference.wrapping_add(distance))
@@ -157,18 +157,18 @@ impl<'a> FrameReader<'a> {
 
     /// Reads a term that is encoded as its distance below the term of the sender.
     pub(super) fn term(&mut self, sender_term: Term) -> Result<Term, WireError> {
-        let distance = self.number()?;
+        let distance = self.read_varint()?;
         Ok(Term::new(sender_term.number().wrapping_sub(distance)))
     }
 
     /// Reads a term that is encoded as its distance above the term of the sender.
     pub(super) fn later_term(&mut self, sender_term: Term) -> Result<Term, WireError> {
-        let distance = self.number()?;
+        let distance = self.read_varint()?;
         Ok(Term::new(sender_term.number().wrapping_add(distance)))
     }
 
     pub(super) fn index(&mut self) -> Result<LogIndex, WireError> {
-        self.number().map(LogIndex::new)
+        self.read_varint().map(LogIndex::new)
     }
 
     pub(super) fn position(&mut self, sender_term: Term) -> Result<LogPosition, WireError> {
@@ -176,11 +176,11 @@ impl<'a> FrameReader<'a> {
     }
 
     pub(super) fn node(&mut self) -> Result<NodeId, WireError> {
-        self.number().map(NodeId::new)
+        self.read_varint().map(NodeId::new)
     }
 
     pub(super) fn optional_node(&mut self) -> Result<Option<NodeId>, WireError> {
-        match self.code()? {
+        match self.read_one_byte_enum()? {
             Presence::Absent => Ok(None),
             Presence::Present => self.node().map(Some),
         }
@@ -188,9 +188,9 @@ impl<'a> FrameReader<'a> {
 
     /// Reads seconds and nanoseconds.
     pub(super) fn duration(&mut self) -> Result<Duration, WireError> {
-        let seconds = self.number()?;
+        let seconds = self.read_varint()?;
         let start = self.position_in_frame();
-        let nanos = self.number()?;
+        let nanos = self.read_varint()?;
         match u32::try_from(nanos) {
             Ok(nanos @ ..1_000_000_000) => Ok(Duration::new(seconds, nanos)),
             Ok(_) | Err(_) => Err(self.fault_at(start, Fault::Nanos(nanos))),

@@ -11,7 +11,7 @@ use std::time::Duration;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use tempfile::TempDir;
 
-use super::{DATA_FOLDER, HTTP_PORT, LISTEN_PORT, ServeError, ServerRunError, retry};
+use super::{DATA_FOLDER, HTTP_PORT, LISTEN_PORT, ServeError, ServerRunError, retry_until_timeout};
 
 /// Maximum time until the servers have elected a leader.
 const READY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -42,17 +42,21 @@ pub fn run(
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
     if let Some(directory) = directory {
-        return run_in(directory, servers, must_stop, out);
+        return run_demo_cluster_in(directory, servers, must_stop, out);
     }
     let temporary = tempfile::Builder::new().prefix("raft-play-").tempdir()?;
 
-    let result = run_in(temporary.path(), servers, must_stop, out);
-    delete_unless_used(temporary, servers, out)?;
+    let result = run_demo_cluster_in(temporary.path(), servers, must_stop, out);
+    delete_folder_unless_in_use(temporary, servers, out)?;
     result
 }
 
 /// Deletes the files of all servers, unless the user has started one of them again.
-fn delete_unless_used(folder: TempDir, servers: u64, out: &mut impl Write) -> Result<(), ServeError> {
+fn delete_folder_unless_in_use(
+    folder: TempDir,
+    servers: u64,
+    out: &mut impl Write,
+) -> Result<(), ServeError> {
     // No server can start while its directory is locked here.
     let mut locks = Vec::new();
     let mut running = Vec::new();
@@ -86,7 +90,7 @@ fn delete_unless_used(folder: TempDir, servers: u64, out: &mut impl Write) -> Re
 }
 
 /// Starts the servers with their files in `directory`, watches them, and stops them at the end.
-fn run_in(
+fn run_demo_cluster_in(
     directory: &Path,
     servers: u64,
     must_stop: &AtomicBool,
@@ -121,8 +125,8 @@ fn run_in(
         });
     }
 
-    let ready = wait_until_ready(&mut members, directory, must_stop, out);
-    let result = ready.and_then(|()| supervise(&mut members, directory, must_stop, out));
+    let ready = wait_until_ready_and_print_tips(&mut members, directory, must_stop, out);
+    let result = ready.and_then(|()| report_server_exits_until_stop(&mut members, directory, must_stop, out));
     stop_servers(&mut members);
     result.map(|()| ExitCode::SUCCESS)
 }
@@ -183,7 +187,7 @@ fn choose_addresses(
 }
 
 /// Waits until each server is ready, and prints its address. Then suggests some commands.
-fn wait_until_ready(
+fn wait_until_ready_and_print_tips(
     members: &mut [DemoServer],
     directory: &Path,
     must_stop: &AtomicBool,
@@ -197,7 +201,7 @@ fn wait_until_ready(
     )?;
     for member in members.iter_mut() {
         let url = format!("http://{}/ready", member.http);
-        let ready = retry(READY_TIMEOUT, must_stop, || {
+        let ready = retry_until_timeout(READY_TIMEOUT, must_stop, || {
             if let Ok(Some(status)) = member.process.try_wait() {
                 // This also ends the retries.
                 must_stop.store(true, Ordering::Release);
@@ -258,7 +262,7 @@ fn print_suggested_commands(members: &[DemoServer], out: &mut impl Write) -> Res
 }
 
 /// Reports servers that have ended. Returns when the program has to stop or no server is left.
-fn supervise(
+fn report_server_exits_until_stop(
     members: &mut [DemoServer],
     directory: &Path,
     must_stop: &AtomicBool,

@@ -130,7 +130,7 @@ pub enum ServerRunError {
     /// The stored options can't be read or written.
     #[error("{}: {reason}", path.display())]
     StoredOptions { path: PathBuf, reason: String },
-    #[error("{}", why_not_started(.0))]
+    #[error("{}", explain_start_error(.0))]
     NotStarted(#[source] Box<ServerError>),
     #[error(transparent)]
     Metrics(ErrorCause),
@@ -182,7 +182,7 @@ fn port_advice(option: &str, error: &io::Error) -> String {
 
 /// Explains why a server does not start, in terms of the command line. The library's advice is for
 /// programmers.
-fn why_not_started(error: &ServerError) -> String {
+fn explain_start_error(error: &ServerError) -> String {
     let ServerError::Begin { directory, source } = error else {
         return error.to_string();
     };

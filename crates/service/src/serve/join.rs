@@ -19,7 +19,7 @@ use serde::de::DeserializeOwned;
 use super::stored::{MemberOrigin, StoredOptions, write_ron_file};
 use super::{
     Credentials, ServeError, ServerRunError, SetupError, folder, is_loopback, listen_error,
-    parse_link_address, retry,
+    parse_link_address, retry_until_timeout,
 };
 use crate::http_client::{agent_with_secret, base_url, describe_request_error, parse_error_reason};
 
@@ -109,7 +109,7 @@ struct JournalAddresses {
 
 /// Parses a JSON response. The outer error is temporary, so [`retry`] repeats the request. The inner error
 /// is final: a repeated request would get the same one.
-fn parse_response<T: DeserializeOwned>(
+fn parse_json_or_classify_error<T: DeserializeOwned>(
     response: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
 ) -> Result<Result<T, String>, String> {
     let mut response = match response {
@@ -167,8 +167,8 @@ impl ClusterInfoResponse {
     pub fn fetch(member: &str, secret: Option<&str>, must_stop: &AtomicBool) -> Result<Self, ServerRunError> {
         let url = format!("{}/members", base_url(member));
         let agent = agent_with_secret(ANSWER_TIMEOUT, secret);
-        let result = retry(2 * ANSWER_TIMEOUT, must_stop, || {
-            parse_response(agent.get(&url).call())
+        let result = retry_until_timeout(2 * ANSWER_TIMEOUT, must_stop, || {
+            parse_json_or_classify_error(agent.get(&url).call())
         });
         let response = result.map_err(|reason| ServerRunError::Unreachable {
             member: member.to_owned(),
@@ -221,7 +221,11 @@ impl ClusterInfoResponse {
     }
 
     /// Refuses the folder of a server that has joined another cluster.
-    pub fn check_folder(&self, stored: &StoredOptions, directory: &Path) -> Result<(), SetupError> {
+    pub fn check_folder_is_of_this_cluster(
+        &self,
+        stored: &StoredOptions,
+        directory: &Path,
+    ) -> Result<(), SetupError> {
         if !stored.has_joined() || stored.cluster == self.number {
             return Ok(());
         }
@@ -328,13 +332,13 @@ impl ClusterInfoResponse {
 
     /// Fails if the new server has the address of an existing member. Both would count for the majority,
     /// but only one could run.
-    pub fn check_address(
+    pub fn check_no_member_has_address(
         &self,
         member: &str,
         draft: &StoredOptions,
         secret: Option<&str>,
     ) -> Result<(), ServeError> {
-        let conflict = addresses_known_to(member, secret)?
+        let conflict = fetch_addresses_from_member(member, secret)?
             .into_iter()
             .find(|(id, address)| {
                 self.has_member(*id) && is_same_socket(address.text(), draft.announced_address())
@@ -361,7 +365,7 @@ impl ClusterInfoResponse {
         directory: &Path,
         must_stop: &AtomicBool,
     ) -> Result<StoredOptions, ServeError> {
-        let stored = ask_for_id(member, token, directory, must_stop)?;
+        let stored = request_to_join_cluster(member, token, directory, must_stop)?;
         let is_voter = |member: &ClusterMember| {
             member.id == stored.id.number() && member.role == ClusterMemberRole::Voter
         };
@@ -372,7 +376,7 @@ impl ClusterInfoResponse {
         // The ticket belongs to a voter. So the folder has the ticket of a server that has run, but not its
         // data. A new ticket gets a new ID.
         folder::delete_file(directory, TICKET_FILE)?;
-        ask_for_id(member, token, directory, must_stop)
+        request_to_join_cluster(member, token, directory, must_stop)
     }
 }
 
@@ -383,7 +387,10 @@ fn answers_without_secret(url: &str) -> bool {
 }
 
 /// Reads the addresses from the journal of a member, because every release has them there.
-fn addresses_known_to(member: &str, secret: Option<&str>) -> Result<Vec<(NodeId, Address)>, ServerRunError> {
+fn fetch_addresses_from_member(
+    member: &str,
+    secret: Option<&str>,
+) -> Result<Vec<(NodeId, Address)>, ServerRunError> {
     let refused = |reason| ServerRunError::JoinRefused {
         member: member.to_owned(),
         reason,
@@ -401,7 +408,7 @@ fn addresses_known_to(member: &str, secret: Option<&str>) -> Result<Vec<(NodeId,
 
 /// Asks a member to add this server to the cluster. A random number is stored in the data directory
 /// until the server runs, so that a repeated request returns the same ID.
-fn ask_for_id(
+fn request_to_join_cluster(
     member: &str,
     token: Option<&str>,
     directory: &Path,
@@ -421,7 +428,7 @@ fn ask_for_id(
     let agent = agent_with_secret(LEADER_TIMEOUT, token);
     let mut last_failure = None;
     let ask = || {
-        let result = parse_response(agent.post(&url).send_empty());
+        let result = parse_json_or_classify_error(agent.post(&url).send_empty());
         if let Err(reason) = &result {
             let previous_failure = last_failure.replace(reason.clone());
             if previous_failure.as_ref() != Some(reason) {
@@ -435,7 +442,7 @@ fn ask_for_id(
         member: member.to_owned(),
         reason,
     };
-    let response = retry(LEADER_TIMEOUT, must_stop, ask).map_err(refused)?;
+    let response = retry_until_timeout(LEADER_TIMEOUT, must_stop, ask).map_err(refused)?;
     let is_only_request_with_ticket = stored_ticket.is_none() && last_failure.is_none();
     if response.is_err() && is_only_request_with_ticket {
         // The only request was refused, so no server has this ticket.

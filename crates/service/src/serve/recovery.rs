@@ -25,7 +25,7 @@ const DRAFT_FOLDER: &str = "raft.restoring";
 
 /// True if the data in `directory` belongs to a single founder that has never run. Such a server has answered
 /// no client, and no other server counts on it.
-fn may_replace_data(directory: &Path) -> Result<bool, ServerRunError> {
+fn has_sole_founder_that_never_ran(directory: &Path) -> Result<bool, ServerRunError> {
     if StoredOptions::is_in_use(directory) {
         return Ok(false);
     }
@@ -43,7 +43,7 @@ pub fn restore(backup: &Path, stored: &StoredOptions, directory: &Path) -> Resul
     let draft_folder = directory.join(DRAFT_FOLDER);
     let data_folder = directory.join(DATA_FOLDER);
 
-    if data_folder.exists() && !may_replace_data(directory)? {
+    if data_folder.exists() && !has_sole_founder_that_never_ran(directory)? {
         return Err(SetupError::FolderInUse(directory.to_owned()).into());
     }
 

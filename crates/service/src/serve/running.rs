@@ -15,8 +15,8 @@ use tokio::sync::{mpsc, watch};
 
 use super::stored::{MemberOrigin, StoredOptions};
 use super::{
-    Credentials, DATA_FOLDER, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError, check_options, folder,
-    is_loopback, join, listen_error, recovery, retry,
+    Credentials, DATA_FOLDER, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError,
+    check_options_and_load_secrets, folder, is_loopback, join, listen_error, recovery, retry_until_timeout,
 };
 use crate::http_server;
 use crate::service::{Metrics, Service, ServiceOptions, ServicePolicy, Store};
@@ -44,7 +44,7 @@ pub fn run(
     must_stop: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
-    let Credentials { token, tls } = check_options(stored)?;
+    let Credentials { token, tls } = check_options_and_load_secrets(stored)?;
     let listen = stored.listen.clone().unwrap_or_default();
     let cannot_listen = |error| listen_error("--listen", &listen, error);
     let (http_requests, passed_on) = mpsc::unbounded_channel();
@@ -160,7 +160,7 @@ fn run_with_links<L: StreamLayer>(
     let data = directory.join(DATA_FOLDER);
     let has_files = || !matches!(data.try_exists(), Ok(false));
     let should_keep_running = || !must_stop.load(Ordering::Acquire) && server.is_running() && has_files();
-    wait_while(should_keep_running, &server, own_address, out)?;
+    wait_and_warn_if_leaderless(should_keep_running, &server, own_address, out)?;
 
     // Shut everything down first, and report the errors afterwards.
     let must_leave = one_time.temporary && server.is_running() && has_files();
@@ -192,7 +192,7 @@ fn run_with_links<L: StreamLayer>(
 
 /// Blocks as long as `should_keep_running` is true. Prints advice once if the server knows no leader after
 /// [`NO_LEADER_ADVICE_DELAY`].
-fn wait_while(
+fn wait_and_warn_if_leaderless(
     should_keep_running: impl Fn() -> bool,
     server: &Server,
     own_address: &Address,
@@ -228,7 +228,7 @@ fn leave_cluster(server: &Server) -> Result<(), String> {
         Ok(_) | Err(AskError::NotAMember) => Ok(()),
         Err(error) => Err(error.to_string()),
     };
-    retry(LEAVE_TIMEOUT, &AtomicBool::new(false), &mut remove)
+    retry_until_timeout(LEAVE_TIMEOUT, &AtomicBool::new(false), &mut remove)
 }
 
 /// Says what the user can do next. A temporary server has no `directory` to start from again.

@@ -17,7 +17,7 @@ use raft_server::storage::real::{DirectoryError, RealDisk};
 use serde::{Deserialize, Serialize};
 
 use super::{DATA_FOLDER, ServeError, ServerRunError, SetupError, parse_link_address};
-use crate::network::{own_address, own_address_for};
+use crate::network::{own_address, own_address_towards_peer};
 
 /// The name of the file.
 pub const FILE: &str = "service.ron";
@@ -142,7 +142,7 @@ impl StoredOptions {
 
     /// Sets the host in `listen` to this computer's current network address, and lets later starts do the
     /// same. Without a network, `listen` does not change.
-    pub fn follow_network(&mut self) {
+    pub fn listen_on_current_network_ip(&mut self) {
         self.follows_network = true;
         let listen = self.listen.clone().unwrap_or_default();
         let port = listen.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
@@ -150,7 +150,7 @@ impl StoredOptions {
         // Prefer the interface that leads to a peer.
         let peer = self.peers.values().next();
         let peer = peer.and_then(|peer| peer.to_socket_addrs().ok()?.next());
-        let own_ip = peer.and_then(own_address_for).or_else(own_address);
+        let own_ip = peer.and_then(own_address_towards_peer).or_else(own_address);
         if let (Some(port), Some(own_ip)) = (port, own_ip) {
             self.listen = Some(SocketAddr::new(own_ip, port).to_string());
         }

@@ -19,7 +19,11 @@ pub(super) struct AccessControl {
 
 impl AccessControl {
     /// Fails if the request is not allowed. `is_local` is true if the connection comes from this computer.
-    pub(super) fn check(&self, request: &request::Parts, is_local: bool) -> Result<(), RequestError> {
+    pub(super) fn authorize_request(
+        &self,
+        request: &request::Parts,
+        is_local: bool,
+    ) -> Result<(), RequestError> {
         let is_read = matches!(request.method, Method::GET | Method::HEAD);
         if is_read && matches!(request.uri.path(), "/health" | "/ready") {
             return Ok(());
@@ -27,18 +31,20 @@ impl AccessControl {
         match &self.token {
             Some(_) if is_read && !self.are_reads_private => Ok(()),
             Some(token) => check_token(token, &request.headers),
-            None => self.check_source(request, is_read, is_local).map_err(|reason| {
-                RequestError::new(
-                    StatusCode::FORBIDDEN,
-                    format!("{reason}, because it has no --token-file"),
-                )
-            }),
+            None => self
+                .authorize_without_token(request, is_read, is_local)
+                .map_err(|reason| {
+                    RequestError::new(
+                        StatusCode::FORBIDDEN,
+                        format!("{reason}, because it has no --token-file"),
+                    )
+                }),
         }
     }
 
     /// Checks a request to a cluster without a token. Programs on this computer are trusted, except for
     /// browsers and proxies, which act for others.
-    fn check_source(
+    fn authorize_without_token(
         &self,
         request: &request::Parts,
         is_read: bool,

@@ -65,7 +65,9 @@ impl Drop for BackupDownload {
 }
 
 /// Handles `GET /backup`.
-pub(super) async fn backup(State(state): State<Arc<HandlerState>>) -> Result<Response, RequestError> {
+pub(super) async fn handle_backup_download(
+    State(state): State<Arc<HandlerState>>,
+) -> Result<Response, RequestError> {
     // Only this read asks the leader. The queries of the backup are local reads, because those keep their
     // order even if a client gives up.
     state.server.read("").await?;
@@ -78,7 +80,7 @@ pub(super) async fn backup(State(state): State<Arc<HandlerState>>) -> Result<Res
         _permit: Arc::clone(&state.backups).try_acquire_owned().map_err(busy)?,
     };
     let (index, ()) = state
-        .query_store(InternalStoreQuery::BeginBackup, ReadConsistencyLevel::Local)
+        .run_internal_query(InternalStoreQuery::BeginBackup, ReadConsistencyLevel::Local)
         .await?;
 
     let header = [

@@ -63,7 +63,7 @@ impl ClientCallLog {
 
     /// Returns the requests from the number `first` on, and the number of the next request. Also records
     /// that an observer is reading.
-    pub(super) fn read(&self, first: u64) -> (Vec<ClientCall>, u64) {
+    pub(super) fn read_calls_and_keep_recording(&self, first: u64) -> (Vec<ClientCall>, u64) {
         // The channel only serves as a lock. The closure returns false, because nobody waits for changes.
         let mut result = (Vec::new(), 0);
         self.0.send_if_modified(|recent| {

@@ -23,8 +23,8 @@ pub(super) struct EtagPreconditions {
 
 impl EtagPreconditions {
     pub(super) fn from_headers(headers: &HeaderMap) -> Result<Self, RequestError> {
-        let if_match = parse_header::<IfMatch>(headers)?;
-        let if_none_match = parse_header::<IfNoneMatch>(headers)?;
+        let if_match = parse_etag_condition_header::<IfMatch>(headers)?;
+        let if_none_match = parse_etag_condition_header::<IfNoneMatch>(headers)?;
 
         // Keep the number only if the whole header is exactly that tag, such as `"17"`.
         let is_whole_header = |number: &u64| if_match == Some(parse_etag(&format!("\"{number}\"")).into());
@@ -123,7 +123,7 @@ fn is_list_of_tags(value: &[u8]) -> bool {
 
 /// Parses a header. Refuses malformed tags, which the crate `headers` would ignore.
 /// Shells often remove the quotes.
-fn parse_header<H: Header>(headers: &HeaderMap) -> Result<Option<H>, RequestError> {
+fn parse_etag_condition_header<H: Header>(headers: &HeaderMap) -> Result<Option<H>, RequestError> {
     let name = H::name();
     let values = headers.get_all(name);
     let is_any = values.iter().map(HeaderValue::as_bytes).eq([b"*"]);

@@ -160,7 +160,10 @@ impl DownloadMemoryLimiter {
 
     /// Reserves memory for a response other than a value, or refuses the request if there is none left. Only
     /// reads have long responses, so a refused request had no effect.
-    pub(super) async fn reserve_memory(&self, response: Response) -> Result<Response, RequestError> {
+    pub(super) async fn reserve_memory_for_response(
+        &self,
+        response: Response,
+    ) -> Result<Response, RequestError> {
         let length = response.body().size_hint().exact().unwrap_or(0);
         if length <= PART_BYTES as u64 {
             return Ok(response);

@@ -29,7 +29,9 @@ use super::calls::ClientCallLog;
 use super::downloads::DownloadMemoryLimiter;
 use super::failure::RequestError;
 use super::keys::ReadConsistencyLevel;
-use super::members::{add_member, demote, members, promote, remove_member, step_down, transfer};
+use super::members::{
+    add_member, demote, handle_list_members, promote_member, remove_member, step_down, transfer,
+};
 use super::metrics::Metrics;
 use super::tags::{self, EtagMappingCache};
 use super::waiters::{self, KeyWaiters};
@@ -170,7 +172,7 @@ impl Service {
             },
             is_encrypted: options.is_encrypted,
             address: options.server_address,
-            waiters: KeyWaiters::new(http_server::connections_max() / 2, stop.clone()),
+            waiters: KeyWaiters::new(http_server::raise_fd_limit_for_connections() / 2, stop.clone()),
             etag_cache,
             uploads: Semaphore::new(UPLOAD_BYTES_MAX),
             backups: Arc::new(Semaphore::new(1)),
@@ -185,11 +187,12 @@ impl Service {
         }
         let state = Arc::new(state);
         runtime.spawn(waiters::wake_waiters_on_changes(Arc::clone(&state), applied));
-        runtime.spawn(tags::draw_base_early(Arc::clone(&state)));
+        runtime.spawn(tags::init_etag_base_when_leader(Arc::clone(&state)));
 
         let router = router(Arc::clone(&state));
-        let handler =
-            move |request, is_local| handle_request(Arc::clone(&state), router.clone(), request, is_local);
+        let handler = move |request, is_local| {
+            handle_request_with_no_cache(Arc::clone(&state), router.clone(), request, is_local)
+        };
         runtime.spawn(http_server::serve(listener, passed_on, stopping, handler));
         Ok(Self {
             address,
@@ -216,7 +219,7 @@ impl Service {
 }
 
 /// Answers any request, and forbids caching of the response.
-async fn handle_request(
+async fn handle_request_with_no_cache(
     state: Arc<HandlerState>,
     router: Router,
     request: Request<Incoming>,
@@ -237,8 +240,8 @@ async fn check_and_route(
     is_local: bool,
 ) -> Result<Response, Infallible> {
     let (head, body) = request.into_parts();
-    let allowed = state.access.check(&head, is_local);
-    if let Err(error) = allowed.and_then(|()| refusals::check_write(&head, &body)) {
+    let allowed = state.access.authorize_request(&head, is_local);
+    if let Err(error) = allowed.and_then(|()| refusals::reject_unsupported_write(&head, &body)) {
         return Ok(error.into_response());
     }
 
@@ -248,30 +251,32 @@ async fn check_and_route(
             let response = TowerToHyperService::new(router)
                 .call(Request::from_parts(head, body))
                 .await?;
-            Ok(Box::pin(state.downloads.reserve_memory(response))
+            Ok(Box::pin(state.downloads.reserve_memory_for_response(response))
                 .await
                 .into_response())
         }
-        Some(key) => Ok(keys::handle(state, key, &head, body).await.into_response()),
+        Some(key) => Ok(keys::handle_key_request(state, key, &head, body)
+            .await
+            .into_response()),
     }
 }
 
 fn router(state: Arc<HandlerState>) -> Router {
     Router::new()
         .route("/", get(help))
-        .route("/kv", get(keys::list))
-        .route("/kv/", get(keys::list))
-        .route("/backup", get(backup::backup))
+        .route("/kv", get(keys::handle_list_keys))
+        .route("/kv/", get(keys::handle_list_keys))
+        .route("/backup", get(backup::handle_backup_download))
         .route("/sessions", post(open_session))
         .route("/sessions/{session}", delete(close_session))
-        .route("/status", get(status))
-        .route("/journal", get(journal::journal))
-        .route("/metrics", get(metrics))
+        .route("/status", get(handle_status))
+        .route("/journal", get(journal::handle_journal_request))
+        .route("/metrics", get(handle_metrics))
         .route("/health", get(health))
-        .route("/ready", get(ready))
-        .route("/members", get(members).post(add_member))
+        .route("/ready", get(handle_readiness_probe))
+        .route("/members", get(handle_list_members).post(add_member))
         .route("/members/{id}", delete(remove_member))
-        .route("/members/{id}/promote", post(promote))
+        .route("/members/{id}/promote", post(promote_member))
         .route("/members/{id}/demote", post(demote))
         .route("/leader/{id}", post(transfer))
         .route("/step-down", post(step_down))
@@ -323,7 +328,7 @@ async fn open_session(
         .timeout
         .unwrap_or(DEFAULT_SESSION_SECONDS)
         .clamp(1, LONGEST_SESSION_SECONDS);
-    let etags = state.etag_mapping_for_write().await?;
+    let etags = state.get_or_init_etag_mapping().await?;
     let session = state.server.open_session(Duration::from_secs(timeout)).await?;
     Ok(Json(
         json!({"session": etags.number_of_session(session), "timeout": timeout}),
@@ -342,7 +347,7 @@ async fn close_session(
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn status(State(state): State<Arc<HandlerState>>) -> Result<Json<JsonValue>, RequestError> {
+async fn handle_status(State(state): State<Arc<HandlerState>>) -> Result<Json<JsonValue>, RequestError> {
     let status = state.server.status()?;
     let ids = |ids: &std::collections::BTreeSet<NodeId>| ids.iter().map(|id| id.number()).collect::<Vec<_>>();
     let configuration = &status.configuration;
@@ -405,7 +410,7 @@ fn role_name(role: RoleName) -> &'static str {
 }
 
 /// Returns the metrics in the text format of Prometheus.
-async fn metrics(State(state): State<Arc<HandlerState>>) -> Result<Response, RequestError> {
+async fn handle_metrics(State(state): State<Arc<HandlerState>>) -> Result<Response, RequestError> {
     let not_found = || {
         RequestError::new(
             StatusCode::NOT_FOUND,
@@ -423,7 +428,7 @@ async fn health(State(state): State<Arc<HandlerState>>) -> Result<&'static str, 
 
 /// Ready means that the server is a member, has caught up with a leader, and that its disk keeps up. A
 /// read proves that it has caught up. The disk needs a check of its own, because a read does not use it.
-async fn ready(State(state): State<Arc<HandlerState>>) -> Result<String, RequestError> {
+async fn handle_readiness_probe(State(state): State<Arc<HandlerState>>) -> Result<String, RequestError> {
     match (check_ready(&state).await, state.server.health().shortage) {
         (Ok(()), None) => Ok("ready\n".to_owned()),
         // A load balancer must still send it the reads, and the deletions that end the shortage.

@@ -26,7 +26,7 @@ pub(super) struct JournalCursor {
 }
 
 /// Handles `GET /journal`. The report is text in RON, like a recording.
-pub(super) async fn journal(
+pub(super) async fn handle_journal_request(
     State(handler_state): State<Arc<HandlerState>>,
     Query(cursor): Query<JournalCursor>,
 ) -> Result<String, RequestError> {
@@ -41,7 +41,7 @@ pub(super) async fn journal(
         step.events.iter_mut().for_each(make_event_readable);
     }
 
-    let (calls, next_call) = handler_state.calls.read(cursor.calls);
+    let (calls, next_call) = handler_state.calls.read_calls_and_keep_recording(cursor.calls);
     let report = Report {
         journal,
         calls,

@@ -96,7 +96,7 @@ impl HandlerState {
     }
 
     /// Returns the applied index, and the parsed answer to an internal query.
-    pub(super) async fn query_store<T: DeserializeOwned>(
+    pub(super) async fn run_internal_query<T: DeserializeOwned>(
         &self,
         query: InternalStoreQuery,
         level: ReadConsistencyLevel,
@@ -114,7 +114,7 @@ impl HandlerState {
 }
 
 /// Answers a request for one key. `key` is its part of the path.
-pub(super) async fn handle(
+pub(super) async fn handle_key_request(
     state: &HandlerState,
     key: &str,
     head: &request::Parts,
@@ -140,9 +140,9 @@ pub(super) async fn handle(
             let (value, _memory) = tokio::time::timeout(UPLOAD_TIME_MAX, receive_value(state, body))
                 .await
                 .map_err(timed_out)??;
-            handle_change(state, key, &head.headers, Some(value)).await
+            handle_put_or_delete(state, key, &head.headers, Some(value)).await
         }
-        Method::DELETE => handle_change(state, key, &head.headers, None).await,
+        Method::DELETE => handle_put_or_delete(state, key, &head.headers, None).await,
         _ => Ok((StatusCode::METHOD_NOT_ALLOWED, [(ALLOW, "GET,HEAD,PUT,DELETE")]).into_response()),
     }
 }
@@ -160,7 +160,7 @@ pub(super) struct ListOptions {
 }
 
 /// Handles `GET /kv`: returns one page of keys.
-pub(super) async fn list(
+pub(super) async fn handle_list_keys(
     State(state): State<Arc<HandlerState>>,
     options: Result<Query<ListOptions>, QueryRejection>,
 ) -> Result<Response, RequestError> {
@@ -182,7 +182,7 @@ pub(super) async fn list(
         start,
         count: limit + 1,
     };
-    let (applied, mut keys): (_, Vec<ListedKey>) = state.query_store(query, read).await?;
+    let (applied, mut keys): (_, Vec<ListedKey>) = state.run_internal_query(query, read).await?;
     let next = keys.get(limit).map(|next| next.key.clone());
     keys.truncate(limit);
     Ok((
@@ -207,13 +207,15 @@ async fn handle_read(
     };
     let Some(after) = after else {
         // The client did not ask to wait, or its `after` is an ETag of another cluster.
-        let (applied, value) = read_now(state, key.clone(), options.read).await?;
-        return read_response(state, key, applied, value, &conditions).await;
+        let (applied, value) = read_key_and_record_call(state, key.clone(), options.read).await?;
+        return build_read_response(state, key, applied, value, &conditions).await;
     };
 
-    match waiters::wait_for_change(state, &key, after, options.read, wait, head.extensions.get()).await? {
+    match waiters::wait_for_key_change_or_abort(state, &key, after, options.read, wait, head.extensions.get())
+        .await?
+    {
         KeyWaitResult::Changed(applied, value) => {
-            read_response(state, key, applied, value, &conditions).await
+            build_read_response(state, key, applied, value, &conditions).await
         }
         KeyWaitResult::Unchanged(applied) => {
             Ok((StatusCode::NOT_MODIFIED, [(APPLIED, applied.to_string())]).into_response())
@@ -222,7 +224,7 @@ async fn handle_read(
 }
 
 /// Reads a key without waiting for a change.
-async fn read_now(
+async fn read_key_and_record_call(
     state: &HandlerState,
     key: Bytes,
     level: ReadConsistencyLevel,
@@ -248,7 +250,7 @@ const APPLIED: &str = "raft-applied";
 const CLUSTER: &str = "raft-cluster";
 
 /// Returns the response to a read: the value, or a status if it is missing or a condition fails.
-async fn read_response(
+async fn build_read_response(
     state: &HandlerState,
     key: Bytes,
     applied: LogIndex,
@@ -348,7 +350,7 @@ async fn has_space_for_write(state: &HandlerState, key: &Bytes, value: &Bytes) -
 
     // The estimate is an upper bound. Measure the store, and subtract the value that this write replaces.
     let (_, total): (_, u64) = state
-        .query_store(InternalStoreQuery::Size, ReadConsistencyLevel::Linearizable)
+        .run_internal_query(InternalStoreQuery::Size, ReadConsistencyLevel::Linearizable)
         .await?;
     state.store_bytes.store(total + size, Ordering::Relaxed);
     let (_, old_value) = state.read_key(key, ReadConsistencyLevel::Local).await?;
@@ -382,7 +384,7 @@ fn no_space_error(state: &HandlerState) -> RequestError {
 const NO_ROOM: &[u8] = b"no room";
 
 /// Changes a key. `value` is `None` to delete it.
-async fn handle_change(
+async fn handle_put_or_delete(
     state: &HandlerState,
     key: Bytes,
     headers: &HeaderMap,
@@ -403,7 +405,7 @@ async fn handle_change(
 
     // Translate `If-Match` and `If-None-Match` into a condition that the store checks atomically.
     let etags = if is_write && has_space {
-        state.etag_mapping_for_write().await?
+        state.get_or_init_etag_mapping().await?
     } else {
         state.etag_mapping(ReadConsistencyLevel::Linearizable).await?
     };
@@ -430,7 +432,7 @@ async fn handle_change(
     };
     // The command has a copy of the value, and can wait for seconds.
     drop(change);
-    let done = propose(state, command, session, etags).await;
+    let done = propose_and_await_apply(state, command, session, etags).await;
     if let Some(pending_call) = pending_call {
         pending_call.end(match &done {
             Ok(done) if matches!(Outcome::decode(&done.answer), Outcome::Changed { .. }) => CallEnd::Done,
@@ -446,11 +448,11 @@ async fn handle_change(
         .etag_mapping(ReadConsistencyLevel::Linearizable)
         .await
         .unwrap_or(etags);
-    change_response(state, &done.answer, etags, is_write, session.is_some())
+    build_put_or_delete_response(state, &done.answer, etags, is_write, session.is_some())
 }
 
 /// Converts the store's answer to a write or a deletion into the HTTP response.
-fn change_response(
+fn build_put_or_delete_response(
     state: &HandlerState,
     answer: &[u8],
     etags: EtagMapping,
@@ -485,7 +487,7 @@ fn change_response(
 }
 
 /// Proposes a command, in the session if there is one, and waits until it is applied.
-async fn propose(
+async fn propose_and_await_apply(
     state: &HandlerState,
     command: Bytes,
     session: Option<SessionNumbers>,

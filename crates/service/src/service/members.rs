@@ -18,7 +18,9 @@ use super::http::HandlerState;
 const MEMBERS_MAX: usize = 128;
 
 /// Handles `GET /members`. The response also has the settings that a new server needs to join.
-pub(super) async fn members(State(state): State<Arc<HandlerState>>) -> Result<Json<JsonValue>, RequestError> {
+pub(super) async fn handle_list_members(
+    State(state): State<Arc<HandlerState>>,
+) -> Result<Json<JsonValue>, RequestError> {
     let status = state.server.status()?;
     let members = status.configuration.members().into_iter().map(|id| {
         let is_voter = status.configuration.is_voter(id);
@@ -137,7 +139,7 @@ pub(super) struct MemberChangeOptions {
     force: bool,
 }
 
-pub(super) async fn promote(
+pub(super) async fn promote_member(
     State(state): State<Arc<HandlerState>>,
     Path(id): Path<u64>,
     Query(options): Query<MemberChangeOptions>,

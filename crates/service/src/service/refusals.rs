@@ -12,7 +12,7 @@ use super::failure::RequestError;
 use super::keys::{ACKNOWLEDGED, SERIAL, SESSION};
 
 /// Fails if a request changes something, and has an unsupported header, parameter or body.
-pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), RequestError> {
+pub(super) fn reject_unsupported_write(head: &request::Parts, body: &Incoming) -> Result<(), RequestError> {
     if head.method.is_safe() {
         return Ok(());
     }
@@ -43,7 +43,7 @@ pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), 
             "only a PUT has a body; `GET /` lists the parameters of this request",
         ));
     }
-    check_parameters(head)
+    reject_unknown_query_parameters(head)
 }
 
 /// Returns advice for the client if a write must not have this header.
@@ -65,7 +65,7 @@ fn unsupported_header_advice(name: &HeaderName, is_for_key: bool) -> Option<&'st
 }
 
 /// Fails if the query string has a parameter that the path does not support.
-fn check_parameters(head: &request::Parts) -> Result<(), RequestError> {
+fn reject_unknown_query_parameters(head: &request::Parts) -> Result<(), RequestError> {
     let Some(query) = head.uri.query() else {
         return Ok(());
     };

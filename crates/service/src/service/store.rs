@@ -327,7 +327,7 @@ impl SnapshotRecordEncoder {
     }
 
     /// Replaces `encoded` by the next batch of records, which is empty after the last key.
-    fn refill(&mut self) -> io::Result<()> {
+    fn encode_next_batch(&mut self) -> io::Result<()> {
         const BATCH_BYTES: usize = 64 << 10;
 
         let mut records = Vec::new();
@@ -353,7 +353,7 @@ impl SnapshotRecordEncoder {
 impl Read for SnapshotRecordEncoder {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         if !self.encoded.has_remaining() {
-            self.refill()?;
+            self.encode_next_batch()?;
         }
         self.encoded.read(buffer)
     }

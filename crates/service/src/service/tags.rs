@@ -158,12 +158,12 @@ impl EtagMappingCache {
 }
 
 /// Lets the first leader draw the base at once, so that the first write of a client need not wait for it.
-pub(super) async fn draw_base_early(state: Arc<HandlerState>) {
+pub(super) async fn init_etag_base_when_leader(state: Arc<HandlerState>) {
     while let Ok(status) = state.server.status()
         && state.etag_cache.must_draw()
     {
         if status.role == RoleName::Leader {
-            drop(state.etag_mapping_for_write().await);
+            drop(state.get_or_init_etag_mapping().await);
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
@@ -183,7 +183,7 @@ impl HandlerState {
 
     /// Like [`etag_mapping`](Self::etag_mapping), but first draws the base if the cluster still needs one:
     /// it writes a random offset for session numbers to [`BASE_KEY`].
-    pub(super) async fn etag_mapping_for_write(&self) -> Result<EtagMapping, RequestError> {
+    pub(super) async fn get_or_init_etag_mapping(&self) -> Result<EtagMapping, RequestError> {
         // Fill the cache, which `must_draw` reads.
         self.etag_mapping(ReadConsistencyLevel::Linearizable).await?;
         if self.etag_cache.must_draw() {

@@ -52,7 +52,7 @@ pub(super) async fn wake_waiters_on_changes(
     let mut seen_changes = 0;
     while state.server.ended().is_none() {
         let changes = state
-            .query_store(
+            .run_internal_query(
                 InternalStoreQuery::News { seen: seen_changes },
                 ReadConsistencyLevel::Local,
             )
@@ -96,7 +96,7 @@ pub(super) enum KeyWaitResult {
 ///
 /// Any later state proves a change. But only a read of this `level` proves that there was none: the
 /// server may be cut off, or removed. The wait ends early if the client closes its `socket`.
-pub(super) async fn wait_for_change(
+pub(super) async fn wait_for_key_change_or_abort(
     state: &HandlerState,
     key: &Bytes,
     after: LogIndex,
@@ -124,7 +124,7 @@ pub(super) async fn wait_for_change(
     let mut stop = state.waiters.stop.subscribe();
     tokio::select! {
         biased;
-        result = watch_key(state, key, after, level, end_of_wait) => result,
+        result = reread_key_until_changed(state, key, after, level, end_of_wait) => result,
         _ = stop.wait_for(|is_stopping| *is_stopping) => {
             Err(RequestError::unavailable("the server is stopping; ask another one"))
         }
@@ -146,7 +146,7 @@ async fn wait_for_loss_of_contact(state: &HandlerState, level: ReadConsistencyLe
 }
 
 /// Reads the key whenever its bucket changes, until the key has changed or `end_of_wait` completes.
-async fn watch_key(
+async fn reread_key_until_changed(
     state: &HandlerState,
     key: &Bytes,
     after: LogIndex,
@@ -182,7 +182,7 @@ async fn watch_key(
             _ if applied < after => {}
             Some(value) if is_known_to_client(value.written) => has_seen_value = true,
             // The key was missing all along.
-            None if !has_seen_value && !may_be_deleted(state, key, after).await? => {}
+            None if !has_seen_value && !may_have_been_deleted_after(state, key, after).await? => {}
             value => return Ok(KeyWaitResult::Changed(applied, value)),
         }
 
@@ -215,9 +215,15 @@ async fn is_beyond_cluster(state: &HandlerState, index: LogIndex, level: ReadCon
 
 /// True if the key was deleted after `after`, or if the server can't rule that out. The client must then
 /// read the key again. A client that waits after index 0 has seen no value, so it needs no such warning.
-async fn may_be_deleted(state: &HandlerState, key: &Bytes, after: LogIndex) -> Result<bool, RequestError> {
+async fn may_have_been_deleted_after(
+    state: &HandlerState,
+    key: &Bytes,
+    after: LogIndex,
+) -> Result<bool, RequestError> {
     let query = InternalStoreQuery::Deletion(key.to_vec());
-    let (_, last_deletion) = state.query_store(query, ReadConsistencyLevel::Local).await?;
+    let (_, last_deletion) = state
+        .run_internal_query(query, ReadConsistencyLevel::Local)
+        .await?;
     match last_deletion {
         LastDeletion::At(index) => Ok(index > after),
         LastDeletion::NotAfter { forgotten, restored } => {

@@ -26,7 +26,7 @@ impl Checker {
     /// checks that nothing durable was lost.
     #[cold]
     pub(super) fn on_started(&mut self, node: NodeId, ballot: Ballot, base: Base<'_>, log: &Entries) {
-        let outline = self.covered_log(base.position).followed_by(log);
+        let outline = self.log_covered_by_snapshot(base.position).followed_by(log);
 
         // At a restart, compare the recovered state with the state before.
         let mut highest_sent_term = Term::default();
@@ -57,14 +57,14 @@ impl Checker {
         if is_new {
             // The server was down when the cluster was saved. Its snapshot shows what was
             // committed, possibly under an earlier configuration.
-            self.commit_through(node, snapshot_index, CommitSource::Loaded);
+            self.check_and_record_commit(node, snapshot_index, CommitSource::Loaded);
         }
     }
 
     /// Adds a server that was already running in a save. Its commit index is trusted.
     #[cold]
-    pub(super) fn on_found(&mut self, found: &Found<'_>) {
-        let server = ObservedServer::from_save(found, &self.covered_log(found.base.position));
+    pub(super) fn on_running_server_loaded(&mut self, found: &Found<'_>) {
+        let server = ObservedServer::from_save(found, &self.log_covered_by_snapshot(found.base.position));
         self.check_terms_of_log(found.node, found.ballot, &server.log);
         self.record_log_base(found.node, found.base);
         self.check_and_record_entries(found.node, found.base.position, found.log);
@@ -74,7 +74,7 @@ impl Checker {
         if let Some(ballot) = durable_ballot {
             self.check_and_record_vote(found.node, ballot);
         }
-        self.commit_through(found.node, found.commit, CommitSource::Loaded);
+        self.check_and_record_commit(found.node, found.commit, CommitSource::Loaded);
     }
 
     /// Checks that a restart has lost neither a term that was sent, nor a term or vote that was durable.
@@ -173,7 +173,7 @@ impl Checker {
 impl Checker {
     /// Checks a new leader: it is the only one of its term, has a majority of votes, and has all
     /// committed entries.
-    pub(super) fn on_led(&mut self, node: NodeId, term: Term) {
+    pub(super) fn on_became_leader(&mut self, node: NodeId, term: Term) {
         if self.server(node).leader_term == Some(term) {
             return;
         }
@@ -192,7 +192,7 @@ impl Checker {
         // A leader has voted for itself.
         let vote = Some(node);
         self.check_and_record_vote(node, Ballot { term, vote });
-        self.check_election(node, term);
+        self.check_elected_by_majority(node, term);
         self.check_leader_completeness(node, term);
     }
 
@@ -244,13 +244,13 @@ impl Checker {
             self.report(violation.with_index(old_commit).with_index(through));
         }
         if through > old_commit {
-            self.commit_through(node, through, CommitSource::Observed);
+            self.check_and_record_commit(node, through, CommitSource::Observed);
         }
     }
 
     /// Checks a server's entries up to `through` against the committed ones, and adds the new ones to
     /// them.
-    fn commit_through(&mut self, node: NodeId, through: LogIndex, source: CommitSource) {
+    fn check_and_record_commit(&mut self, node: NodeId, through: LogIndex, source: CommitSource) {
         let last_index = self.servers[&node].log.last_index();
         if through > last_index {
             let detail =
@@ -396,7 +396,7 @@ impl Checker {
 
     /// Returns a violation unless a majority has confirmed a leader for its reads (thesis §6.4).
     /// `appended` is a configuration that the leader has not written yet.
-    pub(crate) fn check_confirmation(
+    pub(crate) fn check_read_confirmed_by_majority(
         &self,
         node: NodeId,
         confirmed_by: &BTreeSet<NodeId>,
@@ -421,12 +421,12 @@ impl Checker {
 
     /// Returns the configuration that a server with this log uses: the latest in the log.
     pub(super) fn configuration_of(&self, log: &Outline) -> &Configuration {
-        let latest = self.latest_configuration(log, |_| true);
+        let latest = self.latest_configuration_matching(log, |_| true);
         latest.map_or(&*self.genesis, |(_, configuration)| configuration)
     }
 
     /// Returns the latest configuration in a log among those whose position is eligible.
-    pub(super) fn latest_configuration(
+    pub(super) fn latest_configuration_matching(
         &self,
         log: &Outline,
         is_eligible: impl Fn(LogPosition) -> bool,

@@ -47,7 +47,12 @@ impl Checker {
     }
 
     /// Reports an answer that differs from the answer of a replay of the committed entries.
-    pub(super) fn on_replayed(&mut self, node: NodeId, index: LogIndex, wrong: Option<&WrongAnswer>) {
+    pub(super) fn report_if_replay_answer_differs(
+        &mut self,
+        node: NodeId,
+        index: LogIndex,
+        wrong: Option<&WrongAnswer>,
+    ) {
         if let Some(WrongAnswer {
             request,
             answer,

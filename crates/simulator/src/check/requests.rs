@@ -63,7 +63,7 @@ impl Checker {
 
     /// Counts an execution. A command of a session can be in the log several times, but is executed
     /// only once.
-    pub(super) fn count_execution(&mut self, node: NodeId, index: LogIndex, command: &Bytes) {
+    pub(super) fn count_and_check_execution(&mut self, node: NodeId, index: LogIndex, command: &Bytes) {
         // Every server applies each entry, but only the first one counts.
         if index <= self.requests.counted_through {
             return;

@@ -253,7 +253,7 @@ impl ObservedServer {
 }
 
 /// Reconstructs the pending writes of a server in a save, which has only the last index of each. `log` is
-/// the server's whole log in memory, and `covered_log` is the part of it up to its base.
+/// the server's whole log in memory, and `log_covered_by_snapshot` is the part of it up to its base.
 fn pending_writes_in_save(found: &Found<'_>, log: &Outline, covered_log: &Outline) -> VecDeque<PendingWrite> {
     let base = found.base.position;
     let mut pending_writes = VecDeque::with_capacity(found.under_way.len());

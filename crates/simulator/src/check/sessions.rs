@@ -59,7 +59,7 @@ impl Checker {
     /// Checks that an entry has the same effect on all servers, and that a repeated command gets
     /// the answer of its execution. Commands that were executed before the checker began are
     /// unknown.
-    pub(super) fn on_executed(
+    pub(super) fn on_session_command_applied(
         &mut self,
         node: NodeId,
         index: LogIndex,

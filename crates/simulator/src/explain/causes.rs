@@ -82,7 +82,7 @@ impl<'a> CauseContext<'a> {
         let last_answer_time = answer_times.get(&follower).copied().unwrap_or_default();
         self.memory
             .traffic
-            .find_recent_fault(leader, follower, last_answer_time)
+            .find_recent_link_fault_line(leader, follower, last_answer_time)
     }
 
     /// Finds the fault that has lost entries which a follower still lacks.
@@ -242,10 +242,12 @@ impl CauseTracker {
                 StoryLineCause::from_lines([disk_fault, current_command()])
             }
             (TraceEvent::Node { node, event }, _) => {
-                self.unsafe_steps.detect_unsafe_step(context, *node, event);
-                let election_cause = self.triggers.explain_election_event(context, *node, event);
+                self.unsafe_steps.record_step_if_unsafe(context, *node, event);
+                let election_cause = self
+                    .triggers
+                    .track_and_explain_election_event(context, *node, event);
                 election_cause
-                    .unwrap_or_else(|| self.explain_non_election_event(record, memory, *node, event))
+                    .unwrap_or_else(|| self.track_and_explain_other_event(record, memory, *node, event))
             }
             (
                 TraceEvent::Answered {
@@ -273,7 +275,7 @@ impl CauseTracker {
     /// Returns the cause of an event about members, transfers, snapshots or log repair.
     ///
     /// Also remembers the event if it can cause later ones.
-    fn explain_non_election_event(
+    fn track_and_explain_other_event(
         &mut self,
         record: &Record,
         memory: &NarratorMemory,

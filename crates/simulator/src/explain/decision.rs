@@ -98,7 +98,7 @@ pub(super) fn extract_decision(memory: &NarratorMemory, trace_event: &TraceEvent
     match trace_event {
         TraceEvent::Node { node, event } => extract_replication_decision(memory, *node, event)
             .or_else(|| extract_vote_or_term_decision(event)),
-        TraceEvent::Delivered { envelope, .. } => extract_late_request_decision(memory, envelope),
+        TraceEvent::Delivered { envelope, .. } => extract_late_append_decision(memory, envelope),
         _ => None,
     }
 }
@@ -237,7 +237,7 @@ fn extract_vote_or_term_decision(event: &Event) -> Option<ServerDecision> {
 /// Returns the decision about an AppendEntries that ends before the end of the follower's log.
 ///
 /// Such a request changes nothing, so the algorithm has no event for it.
-pub(super) fn extract_late_request_decision(
+pub(super) fn extract_late_append_decision(
     memory: &NarratorMemory,
     envelope: &Envelope,
 ) -> Option<ServerDecision> {

@@ -77,7 +77,7 @@ impl ServerEffectExtractor {
     /// Updates the extractor with a record. Returns the affected server and the effect on it.
     ///
     /// Must be called for every record in order.
-    pub fn extract_effect(&mut self, record: &Record) -> Option<(NodeId, ServerEffect)> {
+    pub fn track_and_extract_effect(&mut self, record: &Record) -> Option<(NodeId, ServerEffect)> {
         // These two need the memory as it was before the record.
         let effect = self.find_non_election_effect(record);
         let changed_election = self.find_changed_election(&record.what);

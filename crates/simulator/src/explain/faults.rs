@@ -122,7 +122,7 @@ impl FaultKind {
     }
 
     /// True if `later` sets the same property on all the links or disks that this fault applies to.
-    fn is_replaced_by(&self, later: &Self) -> bool {
+    fn is_setting_overridden_by(&self, later: &Self) -> bool {
         match (self, later) {
             (Self::Loss(links, _), Self::Loss(later_links, _))
             | (Self::Latency(links, _), Self::Latency(later_links, _))
@@ -380,7 +380,9 @@ impl FaultHistory {
     /// replaces.
     pub(crate) fn begin_fault(&mut self, kind: FaultKind, origin: Option<StoryLineId>) {
         if let Some(line) = origin {
-            self.end_faults(line, |earlier| *earlier != kind && earlier.is_replaced_by(&kind));
+            self.end_faults(line, |earlier| {
+                *earlier != kind && earlier.is_setting_overridden_by(&kind)
+            });
         }
         if self.find_active(&kind).is_none() {
             self.active.push(InjectedFault { kind, origin });

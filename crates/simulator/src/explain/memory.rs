@@ -330,7 +330,7 @@ impl NarratorMemory {
             }
             TraceEvent::Sent { envelope, .. } => self.on_message_sent(envelope),
             TraceEvent::Delivered { envelope, .. } => self.on_message_delivered(envelope, record.at),
-            TraceEvent::Lost { envelope, reason, .. } => self.on_message_lost(envelope, *reason),
+            TraceEvent::Lost { envelope, reason, .. } => self.remember_reported_dead_link(envelope, *reason),
             TraceEvent::Routes { node, event } => self.on_route_event(*node, event),
             _ => {}
         }
@@ -564,7 +564,7 @@ impl NarratorMemory {
     }
 
     /// Remembers if the line for this loss has reported that the link delivers nothing.
-    fn on_message_lost(&mut self, envelope: &Envelope, reason: Loss) {
+    fn remember_reported_dead_link(&mut self, envelope: &Envelope, reason: Loss) {
         let has_reported_dead_link = match reason {
             Loss::NoRoute | Loss::NobodyThere => true,
             Loss::Cut | Loss::ReceiverDown => {

@@ -222,7 +222,7 @@ impl Narrator {
     /// important. Must be called for every record in order, because later lines depend on earlier
     /// records.
     pub fn tell(&mut self, record: &Record) -> Option<StoryLine> {
-        let draft = self.draft_line(record, self.released_wording());
+        let draft = self.draft_line(record, self.wording_for_run_output());
         self.memory.update_from_record(record);
         draft.map(|draft| draft.into_story_line(record))
     }
@@ -230,12 +230,12 @@ impl Narrator {
     /// Describes a command that was given to real servers, and does not expect its effect: they can
     /// refuse the command, and other clients give commands, too.
     pub fn tell_command(&self, record: &Record) -> Option<StoryLine> {
-        let draft = self.draft_line(record, self.released_wording())?;
+        let draft = self.draft_line(record, self.wording_for_run_output())?;
         Some(draft.into_story_line(record))
     }
 
     /// Returns the wording of [`tell`](Self::tell), which the released output of `run` must keep.
-    fn released_wording(&self) -> Wording<'_> {
+    fn wording_for_run_output(&self) -> Wording<'_> {
         Wording {
             names: &self.names,
             machine_vtable: self.machine_vtable,
@@ -251,7 +251,7 @@ impl Narrator {
         Wording {
             is_for_story: true,
             prefers_words_to_notation: !self.keeps_notation,
-            ..self.released_wording()
+            ..self.wording_for_run_output()
         }
     }
 
@@ -274,7 +274,7 @@ impl Narrator {
     /// Converts a record into a Story line with its facts, and updates the narrator's memory.
     /// Returns `None` if the Story leaves the record out.
     fn narrate_record(&mut self, record: &Record, request_ids: &[(u64, ProposalId)]) -> Option<NarratedLine> {
-        let mut draft = self.draft_story_line(record);
+        let mut draft = self.draft_line_unless_routine(record);
 
         // The rows track every answer, so an answer always gets a line.
         let mut request_answer = None;
@@ -296,7 +296,7 @@ impl Narrator {
         }
 
         let rule = draft.as_ref().and_then(LineDraft::quoted_rule);
-        let interpreted = draft.map(|draft| self.interpret_draft(draft, record, request_ids));
+        let interpreted = draft.map(|draft| self.complete_draft_and_derive_event(draft, record, request_ids));
 
         // The cause tracker sees every record, including those without a line.
         let line_for_causes = interpreted.as_ref().map(|interpreted| TraceRecordStoryLine {
@@ -331,7 +331,7 @@ impl Narrator {
     }
 
     /// Completes the draft for a record, and derives the record's event and the server's decision.
-    fn interpret_draft(
+    fn complete_draft_and_derive_event(
         &self,
         draft: LineDraft,
         record: &Record,
@@ -353,12 +353,12 @@ impl Narrator {
     }
 
     /// Drafts the Story's line for a record, or returns `None` if the record is routine.
-    fn draft_story_line(&self, record: &Record) -> Option<LineDraft> {
+    fn draft_line_unless_routine(&self, record: &Record) -> Option<LineDraft> {
         let draft = self.draft_line(record, self.story_wording())?;
         let draft = draft.adjust_for_disabled_rules(|rule| self.memory.keeps_rule(rule));
 
         if let TraceEvent::Delivered { envelope, .. } = &record.what
-            && decision::extract_late_request_decision(&self.memory, envelope).is_some()
+            && decision::extract_late_append_decision(&self.memory, envelope).is_some()
         {
             return Some(replication::describe_late_append(self.story_wording(), envelope));
         }
@@ -446,9 +446,9 @@ impl Narrator {
             TraceEvent::Delivered { envelope, .. } => {
                 replication::describe_delivered_message(memory, wording, envelope)
             }
-            TraceEvent::Handled { envelope, how, .. } => Some(manual_delivery::describe_message_handling(
-                wording, record.at, envelope, *how,
-            )),
+            TraceEvent::Handled { envelope, how, .. } => Some(
+                manual_delivery::describe_manual_message_handling(wording, record.at, envelope, *how),
+            ),
             TraceEvent::Lost { envelope, reason, .. } => {
                 Some(fault::describe_lost_message(memory, wording, envelope, *reason))
             }
@@ -586,7 +586,7 @@ fn append_command_side_effects(
 
     // Mention the other settings that the command replaces or switches on.
     let line_id = StoryLineId(line.ordinal);
-    let servers_with_replaced_setting = faults.find_replaced_disk_settings(line_id);
+    let servers_with_replaced_setting = faults.servers_with_replaced_disk_latency(line_id);
     let side_effect = match command {
         Command::Disk { node: None, .. } if !servers_with_replaced_setting.is_empty() => {
             let servers = words::format_server_list(names, &servers_with_replaced_setting);

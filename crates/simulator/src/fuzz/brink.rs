@@ -3,7 +3,7 @@
 use raft_consensus::RuleSet;
 
 use super::Workload;
-use super::plan::{Moment, execute};
+use super::plan::{Moment, execute_timed_commands};
 use super::run::Broken;
 use super::shrink::Small;
 use crate::playground::{HostKind, TimedCommand, World, WorldImage};
@@ -23,14 +23,14 @@ pub struct LastGoodState {
 /// memory of the checks, so it can be the state before an earlier command. For missing progress it is the
 /// beginning of the recovery phase, with the commands of that phase.
 pub fn brink<M: Workload>(small: &Small) -> Option<LastGoodState> {
-    brink_under::<M>(small, RuleSet::sound())
+    find_last_good_state_with_rules::<M>(small, RuleSet::sound())
 }
 
 /// Like [`brink`], for a run that can have begun without a rule.
-pub fn brink_under<M: Workload>(small: &Small, rules: RuleSet) -> Option<LastGoodState> {
+pub fn find_last_good_state_with_rules<M: Workload>(small: &Small, rules: RuleSet) -> Option<LastGoodState> {
     let commands = &small.plan.commands;
     if let Some(calm_from) = small.calm_from {
-        let image = image_at::<M>(small, rules, commands, calm_from)?;
+        let image = run_and_save_world_at::<M>(small, rules, commands, calm_from)?;
         let then = small.recovery.clone();
         return Some(LastGoodState { image, then });
     }
@@ -54,7 +54,7 @@ pub fn brink_under<M: Workload>(small: &Small, rules: RuleSet) -> Option<LastGoo
     at_the_end
         .chain(before_commands)
         .find_map(|(executed_count, moment)| {
-            let image = image_at::<M>(small, rules, &commands[..executed_count], moment)?;
+            let image = run_and_save_world_at::<M>(small, rules, &commands[..executed_count], moment)?;
             let then = commands[executed_count..].to_vec();
             still_fails::<M>(&image, &then, small).then_some(LastGoodState { image, then })
         })
@@ -62,14 +62,14 @@ pub fn brink_under<M: Workload>(small: &Small, rules: RuleSet) -> Option<LastGoo
 
 /// Executes commands and saves the world at `moment`. Returns `None` if a property is violated by then,
 /// or if the world can't be saved.
-fn image_at<M: Workload>(
+fn run_and_save_world_at<M: Workload>(
     small: &Small,
     rules: RuleSet,
     commands: &[TimedCommand],
     moment: Moment,
 ) -> Option<WorldImage> {
     let mut world: World<M> = small.plan.begin_under(rules, HostKind::Inline);
-    execute(&mut world, commands);
+    execute_timed_commands(&mut world, commands);
     world.run_into(moment.at, moment.after);
     if world.violation().is_some() {
         return None;
@@ -82,7 +82,7 @@ fn still_fails<M: Workload>(image: &WorldImage, then: &[TimedCommand], small: &S
     let Ok(mut world) = World::<M>::restore(image.clone(), HostKind::Inline, None) else {
         return false;
     };
-    execute(&mut world, then);
+    execute_timed_commands(&mut world, then);
     world.run_until(small.end.at);
     match small.failure.broken {
         Broken::Property(property) => world

@@ -73,7 +73,7 @@ impl Campaign {
             let mut run = run::<M>(seed, &self.options);
             let checks_determinism = self.watch_every > 0 && seed.is_multiple_of(self.watch_every);
             if checks_determinism && run.failure.is_none() {
-                run.failure = differs_under::<M>(&run, self.options.rules);
+                run.failure = find_nondeterminism_with_rules::<M>(&run, self.options.rules);
             }
             if runs.send(run).is_err() {
                 return;
@@ -84,11 +84,11 @@ impl Campaign {
 
 /// Repeats a run in every way that must produce the same trace. Returns a failure if one differs.
 pub fn differs<M: Workload>(run: &Run) -> Option<Failure> {
-    differs_under::<M>(run, RuleSet::sound())
+    find_nondeterminism_with_rules::<M>(run, RuleSet::sound())
 }
 
 /// Like [`differs`], for a run that can have begun without a rule. Skips methods that can't repeat the run.
-fn differs_under<M: Workload>(run: &Run, rules: RuleSet) -> Option<Failure> {
+fn find_nondeterminism_with_rules<M: Workload>(run: &Run, rules: RuleSet) -> Option<Failure> {
     let (method, hash) = RepeatMethod::ALL
         .iter()
         .filter_map(|&method| Some((method, twin_under::<M>(run, rules, method)?)))

@@ -199,14 +199,14 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
     ) {
         self.ignores_events = true;
         self.renumbering = Some(MessageRenumbering::new(referenced_messages.clone()));
-        self.process_new_records();
+        self.track_and_react_to_new_records();
 
         for timed in commands {
             self.run_to_moment(timed.at, timed.after);
             if self.has_failed() {
                 return;
             }
-            self.replay_command(&timed.command);
+            self.renumber_and_issue_command(&timed.command);
         }
 
         self.run_to_moment(end.at, end.after);
@@ -214,7 +214,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
     }
 
     /// Gives a command of another run, with its message number translated to this run.
-    fn replay_command(&mut self, command: &Command) {
+    fn renumber_and_issue_command(&mut self, command: &Command) {
         let translated = match &mut self.renumbering {
             Some(renumbering) => renumbering.translate(command),
             None => command.clone(),
@@ -231,7 +231,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
 
     fn run_to_moment(&mut self, at: VirtualTime, after: u32) {
         self.world.run_into(at, after);
-        self.process_new_records();
+        self.track_and_react_to_new_records();
     }
 
     /// True if a node has failed or a property was violated.
@@ -284,11 +284,11 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
 
     fn step_world(&mut self) {
         self.world.step();
-        self.process_new_records();
+        self.track_and_react_to_new_records();
     }
 
     /// Processes the latest records, and can react to them with commands.
-    pub(super) fn process_new_records(&mut self) {
+    pub(super) fn track_and_react_to_new_records(&mut self) {
         // A reaction can give a command and so call this function again. Move the buffer out meanwhile.
         let mut records = std::mem::take(&mut self.records);
         self.world.drain_records_into(&mut records);
@@ -300,7 +300,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
                 renumbering.record_event(&record.what);
             }
             if !self.has_failed() && !self.ignores_events {
-                self.react(&record.what);
+                self.react_to_trace_event(&record.what);
             }
         }
         self.records = records;
@@ -382,7 +382,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
         let is_accepted = self.world.command(command.clone()).is_ok();
         if is_accepted {
             self.accepted_commands.push(TimedCommand { at, after, command });
-            self.process_new_records();
+            self.track_and_react_to_new_records();
         }
         is_accepted
     }
@@ -411,10 +411,10 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
     fn execute_step(&mut self, step: PlannedFuzzStep) {
         match step {
             PlannedFuzzStep::Give(command) => drop(self.give(command)),
-            PlannedFuzzStep::DeliverHeld(to) => self.deliver_held(to),
+            PlannedFuzzStep::DeliverHeld(to) => self.deliver_held_messages(to),
             PlannedFuzzStep::ChooseAction => {
                 let action = self.choose_action();
-                self.perform(action);
+                self.perform_action(action);
 
                 // A uniform pause from zero to twice the mean.
                 let pause_ms = (0, 2 * self.profile.mean_pause_ms);

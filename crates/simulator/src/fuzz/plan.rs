@@ -62,11 +62,11 @@ impl Plan {
 
     /// Like [`begin`](Self::begin), but with the broken rules that a command can't break already broken.
     pub(super) fn begin_under<M: Inspect + Default>(&self, rules: RuleSet, host: HostKind) -> World<M> {
-        self.begin_with(rules, host, BTreeMap::new())
+        self.create_world_with_programs(rules, host, BTreeMap::new())
     }
 
     /// Like [`begin_under`](Self::begin_under), with programs in the place of some nodes.
-    pub(super) fn begin_with<M: Inspect + Default>(
+    pub(super) fn create_world_with_programs<M: Inspect + Default>(
         &self,
         rules: RuleSet,
         host: HostKind,
@@ -112,7 +112,7 @@ impl From<&TimedCommand> for Moment {
 
 /// Executes commands at their moments, and skips impossible ones. The world stores no records from
 /// now on.
-pub(super) fn execute<M: Inspect + Default>(world: &mut World<M>, commands: &[TimedCommand]) {
+pub(super) fn execute_timed_commands<M: Inspect + Default>(world: &mut World<M>, commands: &[TimedCommand]) {
     world.keep_no_records();
     for timed in commands {
         world.run_into(timed.at, timed.after);

@@ -141,7 +141,7 @@ impl FaultProfile {
         let has_rivals = random.one_in(4);
         let usual = Self::generate_usual(random, nodes, rules, has_rivals);
         if has_rivals {
-            usual.with_rivals(random)
+            usual.with_stale_leader_actions(random)
         } else {
             usual
         }
@@ -149,7 +149,7 @@ impl FaultProfile {
 
     /// Replaces most actions by attempts to get wrong answers from an old leader. Links and disks
     /// are fast, because such answers are possible only for some milliseconds.
-    fn with_rivals(self, random: &mut Random) -> Self {
+    fn with_stale_leader_actions(self, random: &mut Random) -> Self {
         Self {
             mean_pause_ms: random.one_of(&[100, 300]),
             actions: vec![
@@ -167,7 +167,7 @@ impl FaultProfile {
         }
     }
 
-    /// Draws a profile with ordinary actions. `has_rivals` prepares it for `with_rivals`: it gets fast links
+    /// Draws a profile with ordinary actions. `has_rivals` prepares it for `with_stale_leader_actions`: it gets fast links
     /// and disks, and leases more often. A value that is repeated in a list is drawn more often.
     fn generate_usual(random: &mut Random, nodes: Option<u64>, rules: RuleSet, has_rivals: bool) -> Self {
         let nodes = nodes.unwrap_or_else(|| random.one_of(&[1, 2, 3, 3, 3, 4, 5, 5, 5, 5, 7]));

@@ -112,20 +112,20 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     /// # Errors
     ///
     /// The first requirement that is not met.
-    pub(super) fn recover(&mut self) -> Result<(), UnmetLivenessRequirement> {
+    pub(super) fn heal_core_and_check_liveness(&mut self) -> Result<(), UnmetLivenessRequirement> {
         self.ignores_events = true;
         let mut core = self.heal_core();
         let leader = self.await_leader(&mut core)?;
-        self.await_commits()?;
+        self.propose_and_await_commits()?;
         self.await_convergence(&core, leader)
     }
 
     /// Ends all faults, selects the core, and disconnects it from the other nodes.
     fn heal_core(&mut self) -> BTreeSet<NodeId> {
         self.end_all_faults();
-        let core = choose_core(&self.world.snapshot(), &mut self.random);
+        let core = choose_majority_to_heal(&self.world.snapshot(), &mut self.random);
         self.isolate_core(&core);
-        self.restart_stuck(&core);
+        self.restart_stopped_or_stuck_nodes(&core);
         core
     }
 
@@ -181,7 +181,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Restarts all stopped nodes, and those with a write, snapshot or timer that would take too
     /// long.
-    fn restart_stuck(&mut self, core: &BTreeSet<NodeId>) {
+    fn restart_stopped_or_stuck_nodes(&mut self, core: &BTreeSet<NodeId>) {
         let cluster = self.world.snapshot();
         let latest_acceptable = cluster.now.after(RECOVERY_TIMEOUT);
         for node in cluster.nodes.iter().filter(|node| core.contains(&node.id)) {
@@ -281,7 +281,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Proposes [`PROPOSALS`] commands, and repeats each until it is acknowledged.
-    fn await_commits(&mut self) -> Result<(), UnmetLivenessRequirement> {
+    fn propose_and_await_commits(&mut self) -> Result<(), UnmetLivenessRequirement> {
         let cluster = self.world.snapshot();
         let extra_attempts = self.repair_time(&cluster).as_millis() / RETRY_INTERVAL.as_millis();
         let max_attempts =
@@ -347,7 +347,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
                 .windows(2)
                 .find_map(|pair| describe_difference(pair[0], pair[1]));
             let Some(detail) = difference else {
-                return self.check_acknowledged(&nodes);
+                return self.check_acknowledged_entries_applied(&nodes);
             };
             if self.world.now() > start.after(limit) || self.has_failed() {
                 return Err(UnmetLivenessRequirement::new(Demand::Converged, detail));
@@ -357,7 +357,10 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Checks that all nodes have applied every acknowledged entry.
-    fn check_acknowledged(&self, nodes: &[&NodeView]) -> Result<(), UnmetLivenessRequirement> {
+    fn check_acknowledged_entries_applied(
+        &self,
+        nodes: &[&NodeView],
+    ) -> Result<(), UnmetLivenessRequirement> {
         for (&index, &term) in &self.acknowledged {
             // An applied entry that a snapshot has replaced has no term to compare.
             let lacks_entry = |node: &NodeView| {
@@ -392,7 +395,7 @@ fn has_work_due_after(node: &NodeView, time: VirtualTime) -> bool {
 /// Selects the nodes of the core at random, until it contains a majority of every configuration
 /// that its nodes use. The first one has the most up-to-date log, so the core contains all
 /// committed entries.
-fn choose_core(cluster: &ClusterView, random: &mut Random) -> BTreeSet<NodeId> {
+fn choose_majority_to_heal(cluster: &ClusterView, random: &mut Random) -> BTreeSet<NodeId> {
     let most_up_to_date = cluster.nodes.iter().max_by_key(|node| {
         let last = node.log.last_position();
         (last.term, last.index)

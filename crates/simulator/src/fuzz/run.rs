@@ -73,7 +73,7 @@ impl Options {
     pub(super) fn begin<M: Inspect + Default>(&self, plan: &Plan) -> Result<World<M>, String> {
         let programs = self.programs.as_ref().map(|programs| programs.start(plan.nodes));
         let programs = programs.transpose()?.unwrap_or_default();
-        Ok(plan.begin_with(self.rules, HostKind::Inline, programs))
+        Ok(plan.create_world_with_programs(self.rules, HostKind::Inline, programs))
     }
 
     /// True if the cluster must make progress. That is not required if a safety rule is broken.
@@ -249,7 +249,7 @@ fn run_phases<M: Workload>(
 ) -> RunOutcome {
     let random = Random::new(seed, ACTIONS_PURPOSE);
     let mut generator = FuzzCommandGenerator::new(world, random, profile, accepted_commands);
-    generator.process_new_records();
+    generator.track_and_react_to_new_records();
     generator.run_fault_phase(options.fault_phase_end());
     let calm_from = (!generator.has_failed()).then(|| generator.moment());
     let faults = generator.command_count();
@@ -257,7 +257,7 @@ fn run_phases<M: Workload>(
     // The first of these failures is reported.
     let must_progress = options.demands_progress() && !profile.has(FuzzActionKind::Routes);
     let recovery_random = must_progress.then(|| Random::new(seed, RECOVERY_PURPOSE));
-    let failure = check_and_recover(&mut generator, recovery_random)
+    let failure = check_safety_then_liveness(&mut generator, recovery_random)
         .or_else(|| {
             generator
                 .world
@@ -265,7 +265,7 @@ fn run_phases<M: Workload>(
                 .first()
                 .map(Failure::from_wrong_step)
         })
-        .or_else(|| find_refused_sample::<M>(seed));
+        .or_else(|| find_refused_workload_command::<M>(seed));
 
     let mut coverage = generator.coverage;
     let end = Moment::of(world);
@@ -282,7 +282,7 @@ fn run_phases<M: Workload>(
 }
 
 /// Returns a failure if the workload has commands that never reach the state machine. They test nothing.
-fn find_refused_sample<M: Workload>(seed: u64) -> Option<Failure> {
+fn find_refused_workload_command<M: Workload>(seed: u64) -> Option<Failure> {
     let mut random = Random::new(seed, SAMPLES_PURPOSE);
     let mut lines = (0..SAMPLE_COUNT).map(|_| M::command(&mut random));
     lines.find_map(|line| {
@@ -311,7 +311,7 @@ pub(super) fn profile_of(seed: u64, options: &Options) -> FaultProfile {
 
 /// Returns the failure of a run after its fault phase. If there is none yet and `recovery` is given, runs
 /// the recovery phase with these random numbers, and checks again.
-pub(super) fn check_and_recover<M: Workload>(
+pub(super) fn check_safety_then_liveness<M: Workload>(
     generator: &mut FuzzCommandGenerator<'_, M>,
     recovery: Option<Random>,
 ) -> Option<Failure> {
@@ -321,11 +321,11 @@ pub(super) fn check_and_recover<M: Workload>(
 
     let unmet = recovery.and_then(|random| {
         generator.random = random;
-        generator.recover().err()
+        generator.heal_core_and_check_liveness().err()
     });
 
     // A violated property explains missing progress, so it is reported first.
-    if let Some(failure) = find_safety_failure(generator).or_else(|| judge_clients(generator)) {
+    if let Some(failure) = find_safety_failure(generator).or_else(|| find_client_history_failure(generator)) {
         return Some(failure);
     }
 
@@ -339,7 +339,7 @@ pub(super) fn check_and_recover<M: Workload>(
 
 /// Checks the history of the clients alone. This also tests the other checks, which should have
 /// found the problem before.
-fn judge_clients<M: Workload>(generator: &mut FuzzCommandGenerator<'_, M>) -> Option<Failure> {
+fn find_client_history_failure<M: Workload>(generator: &mut FuzzCommandGenerator<'_, M>) -> Option<Failure> {
     let judgement = M::judge_clients(generator.world);
     let coverage = &mut generator.coverage;
     coverage.count(Counter::Judged, judgement.operations);

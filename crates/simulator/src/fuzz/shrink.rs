@@ -21,7 +21,7 @@ use super::generator::{FuzzCommandGenerator, ReferencedMessages};
 use super::plan::{Moment, Plan};
 use super::profile::FaultProfile;
 use super::random::Random;
-use super::run::{Broken, Failure, Options, RECOVERY_PURPOSE, Run, check_and_recover, profile_of};
+use super::run::{Broken, Failure, Options, RECOVERY_PURPOSE, Run, check_safety_then_liveness, profile_of};
 use super::watchdog::ApplyHangWatchdog;
 use crate::playground::{Command, LinkSettings, TimedCommand, World, WrongStep};
 
@@ -146,7 +146,7 @@ impl RunShrinker<'_> {
         let fault_command_count = generator.command_count();
         let named = generator.referenced_messages.clone();
 
-        let failure = check_and_recover(&mut generator, recovery_random)
+        let failure = check_safety_then_liveness(&mut generator, recovery_random)
             .or_else(|| self.find_same_wrong_step(generator.world));
         let failure = failure.filter(|failure| failure.broken == self.broken)?;
         let end = match failure.broken {

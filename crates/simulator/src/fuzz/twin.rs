@@ -5,7 +5,7 @@ use std::fmt;
 use raft_consensus::RuleSet;
 
 use super::Workload;
-use super::plan::{Moment, execute};
+use super::plan::{Moment, execute_timed_commands};
 use super::run::Run;
 use crate::playground::{HostKind, TimedCommand, World};
 
@@ -49,7 +49,7 @@ pub(super) fn twin_under<M: Workload>(run: &Run, rules: RuleSet, method: RepeatM
         RepeatMethod::Again => Some(hash_of_replay::<M>(run, rules, HostKind::Inline)),
         RepeatMethod::OnThreads => Some(hash_of_replay::<M>(run, rules, HostKind::Threads)),
         RepeatMethod::Restored if run.failure.is_some() => None,
-        RepeatMethod::Restored => hash_after_restore::<M>(run, rules),
+        RepeatMethod::Restored => trace_hash_with_midway_restore::<M>(run, rules),
     }
 }
 
@@ -59,18 +59,18 @@ fn hash_of_replay<M: Workload>(run: &Run, rules: RuleSet, host: HostKind) -> u12
 }
 
 fn run_to_end_and_hash<M: Workload>(world: &mut World<M>, commands: &[TimedCommand], end: Moment) -> u128 {
-    execute(world, commands);
+    execute_timed_commands(world, commands);
     world.run_into(end.at, end.after);
     world.trace_hash()
 }
 
 /// Repeats half of a run, saves and loads the world, and repeats the rest. Returns `None` if the world
 /// can't be saved.
-fn hash_after_restore<M: Workload>(run: &Run, rules: RuleSet) -> Option<u128> {
+fn trace_hash_with_midway_restore<M: Workload>(run: &Run, rules: RuleSet) -> Option<u128> {
     let commands = &run.plan.commands;
     let (first_half, second_half) = commands.split_at(commands.len() / 2);
     let mut world: World<M> = run.plan.begin_under(rules, HostKind::Inline);
-    execute(&mut world, first_half);
+    execute_timed_commands(&mut world, first_half);
     let image = world.image().ok()?;
 
     // A loaded world counts the events of its first moment from zero.

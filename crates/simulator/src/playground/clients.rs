@@ -12,7 +12,7 @@ use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 use raft_server::__private::without_field_names;
 use raft_server::machine::{Inspect, plain, readable};
 
-use super::history::history_of;
+use super::history::build_operation_history;
 use super::world::{Asked, Call, Calls, RequestOutcome, World};
 use crate::check::Property;
 
@@ -142,7 +142,7 @@ impl ClientsView {
     /// Returns up to `count` of the latest requests, oldest first. It checks nothing, so it is cheap.
     pub fn latest<M: Inspect + Default>(world: &World<M>, count: usize) -> Vec<ClientBar> {
         let latest = world.calls().map(|calls| calls.latest(count));
-        latest.into_iter().flatten().map(to_bar::<M>).collect()
+        latest.into_iter().flatten().map(to_client_bar::<M>).collect()
     }
 
     /// Returns the view of a world's clients. It is empty unless the world
@@ -176,7 +176,7 @@ fn check_linearizability<M: Inspect>(calls: &Calls) -> ClientsVerdict {
         return ClientsVerdict::Undecided;
     }
 
-    let history = history_of(calls);
+    let history = build_operation_history(calls);
     let report = judge(&history, SEARCH_LIMITS);
     match (report.verdict(), report.failures.first()) {
         (Verdict::NotLinearizable, Some(failure)) => {
@@ -192,7 +192,7 @@ fn group_into_lanes<M: Inspect + Default>(calls: &Calls, world: &World<M>) -> Ve
     let mut in_sessions: BTreeMap<SessionId, Vec<ClientBar>> = BTreeMap::new();
     let mut without_session: Vec<Vec<ClientBar>> = Vec::new();
     for call in calls.calls.iter().rev().take(SHOWN_REQUESTS).rev() {
-        let bar = to_bar::<M>(call);
+        let bar = to_client_bar::<M>(call);
         if let Some((session, _)) = call.place {
             in_sessions.entry(session).or_default().push(bar);
         } else {
@@ -228,7 +228,7 @@ fn first_idle_lane(lanes: &[Vec<ClientBar>], at: VirtualTime) -> Option<usize> {
     lanes.iter().position(is_idle)
 }
 
-fn to_bar<M: Inspect>(call: &Call) -> ClientBar {
+fn to_client_bar<M: Inspect>(call: &Call) -> ClientBar {
     let words = match &call.asked {
         // The Story names a command in the same way.
         Asked::Command(command) if M::machine_name().is_some() => without_field_names(M::describe(command)),

@@ -15,7 +15,7 @@ const UNASSIGNED_CLIENT: u64 = 0;
 
 /// Returns the history of the clients of any world. It has only the operations of the key-value store.
 pub fn history_in<M: Inspect + Default>(world: &World<M>) -> Option<History> {
-    world.calls().map(history_of)
+    world.calls().map(build_operation_history)
 }
 
 impl World<KeyValue> {
@@ -28,7 +28,7 @@ impl World<KeyValue> {
 }
 
 /// Returns the history of recorded requests.
-pub(super) fn history_of(calls: &Calls) -> History {
+pub(super) fn build_operation_history(calls: &Calls) -> History {
     // Commands from before the recording began are operations without an answer.
     let mut operations: Vec<Operation> = calls
         .earlier

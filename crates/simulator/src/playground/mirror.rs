@@ -45,7 +45,7 @@ impl DiskFileMirror {
             changes.try_for_each(|change| self.apply(&change))
         });
         self.failure = None;
-        self.record_failure(result)
+        self.stop_mirroring_on_error(result)
     }
 
     /// Rewrites the files that another program has deleted or changed, and returns a message if there were
@@ -66,7 +66,7 @@ impl DiskFileMirror {
 
         self.failure = None;
         let written = self.reopen_and_rewrite(&contents);
-        self.record_failure(written).or_else(|| {
+        self.stop_mirroring_on_error(written).or_else(|| {
             Some(format!(
                 "Files in {} were deleted or changed. They are only copies of a simulated disk, so nothing \
                  is lost, and they are written again",
@@ -98,7 +98,7 @@ impl DiskFileMirror {
             return None;
         }
         let result = changes.into_iter().try_for_each(|change| self.apply(&change));
-        self.record_failure(result)
+        self.stop_mirroring_on_error(result)
     }
 
     /// Makes all changes durable.
@@ -109,7 +109,7 @@ impl DiskFileMirror {
         let names = std::mem::take(&mut self.unsynced);
         let result = names.iter().try_for_each(|name| self.disk.sync_now(name));
         let result = result.and_then(|()| self.disk.sync_directory());
-        self.record_failure(result)
+        self.stop_mirroring_on_error(result)
     }
 
     /// Applies a change to the files, and remembers which of them need a sync.
@@ -131,7 +131,7 @@ impl DiskFileMirror {
     }
 
     /// Stops mirroring if `result` is an error, and returns a message about it.
-    fn record_failure(&mut self, result: io::Result<()>) -> Option<String> {
+    fn stop_mirroring_on_error(&mut self, result: io::Result<()>) -> Option<String> {
         let error = result.err()?;
         self.failure = Some(error.kind());
 

@@ -110,7 +110,7 @@ impl SimulatedNetwork {
 
     /// Sends a message. `reachability` states whether the receiver can be reached at the address. Returns
     /// the outcome, and that of the duplicate if the message was duplicated.
-    pub(super) fn post(
+    pub(super) fn send_outbound(
         &mut self,
         now: VirtualTime,
         outbound: &Outbound<Envelope>,
@@ -121,7 +121,7 @@ impl SimulatedNetwork {
         self.send(now, outbound.get(), random, default_settings, reachability)
     }
 
-    /// Like [`post`](Self::post), but without the `Outbound` proof that the message may leave. Programs need
+    /// Like [`send_outbound`](Self::send_outbound), but without the `Outbound` proof that the message may leave. Programs need
     /// this, because only the world knows when their writes are durable.
     pub(super) fn send(
         &mut self,

@@ -113,7 +113,7 @@ impl Spacetime {
         };
 
         let start = standalone_line_facts(&mut diagram.narrator);
-        diagram.extend_lanes(cluster.now, &start.lifelines);
+        diagram.begin_spans_for_changed_servers(cluster.now, &start.lifelines);
         diagram
     }
 
@@ -131,7 +131,7 @@ impl Spacetime {
     }
 
     /// Begins a new span at the time `at` for each node whose role or frozen state has changed.
-    fn extend_lanes(&mut self, at: VirtualTime, lifelines: &[LifelineServerState]) {
+    fn begin_spans_for_changed_servers(&mut self, at: VirtualTime, lifelines: &[LifelineServerState]) {
         for &LifelineServerState {
             id, role, is_frozen, ..
         } in lifelines
@@ -227,7 +227,7 @@ impl Spacetime {
 
         let under_way = self.arrows_in_flight();
         self.arrows.extend(under_way);
-        draw::DiagramCanvas::new(&self, title).draw()
+        draw::DiagramCanvas::new(&self, title).render_svg()
     }
 
     /// Returns an arrow for each message that is still in flight at the end of the diagram. A message without
@@ -285,7 +285,7 @@ pub fn add_to_diagram(diagram: &mut Spacetime, records: &[Record], lines: &[Narr
 
     let end = diagram.to;
     for (line, facts) in lines.iter().take_while(|(line, _)| line.at <= end) {
-        diagram.extend_lanes(line.at, &facts.lifelines);
+        diagram.begin_spans_for_changed_servers(line.at, &facts.lifelines);
         diagram.rows.add_line(line, facts);
         // Discard the rows from before the diagram begins. An outcome that is still open at the left edge
         // then gets a row of its own.

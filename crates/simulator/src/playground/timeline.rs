@@ -272,7 +272,7 @@ impl<C> Timeline<C> {
     pub fn step<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W) -> bool {
         if let Some(&TimedCommand { at, after, .. }) = self.next_command() {
             // A command that is due at this very moment is repeated even if a violation has stopped time.
-            let is_next = precedes_next_event(world, at, after) && !world.is_halted();
+            let is_next = is_moment_before_next_event(world, at, after) && !world.is_halted();
             if is_next || is_exactly_at(world, at, after) {
                 world.run_into(at, after);
                 let has_arrived = has_reached(world, at, after);
@@ -296,7 +296,7 @@ impl<C> Timeline<C> {
             if at > until {
                 break;
             }
-            let was_stopped = !run_in_portions(world, at, after);
+            let was_stopped = !run_cancellably_to(world, at, after);
             if was_stopped || !has_reached(world, at, after) {
                 return self.record_progress(world);
             }
@@ -305,7 +305,7 @@ impl<C> Timeline<C> {
 
         // No command is left up to `until`. Execute the remaining events, including all at `until`.
         let all_events = u32::MAX;
-        let was_stopped = !run_in_portions(world, until, all_events);
+        let was_stopped = !run_cancellably_to(world, until, all_events);
         if !was_stopped {
             world.run_until(until);
         }
@@ -383,7 +383,10 @@ impl<C> Timeline<C> {
     pub fn go_to<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, goal: Moment) -> bool {
         let goal = goal.clamp(self.beginning(), self.end());
         let here = self.here(world);
-        let Some(saved) = self.branch().checkpoint_before(|saved| saved.moment <= goal) else {
+        let Some(saved) = self
+            .branch()
+            .last_checkpoint_matching(|saved| saved.moment <= goal)
+        else {
             return false;
         };
         run_inline(world, |world| {
@@ -459,7 +462,7 @@ impl<C> Timeline<C> {
         let Some(place) = self.branches.iter().position(|branch| branch.id == id) else {
             return false;
         };
-        let latest_checkpoint = self.branches[place].checkpoint_before(|_| true);
+        let latest_checkpoint = self.branches[place].last_checkpoint_matching(|_| true);
         let Some(saved) = latest_checkpoint else {
             return false;
         };
@@ -480,7 +483,7 @@ impl<C> Timeline<C> {
     fn checkpoint_before_record(&self, record_count: u64) -> Option<TimelineCheckpoint<C>> {
         let saved = self
             .branch()
-            .checkpoint_before(|saved| saved.navigable_records <= record_count);
+            .last_checkpoint_matching(|saved| saved.navigable_records <= record_count);
         saved.or_else(|| self.branch().checkpoints.first().cloned())
     }
 
@@ -502,18 +505,18 @@ impl<C> Timeline<C> {
         while self.executed_commands < goal.commands
             && let Some(&TimedCommand { at, after, .. }) = self.next_command()
         {
-            if !replay_to(world, at, after) {
+            if !replay_through_violations(world, at, after) {
                 return false;
             }
             self.repeat_next_command(world);
         }
-        replay_to(world, goal.at, goal.after)
+        replay_through_violations(world, goal.at, goal.after)
     }
 }
 
 /// Like [`Timeline::go_past`], for a world in any state. The timeline stays at its own moment. With
 /// `stops_short`, the world stops just before the event or the command that makes the record.
-pub fn replay_world_past<W: Rewind>(
+pub fn replay_world_to_record<W: Rewind>(
     timeline: &mut Timeline<W::Checkpoint>,
     world: &mut W,
     record_count: u64,
@@ -566,7 +569,7 @@ fn has_reached<W: Rewind>(world: &W, at: VirtualTime, after: u32) -> bool {
 }
 
 /// True if a command that was given at the time `at`, after `after` events, comes before the next event.
-fn precedes_next_event<W: Rewind>(world: &W, at: VirtualTime, after: u32) -> bool {
+fn is_moment_before_next_event<W: Rewind>(world: &W, at: VirtualTime, after: u32) -> bool {
     match world.next_event_at() {
         // At equal times, the command comes first once `after` events of that time have run. If the world
         // has not reached that time yet, none has.
@@ -589,7 +592,7 @@ fn run_inline<W: Rewind, T>(world: &mut W, action: impl FnOnce(&mut W) -> T) -> 
 
 /// Like [`Rewind::run_into`], but asks [`Rewind::goes_on`] after every portion of events. Returns
 /// false if it stopped the run.
-fn run_in_portions<W: Rewind>(world: &mut W, time: VirtualTime, events: u32) -> bool {
+fn run_cancellably_to<W: Rewind>(world: &mut W, time: VirtualTime, events: u32) -> bool {
     let mut events_in_portion: u32 = 0;
     while world.is_due_before(time, events) && world.step() {
         events_in_portion += 1;
@@ -607,9 +610,9 @@ fn run_in_portions<W: Rewind>(world: &mut W, time: VirtualTime, events: u32) -> 
 
 /// Runs to a moment that this branch has reached before, and continues after every violation.
 /// Returns false if the run was stopped.
-fn replay_to<W: Rewind>(world: &mut W, at: VirtualTime, after: u32) -> bool {
+fn replay_through_violations<W: Rewind>(world: &mut W, at: VirtualTime, after: u32) -> bool {
     loop {
-        let was_stopped = !run_in_portions(world, at, after);
+        let was_stopped = !run_cancellably_to(world, at, after);
         if was_stopped {
             return false;
         }

@@ -140,7 +140,7 @@ pub fn played_in<M>(world: &World<M>) -> &'static MachineVtable {
 ///
 /// If the world replays a log, the narrator does not describe disk writes, because a log does not say when
 /// its servers save.
-pub fn narrator_for<M>(world: &World<M>, narrator: super::Narrator) -> super::Narrator {
+pub fn configure_narrator_for_world<M>(world: &World<M>, narrator: super::Narrator) -> super::Narrator {
     let disk_faults = own_disks(world)
         .into_iter()
         .map(|(id, disk)| FaultKind::DiskLatency(Some(id), disk.latency));
@@ -159,19 +159,21 @@ pub fn earlier_and_latest_violations<M>(world: &World<M>) -> (&[Violation], &[Vi
 }
 
 /// Returns the state machine's mistake behind the violation that has stopped time, if there is one.
-pub fn finding_in<M: Inspect + Default>(world: &mut World<M>) -> Option<Arc<StateMachineFinding>> {
+pub fn find_state_machine_mistake<M: Inspect + Default>(
+    world: &mut World<M>,
+) -> Option<Arc<StateMachineFinding>> {
     let violation = world.violation()?.clone();
 
     // If a rule of Raft is off, that is the likelier cause.
     let has_all_rules = world.settings.rules.broken().next().is_none();
     let find_again = || {
         if has_all_rules {
-            world.reference_machine.find_again(&violation)
+            world.reference_machine.search_for_mistake_behind(&violation)
         } else {
             None
         }
     };
-    world.checks.finding_of(&violation, find_again)
+    world.checks.cached_finding_or_search(&violation, find_again)
 }
 
 /// Returns how the last entry that `node` applied has changed its state machine.
@@ -311,7 +313,7 @@ impl<M: Inspect + Default> World<M> {
 
         self.advance_time_to(slot.at);
         self.carried_out += 1;
-        self.execute(event);
+        self.execute_event(event);
         true
     }
 

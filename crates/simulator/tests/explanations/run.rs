@@ -12,7 +12,7 @@ use raft_simulator::__private::explain::{
     ClusterOutlook, StoryLineId, narrate_records_with_facts, trace_facts_of,
 };
 use raft_simulator::__private::story::{RequestStatus, StoryHistory, TrackedRequest};
-use raft_simulator::__private::{ServerNames, narrator_for, request_ids};
+use raft_simulator::__private::{ServerNames, configure_narrator_for_world, request_ids};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
     ClusterView, Command, DiskFault, DiskSettings, HostKind, LinkSettings, Loss, Narrator, NodeView, Record,
@@ -63,7 +63,7 @@ impl Run {
             data_dir: None,
         })
         .unwrap();
-        let narrator = narrator_for(&world, Narrator::new(KeyValue::describe));
+        let narrator = configure_narrator_for_world(&world, Narrator::new(KeyValue::describe));
         let mut run = Self {
             world,
             narrator,

@@ -50,7 +50,7 @@ impl Raft {
     ///
     /// An entry stays if the compaction policy retains it, or if a follower still needs it.
     pub(crate) fn base_after_snapshot(&self, last: LogIndex) -> LogIndex {
-        let policy_base = self.base_by_policy(last);
+        let policy_base = self.compaction_base_by_policy(last);
         match self.base_needed_by_followers(last) {
             Some(followers_base) => policy_base.min(followers_base),
             None => policy_base,
@@ -59,7 +59,7 @@ impl Raft {
 
     /// Returns the base that leaves as many entries up to `last` in the log as the compaction policy asks
     /// for. With safeguards, their weight is limited, too.
-    fn base_by_policy(&self, last: LogIndex) -> LogIndex {
+    fn compaction_base_by_policy(&self, last: LogIndex) -> LogIndex {
         let log = &self.state.persistent.log;
         let policy = self.settings.limits.compaction;
         let retained_count = if self.is_disk_short() { 0 } else { policy.retain };

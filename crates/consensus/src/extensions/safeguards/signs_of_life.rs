@@ -28,7 +28,7 @@ impl Raft {
                 through: durable,
                 round,
             };
-            self.draft(
+            self.queue_message(
                 leader,
                 Message::AppendEntriesResponse(response),
                 DurabilityRequirement::Log(durable),
@@ -62,7 +62,7 @@ impl Raft {
 
             // The leader gets no other response until its message is complete.
             let sign_of_life = Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm);
-            self.draft(from, sign_of_life, DurabilityRequirement::Metadata);
+            self.queue_message(from, sign_of_life, DurabilityRequirement::Metadata);
         }
     }
 }

@@ -19,7 +19,7 @@ pub(super) struct Stall {
 impl Raft {
     /// Records which servers lack entries, including the leader's own disk. A server whose disk hangs or
     /// whose log is full still answers, so only its match index shows the trouble.
-    pub(crate) fn update_stalls(&mut self) {
+    pub(crate) fn track_stalled_servers(&mut self) {
         let (Some(safeguards), Role::Leader(leader)) = (&mut self.safeguards, &self.state.role) else {
             return;
         };
@@ -54,7 +54,7 @@ impl Raft {
 
     /// Refuses a voter that lacks entries, and has made no progress for an election timeout. Also refuses
     /// this leader while its log is full.
-    pub(crate) fn check_storing(&self, server: NodeId) -> Result<(), ChangeRefusal> {
+    pub(crate) fn check_server_stores_entries(&self, server: NodeId) -> Result<(), ChangeRefusal> {
         let Some(safeguards) = &self.safeguards else {
             return Ok(());
         };

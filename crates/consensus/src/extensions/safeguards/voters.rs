@@ -9,7 +9,7 @@ use crate::types::{ChangeRefusal, Configuration, NodeId};
 
 impl Raft {
     /// Refuses a configuration whose voters could commit nothing, not even the change that would undo it.
-    pub(crate) fn check_running_majority(&self, after: &Configuration) -> Result<(), ChangeRefusal> {
+    pub(crate) fn check_majority_is_healthy(&self, after: &Configuration) -> Result<(), ChangeRefusal> {
         let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
             return Ok(());
         };
@@ -44,6 +44,6 @@ impl Raft {
                 return Err(ChangeRefusal::NotAnswering { server, silent_ms });
             }
         }
-        self.check_storing(server)
+        self.check_server_stores_entries(server)
     }
 }

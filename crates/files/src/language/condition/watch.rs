@@ -210,7 +210,7 @@ impl ConditionEvalContext<'_> {
     /// Updates the claim's history, and returns whether the claim is true.
     fn evaluate_fact_claim(&self, claim: &Claim, history: &mut ConditionClaimHistory) -> bool {
         let fact = claim.fact.without_tense();
-        let index_predicate = self.resolve_entry_number(fact, history);
+        let index_predicate = self.resolve_entry_number_as_index(fact, history);
         let holds_now = if let Some(predicate) = index_predicate {
             predicate.is_true_in(self.cluster, self.wait_start)
         } else if let Fact::LeaderIs(condition) = fact {
@@ -239,7 +239,7 @@ impl ConditionEvalContext<'_> {
     /// Released files can mean the command `3` or the index 3. The number is an index until a log
     /// contains that command. From then on it stays a command, because other writes can replace the
     /// entry, or move it into a snapshot.
-    fn resolve_entry_number(
+    fn resolve_entry_number_as_index(
         &self,
         fact: &Fact,
         history: &mut ConditionClaimHistory,

@@ -67,7 +67,7 @@ pub(super) fn remove_index_row(
         }
 
         let other_rows = parse_rows_except(rows, position);
-        let ambiguity = match counting_row.interpret(&other_rows, is_pasted)? {
+        let ambiguity = match counting_row.classify_as_indices_or_log(&other_rows, is_pasted)? {
             IndexRowInterpretation::Log => continue,
             IndexRowInterpretation::ProbablyLog => {
                 header.ambiguity = Some(LogNotationAmbiguity::ReadAsLog);
@@ -150,7 +150,7 @@ impl CountingRow {
     }
 
     /// Decides whether this row is the indices or a log, by comparing it with the other rows.
-    fn interpret(
+    fn classify_as_indices_or_log(
         &self,
         other_rows: &[TypedLogRow],
         is_pasted: bool,

@@ -23,7 +23,9 @@ struct UnnamedRow {
 /// Checks whether the first column holds server numbers instead of terms.
 ///
 /// Returns an error if it probably does, and an ambiguity to warn about if it might.
-pub(super) fn check_first_column(text: &str) -> Result<Option<LogNotationAmbiguity>, TypedLogsError> {
+pub(super) fn check_first_column_is_terms(
+    text: &str,
+) -> Result<Option<LogNotationAmbiguity>, TypedLogsError> {
     let is_pasted = rows::is_pasted(text);
     let unnamed_rows = parse_unnamed_rows(text, is_pasted);
     let rows = skip_header(&unnamed_rows);

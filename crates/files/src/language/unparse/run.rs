@@ -10,8 +10,8 @@ use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{ClusterView, Command, DiskFault, LinkSettings, NODES_MAX, WorldImage};
 
 use super::{
-    find_shape_arguments, format_client_command, format_cluster_command, format_partition,
-    format_server_command, format_server_list, list_link_candidates,
+    find_shape_arguments, format_client_command, format_cluster_command, format_link_setting_lines,
+    format_partition, format_server_command, format_server_list,
 };
 use crate::language::command_kind::CommandKind;
 use crate::language::{ServerNameResolver, StoredCommand, find_verb_by_name, split_command_and_arguments};
@@ -214,13 +214,13 @@ impl RunCommandFormatter {
     /// `latency 20..30; loss 30%`. A `link` of `None` means all links.
     fn format_link_changes(&self, link: Option<(NodeId, NodeId)>, settings: &LinkSettings) -> String {
         /// Latency and loss, which most users mean, are the first lines of
-        /// [`list_link_candidates`].
+        /// [`format_link_setting_lines`].
         const MAIN_SETTING_COUNT: usize = 2;
 
         let link_override = link.and_then(|link| self.link_overrides.get(&link).copied());
         let old_settings = link_override.or(self.common_link);
-        let old_lines = list_link_candidates(link, &old_settings.unwrap_or_default());
-        let new_lines = list_link_candidates(link, settings);
+        let old_lines = format_link_setting_lines(link, &old_settings.unwrap_or_default());
+        let new_lines = format_link_setting_lines(link, settings);
 
         // If it is unclear which setting the user typed, also show the main ones.
         let is_change_unknown = old_settings.is_none() || old_lines == new_lines;

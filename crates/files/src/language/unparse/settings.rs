@@ -15,8 +15,8 @@ pub fn format_changed_settings(context: &ParseContext<'_>) -> Vec<String> {
     let defaults = Settings::default();
     let names = context.names.names_for_commands();
 
-    let mut commands = list_enabled_switches(settings);
-    commands.extend(list_changed_limits(&settings.limits, &defaults.limits));
+    let mut commands = commands_for_enabled_switches(settings);
+    commands.extend(commands_for_changed_limits(&settings.limits, &defaults.limits));
     let mut lines: Vec<String> = commands
         .iter()
         .filter_map(|command| format_cluster_command(command, &names))
@@ -36,13 +36,13 @@ pub fn format_changed_settings(context: &ParseContext<'_>) -> Vec<String> {
     if let Some(load) = &settings.load {
         lines.push(format_workload(load));
     }
-    lines.extend(format_changed_latencies(context, &defaults));
+    lines.extend(format_non_fault_latency_changes(context, &defaults));
 
     lines.iter().map(|line| names.replace_usual_names(line)).collect()
 }
 
 /// Returns the commands that turn on the options which are enabled in `settings`.
-fn list_enabled_switches(settings: &Settings) -> Vec<Command> {
+fn commands_for_enabled_switches(settings: &Settings) -> Vec<Command> {
     let switches = [
         (settings.manual, Command::Manual(Switch::On)),
         (settings.protections.pre_vote, Command::PreVote(Switch::On)),
@@ -64,7 +64,7 @@ fn list_enabled_switches(settings: &Settings) -> Vec<Command> {
 }
 
 /// Returns the commands that set the limits which differ from their defaults.
-fn list_changed_limits(limits: &Limits, defaults: &Limits) -> Vec<Command> {
+fn commands_for_changed_limits(limits: &Limits, defaults: &Limits) -> Vec<Command> {
     let to_commands = |limits: &Limits| {
         [
             Command::Batch {
@@ -93,7 +93,7 @@ fn list_changed_limits(limits: &Limits, defaults: &Limits) -> Vec<Command> {
 
 /// Returns lines such as `latency S1>S2 1..2` and `disk 0.5..1`, for links and disks whose latency
 /// was changed, but is too short to count as a fault.
-fn format_changed_latencies(context: &ParseContext<'_>, defaults: &Settings) -> Vec<String> {
+fn format_non_fault_latency_changes(context: &ParseContext<'_>, defaults: &Settings) -> Vec<String> {
     let mut lines = Vec::new();
 
     // `inherited` is the latency that would apply without this setting.

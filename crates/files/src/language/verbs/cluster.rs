@@ -4,8 +4,8 @@ use raft_simulator::playground::Command;
 
 use super::super::arguments::{parse_count, parse_election_timeout_range, require_argument};
 use super::super::cluster::{
-    parse_break_rule, parse_compact, parse_keep_rule, parse_node_command_with_via, parse_promote,
-    parse_reconfigure, parse_switch,
+    parse_break_rule, parse_compaction_policy, parse_node_command_with_via, parse_promote, parse_reconfigure,
+    parse_rule_to_restore, parse_switch,
 };
 use super::super::node::{parse_node_command, parse_snapshot};
 use super::super::normalize::ArgumentForm;
@@ -96,7 +96,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "compact ENTRIES",
         "take a snapshot after this many entries or bytes",
         CommandKind::Compact,
-        parse_compact,
+        parse_compaction_policy,
     )
     .with_syntax("compact COUNT|off [bytes] [keep COUNT]")
     .with_form_and_example(ArgumentForm::Words, "compact 8"),
@@ -250,7 +250,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "keep RULE",
         "keep a broken rule again",
         CommandKind::Keep,
-        parse_keep_rule,
+        parse_rule_to_restore,
     )
     .with_form_and_example(ArgumentForm::Rule, "keep one-vote-per-term"),
 ];

@@ -8,7 +8,7 @@ use crate::save::format::ClientsFile;
 
 /// Returns the time and order of the workload's next request, or `None` if there is no workload.
 /// If the save has no such event, the request follows after a random pause.
-pub(super) fn schedule_next_request(
+pub(super) fn restore_or_schedule_next_request(
     saved_event: Option<(VirtualTime, u64)>,
     image: &WorldImage,
     order_counter: &mut EventOrderCounter,

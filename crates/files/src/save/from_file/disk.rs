@@ -23,7 +23,9 @@ pub(super) struct NodeDisk {
 
 /// Rejects disks that would need too much memory. A pending write or resize takes only a few bytes
 /// in the save, but can make a file arbitrarily long.
-pub(super) fn check_total_size<'a>(nodes: impl Iterator<Item = &'a NodeFile>) -> Result<(), SaveProblem> {
+pub(super) fn check_total_disk_bytes<'a>(
+    nodes: impl Iterator<Item = &'a NodeFile>,
+) -> Result<(), SaveProblem> {
     let disks = nodes.filter_map(|node| node.disk.as_ref());
     let files = disks.flat_map(|disk| disk.files.iter());
     let total_bytes = files.map(max_file_length).fold(0, u64::saturating_add);

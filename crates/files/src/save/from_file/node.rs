@@ -11,7 +11,7 @@ use raft_simulator::playground::{BacklogImage, Condition, DiskSettings, MessageI
 use super::disk::take_or_create_disk;
 use super::entry::build_entries;
 use super::process::NodeProcessImageBuilder;
-use super::route::{build_routes, schedule_next_gossip};
+use super::route::{build_routes, restore_or_schedule_next_gossip};
 use super::snapshot::build_snapshot;
 use super::{EventOrderCounter, MemberCount, SaveProblem, ensure};
 use crate::language::typed_logs::{TypedLogEntry, TypedLogRow, TypedLogs};
@@ -149,7 +149,7 @@ pub(super) fn build_node(
     check_term_not_behind_log(metadata.term, persistent.log.last_position())?;
 
     let routes = build_routes(id, &file, image)?;
-    let gossip = schedule_next_gossip(id, &file, image, order_counter)?;
+    let gossip = restore_or_schedule_next_gossip(id, &file, image, order_counter)?;
     let disk = take_or_create_disk(id, &mut file, &persistent, image)?;
     let disk_settings = file.disk_settings.map(DiskSettings::try_from).transpose()?;
 

@@ -106,7 +106,7 @@ impl NodeProcessImageBuilder<'_> {
     }
 
     fn build_leader(&self, file: &NodeFile) -> Result<Leader, SaveProblem> {
-        let follower_files = self.collect_follower_files(file)?;
+        let follower_files = self.resolve_follower_progress_files(file)?;
         let peers = self.build_follower_progress(&follower_files)?;
         if let Some(transfer) = file.transfer {
             self.check_transfer_target(transfer)?;
@@ -231,7 +231,10 @@ impl NodeProcessImageBuilder<'_> {
 
     /// Returns the saved progress of a leader's followers. It is written either as `peers`, or as
     /// Figure 2's lists, e.g. `nextIndex: [4, 2], matchIndex: [3, 0]`.
-    fn collect_follower_files(&self, file: &NodeFile) -> Result<Vec<FollowerProgressFile>, SaveProblem> {
+    fn resolve_follower_progress_files(
+        &self,
+        file: &NodeFile,
+    ) -> Result<Vec<FollowerProgressFile>, SaveProblem> {
         if file.next.is_none() && file.matched.is_none() {
             return Ok(file.peers.to_vec());
         }

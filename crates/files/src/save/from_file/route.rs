@@ -48,7 +48,7 @@ fn index_routes_by_node(routes: &[(NodeId, KnownRoute)]) -> Result<NodeMap<Known
 
 /// Returns the time and order of a node's next gossip round, by default after a random pause.
 /// Returns `None` if the node is down or gossip is off.
-pub(super) fn schedule_next_gossip(
+pub(super) fn restore_or_schedule_next_gossip(
     id: NodeId,
     file: &NodeFile,
     image: &WorldImage,

@@ -80,7 +80,7 @@ impl SaveV1ToV2Migration {
             .take(order_field)
             .unwrap_or_else(|| self.last_generated_order.to_string());
 
-        fields.map_value(time_field, |time| {
+        fields.convert_field_value(time_field, |time| {
             let nanos = seconds_to_nanos(time)?;
             Some(format!("({nanos}, {order})"))
         })
@@ -89,10 +89,10 @@ impl SaveV1ToV2Migration {
     /// Turns the lists of sessions and pending commands into maps, and migrates the time of the
     /// workload's next request.
     fn migrate_clients(&mut self, clients: &mut RonFields) -> Option<()> {
-        clients.map_value("sessions", |sessions| {
+        clients.convert_field_value("sessions", |sessions| {
             convert_to_map(sessions, session_to_map_entry)
         })?;
-        clients.map_value("asked", |commands| {
+        clients.convert_field_value("asked", |commands| {
             convert_to_map(commands, pending_command_to_map_entry)
         })?;
         self.merge_time_and_order(clients, "next", "next_order")
@@ -100,7 +100,7 @@ impl SaveV1ToV2Migration {
 
     /// Migrates a message's content. Only forwarded requests, their replies and gossip changed.
     fn migrate_message(&mut self, message: &mut RonFields) -> Option<()> {
-        message.map_value("says", |content| {
+        message.convert_field_value("says", |content| {
             let (variant, arguments) = split_name_and_elements(content);
             match variant {
                 "Forward" => RonFields::rewrite(content, |forward| self.migrate_forward_message(forward)),
@@ -126,7 +126,7 @@ impl SaveV1ToV2Migration {
         forward.variant = "Forward";
         forward.rename("starts", "incarnation");
         forward.rename("wish", "request");
-        forward.map_value("request", migrate_client_request)?;
+        forward.convert_field_value("request", migrate_client_request)?;
 
         let id = forward.get("id")?.to_owned();
         let request = forward.get("request")?.to_owned();
@@ -140,7 +140,7 @@ impl SaveV1ToV2Migration {
         let local_now = compute_local_time(node, &self.now)?;
 
         // Times. A missing `contact` defaults to the time of the last message from a leader.
-        node.map_value("heard", seconds_to_nanos)?;
+        node.convert_field_value("heard", seconds_to_nanos)?;
         if let Some(heard) = node.get("heard").map(str::to_owned) {
             node.insert_if_missing("contact", heard);
         }
@@ -153,8 +153,8 @@ impl SaveV1ToV2Migration {
 
         // Held messages, routes and gossip.
         node.edit_each_struct("held", |message| self.migrate_message(message))?;
-        node.map_value("route_version", migrate_route_version)?;
-        node.map_elements("routes", migrate_known_route)?;
+        node.convert_field_value("route_version", migrate_route_version)?;
+        node.convert_list_field_elements("routes", migrate_known_route)?;
         self.merge_time_and_order(node, "gossip", "gossip_order")?;
 
         self.migrate_snapshot_in_progress(node)?;
@@ -179,8 +179,8 @@ impl SaveV1ToV2Migration {
 
     /// Migrates a node's pending reads, and the requests that were forwarded to it or by it.
     fn migrate_pending_requests(&mut self, node: &mut RonFields) -> Option<()> {
-        node.map_elements("reads", |read| self.migrate_pending_read(read))?;
-        node.map_elements("served", migrate_served_request)?;
+        node.convert_list_field_elements("reads", |read| self.migrate_pending_read(read))?;
+        node.convert_list_field_elements("served", migrate_served_request)?;
 
         let current_term = node.get("term").unwrap_or("0").to_owned();
         node.edit_each_struct("passed_on", |request| {
@@ -213,7 +213,7 @@ impl SaveV1ToV2Migration {
         forwarded.insert_if_missing("request", request);
         forwarded.insert_if_missing("term", current_term);
         forwarded.insert_if_missing("sent", send_time);
-        forwarded.map_value("since", seconds_to_nanos)
+        forwarded.convert_field_value("since", seconds_to_nanos)
     }
 
     /// Migrates a node's disk and its pending writes. Two fields move out of the disk: `synced` to
@@ -238,7 +238,7 @@ impl SaveV1ToV2Migration {
         // The n-th sync belongs to the n-th pending write.
         let (_, syncs) = split_name_and_elements(sync_list.as_deref().unwrap_or("[]"));
         let mut remaining_syncs = syncs.into_iter();
-        node.map_elements("writes", |write| {
+        node.convert_list_field_elements("writes", |write| {
             let sync = remaining_syncs.next()?;
             self.migrate_pending_write(write, sync)
         })
@@ -283,7 +283,7 @@ fn migrate_backlog(node: &mut RonFields) -> Option<()> {
     let is_leader = node.get("role") == Some("Leader");
     let timer_kind = if is_leader { "Heartbeat" } else { "Election" };
 
-    node.map_elements("backlog", |event| {
+    node.convert_list_field_elements("backlog", |event| {
         let (variant, _) = split_name_and_elements(event);
         match variant {
             "Timer" => Some(format!("Timer({timer_kind})")),
@@ -300,7 +300,7 @@ fn migrate_backlog(node: &mut RonFields) -> Option<()> {
 fn migrate_leader_state(node: &mut RonFields, local_now: &str) -> Option<()> {
     node.edit_each_struct("peers", |peer| migrate_follower_progress(peer, local_now))?;
     node.edit_struct("transfer", migrate_leadership_transfer)?;
-    node.map_value("stamped", |stamp| {
+    node.convert_field_value("stamped", |stamp| {
         let [cluster_time, local_time] = split_tuple(stamp)?;
         Some(format!(
             "({}, {})",
@@ -319,7 +319,7 @@ fn migrate_leadership_transfer(transfer: &mut RonFields) -> Option<()> {
     };
     transfer.insert_if_missing("stage", stage);
     transfer.rename("to", "target");
-    transfer.map_value("since", seconds_to_nanos)
+    transfer.convert_field_value("since", seconds_to_nanos)
 }
 
 /// Migrates a leader's heartbeat rounds, and the reads that wait for them.
@@ -328,11 +328,11 @@ fn migrate_read_state(reading: &mut RonFields, local_now: &str) -> Option<()> {
     reading.insert_if_missing("waiting", "[]");
     reading.insert_if_missing("lease", "Off");
 
-    reading.map_elements("open", |open_round| {
+    reading.convert_list_field_elements("open", |open_round| {
         let [round, send_time] = split_tuple(open_round)?;
         Some(format!("({round}, {})", seconds_to_nanos(send_time)?))
     })?;
-    reading.map_value("confirmed", |confirmed_round| {
+    reading.convert_field_value("confirmed", |confirmed_round| {
         let [round, send_time] = split_tuple(confirmed_round)?;
         Some(format!(
             "(round: {round}, sent: {})",
@@ -356,16 +356,16 @@ fn migrate_waiting_read(read: &mut RonFields, local_now: &str) -> Option<()> {
     read.insert_if_missing("caller", caller);
 
     read.insert_if_missing("since", local_now);
-    read.map_value("since", seconds_to_nanos)
+    read.convert_field_value("since", seconds_to_nanos)
 }
 
 /// Migrates one of a leader's `peers`, including its catch-up round and its snapshot transfer.
 fn migrate_follower_progress(peer: &mut RonFields, local_now: &str) -> Option<()> {
-    peer.map_value("heard", seconds_to_nanos)?;
+    peer.convert_field_value("heard", seconds_to_nanos)?;
     peer.edit_struct("round", |catch_up| {
         catch_up.rename("number", "round");
         catch_up.insert_if_missing("keeps_up", "false");
-        catch_up.map_value("since", seconds_to_nanos)
+        catch_up.convert_field_value("since", seconds_to_nanos)
     })?;
 
     let needs_snapshot = peer.get("flow").is_some_and(|flow| flow.starts_with("Snapshot"));
@@ -390,7 +390,7 @@ fn migrate_snapshot_transfer(transfer: &mut RonFields, local_now: &str) -> Optio
     let received_bytes = transfer.get("received")?.to_owned();
     transfer.insert_if_missing("most", received_bytes);
     transfer.insert_if_missing("grew", local_now);
-    transfer.map_value("grew", seconds_to_nanos)
+    transfer.convert_field_value("grew", seconds_to_nanos)
 }
 
 /// Converts a request that was forwarded to this node to a pair of its caller and its outcome.
@@ -437,7 +437,7 @@ fn migrate_disk(disk: &mut RonFields) -> Option<()> {
     disk.edit_each_struct("files", |file| {
         file.rename("name", "durable_name");
         file.insert_if_missing("unsynced", "[]");
-        file.map_elements("unsynced", migrate_unsynced_change)
+        file.convert_list_field_elements("unsynced", migrate_unsynced_change)
     })
 }
 
@@ -474,8 +474,8 @@ fn migrate_sync(text: &str) -> Option<String> {
 
 /// Migrates a link's last arrival time, and turns its message counters into a map.
 fn migrate_link(link: &mut RonFields) -> Option<()> {
-    link.map_value("last_due", seconds_to_nanos)?;
-    link.map_value("sent", |counters| {
+    link.convert_field_value("last_due", seconds_to_nanos)?;
+    link.convert_field_value("sent", |counters| {
         convert_to_map(counters, message_counter_to_map_entry)
     })
 }
@@ -504,7 +504,7 @@ fn migrate_client_request(request: &str) -> Option<String> {
         "ProposeIn" => RonFields::rewrite(request, |session_command| {
             session_command.variant = "ProposeIn";
             session_command.insert_if_missing("acknowledged", "1");
-            session_command.map_value("command", to_byte_string)
+            session_command.convert_field_value("command", to_byte_string)
         }),
         _ => Some(request.to_owned()),
     }
@@ -516,7 +516,7 @@ fn migrate_known_route(text: &str) -> Option<String> {
     let mut route = RonFields::parse(text)?;
     migrate_route(&mut route)?;
     route.insert_if_missing("noted", "0");
-    route.map_value("noted", seconds_to_nanos)?;
+    route.convert_field_value("noted", seconds_to_nanos)?;
 
     let node = route.take("node")?;
     Some(format!("({node}, {route})"))
@@ -530,7 +530,7 @@ fn migrate_route(fields: &mut RonFields) -> Option<()> {
     fields.insert_if_missing("route", format!("(address: {address}, version: {version})"));
 
     fields.insert_if_missing("age", "0");
-    fields.map_value("age", seconds_to_duration)
+    fields.convert_field_value("age", seconds_to_duration)
 }
 
 /// Converts e.g. `(3, 1)` to `(incarnation: 3, change: 1)`.
@@ -542,7 +542,7 @@ fn migrate_route_version(version: &str) -> Option<String> {
 /// Converts the named fields from seconds to nanoseconds. Skips those that are missing.
 fn convert_fields_to_nanos(fields: &mut RonFields, names: &[&str]) -> Option<()> {
     for name in names {
-        fields.map_value(name, seconds_to_nanos)?;
+        fields.convert_field_value(name, seconds_to_nanos)?;
     }
     Some(())
 }

@@ -135,7 +135,7 @@ impl RonFields {
     }
 
     /// Replaces the value of a field with the result of `convert`. A missing field is no error.
-    pub(super) fn map_value(
+    pub(super) fn convert_field_value(
         &mut self,
         name: &str,
         convert: impl FnOnce(&str) -> Option<String>,
@@ -148,12 +148,12 @@ impl RonFields {
     }
 
     /// Replaces each element of the list in a field with the result of `convert`.
-    pub(super) fn map_elements(
+    pub(super) fn convert_list_field_elements(
         &mut self,
         name: &str,
         convert: impl FnMut(&str) -> Option<String>,
     ) -> Option<()> {
-        self.map_value(name, |list| {
+        self.convert_field_value(name, |list| {
             let elements = map_and_join_elements(list, convert)?;
             Some(format!("[{elements}]"))
         })
@@ -165,7 +165,7 @@ impl RonFields {
         name: &str,
         edit: impl FnOnce(&mut Self) -> Option<()>,
     ) -> Option<()> {
-        self.map_value(name, |value| Self::rewrite(value, edit))
+        self.convert_field_value(name, |value| Self::rewrite(value, edit))
     }
 
     /// Lets `edit` change each struct of the list in a field.
@@ -174,7 +174,7 @@ impl RonFields {
         name: &str,
         mut edit: impl FnMut(&mut Self) -> Option<()>,
     ) -> Option<()> {
-        self.map_elements(name, |element| Self::rewrite(element, &mut edit))
+        self.convert_list_field_elements(name, |element| Self::rewrite(element, &mut edit))
     }
 }
 

@@ -94,7 +94,7 @@ impl WrittenScript {
     }
 
     /// Converts to a [`Script`] without a cluster. Fails if there is a typed command.
-    pub(crate) fn into_untyped_script(self) -> Result<Script, FormatError> {
+    pub(crate) fn into_script_if_no_typed_commands(self) -> Result<Script, FormatError> {
         let Some(typed_command) = self.find_first_typed_command() else {
             return Ok(self.script);
         };

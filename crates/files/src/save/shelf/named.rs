@@ -18,7 +18,7 @@ pub fn check_save_name_is_known(
     if is_reserved || is_path(name) || shelf.file_of(name).is_some() {
         return Ok(());
     }
-    Err(shelf.unknown_name_error(name, extra_suggestions))
+    Err(shelf.build_unknown_save_error(name, extra_suggestions))
 }
 
 /// Reads the text at `path`, within the shelf's size limit.

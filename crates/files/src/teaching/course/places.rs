@@ -18,28 +18,28 @@ impl Course {
             Ok(numbers) => numbers_to_named_link(numbers)?,
             Err(_) => link.to_owned(),
         };
-        let link = redirect_moved_step(&link).unwrap_or(link);
+        let link = find_redirect_for_moved_step(&link).unwrap_or(link);
         let (chapter_name, step_name) = match link.split_once('.') {
             Some((chapter_name, step_name)) => (chapter_name, Some(step_name)),
             None => (link.as_str(), None),
         };
 
         let chapter_names = self.chapters.iter().map(|chapter| chapter.name.as_str());
-        let chapter_number = find_number_of_name(chapter_names, chapter_name, "chapter")?;
+        let chapter_number = find_one_based_position(chapter_names, chapter_name, "chapter")?;
         let Some(step_name) = step_name else {
             return Ok((chapter_number, 1));
         };
 
         let chapter = &self.chapters[chapter_number - 1];
         let step_names = chapter.steps.iter().map(|step| step.name.as_str());
-        let step_number = find_number_of_name(step_names, step_name, "step")?;
+        let step_number = find_one_based_position(step_names, step_name, "step")?;
         Ok((chapter_number, step_number))
     }
 }
 
 /// Returns the link that replaces a step of an earlier release, e.g. `core.terms` for
 /// `elections.terms`. Returns `None` if `link` names no such step.
-fn redirect_moved_step(link: &str) -> Option<String> {
+fn find_redirect_for_moved_step(link: &str) -> Option<String> {
     let link = link.to_ascii_lowercase();
 
     let redirects: Vec<(String, Vec<String>)> = save::ron_options()
@@ -94,7 +94,7 @@ fn numbers_to_named_link((chapter_number, step_number): (usize, usize)) -> Resul
 /// Returns the position of `name` in `names`, counted from 1 and ignoring case.
 ///
 /// `kind` is `chapter` or `step`, for the error message.
-fn find_number_of_name<'a>(
+fn find_one_based_position<'a>(
     names: impl Iterator<Item = &'a str>,
     name: &str,
     kind: &str,

@@ -134,7 +134,7 @@ impl DrillServerState {
 
     /// Returns the highest index that a leader knows to be stored on at least `server_count`
     /// servers, including itself. Returns 0 if there is none.
-    pub(super) fn highest_index_stored_on(&self, server_count: u64) -> u64 {
+    pub(super) fn highest_index_stored_on_at_least(&self, server_count: u64) -> u64 {
         let mut match_indices: Vec<u64> = self.followers.values().map(|progress| progress.matched).collect();
         match_indices.push(self.last_index());
 

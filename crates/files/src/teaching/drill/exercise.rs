@@ -136,7 +136,7 @@ impl DrillExercise {
             choices: random.shuffled(choices),
             steps,
             lesson: first_mistake.explanation(),
-            story: first_mistake.broken_rule(),
+            story: first_mistake.corresponding_broken_rule(),
             #[cfg(test)]
             aspect,
         }

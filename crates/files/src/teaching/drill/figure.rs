@@ -318,7 +318,7 @@ impl Figure2Walk<'_> {
         if let Some(progress) = updated_state.followers.get_mut(&follower) {
             progress.matched = match_index;
         }
-        let majority_index = updated_state.highest_index_stored_on(self.case.majority_size());
+        let majority_index = updated_state.highest_index_stored_on_at_least(self.case.majority_size());
         self.explain_leader_commit(majority_index);
     }
 

@@ -81,13 +81,13 @@ impl ExerciseKind {
     /// Generates an exercise whose case is a trap, as generator 3 does.
     pub(crate) fn generate_trap_exercise(self, random: &mut Random) -> DrillExercise {
         let (_, generate) = KINDS[self.0];
-        generate(ExerciseDraft::new(self, random))
+        generate(ExerciseDraft::with_random_follower(self, random))
     }
 
     /// Generates an exercise whose case may be ordinary or a trap, as generator 4 does.
     pub(crate) fn generate_mixed_exercise(self, random: &mut Random) -> DrillExercise {
         let generate = mixed::GENERATORS[self.0];
-        generate(ExerciseDraft::new(self, random))
+        generate(ExerciseDraft::with_random_follower(self, random))
     }
 }
 
@@ -109,7 +109,7 @@ struct ExerciseDraft<'a> {
 
 impl<'a> ExerciseDraft<'a> {
     /// Creates a random follower in a cluster of three, with no message yet.
-    fn new(kind: ExerciseKind, random: &'a mut Random) -> Self {
+    fn with_random_follower(kind: ExerciseKind, random: &'a mut Random) -> Self {
         let ids = random.shuffled([1, 2, 3].map(NodeId::new).to_vec());
         let old_term = random.between((2, 3));
         let term_1_end = random.between((1, 2));

@@ -48,7 +48,7 @@ pub(super) enum DrillMistake {
 
 impl DrillMistake {
     /// Returns the rule to switch off so that the Raft implementation makes this mistake, if any.
-    pub(super) fn broken_rule(self) -> Option<AnyRule> {
+    pub(super) fn corresponding_broken_rule(self) -> Option<AnyRule> {
         Some(match self {
             Self::VotesTwice => AnyRule::Whole(Rule::OneVotePerTerm),
             Self::VotesForAnyLog => AnyRule::Whole(Rule::UpToDateCheck),
@@ -143,26 +143,26 @@ impl DrillMistake {
     /// Returns the outcome of `case` on a server that makes this mistake, or `None` if the mistake
     /// doesn't apply to the case.
     pub(super) fn compute_wrong_outcome(self, case: &DrillCase) -> Option<DrillOutcome> {
-        if let Some(rule) = self.broken_rule() {
+        if let Some(rule) = self.corresponding_broken_rule() {
             return Some(case.compute_outcome_with_rules(rule.removed_from(RuleSet::sound())));
         }
 
         match self {
             Self::IgnoresRefusal | Self::CountsVoteTwice | Self::MatchesWholeLog => {
-                let misread_case = self.misread_message(case)?;
+                let misread_case = self.build_case_with_misread_message(case)?;
                 Some(misread_case.compute_correct_outcome())
             }
             Self::ChangesNothing(_) => Some(DrillOutcome {
                 state: case.state.clone(),
                 ..case.compute_correct_outcome()
             }),
-            _ => self.falsify_correct_outcome(case),
+            _ => self.apply_mistake_to_correct_outcome(case),
         }
     }
 
     /// Returns `case` with its message changed to what a server with this mistake takes it for.
     /// Returns `None` if the mistake doesn't apply to the message.
-    fn misread_message(self, case: &DrillCase) -> Option<DrillCase> {
+    fn build_case_with_misread_message(self, case: &DrillCase) -> Option<DrillCase> {
         let mut misread_case = case.clone();
         let message = misread_case.message.as_mut()?;
 
@@ -183,7 +183,7 @@ impl DrillMistake {
 
     /// Computes the correct outcome of `case`, and overwrites the part that this mistake gets
     /// wrong. Returns `None` if the mistake doesn't apply to the message.
-    fn falsify_correct_outcome(self, case: &DrillCase) -> Option<DrillOutcome> {
+    fn apply_mistake_to_correct_outcome(self, case: &DrillCase) -> Option<DrillOutcome> {
         let message = case.message.as_ref()?;
         let old_state = &case.state;
         let mut outcome = case.compute_correct_outcome();

@@ -346,7 +346,7 @@ impl DrillCase {
         if receiver.is_some_and(|receiver| receiver != id) {
             return Err(DrillCaseError::Value("to", "the server of this case"));
         }
-        let message = parse_message(message_fields, &names)?;
+        let message = parse_message_or_timeout(message_fields, &names)?;
 
         let sender = message.as_ref().map(|message| message.from);
         let servers = parse_server_count(&mut server_fields, role, [Some(id), state.vote, sender])?;
@@ -356,7 +356,7 @@ impl DrillCase {
             state,
             message,
         };
-        case.fill_role_state(&mut server_fields, &names)?;
+        case.parse_role_specific_fields(&mut server_fields, &names)?;
         server_fields.reject_remaining_fields()?;
 
         if let Some(reason) = case.find_violated_invariant() {
@@ -367,7 +367,7 @@ impl DrillCase {
 
     /// Parses the fields that only one role has into the server's state: a candidate's
     /// `votes=S1,S2`, or a leader's `nextIndex=4,2 matchIndex=3,0`. All of them are optional.
-    fn fill_role_state(
+    fn parse_role_specific_fields(
         &mut self,
         fields: &mut UnparsedDrillFields<'_>,
         names: &ServerNames,
@@ -461,7 +461,7 @@ impl DrillCase {
         if !state.followers.values().all(is_valid_progress) {
             return Some("nextIndex is above matchIndex, and at most one past the end of the log");
         }
-        let majority_index = state.highest_index_stored_on(self.majority_size());
+        let majority_index = state.highest_index_stored_on_at_least(self.majority_size());
         if majority_index > state.commit && state.term_at(majority_index) == Some(state.term) {
             return Some("with this matchIndex, commitIndex would be higher already");
         }
@@ -598,7 +598,7 @@ fn parse_server_count(
 
 /// Parses a message such as `RequestVoteReply from=S2 term=3 voteGranted=true`. Returns `None` for
 /// `timeout`.
-fn parse_message(
+fn parse_message_or_timeout(
     mut fields: UnparsedDrillFields<'_>,
     names: &ServerNames,
 ) -> Result<Option<DrillMessage>, DrillCaseError> {

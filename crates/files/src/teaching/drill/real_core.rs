@@ -51,7 +51,7 @@ impl DrillCase {
         let restarts_timer = output.election == Some(TimerChange::Restart);
 
         DrillOutcome {
-            reply: find_reply_flag(&output),
+            reply: find_granted_or_success_flag(&output),
             restarts_timer: is_timer_specified.then_some(restarts_timer),
             state: new_state,
         }
@@ -197,7 +197,7 @@ impl DrillCase {
 }
 
 /// Returns `voteGranted` or `success` of the first reply in `output`, if there is a reply.
-fn find_reply_flag(output: &Output) -> Option<bool> {
+fn find_granted_or_success_flag(output: &Output) -> Option<bool> {
     output
         .messages
         .iter()

@@ -143,7 +143,8 @@ pub fn is_unambiguous_answer(question: &super::Question, answer: &str) -> bool {
 
 /// Returns true if two texts have the same words, ignoring case and punctuation.
 pub(super) fn has_same_words(first: &str, second: &str) -> bool {
-    join_words(&split_into_words(first)) == join_words(&split_into_words(second))
+    join_words_without_spaces(&split_into_normalized_words(first))
+        == join_words_without_spaces(&split_into_normalized_words(second))
 }
 
 /// Returns whether an answer is right, or `None` if a person must decide.
@@ -157,7 +158,7 @@ pub(super) fn check_correctness(right_answer: &str, answer: &str, is_maximum: bo
     // Solutions from earlier releases contain sentences, and must keep the points that those got.
     // But no word list understands every sentence, so only a person can mark a sentence as wrong.
     let is_right = check_correctness_by_words(right_answer, answer, is_maximum)?;
-    let is_sentence = split_into_words(answer).len() > 1;
+    let is_sentence = split_into_normalized_words(answer).len() > 1;
     if is_sentence && !is_right {
         return None;
     }
@@ -176,7 +177,7 @@ fn check_correctness_by_words(right_answer: &str, answer: &str, is_maximum: bool
     }
 
     // If the right answer is a number, compare numbers. Words have no sign, so check it separately.
-    let right_words = split_into_words(right_answer);
+    let right_words = split_into_normalized_words(right_answer);
     if let [right_word] = &right_words[..]
         && right_word.is_number()
     {
@@ -187,17 +188,17 @@ fn check_correctness_by_words(right_answer: &str, answer: &str, is_maximum: bool
 
     // Otherwise, look for the right phrase at the start, and check that the rest doesn't retract
     // it.
-    let words = split_into_words(answer);
+    let words = split_into_normalized_words(answer);
     let filler_count = words.iter().take_while(|word| word.is_one_of(FILLERS)).count();
     if let Some(phrase_end) = find_phrase_end(&words, &right_words, filler_count) {
-        return check_words_after_phrase(&words, phrase_end);
+        return is_still_right_after_phrase(&words, phrase_end);
     }
 
     // Several different words may still mean the same. A single one is wrong, unless it is a typo.
     let [word] = &words[filler_count..] else {
         return None;
     };
-    let may_be_typo = nearest(&word.text, [join_words(&right_words).as_str()]).is_some();
+    let may_be_typo = nearest(&word.text, [join_words_without_spaces(&right_words).as_str()]).is_some();
     if may_be_typo { None } else { Some(false) }
 }
 
@@ -206,12 +207,12 @@ fn check_correctness_by_words(right_answer: &str, answer: &str, is_maximum: bool
 fn find_phrase_end(words: &[AnswerWord], phrase: &[AnswerWord], latest_start: usize) -> Option<usize> {
     // A match can have more words than the phrase, e.g. `pre vote` for `PreVote`.
     let max_word_count = 2 * phrase.len() + 2;
-    let joined_phrase = join_words(phrase);
+    let joined_phrase = join_words_without_spaces(phrase);
 
     for start in 0..=latest_start {
         let latest_end = words.len().min(start + max_word_count);
         for end in start + 1..=latest_end {
-            if join_words(&words[start..end]) == joined_phrase {
+            if join_words_without_spaces(&words[start..end]) == joined_phrase {
                 return Some(end);
             }
         }
@@ -222,7 +223,7 @@ fn find_phrase_end(words: &[AnswerWord], phrase: &[AnswerWord], latest_start: us
 /// Returns whether an answer is still right, given the words that follow the right phrase.
 ///
 /// `PreVote or CheckQuorum` is wrong. `PreVote, CheckQuorum` is unclear, which gives `None`.
-fn check_words_after_phrase(words: &[AnswerWord], phrase_end: usize) -> Option<bool> {
+fn is_still_right_after_phrase(words: &[AnswerWord], phrase_end: usize) -> Option<bool> {
     let following_words = &words[phrase_end..];
     let phrase_ends_clause = words[phrase_end - 1].ends_clause;
 
@@ -250,7 +251,7 @@ fn check_words_after_phrase(words: &[AnswerWord], phrase_end: usize) -> Option<b
 /// Returns `None` if other words make it unclear, as in `not 3` or `3 or 4`. `is_maximum` is true
 /// if "at most" is acceptable with the number, and false if "at least" is.
 pub(super) fn find_leading_number(answer: &str, is_maximum: bool) -> Option<String> {
-    let words = split_into_words(&replace_symbols_with_words(answer));
+    let words = split_into_normalized_words(&replace_symbols_with_words(answer));
     let number_index = words.iter().position(AnswerWord::is_number)?;
     let number = &words[number_index].text;
     let (accepted_bounds, opposite_bounds) = if is_maximum {
@@ -288,7 +289,7 @@ pub(super) fn find_leading_number(answer: &str, is_maximum: bool) -> Option<Stri
     Some(number.clone())
 }
 
-/// Replaces symbols such as `>=` with words, because [`split_into_words`] would drop them.
+/// Replaces symbols such as `>=` with words, because [`split_into_normalized_words`] would drop them.
 fn replace_symbols_with_words(answer: &str) -> String {
     let mut text = answer.to_owned();
     for (symbol, word) in SYMBOL_WORDS {
@@ -335,7 +336,7 @@ fn first_clause(words: &[AnswerWord]) -> &[AnswerWord] {
 
 /// Joins words without spaces, so that `Pre-Vote` equals `PreVote`. Adjacent numbers keep a space,
 /// so that `1 2` differs from `12`.
-fn join_words(words: &[AnswerWord]) -> String {
+fn join_words_without_spaces(words: &[AnswerWord]) -> String {
     let mut text = String::new();
     for word in words {
         let follows_digit = text.ends_with(|character: char| character.is_ascii_digit());
@@ -350,7 +351,7 @@ fn join_words(words: &[AnswerWord]) -> String {
 /// Splits a text into lower-case words, and converts number words to digits.
 ///
 /// For example, `Three, or 3,5` gives `3` (which ends a clause), `or` and `3.5`.
-fn split_into_words(text: &str) -> Vec<AnswerWord> {
+fn split_into_normalized_words(text: &str) -> Vec<AnswerWord> {
     let characters: Vec<char> = text.to_lowercase().chars().collect();
     let mut words: Vec<AnswerWord> = Vec::new();
     let mut is_inside_word = false;

@@ -119,7 +119,7 @@ impl UnresolvedTaskGoal {
     }
 
     /// Parses the short form of a goal: a condition to reach, e.g. `a leader`. It is worth 1 point.
-    fn parse_condition(text: &str) -> Result<Self, String> {
+    fn parse_reach_goal(text: &str) -> Result<Self, String> {
         let deserializer = StrDeserializer::<value::Error>::new(text);
         let condition =
             ConditionWithServerNames::deserialize(deserializer).map_err(|error| error.to_string())?;
@@ -153,7 +153,7 @@ impl UnresolvedTaskGoal {
 impl<'de> Deserialize<'de> for UnresolvedTaskGoal {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let expected = "a goal: a condition, or (text: \"…\", reach: \"…\"), with keep or end for reach";
-        deserialize_text_or_fields(deserializer, expected, Self::parse_condition, Self::from_fields)
+        deserialize_text_or_fields(deserializer, expected, Self::parse_reach_goal, Self::from_fields)
     }
 }
 

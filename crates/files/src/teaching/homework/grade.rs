@@ -135,10 +135,10 @@ pub fn grade_while(
 
     // Replay the script up to the event at which its recording ended.
     let mut run = GradingRun::new(task, find_faults_before_run(task, script), should_continue);
-    run.check_goals(&mut world);
+    run.update_goal_progress(&mut world);
     run.execute_commands(&mut world, &script.commands, start, end);
     let events_at_end = script.after.unwrap_or(u32::MAX);
-    run.play(&mut world, CommandPlayer::until_moment(end, events_at_end));
+    run.play_and_track_goals(&mut world, CommandPlayer::until_moment(end, events_at_end));
     let reached_state = Fingerprint::of(&world.snapshot());
 
     // Compare with the recording only after a full replay. If the task's limits cut off a part of
@@ -155,8 +155,8 @@ pub fn grade_while(
     };
 
     // The goals also see the remaining events at the end time.
-    run.play(&mut world, CommandPlayer::through_time(end));
-    run.check_goals(&mut world);
+    run.play_and_track_goals(&mut world, CommandPlayer::through_time(end));
+    run.update_goal_progress(&mut world);
     Ok(run.into_grade(script, end, unrepeatable, world.trace_hash()))
 }
 
@@ -354,7 +354,7 @@ impl<'a> GradingRun<'a> {
             } else if time > end {
                 Err(format!("the task ends at {end}"))
             } else {
-                self.execute_if_permitted(world, timed)
+                self.advance_and_execute_if_permitted(world, timed)
             };
             if let Err(reason) = result {
                 self.faults
@@ -365,14 +365,14 @@ impl<'a> GradingRun<'a> {
 
     /// Advances to the command's time and executes it, or returns the reason why it was not
     /// executed.
-    fn execute_if_permitted(
+    fn advance_and_execute_if_permitted(
         &mut self,
         world: &mut World<KeyValue>,
         timed: &TimedCommand,
     ) -> Result<(), String> {
         self.task.permits(&timed.command)?;
 
-        match self.play(world, CommandPlayer::for_commands([timed.clone()])) {
+        match self.play_and_track_goals(world, CommandPlayer::for_commands([timed.clone()])) {
             PlayerStopReason::Refused(_, error) => {
                 let server_names = self.task.variant.labels.shown_names();
                 Err(server_names.replace_usual_names(&error.to_string()))
@@ -383,7 +383,11 @@ impl<'a> GradingRun<'a> {
     }
 
     /// Runs `player` until it stops or the run is aborted, and checks the goals after each step.
-    fn play(&mut self, world: &mut World<KeyValue>, mut player: CommandPlayer) -> PlayerStopReason {
+    fn play_and_track_goals(
+        &mut self,
+        world: &mut World<KeyValue>,
+        mut player: CommandPlayer,
+    ) -> PlayerStopReason {
         if self.is_aborted {
             return PlayerStopReason::Interrupted;
         }
@@ -391,16 +395,16 @@ impl<'a> GradingRun<'a> {
         player.play_while(world, |world, step| {
             match step {
                 PlayerStep::Command(timed) => self.executed_commands.push(timed.clone()),
-                PlayerStep::Event => self.count_event_and_check_limits(world.now()),
+                PlayerStep::Event => self.count_event_and_maybe_abort(world.now()),
             }
-            self.check_goals(world);
+            self.update_goal_progress(world);
             !self.is_aborted
         })
     }
 
     /// Counts an event. Aborts the run if the next event would reach the limit, or if the
     /// `should_continue` callback asks for it.
-    fn count_event_and_check_limits(&mut self, now: VirtualTime) {
+    fn count_event_and_maybe_abort(&mut self, now: VirtualTime) {
         self.event_count += 1;
         let next_event_number = self.event_count + 1;
 
@@ -421,7 +425,7 @@ impl<'a> GradingRun<'a> {
     }
 
     /// Evaluates each goal's condition, and records when it first held and first failed.
-    fn check_goals(&mut self, world: &mut World<KeyValue>) {
+    fn update_goal_progress(&mut self, world: &mut World<KeyValue>) {
         // Grading doesn't read the trace records, so discard them.
         world.drain_records();
 

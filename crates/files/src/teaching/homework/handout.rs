@@ -12,7 +12,7 @@ const HIDDEN_FIELDS: [&str; 2] = ["answer", "lecture"];
 ///
 /// `right: "3"` becomes `number: true`, and `right: "PreVote"` becomes `number: false`, so that the
 /// question can still check the format of an answer.
-pub(super) fn remove_answers(task_text: &str, variant: &Variant) -> String {
+pub(super) fn strip_answers_and_comments(task_text: &str, variant: &Variant) -> String {
     let mut handout = String::new();
     let mut removed_text = String::new();
 
@@ -56,13 +56,13 @@ pub(super) fn remove_answers(task_text: &str, variant: &Variant) -> String {
         }
     }
 
-    handout.trim_start().to_owned() + &format_lost_placeholders(&removed_text, &handout)
+    handout.trim_start().to_owned() + &format_lost_placeholder_comments(&removed_text, &handout)
 }
 
 /// Returns a comment line, e.g. `// {n}`, for each placeholder that only `removed_text` contains.
 ///
 /// A task is invalid unless its text contains all of its placeholders.
-fn format_lost_placeholders(removed_text: &str, handout: &str) -> String {
+fn format_lost_placeholder_comments(removed_text: &str, handout: &str) -> String {
     let mut comments = String::new();
     for placeholder in removed_text.split_inclusive('}').filter_map(find_placeholder) {
         if !handout.contains(placeholder) {

@@ -59,7 +59,7 @@ impl<'a> AttemptedCommands<'a> {
     /// earlier commands. Returns `None` if all of them fit, or none.
     ///
     /// Returns e.g. `This line counts as 3 commands, and the task allows only 2 more`.
-    pub fn explain_exceeded_limit(self, task: &Task, used_count: usize) -> Option<String> {
+    pub fn explain_partial_fit_in_limit(self, task: &Task, used_count: usize) -> Option<String> {
         let count = self.commands.len();
         let remaining = task.most.saturating_sub(used_count);
         if remaining == 0 || remaining >= count {

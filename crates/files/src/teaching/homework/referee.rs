@@ -83,7 +83,7 @@ impl TaskLimitEnforcer {
 
     /// Fails at the first script line that the task refuses. Other errors are left for the real
     /// run.
-    pub fn check_script<M: Inspect + Default>(
+    pub fn require_permitted_script_lines<M: Inspect + Default>(
         &self,
         mut rehearsal: Rehearsal<M>,
         lines: &[TimedStoredCommand],

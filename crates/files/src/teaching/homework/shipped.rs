@@ -78,7 +78,7 @@ impl TaskText {
     /// Returns the built-in task with this name, e.g. `two-down`, or `two-down@2` for a revision.
     pub fn included(name: &str) -> Option<Self> {
         Some(Self {
-            text: TASKS.find_text(name)?.into(),
+            text: TASKS.find_text_by_name_and_revision(name)?.into(),
             name: name.to_owned(),
         })
     }
@@ -112,7 +112,7 @@ impl TaskText {
     /// are graded against the full task.
     pub fn handout(&self) -> String {
         let author_variant = self.task(None).map(|task| task.variant).unwrap_or_default();
-        super::handout::remove_answers(&self.text, &author_variant)
+        super::handout::strip_answers_and_comments(&self.text, &author_variant)
     }
 
     /// Parses a student's variant of the task. Without a student, parses the author's variant.
@@ -220,7 +220,7 @@ impl Task {
         if self.revision.is_none() {
             return Ok(None);
         }
-        let Some(latest_text) = TASKS.find_text(&self.name) else {
+        let Some(latest_text) = TASKS.find_text_by_name_and_revision(&self.name) else {
             return Ok(None);
         };
 

@@ -202,7 +202,7 @@ impl Solution {
         if has_recorded_start(&task) {
             return Ok(task);
         }
-        Ok(task.with_earlier_scene_revision(has_recorded_start))
+        Ok(task.with_matching_scene_revision(has_recorded_start))
     }
 
     /// Grades the solution like [`grade_while`]. `task` should come from [`task`](Self::task).
@@ -408,7 +408,7 @@ fn resolve_allowed_commands(
         };
         let refusal = attempt
             .explain_refusal(task)
-            .or_else(|| attempt.explain_exceeded_limit(task, used_count));
+            .or_else(|| attempt.explain_partial_fit_in_limit(task, used_count));
         let Some(refusal) = refusal else {
             return true;
         };

@@ -167,7 +167,7 @@ impl Task {
         let variant = Variant::select_for_student(key, &header.variants, student)
             .map_err(|problem| error_at_field(text, name, "variants", problem))?;
 
-        let is_built_in = TASKS.find_text(name) == Some(text);
+        let is_built_in = TASKS.find_text_by_name_and_revision(name) == Some(text);
         if !is_built_in {
             return Self::parse_variant(text, name, variant);
         }
@@ -187,7 +187,7 @@ impl Task {
     /// See [`parse`](Self::parse).
     pub fn check(text: &str, name: &str) -> Result<(), DocumentError> {
         let header = TaskHeader::parse(text, name)?;
-        let variants = Variant::cover_all_values(&header.variants)
+        let variants = Variant::list_covering_all_values(&header.variants)
             .map_err(|problem| error_at_field(text, name, "variants", problem))?;
 
         for variant in variants {
@@ -232,7 +232,8 @@ impl Task {
         let to_document_error = |(field, problem)| error_at_field(text, name, field, problem);
         file.validate_conditions(&start, &goals, &notes)
             .map_err(to_document_error)?;
-        file.validate_limits(&start, &goals).map_err(to_document_error)?;
+        file.validate_goals_limits_and_schedule(&start, &goals)
+            .map_err(to_document_error)?;
 
         let file_stem = Path::new(name).file_stem().unwrap_or_default();
         let task_name = neutralised(&file_stem.to_string_lossy());
@@ -261,14 +262,14 @@ impl Task {
     /// from.
     pub(super) fn with_scene_revision_of(self, solution: &Script) -> Self {
         // The first release's hashes can't be compared, so its solutions get the oldest revision.
-        self.with_earlier_scene_revision(|task| {
+        self.with_matching_scene_revision(|task| {
             solution.is_recorded_by_first_release() || solution.start == Some(task.start_hash())
         })
     }
 
     /// If the task starts from a built-in scene, switches to the oldest earlier revision of the
     /// scene that `is_match` accepts. Otherwise, returns the task unchanged.
-    pub(super) fn with_earlier_scene_revision(self, is_match: impl Fn(&Self) -> bool) -> Self {
+    pub(super) fn with_matching_scene_revision(self, is_match: impl Fn(&Self) -> bool) -> Self {
         let Some(scene) = self.scene.as_deref() else {
             return self;
         };
@@ -407,7 +408,7 @@ fn fill_placeholders(text: &str, name: &str, variant: &Variant) -> Result<String
 
 /// Builds the state of a built-in scene's revision. `seed`, if given, replaces the scene's seed.
 fn load_scene_revision(scene: &str, revision: u32, seed: Option<u64>) -> Option<Save> {
-    let scene_text = SCENES.find_text(&SCENES.name_of(scene, revision))?;
+    let scene_text = SCENES.find_text_by_name_and_revision(&SCENES.name_of(scene, revision))?;
     let template = Template::parse(scene_text, scene).ok()?;
     match seed {
         Some(seed) => template.with_seed(seed).ok(),
@@ -536,7 +537,11 @@ impl TaskFile<'_> {
     /// Checks that the task has a goal, limits within range, and no scheduled commands.
     ///
     /// An error has the name of the invalid field and the reason.
-    fn validate_limits(&self, start: &Save, goals: &[Goal]) -> Result<(), (&'static str, String)> {
+    fn validate_goals_limits_and_schedule(
+        &self,
+        start: &Save,
+        goals: &[Goal],
+    ) -> Result<(), (&'static str, String)> {
         if goals.is_empty() {
             return Err(("goals", "a task needs at least one goal".to_owned()));
         }

@@ -95,7 +95,7 @@ impl Variant {
     /// # Errors
     ///
     /// Describes a placeholder or a value that is not allowed.
-    pub(super) fn cover_all_values(
+    pub(super) fn list_covering_all_values(
         possible_values: &BTreeMap<String, Vec<String>>,
     ) -> Result<Vec<Self>, String> {
         // Even a task without placeholders has one variant.

@@ -90,20 +90,20 @@ pub(super) fn find_rounds_to_goal(
 
     // Without an election: a current leader replicates its log.
     for &position in &current_leaders {
-        let leader = start.resume_current_leader(position);
-        if let Some(round) = leader.reach_goal_by_replication(goal, state) {
+        let leader = start.begin_round_of_current_leader(position);
+        if let Some(round) = leader.find_replication_round_to_goal(goal, state) {
             return Ok(vec![round]);
         }
     }
 
     // With one election, first with the logs as they are, then with the help of a current leader.
     let next_term = state.highest_term() + 1;
-    if let Some(rounds) = start.reach_goal_by_election(goal, next_term) {
+    if let Some(rounds) = start.find_rounds_with_one_election(goal, next_term) {
         return Ok(rounds);
     }
     for &position in &current_leaders {
-        let leader = start.resume_current_leader(position);
-        if let Some(rounds) = start.reach_goal_with_help_of(&leader, goal, next_term) {
+        let leader = start.begin_round_of_current_leader(position);
+        if let Some(rounds) = start.find_rounds_with_leader_help(&leader, goal, next_term) {
             return Ok(rounds);
         }
     }
@@ -130,7 +130,7 @@ fn list_paths_without_election<'a>(
     for &leader in current_leaders {
         let successors = paths
             .iter()
-            .flat_map(|path| path.successors(path.resume_current_leader(leader), prefix_lengths));
+            .flat_map(|path| path.successors(path.begin_round_of_current_leader(leader), prefix_lengths));
 
         let mut new_paths = Vec::new();
         for successor in successors {
@@ -206,7 +206,11 @@ impl PossibleLeader {
     }
 
     /// Returns the round in which all followers get the whole log, if that reaches the goal.
-    fn reach_goal_by_replication(self, goal: ElectionSearchGoal, state: &State) -> Option<TermTransition> {
+    fn find_replication_round_to_goal(
+        self,
+        goal: ElectionSearchGoal,
+        state: &State,
+    ) -> Option<TermTransition> {
         let Self { mut round, followers } = self;
         for &follower in &followers {
             round.logs_after[follower] = round.leader_log.clone();
@@ -267,13 +271,13 @@ impl ElectionSearchPath<'_> {
     }
 
     /// Begins a round without an election, for a server that already leads at the start.
-    fn resume_current_leader(&self, leader: usize) -> PossibleLeader {
+    fn begin_round_of_current_leader(&self, leader: usize) -> PossibleLeader {
         let term = self.state.servers[leader].term;
 
         // A leader needs an entry of its own term to commit anything (§5.4.2).
         let mut leader_log = self.state.servers[leader].log.clone();
         if leader_log.last().term != term {
-            leader_log = leader_log.with_entries(term, 1);
+            leader_log = leader_log.with_appended_entries(term, 1);
         }
 
         let mut followers = self.state.positions_where(|server| {
@@ -303,7 +307,7 @@ impl ElectionSearchPath<'_> {
                 term,
                 leader: candidate,
                 voters,
-                leader_log: candidate_log.clone().with_entries(term, 1),
+                leader_log: candidate_log.clone().with_appended_entries(term, 1),
                 logs_after: self.logs.clone(),
             };
             let followers = self
@@ -315,7 +319,11 @@ impl ElectionSearchPath<'_> {
     }
 
     /// Returns the rounds of this path and one more, if an election in `term` reaches the goal.
-    fn reach_goal_by_election(&self, goal: ElectionSearchGoal, term: u64) -> Option<Vec<TermTransition>> {
+    fn find_rounds_with_one_election(
+        &self,
+        goal: ElectionSearchGoal,
+        term: u64,
+    ) -> Option<Vec<TermTransition>> {
         let winner = self.possible_winners(term).find(|winner| {
             let position = winner.round.leader;
             goal.is_met_by_winner(position, &self.logs[position])
@@ -324,7 +332,7 @@ impl ElectionSearchPath<'_> {
         let round = if goal.is_about_next_leader() {
             winner.round
         } else {
-            winner.reach_goal_by_replication(goal, self.state)?
+            winner.find_replication_round_to_goal(goal, self.state)?
         };
         Some(self.with_round(round).rounds)
     }
@@ -337,12 +345,12 @@ impl ElectionSearchPath<'_> {
         term: u64,
     ) -> Option<Vec<TermTransition>> {
         self.possible_winners(term)
-            .find_map(|winner| self.reach_goal_with_help_of(&winner, goal, term + 1))
+            .find_map(|winner| self.find_rounds_with_leader_help(&winner, goal, term + 1))
     }
 
     /// Returns the rounds of this path and two more, if `leader` can change the logs so that the
     /// election in `election_term` reaches the goal.
-    fn reach_goal_with_help_of(
+    fn find_rounds_with_leader_help(
         &self,
         leader: &PossibleLeader,
         goal: ElectionSearchGoal,
@@ -357,7 +365,10 @@ impl ElectionSearchPath<'_> {
             if !self.can_win(candidate, &round.logs_after) {
                 continue;
             }
-            if let Some(rounds) = self.with_round(round).reach_goal_by_election(goal, election_term) {
+            if let Some(rounds) = self
+                .with_round(round)
+                .find_rounds_with_one_election(goal, election_term)
+            {
                 return Some(rounds);
             }
         }

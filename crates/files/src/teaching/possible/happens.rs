@@ -44,7 +44,7 @@ impl QueriedClusterMoment<'_> {
         let (entry, goal) = match question {
             Question::LeadsNext(id) => {
                 let position = find_voter_position(state, id)?;
-                return Ok(self.prove_or_search(ElectionSearchGoal::Leads(position), budget));
+                return Ok(self.prove_unreachable_or_find_run(ElectionSearchGoal::Leads(position), budget));
             }
             Question::IsCommitted(entry) => return self.answer_whether_committed(entry, budget),
             Question::Lost(entry) => (entry, ElectionSearchGoal::Lost(entry)),
@@ -58,7 +58,7 @@ impl QueriedClusterMoment<'_> {
         if state.copies(entry) == 0 {
             return Err(describe_missing_entry(state, entry));
         }
-        Ok(self.prove_or_search(goal, budget))
+        Ok(self.prove_unreachable_or_find_run(goal, budget))
     }
 
     /// Answers without a search if `entry` is already committed, or a snapshot covers its index.
@@ -74,7 +74,7 @@ impl QueriedClusterMoment<'_> {
                     steps: vec![(note, self.cluster.now)],
                 };
                 let run = Some((Box::new(self.save.clone()), empty_run));
-                Some(Answer::from_replay(
+                Some(Answer::yes_if_replayed(
                     &[],
                     "It is committed already.".to_owned(),
                     run,
@@ -121,7 +121,11 @@ impl QueriedClusterMoment<'_> {
     }
 
     /// Proves that `goal` is never reached, or else searches for a run that reaches it.
-    fn prove_or_search(&self, goal: ElectionSearchGoal, budget: &mut SearchBudget<'_>) -> Answer {
+    fn prove_unreachable_or_find_run(
+        &self,
+        goal: ElectionSearchGoal,
+        budget: &mut SearchBudget<'_>,
+    ) -> Answer {
         let state = &self.start.state;
 
         // The proof is about future leaders. An entry that is already lost needs none.
@@ -155,7 +159,7 @@ impl QueriedClusterMoment<'_> {
             .map(|run| (Box::new(self.save.clone()), run));
         Answer {
             is_later,
-            ..Answer::from_replay(&plan.rounds, sentences.join(" "), run)
+            ..Answer::yes_if_replayed(&plan.rounds, sentences.join(" "), run)
         }
     }
 
@@ -186,7 +190,8 @@ impl QueriedClusterMoment<'_> {
     fn replay_plan(&self, plan: &ElectionSequencePlan, goal: ElectionSearchGoal) -> Option<Run> {
         let state = &self.start.state;
         let world = restore_world(self.save).ok()?;
-        let mut recorder = WitnessRunRecorder::new(world, state, &plan.power_failures, &plan.restarts)?;
+        let mut recorder =
+            WitnessRunRecorder::prepare_world_and_start(world, state, &plan.power_failures, &plan.restarts)?;
 
         for round in &plan.rounds {
             recorder.play_round(round)?;
@@ -194,7 +199,7 @@ impl QueriedClusterMoment<'_> {
         if let ElectionSearchGoal::Lost(entry) = goal {
             recorder.replace_entry_on_learners(entry)?;
         }
-        recorder.finish_if(|cluster| has_reached_goal(cluster, state, goal))
+        recorder.finish_run_if_successful(|cluster| has_reached_goal(cluster, state, goal))
     }
 
     /// Returns the plan with the fewest elections. In a tie, it prefers a plan without power

@@ -35,7 +35,7 @@ impl FromIterator<u64> for Log {
     fn from_iter<I: IntoIterator<Item = u64>>(terms: I) -> Self {
         terms
             .into_iter()
-            .fold(Self::default(), |log, term| log.with_entries(term, 1))
+            .fold(Self::default(), |log, term| log.with_appended_entries(term, 1))
     }
 }
 
@@ -79,7 +79,7 @@ impl Log {
     }
 
     /// Returns the log with `count` entries of `term` appended.
-    pub(crate) fn with_entries(mut self, term: u64, count: u64) -> Self {
+    pub(crate) fn with_appended_entries(mut self, term: u64, count: u64) -> Self {
         let index = self.last().index + count;
         if let Some(last) = self.0.last_mut()
             && last.term == term

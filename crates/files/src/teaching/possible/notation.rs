@@ -35,7 +35,7 @@ impl FromStr for State {
             ambiguities: logs.ambiguities,
         };
         if !state.has_unknown_log() {
-            return Ok(repair::choose_open_terms(&state, &is_term_open));
+            return Ok(repair::choose_unspecified_terms(&state, &is_term_open));
         }
 
         // The terms depend on the unknown logs, so only mark them as missing for now.

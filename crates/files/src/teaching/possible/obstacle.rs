@@ -283,7 +283,7 @@ impl<'a> PastVoteCounter<'a> {
         let traceless_sender_terms = state
             .servers
             .iter()
-            .map(|server| lenient_counter.select_terms_that_can_send(&server.log, &traceless_terms))
+            .map(|server| lenient_counter.select_possible_sender_terms(&server.log, &traceless_terms))
             .collect();
         Self {
             state,
@@ -294,7 +294,7 @@ impl<'a> PastVoteCounter<'a> {
 
     /// Returns the `traceless_terms` whose leader can have sent `log`. Such a leader had that log,
     /// perhaps with later entries, and won an election with it.
-    fn select_terms_that_can_send(&self, log: &Log, traceless_terms: &[u64]) -> Vec<u64> {
+    fn select_possible_sender_terms(&self, log: &Log, traceless_terms: &[u64]) -> Vec<u64> {
         let mut sender_terms: Vec<u64> = Vec::new();
         for &term in traceless_terms.iter().filter(|term| **term > log.last().term) {
             // At best, the candidate had entries from the latest earlier leader that had `log`.
@@ -309,7 +309,7 @@ impl<'a> PastVoteCounter<'a> {
                 index: u64::MAX,
             };
 
-            let can_win = self.explain_lost_election(term, best_last_entry).is_none();
+            let can_win = self.explain_impossible_majority(term, best_last_entry).is_none();
             if can_win {
                 sender_terms.push(term);
             }
@@ -322,7 +322,7 @@ impl<'a> PastVoteCounter<'a> {
         let majority = self.state.majority();
         for (&term, leader_log) in self.leader_logs {
             let log_at_election = leader_log.prefix_before_term(term);
-            if let Some(refusals) = self.explain_lost_election(term, log_at_election.last()) {
+            if let Some(refusals) = self.explain_impossible_majority(term, log_at_election.last()) {
                 return Some(format!(
                     "The leader of term {term} won with the log {log_at_election}, but can't have had {majority} votes: {refusals} (§5.4.1)."
                 ));
@@ -350,7 +350,7 @@ impl<'a> PastVoteCounter<'a> {
     /// Says which servers can't have voted in `term` for a candidate whose last entry was
     /// `candidate_last`, e.g. `S3 never reached that term, and S2 had a more up-to-date log`.
     /// Returns `None` if the other servers are still a majority.
-    fn explain_lost_election(&self, term: u64, candidate_last: Entry) -> Option<String> {
+    fn explain_impossible_majority(&self, term: u64, candidate_last: Entry) -> Option<String> {
         let state = self.state;
         let in_earlier_term = state.positions_where(|server| server.term < term);
 

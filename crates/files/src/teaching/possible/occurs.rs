@@ -101,7 +101,7 @@ fn refute_or_find_history(state: &State, syntax: StateSyntax, budget: &mut Searc
     let replay = replay_history(state, &rounds);
     let reason = describe_history(state, &rounds, replay.as_ref());
     let run = replay.map(|replay| (Box::new(replay.start), replay.run));
-    Answer::from_replay(&rounds, reason, run)
+    Answer::yes_if_replayed(&rounds, reason, run)
 }
 
 /// Plays `rounds` in the simulator, from empty logs. Returns `None` if they don't lead to `state`.
@@ -116,12 +116,12 @@ fn replay_history(state: &State, rounds: &[TermTransition]) -> Option<ReplayedHi
     let start = empty_state.save().ok()?;
 
     let world = restore_world(&start).ok()?;
-    let mut recorder = WitnessRunRecorder::new(world, state, &[], &[])?;
+    let mut recorder = WitnessRunRecorder::prepare_world_and_start(world, state, &[], &[])?;
     recorder.client_commands = commands;
     recorder.play_history(rounds)?;
 
     let mut commit_indices = Vec::new();
-    let run = recorder.finish_if(|cluster| {
+    let run = recorder.finish_run_if_successful(|cluster| {
         commit_indices = cluster.nodes.iter().map(|node| node.commit.number()).collect();
         let mut pairs = state.servers.iter().zip(&cluster.nodes);
         pairs.all(|(server, node)| node_matches_server(node, server, cluster))

@@ -79,7 +79,7 @@ pub(super) fn find_history(state: &State, budget: &mut SearchBudget<'_>) -> Opti
     for traceless_count in 0..=TRACELESS_MAX {
         for leaders_lose_entries in [false, true] {
             search.leaders_lose_entries = leaders_lose_entries;
-            if let Some(rounds) = search.choose_leaders_before(end_term, traceless_count, budget) {
+            if let Some(rounds) = search.search_history_before_term(end_term, traceless_count, budget) {
                 return Some(rounds);
             }
         }
@@ -90,7 +90,7 @@ pub(super) fn find_history(state: &State, budget: &mut SearchBudget<'_>) -> Opti
 impl LeaderHistorySearch<'_> {
     /// Chooses the leaders of the terms before `end_term` by backtracking, the latest one first.
     /// Exactly `traceless_count` of them leave no entry. Returns the rounds of the whole history.
-    fn choose_leaders_before(
+    fn search_history_before_term(
         &mut self,
         end_term: u64,
         traceless_count: usize,
@@ -120,7 +120,7 @@ impl LeaderHistorySearch<'_> {
                 };
 
                 self.chosen_leaders.insert(0, leader);
-                let history = self.choose_leaders_before(choice.term, choice.traceless_left, budget);
+                let history = self.search_history_before_term(choice.term, choice.traceless_left, budget);
                 self.chosen_leaders.remove(0);
                 if history.is_some() {
                     return history;
@@ -188,7 +188,7 @@ impl LeaderHistorySearch<'_> {
     /// choice is impossible. Adding earlier leaders never makes it possible again.
     fn derive_history(&self) -> Option<PartialHistory> {
         let timelines: Vec<Vec<Log>> = (0..self.state.servers.len())
-            .map(|position| self.derive_log_timeline(position))
+            .map(|position| self.derive_server_log_per_round(position))
             .collect::<Option<_>>()?;
         let logs_before_round = |round_index: usize| {
             timelines
@@ -267,7 +267,7 @@ impl LeaderHistorySearch<'_> {
 
     /// Returns the log of the server at `position` before each round, followed by its final log.
     /// Returns `None` if the chosen leaders can't give it the logs that it needs.
-    fn derive_log_timeline(&self, position: usize) -> Option<Vec<Log>> {
+    fn derive_server_log_per_round(&self, position: usize) -> Option<Vec<Log>> {
         let server = &self.state.servers[position];
 
         // The server needs a particular log before each round that it leads, and at the end.

@@ -89,7 +89,7 @@ impl<'a> WitnessRunRecorder<'a> {
     ///
     /// The servers at the positions in `power_failures` lose their unsynced writes, and the crashed
     /// servers at the positions in `restarts` restart.
-    pub(super) fn new(
+    pub(super) fn prepare_world_and_start(
         mut world: World<KeyValue>,
         state: &'a State,
         power_failures: &[usize],
@@ -296,7 +296,10 @@ impl<'a> WitnessRunRecorder<'a> {
         // The real log can be longer than planned, e.g. because of a no-op.
         let planned_len = round.leader_log.last().index;
         let extra_entries = self.last_entry_of(leader)?.index.checked_sub(planned_len)?;
-        let actual_log = round.leader_log.clone().with_entries(term, extra_entries);
+        let actual_log = round
+            .leader_log
+            .clone()
+            .with_appended_entries(term, extra_entries);
         let has_proposed = first_new_index <= planned_len;
         if round.has_election() || has_proposed {
             self.end_step(format!("{description} Its log is {actual_log}."));
@@ -618,7 +621,10 @@ impl<'a> WitnessRunRecorder<'a> {
 
     /// Restores the batch size and the election timeout. Returns the run if it has violated no
     /// guarantee, and its last state meets `condition`.
-    pub(super) fn finish_if(mut self, condition: impl FnOnce(&ClusterView) -> bool) -> Option<Run> {
+    pub(super) fn finish_run_if_successful(
+        mut self,
+        condition: impl FnOnce(&ClusterView) -> bool,
+    ) -> Option<Run> {
         let is_success = condition(&self.world.snapshot()) && self.world.violations().is_empty();
 
         let Settings {

@@ -129,7 +129,7 @@ impl SearchStartState {
 
         for (node, node_on_disk) in cluster.nodes.iter().zip(&after_power_failure.nodes) {
             start.add_possible_leader(node, cluster);
-            start.record_disk(node, node_on_disk, cluster);
+            start.record_durable_state(node, node_on_disk, cluster);
         }
         start.add_entries_in_flight(cluster);
         Ok(start)
@@ -150,14 +150,14 @@ impl SearchStartState {
             let term = node.term.number();
             self.senders.push(PendingEntrySource {
                 term,
-                log: to_search_log(&node.log, cluster).with_entries(term, 1),
+                log: to_search_log(&node.log, cluster).with_appended_entries(term, 1),
                 receiver: None,
             });
         }
     }
 
     /// Records what `node` keeps after a power failure. Ignores nodes that are not voters.
-    fn record_disk(&mut self, node: &NodeView, node_on_disk: &NodeView, cluster: &ClusterView) {
+    fn record_durable_state(&mut self, node: &NodeView, node_on_disk: &NodeView, cluster: &ClusterView) {
         let Some(position) = self.state.position_of(node.id) else {
             return;
         };
@@ -190,7 +190,7 @@ impl SearchStartState {
             };
 
             for term in request.entry_terms {
-                log = log.with_entries(term, 1);
+                log = log.with_appended_entries(term, 1);
             }
             self.senders.push(PendingEntrySource {
                 term: request.sender_term,
@@ -206,7 +206,7 @@ impl SearchStartState {
             return Some(log.prefix_up_to(entry.index));
         }
         if entry.index < last_compacted_entry(cluster).index {
-            return Some(Log::default().with_entries(COMPACTED_TERM, entry.index));
+            return Some(Log::default().with_appended_entries(COMPACTED_TERM, entry.index));
         }
         None
     }
@@ -453,11 +453,11 @@ fn to_search_log(log: &raft_consensus::Log, cluster: &ClusterView) -> Log {
     let mut search_log = Log::default();
     if base.index > 0 {
         search_log = search_log
-            .with_entries(COMPACTED_TERM, base.index - 1)
-            .with_entries(base.term, 1);
+            .with_appended_entries(COMPACTED_TERM, base.index - 1)
+            .with_appended_entries(base.term, 1);
     }
     for (_, entry) in log.iter().filter(|(index, _)| index.number() > base.index) {
-        search_log = search_log.with_entries(entry.term.number(), 1);
+        search_log = search_log.with_appended_entries(entry.term.number(), 1);
     }
     search_log
 }

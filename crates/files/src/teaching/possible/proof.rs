@@ -26,7 +26,7 @@ pub(super) fn prove_unreachable(
     goal: ElectionSearchGoal,
     budget: &mut SearchBudget<'_>,
 ) -> Option<String> {
-    if !is_covered_by_proof(start, goal) {
+    if !are_proof_assumptions_met(start, goal) {
         return None;
     }
 
@@ -74,7 +74,7 @@ pub(super) fn prove_unreachable(
             if is_new {
                 senders.push(PendingEntrySource {
                     term: FUTURE_TERM,
-                    log: log.clone().with_entries(FUTURE_TERM, 1),
+                    log: log.clone().with_appended_entries(FUTURE_TERM, 1),
                     receiver: None,
                 });
             }
@@ -87,7 +87,7 @@ pub(super) fn prove_unreachable(
 }
 
 /// True if only a new election among the current voters could reach `goal`, as the proof assumes.
-fn is_covered_by_proof(start: &SearchStartState, goal: ElectionSearchGoal) -> bool {
+fn are_proof_assumptions_met(start: &SearchStartState, goal: ElectionSearchGoal) -> bool {
     let state = &start.state;
     if start.voter_with_uncertain_disk.is_some() || start.can_change_voters {
         return false;

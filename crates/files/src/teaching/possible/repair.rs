@@ -59,12 +59,12 @@ impl BoundedReachabilityChecker {
     /// Raises the open terms step by step, and returns the first state that is reachable.
     fn raise_terms_until_reachable(&mut self, state: &State, is_term_open: &[bool]) -> Option<State> {
         (0..=EXTRA_TERMS)
-            .map(|extra_terms| raise_open_terms(state, is_term_open, extra_terms))
+            .map(|extra_terms| raise_unspecified_terms(state, is_term_open, extra_terms))
             .find(|raised| self.check_reachable(raised))
     }
 
     /// Makes `state` reachable by raising the terms of as few servers as it can.
-    fn raise_fewest_terms(&mut self, state: &State) -> Option<State> {
+    fn raise_fewest_terms_until_reachable(&mut self, state: &State) -> Option<State> {
         let all_open = vec![true; state.servers.len()];
         let mut best = self.raise_terms_until_reachable(state, &all_open)?;
 
@@ -81,11 +81,11 @@ impl BoundedReachabilityChecker {
 
     /// Returns the first reachable state of `variants`. If there is none, returns the first one
     /// that higher terms make reachable, with those terms.
-    fn pick_reachable_variant(&mut self, mut variants: Vec<State>) -> Option<State> {
+    fn pick_or_repair_reachable_variant(&mut self, mut variants: Vec<State>) -> Option<State> {
         // Skip the searches for variants that have an obstacle even with the highest terms.
         variants.retain(|variant| {
             let all_open = vec![true; variant.servers.len()];
-            find_obstacle(&raise_open_terms(variant, &all_open, EXTRA_TERMS)).is_none()
+            find_obstacle(&raise_unspecified_terms(variant, &all_open, EXTRA_TERMS)).is_none()
         });
 
         for variant in &variants {
@@ -95,13 +95,13 @@ impl BoundedReachabilityChecker {
         }
         variants
             .iter()
-            .find_map(|variant| self.raise_fewest_terms(variant))
+            .find_map(|variant| self.raise_fewest_terms_until_reachable(variant))
     }
 }
 
 /// Returns `state` with each open term raised to the last term that had a leader, plus
 /// `extra_terms`. A server whose term changes becomes a follower that has not voted.
-pub(super) fn raise_open_terms(state: &State, is_term_open: &[bool], extra_terms: u64) -> State {
+pub(super) fn raise_unspecified_terms(state: &State, is_term_open: &[bool], extra_terms: u64) -> State {
     let new_term = state.last_leader_term() + extra_terms;
     let mut raised = state.clone();
     for (server, &is_open) in raised.servers.iter_mut().zip(is_term_open) {
@@ -116,8 +116,8 @@ pub(super) fn raise_open_terms(state: &State, is_term_open: &[bool], extra_terms
 }
 
 /// Chooses the open terms so that the state is possible. If no terms do, it chooses the lowest.
-pub(super) fn choose_open_terms(state: &State, is_term_open: &[bool]) -> State {
-    let with_lowest_terms = raise_open_terms(state, is_term_open, 0);
+pub(super) fn choose_unspecified_terms(state: &State, is_term_open: &[bool]) -> State {
+    let with_lowest_terms = raise_unspecified_terms(state, is_term_open, 0);
     let reachable = BoundedReachabilityChecker::new().raise_terms_until_reachable(state, is_term_open);
 
     if let Some(mut reachable) = reachable {
@@ -130,7 +130,7 @@ pub(super) fn choose_open_terms(state: &State, is_term_open: &[bool]) -> State {
     }
 
     // A failed search proves nothing, so use the highest terms unless they have an obstacle.
-    let with_highest_terms = raise_open_terms(state, is_term_open, EXTRA_TERMS);
+    let with_highest_terms = raise_unspecified_terms(state, is_term_open, EXTRA_TERMS);
     if find_obstacle(&with_highest_terms).is_some() {
         with_lowest_terms
     } else {
@@ -151,7 +151,7 @@ pub(super) fn suggest_repair(state: &State, syntax: StateSyntax) -> Option<Strin
     let mut checker = BoundedReachabilityChecker::new();
     let repaired = variant_groups
         .into_iter()
-        .find_map(|variants| checker.pick_reachable_variant(variants))?;
+        .find_map(|variants| checker.pick_or_repair_reachable_variant(variants))?;
     Some(describe_changes(state, &repaired, syntax))
 }
 

@@ -107,8 +107,8 @@ pub(super) fn answer_all_questions(
 
     let mut servers = Vec::new();
     for (position, server) in state.servers.iter().enumerate() {
-        let voters = list_current_voters(state, position);
-        let leads_next = decide_question(moment, Question::LeadsNext(server.id), budget);
+        let voters = list_voters_for_candidate(state, position);
+        let leads_next = decide_with_small_budget(moment, Question::LeadsNext(server.id), budget);
         lines.push(describe_electability(state, server.id, &voters, leads_next));
 
         let voter_names = voters.iter().map(|voter| state.servers[*voter].id.to_string());
@@ -120,8 +120,8 @@ pub(super) fn answer_all_questions(
     }
 
     let entries = group_entries_by_fate(state, &mut |entry| {
-        let can_be_lost = decide_question(moment, Question::Lost(entry), budget);
-        let can_be_committed = decide_question(moment, Question::Committed(entry), budget);
+        let can_be_lost = decide_with_small_budget(moment, Question::Lost(entry), budget);
+        let can_be_committed = decide_with_small_budget(moment, Question::Committed(entry), budget);
         EntryCommitFate::from_verdicts(can_be_lost, can_be_committed)
     });
     lines.extend(entries.iter().map(|range| describe_entry_range(state, range)));
@@ -140,7 +140,7 @@ pub(super) fn answer_all_questions(
 
 /// Returns the verdict for one question of the survey. The question gets a small budget, so that it
 /// can't starve the others. What it uses is then charged to `total_budget`.
-fn decide_question(
+fn decide_with_small_budget(
     moment: &QueriedClusterMoment<'_>,
     question: Question,
     total_budget: &mut SearchBudget<'_>,
@@ -156,7 +156,7 @@ fn decide_question(
 
 /// Returns the sorted positions of the servers that would vote for `candidate` with the current
 /// logs. The list is empty if the candidate stays down.
-fn list_current_voters(state: &State, candidate: usize) -> Vec<usize> {
+fn list_voters_for_candidate(state: &State, candidate: usize) -> Vec<usize> {
     if state.is_permanently_down(candidate) {
         return Vec::new();
     }

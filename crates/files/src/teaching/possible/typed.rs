@@ -100,7 +100,7 @@ pub fn can_occur_in_larger_cluster(state: &State) -> bool {
 
 /// Says which logs the screen gives to the servers typed as `?`, e.g. ``S3 starts empty for `?`.``
 /// Returns `None` if all logs are known.
-pub fn describe_filled_logs(state: &State) -> Option<String> {
+pub fn describe_fill_ins_for_unknown_logs(state: &State) -> Option<String> {
     let unknown_positions = state.positions_where(|server| server.given == KnownServerDetail::Nothing);
     if unknown_positions.is_empty() {
         return None;

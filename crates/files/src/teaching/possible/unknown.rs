@@ -61,7 +61,7 @@ pub(super) fn guess_unknown_logs(state: &State) -> impl Iterator<Item = State> {
             server.given = KnownServerDetail::All;
         }
 
-        let guess = repair::raise_open_terms(&guess, &is_term_open, 0);
+        let guess = repair::raise_unspecified_terms(&guess, &is_term_open, 0);
         let is_possible = obstacle::find_obstacle(&guess).is_none();
         is_possible.then_some(guess)
     })

@@ -102,7 +102,7 @@ struct QuizQuestionGenerator<'a> {
 
 /// Generates up to `count` questions, in rounds that each use all `forms` once, in random order.
 /// A question is left out if no attempt gives a suitable one.
-pub(super) fn generate_items(plan: Plan, forms: &[Form], count: usize) -> Vec<Item> {
+pub(super) fn generate_quiz_items(plan: Plan, forms: &[Form], count: usize) -> Vec<Item> {
     // A drill that covers all selected kinds asks them in their usual order.
     let mut drill_kinds: Vec<ExerciseKind> = plan.selected_kinds().collect();
     let is_complete_drill = forms == [Form::Server] && count >= drill_kinds.len();
@@ -131,7 +131,7 @@ pub(super) fn generate_items(plan: Plan, forms: &[Form], count: usize) -> Vec<It
             answer_selector,
             must_mislead: false,
         };
-        if let Some(item) = generator.generate_new_item(form, &items) {
+        if let Some(item) = generator.retry_until_suitable_item(form, &items) {
             items.push(item);
         }
     }
@@ -158,7 +158,7 @@ fn format_voters(state: &State, candidate: NodeId, would_vote: impl Fn(possible:
 impl QuizQuestionGenerator<'_> {
     /// Tries random questions of `form` until one is suitable, and doesn't repeat one of
     /// `earlier_items`. Returns `None` if all attempts fail.
-    fn generate_new_item(mut self, form: Form, earlier_items: &[Item]) -> Option<Item> {
+    fn retry_until_suitable_item(mut self, form: Form, earlier_items: &[Item]) -> Option<Item> {
         let planned_level = self.level;
         let attempt_limit = if matches!(form, Form::Without | Form::Server) {
             2 * MISLEADING_ATTEMPTS

@@ -119,7 +119,7 @@ impl Item {
         let mut start = match &self.logs {
             Some((state, _)) => state.save().ok()?,
             None if self.drill.is_some() => crate::save::parse("(nodes: 3)", &title).ok()?,
-            None => Story::of(self.rule?).prepare_start().ok()?,
+            None => Story::of(self.rule?).build_start_with_broken_rule().ok()?,
         };
 
         // A yes continues with the run that proves it.

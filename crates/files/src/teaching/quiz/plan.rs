@@ -168,7 +168,7 @@ impl Plan {
         } else {
             &Form::ALL
         };
-        forms::generate_items(self, forms_to_use, count)
+        forms::generate_quiz_items(self, forms_to_use, count)
     }
 
     /// Returns the questions as a course, with a chapter for each.

@@ -82,7 +82,7 @@ fn build_all_articles() -> Vec<SearchArticle> {
 
     for chapter in &course.chapters {
         match CourseLevel::from_chapter(chapter) {
-            Some(_) => articles.push(build_level_article(chapter)),
+            Some(_) => articles.push(build_course_level_article(chapter)),
             None => articles.push(build_lesson_article(chapter)),
         }
     }
@@ -229,7 +229,7 @@ fn build_lesson_article(chapter: &Chapter) -> SearchArticle {
 }
 
 /// Builds the article for a level of the course, which shows only the level's rule.
-fn build_level_article(chapter: &Chapter) -> SearchArticle {
+fn build_course_level_article(chapter: &Chapter) -> SearchArticle {
     let text = format!(
         "{}. In this level, you attack servers that lack this rule.",
         chapter.rule

@@ -66,7 +66,7 @@ pub fn search_articles<'a>(
     for (article_index, &article) in articles.iter().enumerate() {
         if let Some((passage, passage_score)) = find_best_passage(article, &query) {
             ranking.push(ScoredPassage {
-                score: passage_score * compute_article_factor(article, &query),
+                score: passage_score * compute_article_score_multiplier(article, &query),
                 article_index,
                 passage,
             });
@@ -139,7 +139,7 @@ fn score_name_match(query_term: &QueryTerm, article: &SearchArticle, query: &Sea
 
 /// Returns the multiplier for an article's score, which depends on its kind and on how well the
 /// article as a whole fits the query.
-fn compute_article_factor(article: &SearchArticle, query: &SearchQuery) -> f64 {
+fn compute_article_score_multiplier(article: &SearchArticle, query: &SearchQuery) -> f64 {
     let name_factor = if query.is_exact_name_of(article) {
         EXACT_NAME_FACTOR
     } else {

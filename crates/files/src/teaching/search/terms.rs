@@ -49,7 +49,7 @@ impl SearchTermCounts {
 
     /// Adds the words and pairs in `text` to the counts. Filler words are skipped.
     pub(super) fn add_text(&mut self, text: &str) {
-        let text = join_section_numbers(text);
+        let text = rewrite_section_numbers_as_words(text);
         let is_separator = |character: char| !character.is_alphanumeric() && !"-_".contains(character);
         let mut previous_word: Option<String> = None;
 
@@ -102,7 +102,7 @@ impl SearchTermCounts {
 
 /// Rewrites each section number as one word: `§2` as `§section2`, and `4.2.2` as `section4x2x2`.
 /// Otherwise its digits would match the number in `2 nodes`.
-fn join_section_numbers(text: &str) -> String {
+fn rewrite_section_numbers_as_words(text: &str) -> String {
     let rewrite_word = |word: &str| {
         let number = word.trim_matches(|character: char| !character.is_alphanumeric());
         let is_numeric = !number.is_empty()

@@ -23,19 +23,19 @@ fn find_line(scene_text: &str, location: SaveProblemLocation) -> usize {
 /// Plays the scheduled commands and the notes of a scene, and returns what fails.
 ///
 /// `scene_text` is the scene's file, which gives the findings their line numbers.
-pub fn check_scene(
+pub fn rehearse_scene_for_findings(
     scene: &Save,
     scene_text: &str,
     is_in_lecture: bool,
 ) -> Result<Vec<AuthorFinding>, ImageError> {
-    let mut findings = check_scheduled_commands(scene, scene_text)?;
+    let mut findings = rehearse_scheduled_commands(scene, scene_text)?;
     findings.extend(find_ambiguous_conditions(scene, scene_text));
-    findings.extend(check_scene_notes(scene, scene_text, is_in_lecture)?);
+    findings.extend(rehearse_scene_notes(scene, scene_text, is_in_lecture)?);
     Ok(findings)
 }
 
 /// Plays a scene's `then` list as a script. Every finding gets the line of the `then` field.
-fn check_scheduled_commands(scene: &Save, scene_text: &str) -> Result<Vec<AuthorFinding>, ImageError> {
+fn rehearse_scheduled_commands(scene: &Save, scene_text: &str) -> Result<Vec<AuthorFinding>, ImageError> {
     let scene_without_schedule = Save {
         then: Vec::new(),
         ..scene.clone()
@@ -43,7 +43,8 @@ fn check_scheduled_commands(scene: &Save, scene_text: &str) -> Result<Vec<Author
     let scheduled: Vec<TimedStoredCommand> =
         scene.then.iter().cloned().map(TimedStoredCommand::from).collect();
 
-    let mut findings = check_script(Rehearsal::from_save(&scene_without_schedule)?, &scheduled);
+    let mut findings =
+        rehearse_script_for_findings(Rehearsal::from_save(&scene_without_schedule)?, &scheduled);
     for finding in &mut findings {
         finding.line = find_line(scene_text, SaveProblemLocation::Field("then"));
     }
@@ -67,7 +68,7 @@ fn find_ambiguous_conditions(scene: &Save, scene_text: &str) -> Vec<AuthorFindin
 }
 
 /// Plays the notes of a scene as a lecture does, and returns a finding for each note that fails.
-fn check_scene_notes(
+fn rehearse_scene_notes(
     scene: &Save,
     scene_text: &str,
     is_in_lecture: bool,
@@ -121,7 +122,10 @@ fn rehearse_note(rehearsal: &mut Rehearsal, note: &LectureNote) -> Result<(), St
 /// Executes the commands of a script at their times.
 ///
 /// Returns a mistake for each command that fails, and a remark for each that a server refuses.
-pub fn check_script(mut rehearsal: Rehearsal, commands: &[TimedStoredCommand]) -> Vec<AuthorFinding> {
+pub fn rehearse_script_for_findings(
+    mut rehearsal: Rehearsal,
+    commands: &[TimedStoredCommand],
+) -> Vec<AuthorFinding> {
     let mut findings = Vec::new();
     let mut mistake_count = 0;
 

@@ -199,10 +199,10 @@ impl<'a> LectureCompiler<'a> {
             match element {
                 MarkdownElement::Rule => self.begin_part(line),
                 MarkdownElement::Settings => self.skip_part_number(),
-                MarkdownElement::Heading(level, text) => self.add_heading(level, text, line),
+                MarkdownElement::Heading(level, text) => self.add_title_or_heading(level, text, line),
                 MarkdownElement::Paragraph(text) => self.add_paragraph(text, line),
-                MarkdownElement::Content(block) => self.add_content(block, line),
-                MarkdownElement::Choices(choices) => self.add_choices(choices, line),
+                MarkdownElement::Content(block) => self.add_block_to_open_or_new_slide(block, line),
+                MarkdownElement::Choices(choices) => self.add_question_choices(choices, line),
                 MarkdownElement::SpeakerNotes(notes) => self.add_speaker_notes(notes),
                 MarkdownElement::FormerQuotation(notes) => {
                     self.reserve_slide(line);
@@ -216,7 +216,7 @@ impl<'a> LectureCompiler<'a> {
                         .is_none_or(|(_, next)| self.is_start_of_part(next));
                     self.compile_command_block(&lines, line, is_last_in_part);
                     if let Some((stamp_line, recorded)) = stamp {
-                        self.check_stamp(recorded, stamp_line);
+                        self.report_checksum_mismatch(recorded, stamp_line);
                     }
                 }
             }
@@ -294,11 +294,11 @@ impl LectureCompiler<'_> {
         } else {
             self.attach_run_to_last_slide(setup, run);
         }
-        self.add_included_slides(slide_source, first_line, is_last_in_part);
+        self.add_scene_or_story_slides(slide_source, first_line, is_last_in_part);
     }
 
     /// Adds a remark if the block that was just played has ended in another state than recorded.
-    fn check_stamp(&mut self, recorded: CommandBlockChecksum, line: usize) {
+    fn report_checksum_mismatch(&mut self, recorded: CommandBlockChecksum, line: usize) {
         const REMARK: &str = "This block ends differently than when it was recorded. \
             Check the slides from here on, and then delete the lines with `# recorded`";
 

@@ -181,7 +181,7 @@ pub fn parse_scene_note(note: &str) -> Vec<TextBlock> {
         if index > 0 && line.contains(CHOICE_GAP) {
             blocks.push(TextBlock::Choices(parse_choices(line)));
         } else {
-            blocks.push(TextBlock::Paragraph(parse_key_spans(line)));
+            blocks.push(TextBlock::Paragraph(parse_backticked_keys(line)));
         }
     }
     blocks
@@ -202,7 +202,7 @@ fn parse_choices(line: &str) -> Vec<QuestionChoice> {
 
 /// Parses a line such as ``Press `Space` to go on`` into spans, with each key styled as code.
 /// An unpaired backtick stays in the text.
-fn parse_key_spans(line: &str) -> RichText {
+fn parse_backticked_keys(line: &str) -> RichText {
     let code_style = TextStyle {
         is_code: true,
         ..TextStyle::default()

@@ -103,7 +103,7 @@ impl SlideContentProblem {
                 .filter(|finding| finding.content_problem == Some(problem))
                 .count();
             if count > 0 {
-                sentences.push(problem.summarize(count));
+                sentences.push(problem.format_problem_count(count));
             }
         }
 
@@ -114,7 +114,7 @@ impl SlideContentProblem {
     }
 
     /// Returns e.g. `2 items can't be shown.`
-    fn summarize(self, count: usize) -> String {
+    fn format_problem_count(self, count: usize) -> String {
         let (singular, plural) = match self {
             Self::Unshown => ("item can't be shown", "items can't be shown"),
             Self::Exposed => ("hidden item is shown", "hidden items are shown"),

@@ -26,7 +26,7 @@ impl LectureCompiler<'_> {
     ///
     /// A scene shows its notes only if its block is the last element of the part. Otherwise, the
     /// lesson has its own text for the scene.
-    pub(super) fn add_included_slides(
+    pub(super) fn add_scene_or_story_slides(
         &mut self,
         source: ClusterSlideSource,
         line: usize,
@@ -124,7 +124,7 @@ impl LectureCompiler<'_> {
             sanitize_line(&step.text)
         };
         self.add_generated_slide(&question, line);
-        self.add_choices(choices, line);
+        self.add_question_choices(choices, line);
 
         self.play_and_attach_note(&step.note(), true)?;
         let explanation: Vec<&str> = step.breaks.iter().chain(&step.then).map(String::as_str).collect();

@@ -118,7 +118,10 @@ pub(super) fn parse_markdown(text: &str, read_file: ReadFileFn<'_>) -> ParsedMar
     };
     output
         .findings
-        .extend(lost_text::check_link_definitions(text, link_definitions));
+        .extend(lost_text::find_accidental_link_definitions(
+            text,
+            link_definitions,
+        ));
 
     for section in &deck.sections {
         if deck.is_settings_section(section) {
@@ -128,11 +131,11 @@ pub(super) fn parse_markdown(text: &str, read_file: ReadFileFn<'_>) -> ParsedMar
                 .push((section.first_line, MarkdownElement::Settings));
             output
                 .findings
-                .extend(lost_text::check_slidev_settings(section, &deck));
+                .extend(lost_text::find_slidev_settings_remarks(section, &deck));
             continue;
         }
         if section.is_notes
-            && let Some(remark) = lost_text::check_notes_section(section, &deck)
+            && let Some(remark) = lost_text::find_slide_content_in_notes(section, &deck)
         {
             output.findings.push(remark);
         }
@@ -148,10 +151,10 @@ pub(super) fn parse_markdown(text: &str, read_file: ReadFileFn<'_>) -> ParsedMar
 /// Returns the numbered commands of a block or a script, without comments and empty lines.
 ///
 /// For example, `"# setup\nnodes 3"` has one command, `nodes 3`, in line `first_line + 1`.
-pub(super) fn parse_command_lines(content: &str, first_line: usize) -> Vec<CommandBlockLine> {
+pub(super) fn extract_numbered_commands(content: &str, first_line: usize) -> Vec<CommandBlockLine> {
     let mut commands = Vec::new();
     for (line, number) in content.lines().zip(first_line..) {
-        let text = extract_command(line);
+        let text = strip_colon_and_comment(line);
         if !text.is_empty() {
             commands.push(CommandBlockLine { number, text });
         }
@@ -196,7 +199,7 @@ fn sanitize_characters(text: &str) -> String {
 /// Returns the command in a line, without a leading colon and without a comment.
 ///
 /// For example, `:crash S1 # the leader` becomes `crash S1`. A comment line becomes empty.
-pub fn extract_command(line: &str) -> String {
+pub fn strip_colon_and_comment(line: &str) -> String {
     let line = line.replace(char::is_whitespace, " ");
     let line = line.trim();
     if line.starts_with('#') || line.starts_with("//") {

@@ -125,7 +125,7 @@ impl<'a> PictureCache<'a> {
         }
 
         if !self.results_by_url.contains_key(url) {
-            let result = self.read_bytes(url).and_then(PictureData::from_bytes);
+            let result = self.read_data_url_or_file(url).and_then(PictureData::from_bytes);
             self.results_by_url.insert(url.to_owned(), result.map(Arc::new));
         }
         let picture = self.results_by_url[url].clone()?;
@@ -139,7 +139,7 @@ impl<'a> PictureCache<'a> {
     }
 
     /// Reads the content of a `data:` URL, or of a file in the lesson's folder.
-    fn read_bytes(&self, url: &str) -> Result<Vec<u8>, PictureError> {
+    fn read_data_url_or_file(&self, url: &str) -> Result<Vec<u8>, PictureError> {
         if url.starts_with("data:") {
             return data_in(url);
         }

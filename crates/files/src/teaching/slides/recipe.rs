@@ -110,7 +110,7 @@ impl RunRecipe {
 
         origins
             .into_iter()
-            .map(|origin| Self::with_settings_from(origin, &cluster))
+            .map(|origin| Self::with_seed_and_figure_2_from(origin, &cluster))
             .find(|recipe| {
                 recipe
                     .build_cluster()
@@ -120,7 +120,7 @@ impl RunRecipe {
 
     /// Returns a recipe with the seed and the `figure-2` setting of `cluster`, where those differ
     /// from the defaults of `origin`.
-    fn with_settings_from(origin: ClusterOrigin, cluster: &ClusterView) -> Self {
+    fn with_seed_and_figure_2_from(origin: ClusterOrigin, cluster: &ClusterView) -> Self {
         let is_fresh = matches!(origin, ClusterOrigin::Nodes(_));
         let mut recipe = Self::from(origin);
 

@@ -9,7 +9,7 @@ use raft_consensus::types::VirtualTime;
 use raft_simulator::playground::{Command, Moment, TimedCommand};
 
 use super::content::TextSpan;
-use super::markdown::{MarkdownElement, parse_command_lines, parse_markdown, sanitize_line};
+use super::markdown::{MarkdownElement, extract_numbered_commands, parse_markdown, sanitize_line};
 use super::picture::PictureError;
 use super::recipe::{ClusterOrigin, RunRecipe, build_fresh_cluster};
 use super::stamp::{CommandBlockChecksum, CommandLinesHash};
@@ -153,7 +153,7 @@ pub fn has_exportable_bookmarks(past: &Past) -> bool {
 /// Returns a lesson that replays the branch on the screen, with one slide per bookmark.
 ///
 /// The stem of `file_name` becomes the lesson's title.
-pub fn write_lesson(
+pub fn export_run_as_lesson(
     past: &Past,
     labels: Option<&LogTableLabels>,
     file_name: &str,
@@ -267,11 +267,11 @@ impl LessonWriter {
         let commands = all_commands
             .get(self.written_command_count..end.commands)
             .unwrap_or_default();
-        let has_timed_wait = self.write_command_lines(commands, end)?;
+        let has_timed_wait = self.replay_and_write_commands(commands, end)?;
         self.written_command_count = self.written_command_count.max(end.commands);
 
         // Hash the lines as the compiler will see them after parsing.
-        let parsed_lines = parse_command_lines(&self.block_lines.join("\n"), 1);
+        let parsed_lines = extract_numbered_commands(&self.block_lines.join("\n"), 1);
         self.lines_hash.add_lines(&parsed_lines);
         if has_timed_wait {
             let stamp = CommandBlockChecksum::new(self.lines_hash, &self.rehearsal.snapshot());
@@ -289,7 +289,7 @@ impl LessonWriter {
     /// Replays `commands`, runs on to `end`, and writes the lines that do the same.
     ///
     /// Returns true if any of those lines waits for a time or a number of events.
-    fn write_command_lines(
+    fn replay_and_write_commands(
         &mut self,
         commands: &[TimedCommand],
         end: Moment,
@@ -302,7 +302,7 @@ impl LessonWriter {
             let kind = CommandKind::of(&timed.command);
             let would_settle =
                 previous_command.is_some_and(|previous| must_finish_before_next(previous, kind));
-            has_timed_wait |= self.write_wait_lines(timed.at, timed.after, would_settle)?;
+            has_timed_wait |= self.run_and_write_wait_lines(timed.at, timed.after, would_settle)?;
 
             self.block_lines
                 .push(self.rehearsal.format_command_line(&timed.command));
@@ -312,7 +312,7 @@ impl LessonWriter {
 
         // At the end of a block, a lesson would let all its commands take effect.
         let would_settle = !commands.is_empty();
-        has_timed_wait |= self.write_wait_lines(end.at, end.after, would_settle)?;
+        has_timed_wait |= self.run_and_write_wait_lines(end.at, end.after, would_settle)?;
         Ok(has_timed_wait)
     }
 
@@ -320,7 +320,7 @@ impl LessonWriter {
     /// the same. `would_settle` says that a lesson would let time run here by itself.
     ///
     /// Returns true if the lines wait for a time or a number of events, and not for a condition.
-    fn write_wait_lines(
+    fn run_and_write_wait_lines(
         &mut self,
         time: VirtualTime,
         events_at_time: u32,

@@ -31,7 +31,7 @@ impl PreviousGradeComment {
     pub(super) fn find_in_cell(cell: &str, graded: &GradedSolution) -> Option<Self> {
         Self::find_identical_without_brackets(cell, graded)
             .or_else(|| Self::find_identical_without_brackets(cell, &graded.without_teacher_marks()))
-            .or_else(|| Self::find_by_pattern(cell, graded))
+            .or_else(|| Self::find_by_brackets_or_points(cell, graded))
     }
 
     /// Finds a comment of release 0.1.4, which wrote no brackets. Its range is only known if its
@@ -51,7 +51,7 @@ impl PreviousGradeComment {
 
     /// Returns the first comment in brackets. If there is none, returns the first text like
     /// `3 of 4 points.` that has the possible points of this task.
-    fn find_by_pattern(cell: &str, graded: &GradedSolution) -> Option<Self> {
+    fn find_by_brackets_or_points(cell: &str, graded: &GradedSolution) -> Option<Self> {
         let [_, _, task_possible_points] = graded.point_totals().to_table_cells();
 
         let mut first_without_brackets = None;

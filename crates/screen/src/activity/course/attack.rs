@@ -151,7 +151,7 @@ impl LevelAttempt {
 
     /// Returns an item for each move of a replay, oldest first. The item is a sentence if the move
     /// went to another server or had no effect, e.g. `S2 is down.`, and otherwise `None`.
-    pub(super) fn describe_replay_deviations(&self) -> impl DoubleEndedIterator<Item = Option<String>> {
+    pub(super) fn describe_deviation_per_move(&self) -> impl DoubleEndedIterator<Item = Option<String>> {
         self.started_turns.windows(2).filter_map(|pair| {
             let previous_turn = &pair[0];
             let turn = &pair[1];

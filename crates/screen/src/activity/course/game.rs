@@ -276,8 +276,9 @@ impl<'s> LevelSimulation<'s> {
         let turn_end = self.time_from_now(self.setup.turn_ms);
         let guarantee = self.setup.level.promise;
         let initial_leader_count = self.world.leaders().count();
-        let is_harmed =
-            |world: &mut World<KeyValue>| should_stop_for_harm(guarantee, initial_leader_count, world);
+        let is_harmed = |world: &mut World<KeyValue>| {
+            has_last_event_broken_guarantee(guarantee, initial_leader_count, world)
+        };
 
         // Run up to the level's pause, and keep a checkpoint of that moment.
         let mut pause = None;
@@ -450,7 +451,7 @@ fn all_client_requests(world: &World<KeyValue>) -> Vec<ClientBar> {
 
 /// True if the last event has broken the guarantee, so that the turn must end.
 /// `initial_leader_count` is the number of leaders at the start of the turn.
-fn should_stop_for_harm(
+fn has_last_event_broken_guarantee(
     guarantee: RaftGuarantee,
     initial_leader_count: usize,
     world: &mut World<KeyValue>,

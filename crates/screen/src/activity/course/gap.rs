@@ -634,7 +634,7 @@ fn explain_no_split_vote(turn: &LevelTurn) -> String {
     {
         return format!(
             "{} So {leader} asked for votes first, and there was no tie.",
-            explain_head_start(win, turn)
+            explain_why_winner_timed_out_first(win, turn)
         );
     }
 
@@ -651,7 +651,7 @@ fn explain_no_split_vote(turn: &LevelTurn) -> String {
 
 /// Says why the winner of an election in the last move timed out first, although all timers have
 /// the same length. Returns e.g. `your move made only the timer of S2 run out.`
-fn explain_head_start(win: &ElectionAttempt, turn: &LevelTurn) -> String {
+fn explain_why_winner_timed_out_first(win: &ElectionAttempt, turn: &LevelTurn) -> String {
     let mut voters = win.supporters();
     voters.push(win.candidate);
     voters.sort();

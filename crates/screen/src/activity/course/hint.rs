@@ -145,7 +145,7 @@ pub(super) fn find_nearest_win(
 
     let (mut simulation, initial_turn) = LevelSimulation::start(setup);
     let initial_cluster = initial_turn.cluster.clone();
-    let positions = replay_positions(&mut simulation, initial_turn, played_moves);
+    let positions = replay_and_capture_positions(&mut simulation, initial_turn, played_moves);
 
     // Only a position beyond the known win can improve on it. The latest one needs the least undo.
     let positions_on_known_win = common_prefix_len(known_win, played_moves) + 1;
@@ -156,7 +156,7 @@ pub(super) fn find_nearest_win(
         let search = HintSearch::new(setup, &initial_cluster, position);
         let win = search.find_win(&mut simulation, turn_budget);
         if let Some(win) = win {
-            return simplify_win(setup, common_prefix_len(&win, played_moves), win);
+            return remove_needless_moves_from_win(setup, common_prefix_len(&win, played_moves), win);
         }
     }
     known_win.to_vec()
@@ -164,7 +164,7 @@ pub(super) fn find_nearest_win(
 
 /// Returns the position before the first move, and the position after each move. A position without
 /// a checkpoint is left out.
-fn replay_positions(
+fn replay_and_capture_positions(
     simulation: &mut LevelSimulation<'_>,
     initial_turn: LevelTurn,
     moves: &[LevelMove],
@@ -186,7 +186,11 @@ fn replay_positions(
 
 /// Removes needless moves from a win, because a hint could give no reason for them. The first
 /// `fixed_count` moves stay as they are.
-fn simplify_win(setup: &LevelSetup, fixed_count: usize, mut win: Vec<LevelMove>) -> Vec<LevelMove> {
+fn remove_needless_moves_from_win(
+    setup: &LevelSetup,
+    fixed_count: usize,
+    mut win: Vec<LevelMove>,
+) -> Vec<LevelMove> {
     for index in (fixed_count..win.len()).rev() {
         let mut without_move = win.clone();
         let removed_move = without_move.remove(index);

@@ -36,7 +36,7 @@ impl CourseActivity {
             let moves = moves.unwrap_or(&setup.solution).to_vec();
             LevelAttempt::start(cx.session, setup, &moves, shows_initial_turn)
         });
-        self.sync_with_attempt(cx);
+        self.sync_view_and_record_win(cx);
         Ok(())
     }
 
@@ -198,7 +198,7 @@ impl CourseActivity {
         {
             let level_move = attempt.validate_move(tool, server)?;
             attempt.make_move(cx.session, level_move);
-            self.sync_with_attempt(cx);
+            self.sync_view_and_record_win(cx);
         } else {
             cx.show_notice("This try is over. You can undo your last move.");
         }
@@ -209,12 +209,12 @@ impl CourseActivity {
         if let Some(attempt) = &mut self.attempt {
             attempt.skip_remaining_turns(cx.session);
         }
-        self.sync_with_attempt(cx);
+        self.sync_view_and_record_win(cx);
     }
 
     /// Updates the view and the progress from the attempt: time runs only during a turn, and a win
     /// is recorded. Must be called whenever a turn has started or ended.
-    pub(super) fn sync_with_attempt<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    pub(super) fn sync_view_and_record_win<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         let Some(attempt) = &self.attempt else { return };
         cx.view.requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
 

@@ -99,7 +99,7 @@ fn build_step_panel(
     let step = activity.current_step();
     let phase = activity.step_phase();
     let mut panel = base_panel;
-    set_heading(activity, &mut panel);
+    set_heading_and_part_number(activity, &mut panel);
 
     // The text, and the effect of `Enter`.
     let enter_label;
@@ -114,7 +114,7 @@ fn build_step_panel(
     if activity.shows_hint {
         panel
             .paragraphs
-            .push(build_hint_paragraph(step, phase, enter_label, selected));
+            .push(build_what_to_press_paragraph(step, phase, enter_label, selected));
     }
     panel.next = enter_label.map(|label| Button::new("Enter", label));
 
@@ -156,7 +156,7 @@ fn build_step_panel(
 }
 
 /// Sets the name of the lesson, quiz or story, and the learner's position in it.
-fn set_heading(activity: &CourseActivity, panel: &mut Panel) {
+fn set_heading_and_part_number(activity: &CourseActivity, panel: &mut Panel) {
     if let Some(lesson) = activity.current_lesson() {
         let part_number = activity.playback.position.scene + 1 - lesson.chapters.start;
         panel.heading.clone_from(&lesson.title);
@@ -353,7 +353,7 @@ fn build_prediction_verdict(activity: &CourseActivity) -> Option<Paragraph> {
 
 /// Says what to press next, e.g. `Press 2 to select S2. Then press c.` The paragraph has a second
 /// wording for hosts with buttons.
-fn build_hint_paragraph(
+fn build_what_to_press_paragraph(
     step: &CourseStep,
     phase: CourseStepPhase,
     enter_label: Option<&str>,

@@ -55,7 +55,7 @@ pub(super) fn explain_hinted_move(
         }
         Tool::Crash | Tool::CutPower | Tool::CutOff => context.explain_stop_or_cut(tool),
         Tool::Restart => context.explain_restart(),
-        Tool::Timer => context.explain_election(),
+        Tool::Timer => context.explain_timer_move(),
         Tool::Repair | Tool::Deliver => context.explain_heal_or_delivery(tool),
     }
 }
@@ -72,7 +72,10 @@ impl<'a> WinningMoveContext<'a> {
 
     /// Returns the events of the later moves, up to the first move that uses one of `tools` on this
     /// server or on the network.
-    fn later_events_until(&self, tools: &'a [Tool]) -> impl Iterator<Item = &'a TurnEvent> + use<'a> {
+    fn later_events_until_tool_used(
+        &self,
+        tools: &'a [Tool],
+    ) -> impl Iterator<Item = &'a TurnEvent> + use<'a> {
         let server = self.server;
         let is_ending_move = move |later_move: LevelMove| {
             let affects_server = later_move.server == server || !later_move.tool.needs_server();
@@ -233,7 +236,9 @@ impl<'a> WinningMoveContext<'a> {
 
         match self.guarantee {
             RaftGuarantee::KeepsWrites => match self.confirmed_target_write() {
-                Some(write) if write.is_in_log_of(node) => Some(self.explain_removing_holder(tool, write)),
+                Some(write) if write.is_in_log_of(node) => {
+                    Some(self.explain_removing_server_with_write(tool, write))
+                }
                 _ => self.explain_missed_events(tool),
             },
             RaftGuarantee::Elects if was_leader => Some(format!(
@@ -256,7 +261,7 @@ impl<'a> WinningMoveContext<'a> {
 
     /// Says why a server that has the write to be lost must be stopped or cut off, e.g.
     /// `S1 has x=2, and would send it to a follower that lacks it.`
-    fn explain_removing_holder(&self, tool: Tool, write: &CourseLogEntry) -> String {
+    fn explain_removing_server_with_write(&self, tool: Tool, write: &CourseLogEntry) -> String {
         let server = self.server;
         let is_winning_move = self.later_turns.is_empty();
         let would_repair_followers =
@@ -283,7 +288,7 @@ impl<'a> WinningMoveContext<'a> {
             &[Tool::Restart]
         };
 
-        for event in self.later_events_until(undoing_tools) {
+        for event in self.later_events_until_tool_used(undoing_tools) {
             let TurnEvent::Missed { servers, entry } = event else {
                 continue;
             };
@@ -299,7 +304,7 @@ impl<'a> WinningMoveContext<'a> {
             }
         }
 
-        for event in self.later_events_until(undoing_tools) {
+        for event in self.later_events_until_tool_used(undoing_tools) {
             let TurnEvent::Election(election) = event else {
                 continue;
             };
@@ -362,7 +367,7 @@ impl<'a> WinningMoveContext<'a> {
     /// Returns the end of a sentence about the server's role before it stops again, e.g.
     /// `must be up to vote for S2.`
     fn describe_purpose_of_restart(&self) -> String {
-        for event in self.later_events_until(&[Tool::Crash, Tool::CutPower]) {
+        for event in self.later_events_until_tool_used(&[Tool::Crash, Tool::CutPower]) {
             if let TurnEvent::Election(election) = event
                 && election.is_won
             {
@@ -378,7 +383,7 @@ impl<'a> WinningMoveContext<'a> {
     }
 
     /// Explains a use of “Timer”, e.g. `S2 does not win, but its term 3 makes S1 give way.`
-    fn explain_election(&self) -> String {
+    fn explain_timer_move(&self) -> String {
         let server = self.server;
         let mut elections = self.turn.journal.last_move_elections();
         let Some(election) = elections.find(|election| election.candidate == server) else {
@@ -389,7 +394,7 @@ impl<'a> WinningMoveContext<'a> {
         if election.is_won {
             return format!(
                 "{server} wins term {term}{}",
-                self.describe_benefit_of_win(election)
+                self.describe_benefit_of_election_win(election)
             );
         }
 
@@ -415,10 +420,10 @@ impl<'a> WinningMoveContext<'a> {
 
     /// Continues `S2 wins term 3` with what the win does for the attack, e.g.
     /// `, so it can take writes and repair logs.`
-    fn describe_benefit_of_win(&self, election: &ElectionAttempt) -> String {
+    fn describe_benefit_of_election_win(&self, election: &ElectionAttempt) -> String {
         let lacked_entry = self.turn.harm.as_ref().and_then(|harm| harm.entry.as_ref());
         match (self.guarantee, lacked_entry) {
-            (RaftGuarantee::OneLeader, _) => self.describe_win_towards_two_leaders(election),
+            (RaftGuarantee::OneLeader, _) => self.describe_election_for_two_leaders(election),
             (RaftGuarantee::KeepsWrites | RaftGuarantee::CompleteLeader, Some(entry)) => {
                 format!(" with the {}, although it lacks {entry}.", format_votes(election))
             }
@@ -438,7 +443,7 @@ impl<'a> WinningMoveContext<'a> {
 
     /// Continues `S2 wins term 3` in a level whose goal is two leaders in one term, e.g. with
     /// ` too, because S3 votes again after its vote for S1.`
-    fn describe_win_towards_two_leaders(&self, election: &ElectionAttempt) -> String {
+    fn describe_election_for_two_leaders(&self, election: &ElectionAttempt) -> String {
         let rival_win = self
             .turn
             .journal

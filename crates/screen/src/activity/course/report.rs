@@ -130,7 +130,7 @@ pub(super) fn build_move_report(
         if let Some(sentence) = explain_unrepaired_logs(turn) {
             sentences.push((SentenceImportance::Major, sentence));
         }
-        if let Some(sentence) = describe_preventable_events(guarantee, turn) {
+        if let Some(sentence) = describe_pending_saves_and_messages(guarantee, turn) {
             sentences.push((SentenceImportance::Timing, sentence));
         }
     }
@@ -351,7 +351,7 @@ fn describe_event(event: &TurnEvent, turn: &LevelTurn) -> SentenceWithLogMarks {
         TurnEvent::Election(election) if election.is_won => {
             SentenceWithLogMarks::new(describe_won_election(election))
         }
-        TurnEvent::Election(election) => describe_election_without_win(election, turn),
+        TurnEvent::Election(election) => describe_election_not_won(election, turn),
         TurnEvent::SteppedDown { leader, from, term } => SentenceWithLogMarks::new(format!(
             "{leader} heard of term {term} from {from}, and stepped down."
         )),
@@ -493,7 +493,7 @@ fn describe_won_election(election: &ElectionAttempt) -> String {
 
 /// Describes a failed or unfinished election, e.g.
 /// `S2 has too few votes in term 2: S1 is out of reach, and S3 has voted for S1.`
-fn describe_election_without_win(election: &ElectionAttempt, turn: &LevelTurn) -> SentenceWithLogMarks {
+fn describe_election_not_won(election: &ElectionAttempt, turn: &LevelTurn) -> SentenceWithLogMarks {
     let ElectionAttempt { candidate, term, .. } = *election;
 
     // First name the voters that took no part.
@@ -644,7 +644,7 @@ fn explain_unrepaired_logs(turn: &LevelTurn) -> Option<SentenceWithLogMarks> {
 }
 
 /// Returns the disk writes and the messages that are unfinished at the end of a turn.
-fn find_preventable_events(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<PreventableEvent> {
+fn find_pending_saves_and_messages(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<PreventableEvent> {
     let mut events = Vec::new();
     for node in turn.cluster.nodes.iter().filter(|node| node.is_up()) {
         if let Some(data) = find_unsaved_data(guarantee, node, turn) {
@@ -655,7 +655,7 @@ fn find_preventable_events(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<Pr
         }
     }
 
-    events.extend(find_messages_in_flight(&turn.cluster));
+    events.extend(find_effective_messages_in_flight(&turn.cluster));
     events
 }
 
@@ -684,7 +684,7 @@ fn find_unsaved_data(
 
 /// Returns the messages in flight that will reach their receivers and change something there.
 /// Messages with the same sender and content become one event.
-fn find_messages_in_flight(cluster: &ClusterView) -> Vec<PreventableEvent> {
+fn find_effective_messages_in_flight(cluster: &ClusterView) -> Vec<PreventableEvent> {
     let outlook = ClusterOutlook::from_cluster(cluster);
     let mut events = Vec::new();
 
@@ -719,12 +719,15 @@ fn find_messages_in_flight(cluster: &ClusterView) -> Vec<PreventableEvent> {
 }
 
 /// Returns e.g. `Your next move comes before S2 has saved x=2, and before S3 gets x=2.`
-fn describe_preventable_events(guarantee: RaftGuarantee, turn: &LevelTurn) -> Option<SentenceWithLogMarks> {
+fn describe_pending_saves_and_messages(
+    guarantee: RaftGuarantee,
+    turn: &LevelTurn,
+) -> Option<SentenceWithLogMarks> {
     let mut sentence = SentenceWithLogMarks::default();
     let mut clauses = Vec::new();
     let mut confirmation_clauses = Vec::new();
 
-    for event in find_preventable_events(guarantee, turn) {
+    for event in find_pending_saves_and_messages(guarantee, turn) {
         match event {
             PreventableEvent::Saving { server, data } => {
                 clauses.push(format!("{server} has saved {}", data.describe("its")));

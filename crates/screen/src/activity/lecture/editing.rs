@@ -114,7 +114,9 @@ impl LectureActivity {
         let Some(lesson) = self.lesson.clone() else {
             return Ok(());
         };
-        let prepared = cx.files.prepare_lesson(OpenLessonFile { text, ..lesson })?;
+        let prepared = cx
+            .files
+            .compile_lesson_into_lecture(OpenLessonFile { text, ..lesson })?;
 
         let changed_slide = find_first_changed_slide(&self.playback.scenes, &prepared.parts);
         let position = clamp_position(&prepared.parts, changed_slide.unwrap_or(self.playback.position));

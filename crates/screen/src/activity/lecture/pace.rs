@@ -94,7 +94,7 @@ impl SlidePace {
     }
 
     /// Advances the cluster for one frame. The longer there has been no news, the further it goes.
-    pub(super) fn play_frame<W: Playable>(
+    pub(super) fn advance_cluster_for_frame<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         wall_time: Duration,
@@ -113,7 +113,7 @@ impl SlidePace {
             }
 
             let waiting_reads = count_waiting_reads(cx);
-            let has_news = self.record_news(cx.session.snapshot(), waiting_reads);
+            let has_news = self.record_state_and_detect_change(cx.session.snapshot(), waiting_reads);
             if has_news {
                 self.time_without_news = Duration::ZERO;
                 break;
@@ -138,7 +138,7 @@ impl SlidePace {
     }
 
     /// Remembers the state of the cluster. Returns true if any of it is news.
-    fn record_news(&mut self, cluster: &ClusterView, waiting_reads: usize) -> bool {
+    fn record_state_and_detect_change(&mut self, cluster: &ClusterView, waiting_reads: usize) -> bool {
         let mut has_news = self.waiting_reads != waiting_reads;
         self.waiting_reads = waiting_reads;
 

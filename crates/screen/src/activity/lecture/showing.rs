@@ -28,7 +28,7 @@ impl LectureActivity {
             question_position: self.playback.position,
             choice,
         });
-        self.turn_slide(cx, Step::Forward);
+        self.go_to_adjacent_slide(cx, Step::Forward);
     }
 
     /// Builds the slide for the playback's position. Keeps the scroll position on the same slide.
@@ -60,7 +60,7 @@ impl LectureActivity {
         // Only a student can choose an answer, and not while the slide is playing.
         let can_choose = self.is_self_study() && !is_playing;
         let slides = self.playback.all_slides(self.is_deck);
-        self.shown_slide.open_choice_count = match slides.open_question_choices(position) {
+        self.shown_slide.open_choice_count = match slides.choices_of_answerable_question(position) {
             Some(choices) if can_choose => choices.len(),
             Some(_) | None => 0,
         };
@@ -103,7 +103,7 @@ impl ScenePlayback<Lecture> {
 
 /// Plays a whole lecture without animation, and calls `visit` at each position. The screen must show
 /// the start of the lecture's first part.
-pub(crate) fn for_each_slide<W: Playable>(
+pub(crate) fn play_and_visit_each_slide<W: Playable>(
     cx: &mut ActivityContext<'_, W>,
     prepared: PreparedLecture,
     mut visit: impl FnMut(&mut ActivityContext<'_, W>, ShownSlide, SlideAddress),
@@ -114,7 +114,7 @@ pub(crate) fn for_each_slide<W: Playable>(
         let slide = playback.build_shown_slide(prepared.is_deck, None);
         visit(cx, slide, playback.slide_address());
 
-        playback.turn_note(cx, Step::Forward);
+        playback.go_to_adjacent_position(cx, Step::Forward);
         if playback.is_playing() {
             playback.skip_to_end_of_note(cx);
         }

@@ -81,7 +81,7 @@ impl<W: Playable> App<W> {
         if was_unchanged_result {
             // Undo skips the previous result.
             self.navigation_history.undo_screens = return_path.undo_screens;
-            self.carry_over_origin_lecture();
+            self.keep_search_origin_lecture_on_hold();
         } else if previous_visit.is_some() {
             // Undo stops at the previous result, and can go further back from there.
             previous_screen.return_path = Some(return_path);
@@ -156,7 +156,7 @@ impl<W: Playable> App<W> {
 
     /// Keeps the lecture in which the search began on hold. A lecture that was itself an earlier
     /// search result ends.
-    fn carry_over_origin_lecture(&mut self) {
+    fn keep_search_origin_lecture_on_hold(&mut self) {
         let Some(origin) = self.navigation_history.undo_screens.last() else {
             return;
         };
@@ -164,7 +164,7 @@ impl<W: Playable> App<W> {
         if matches!(self.activity, UserActivity::Free(_)) {
             self.view.presents = origin.is_presenting;
         }
-        self.carry_over_lecture(
+        self.hold_or_end_interrupted_lecture(
             origin
                 .activity
                 .ongoing_lecture()

@@ -31,7 +31,7 @@ impl PrintedSoFar {
 
     /// Prints every new event, after the user has executed a single step.
     pub(super) fn print_step(&mut self, input: &PaneInput<'_>, out: &mut PlainPrintout) {
-        story::print_step_effects(input, self.story_line_count, self.newest_message, out);
+        story::print_single_step_effects(input, self.story_line_count, self.newest_message, out);
         self.mark_story_as_printed(input);
     }
 
@@ -46,13 +46,18 @@ impl PrintedSoFar {
         if self.cluster_number == Some(cluster_number) {
             story::print_story_updates(input, self.story_line_count, out);
         } else {
-            self.introduce_cluster(frame, cluster_number, out);
+            self.print_cluster_intro_and_reset(frame, cluster_number, out);
         }
         self.mark_story_as_printed(input);
     }
 
     /// Prints the greeting and the status of a newly opened cluster, and forgets the previous one.
-    fn introduce_cluster(&mut self, frame: &FrameInput<'_>, cluster_number: u64, out: &mut PlainPrintout) {
+    fn print_cluster_intro_and_reset(
+        &mut self,
+        frame: &FrameInput<'_>,
+        cluster_number: u64,
+        out: &mut PlainPrintout,
+    ) {
         let is_first_cluster = self.cluster_number.is_none();
         help::print_greeting(frame, is_first_cluster, out);
 
@@ -69,7 +74,11 @@ impl PrintedSoFar {
     }
 
     /// Prints a violation, the note and the goals of a task, if they have changed.
-    pub(super) fn print_guidance(&mut self, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
+    pub(super) fn print_new_violation_note_and_task(
+        &mut self,
+        frame: &FrameInput<'_>,
+        out: &mut PlainPrintout,
+    ) {
         let view = frame.pane_input.view;
         let has_new_violation = view.violation.is_some() && view.violation != self.violation;
         if has_new_violation && !frame.shows_only_text() {

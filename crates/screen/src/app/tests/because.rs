@@ -7,7 +7,7 @@ use super::{because_overlay, render_plain_text};
 use crate::draw::{self, Hit};
 use crate::input::keymap::Mode;
 use crate::state::action::{Action, Place};
-use crate::state::explanation::{Because, Cause, Explainable, explain};
+use crate::state::explanation::{Because, Cause, Explainable, explain_cause_of_subject};
 use crate::testing::Keyboard;
 
 /// Returns the text of the story line that `because` names as the cause.
@@ -161,7 +161,7 @@ fn a_second_click_explains_the_selected_entry_or_server() {
 fn a_cause_without_a_story_line_is_given_as_a_sentence() {
     let keyboard = Keyboard::new(3, 1);
     let input = keyboard.app.scene();
-    let because = explain(
+    let because = explain_cause_of_subject(
         Explainable::Vote(NodeId::new(2)),
         input.snapshot,
         input.story.names(),
@@ -172,7 +172,7 @@ fn a_cause_without_a_story_line_is_given_as_a_sentence() {
     let gossip = crate::state::explanation::thing_of(input.snapshot, Choice::Gossip(NodeId::new(1)));
     assert_eq!(gossip, Explainable::Node(NodeId::new(1)));
     assert!(
-        explain(
+        explain_cause_of_subject(
             Explainable::Node(NodeId::new(9)),
             input.snapshot,
             input.story.names(),

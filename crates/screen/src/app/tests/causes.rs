@@ -202,7 +202,7 @@ impl Tally {
                     .unwrap_or(run.end);
                 (asked_at, story.partition_point(|line| line.at < asked_at))
             } else {
-                let asked_at = story[row.deciding_line(story.len())].at;
+                let asked_at = story[row.deciding_line_index(story.len())].at;
                 (asked_at, story.partition_point(|line| line.at <= asked_at))
             };
 

@@ -97,7 +97,7 @@ fn a_link_of_an_election_has_at_most_one_label() {
     let mut shared_links = 0;
     for_each_frame(|keyboard| {
         let input = keyboard.app.scene();
-        let groups = input.partition_groups();
+        let groups = input.visible_or_drafted_partition_groups();
         let yielding: BTreeSet<_> = groups
             .iter()
             .flat_map(|group| input.unlabelled_messages_in_election(&group.servers))

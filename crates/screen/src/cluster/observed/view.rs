@@ -197,7 +197,7 @@ impl ObservedView {
                 command,
                 outcome,
                 reason,
-            } => status_line = Some(self.record_failed_command(command, outcome, reason)),
+            } => status_line = Some(self.narrate_failed_command(command, outcome, reason)),
             Observed::ClocksDiffer => {
                 self.has_order = false;
                 self.checker = self
@@ -281,7 +281,7 @@ impl ObservedView {
 
     /// Returns the story line for a failed command of the user, e.g. `result: x=1 was refused`. If
     /// the command was a read, it is no longer pending.
-    fn record_failed_command(&mut self, command: &Command, outcome: &str, reason: &str) -> StoryLine {
+    fn narrate_failed_command(&mut self, command: &Command, outcome: &str, reason: &str) -> StoryLine {
         if let Some(key) = key_read_by(command)
             && let Some(index) = self
                 .pending_reads

@@ -121,7 +121,7 @@ impl<W: Playable> Session<W> {
         let until = until.max(self.world.now());
         let result = self.run_on_this_thread(|session| {
             session.run_with_progress("repeating the run", until, |session| {
-                session.replay_commands_and_events(commands, until, events)
+                session.replay_recording_to_end(commands, until, events)
             })
         });
 
@@ -131,7 +131,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Executes each command at its recorded moment, then runs to the end of the recording.
-    fn replay_commands_and_events(
+    fn replay_recording_to_end(
         &mut self,
         commands: &[TimedCommand],
         until: VirtualTime,
@@ -159,7 +159,7 @@ impl<W: Playable> Session<W> {
     /// the replay, or if the run gets too long.
     fn replay_events_until(&mut self, time: VirtualTime, events: u32) -> Result<(), String> {
         while self.is_repeatable() {
-            let has_arrived = self.replay_portion(time, events);
+            let has_arrived = self.replay_event_batch_towards(time, events);
             if has_arrived {
                 return Ok(());
             }
@@ -180,7 +180,7 @@ impl<W: Playable> Session<W> {
 
     /// Executes up to [`PORTION`] events, also after violations. Returns true if the cluster has
     /// reached `time`, and has executed `events` events at that time.
-    pub(super) fn replay_portion(&mut self, time: VirtualTime, events: u32) -> bool {
+    pub(super) fn replay_event_batch_towards(&mut self, time: VirtualTime, events: u32) -> bool {
         let mut remaining_events = PORTION;
         let stop_reason = self.play_while(&mut CommandPlayer::until_moment(time, events), |_| {
             remaining_events -= 1;

@@ -25,7 +25,7 @@ impl<W: Playable> Session<W> {
 
         let [current, other] = self.run_with_progress("comparing", time, |session| {
             [current_branch, other_branch].map(|branch| {
-                let side = session.visit_branch_at(branch, time)?;
+                let side = session.go_to_branch_and_capture_side(branch, time)?;
                 Some((side, session.capture_compared_branch()))
             })
         });
@@ -62,7 +62,7 @@ impl<W: Playable> Session<W> {
 
     /// Moves the session to a branch at `time`, and returns the state and the story there. Returns
     /// `None` if that moment is no longer stored, or if the user has stopped the work.
-    fn visit_branch_at(&mut self, branch: BranchId, time: VirtualTime) -> Option<Side> {
+    fn go_to_branch_and_capture_side(&mut self, branch: BranchId, time: VirtualTime) -> Option<Side> {
         let has_switched = self.go_to_end_of_branch(branch);
         if !has_switched {
             return None;
@@ -71,7 +71,7 @@ impl<W: Playable> Session<W> {
         if self.timeline.end().at < time {
             // The branch ends too early, so extend it.
             self.timeline.run_until(&mut self.world, time);
-            self.finish_jump(None);
+            self.refresh_after_jump(None);
         } else {
             let has_arrived = self.go_to_time(time);
             if !has_arrived {

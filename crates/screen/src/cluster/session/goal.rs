@@ -16,7 +16,7 @@ const GOAL_LIMIT: Duration = Duration::from_secs(10);
 impl<W: Playable> Session<W> {
     /// Runs `tick`. If the current note waits for a time, the tick ends at exactly that time, even
     /// if no event happens then.
-    pub(crate) fn tick_until_note_time(
+    pub(crate) fn run_tick_capped_at_note_time(
         &mut self,
         note_condition: Option<&Condition>,
         tick: impl FnOnce(&mut Self) -> Ticked,

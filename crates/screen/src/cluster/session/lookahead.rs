@@ -5,9 +5,9 @@
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::__private::language::WaitCommand;
 use raft_play_files::__private::player::{
-    CommandPlayer, PlayableCluster, PlayerStopReason, default_effect_duration, find_moment_of_last_change,
+    CommandPlayer, PlayableCluster, PlayerStopReason, default_effect_duration, run_ahead_to_find_last_change,
 };
-use raft_simulator::__private::replay_world_past;
+use raft_simulator::__private::replay_world_to_record;
 use raft_simulator::playground::{ClusterView, Command, CommandError};
 
 use super::moment_preview::with_scratch_world;
@@ -17,7 +17,10 @@ use crate::cluster::details::as_cluster_details;
 impl<W: Playable> Session<W> {
     /// Runs `work` on a scratch cluster in the current state. Returns `None` if the state can't be
     /// copied.
-    fn look_ahead<T>(&mut self, work: impl FnOnce(&mut LookaheadCluster<'_, W>) -> T) -> Option<T> {
+    fn with_lookahead_cluster<T>(
+        &mut self,
+        work: impl FnOnce(&mut LookaheadCluster<'_, W>) -> T,
+    ) -> Option<T> {
         let checkpoint = self.world.checkpoint()?;
         with_scratch_world(&mut self.world, |world| {
             let is_restored = world.return_to(&checkpoint);
@@ -34,7 +37,8 @@ impl<W: Playable> Session<W> {
         let mut has_time = self.start_wait_timer();
         let mut player = CommandPlayer::for_wait_command(wait, None, 0, self.cluster.now);
 
-        let stop_reason = self.look_ahead(|cluster| player.play_while(cluster, |_, _| has_time()));
+        let stop_reason =
+            self.with_lookahead_cluster(|cluster| player.play_while(cluster, |_, _| has_time()));
         stop_reason == Some(PlayerStopReason::Limit)
     }
 
@@ -50,7 +54,7 @@ impl<W: Playable> Session<W> {
         with_scratch_world(&mut self.world, |world| {
             // Take the scratch world to the moment at which the wait would have begun.
             let last_line_number = line_count.checked_sub(1)?;
-            let has_arrived = replay_world_past(&mut self.timeline, world, last_line_number, false);
+            let has_arrived = replay_world_to_record(&mut self.timeline, world, last_line_number, false);
             if !has_arrived {
                 return None;
             }
@@ -71,7 +75,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Lets time run up to the last change that the latest commands cause, exactly as a script
-    /// does. See [`find_moment_of_last_change`].
+    /// does. See [`run_ahead_to_find_last_change`].
     pub(crate) fn run_until_commands_take_effect(&mut self, awaits_elections: bool) -> WaitOutcome {
         let mut has_time = self.start_wait_timer();
         let count_requests = |cluster: &mut LookaheadCluster<'_, W>| {
@@ -89,8 +93,8 @@ impl<W: Playable> Session<W> {
         };
 
         // Only the future shows which change is the last one, so look ahead.
-        let lookahead = self.look_ahead(|cluster| {
-            find_moment_of_last_change(cluster, awaits_elections, count_requests, play_event)
+        let lookahead = self.with_lookahead_cluster(|cluster| {
+            run_ahead_to_find_last_change(cluster, awaits_elections, count_requests, play_event)
         });
         let (end_time, events) = match lookahead {
             Some(Ok(end)) => end,

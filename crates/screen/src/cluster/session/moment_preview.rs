@@ -4,7 +4,7 @@
 
 use raft_play_files::__private::language::DiskOverrides;
 use raft_simulator::__private::explain::StoryEvent;
-use raft_simulator::__private::replay_world_past;
+use raft_simulator::__private::replay_world_to_record;
 use raft_simulator::playground::{ClientBar, ClusterView};
 
 use super::{Playable, Session, disk_overrides_of, machine_facts_of};
@@ -58,7 +58,7 @@ impl<W: Playable> Session<W> {
         let stops_short = matches!(self.story.line_facts(line).event, StoryEvent::Deleted(_));
 
         with_scratch_world(&mut self.world, |world| {
-            let has_arrived = replay_world_past(&mut self.timeline, world, line_number, stops_short);
+            let has_arrived = replay_world_to_record(&mut self.timeline, world, line_number, stops_short);
             if !has_arrived {
                 return;
             }

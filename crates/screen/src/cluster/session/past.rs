@@ -110,7 +110,7 @@ impl<W: Playable> Session<W> {
 
     /// Remembers the state at the end of a branch if the session has just left it. Must be called
     /// before the view of the cluster is refreshed, because that view is the state.
-    pub(super) fn record_end_of_left_branch(&mut self) {
+    pub(super) fn record_end_state_of_exited_branch(&mut self) {
         let current_position = self.current_position();
         let previous_position = std::mem::replace(&mut self.view_position, current_position);
         if previous_position == current_position {
@@ -263,7 +263,7 @@ impl<W: Playable> SessionHistoryRecovery<W> {
             // Run towards the branch's next command, and execute it on arrival.
             let branch = &self.past.branches[self.branch_index];
             if let Some(command) = branch.commands.get(self.command_index) {
-                let has_reached_command = session.replay_portion(command.at, command.after);
+                let has_reached_command = session.replay_event_batch_towards(command.at, command.after);
                 if has_reached_command {
                     session.replay_command(command).map_err(|_| REPLAY_DIVERGED)?;
                     self.command_index += 1;
@@ -272,7 +272,7 @@ impl<W: Playable> SessionHistoryRecovery<W> {
             }
 
             // No command is left. Run to the end of the branch, and verify the state there.
-            let has_reached_end = session.replay_portion(branch.end.at, branch.end.after);
+            let has_reached_end = session.replay_event_batch_towards(branch.end.at, branch.end.after);
             if !has_reached_end {
                 continue;
             }

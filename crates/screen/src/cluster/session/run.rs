@@ -129,8 +129,8 @@ impl<W: Playable> Session<W> {
 
         let rate = speed::rate(speed, &self.cluster).unwrap_or(MAX_SPEED_SEARCH_RATE);
         let target = self.world.now().after(rate.times(speedup).virtual_in(wall));
-        let ticked = self.search_for_line(target.min(deadline), self.wall_time_limit);
-        self.finish_search_tick(ticked)
+        let ticked = self.run_until_next_story_line(target.min(deadline), self.wall_time_limit);
+        self.end_line_search_if_done(ticked)
     }
 
     /// Runs to the next line of the story without drawing frames in between.
@@ -141,8 +141,8 @@ impl<W: Playable> Session<W> {
             ..limit
         });
 
-        let ticked = self.search_for_line(deadline, wall_time_limit);
-        self.finish_search_tick(ticked)
+        let ticked = self.run_until_next_story_line(deadline, wall_time_limit);
+        self.end_line_search_if_done(ticked)
     }
 
     /// Returns true while a search for the next line is running.
@@ -160,7 +160,7 @@ impl<W: Playable> Session<W> {
 
     /// Ends the search for the next line, unless it must continue in the next tick. Returns the
     /// final result of this tick.
-    fn finish_search_tick(&mut self, ticked: Ticked) -> Ticked {
+    fn end_line_search_if_done(&mut self, ticked: Ticked) -> Ticked {
         let is_past_deadline = self
             .search
             .is_some_and(|search| self.world.now() >= search.deadline);
@@ -179,7 +179,7 @@ impl<W: Playable> Session<W> {
 
     /// Runs single events until one produces a line of the story, until `target`, or until the wall
     /// time is used up.
-    fn search_for_line(&mut self, target: VirtualTime, limit: Option<WallTimeLimit>) -> Ticked {
+    fn run_until_next_story_line(&mut self, target: VirtualTime, limit: Option<WallTimeLimit>) -> Ticked {
         self.fork_if_undone();
         self.clear_cursor();
         let target = self.clamp_to_end(target);
@@ -258,7 +258,7 @@ impl<W: Playable> Session<W> {
                     break;
                 }
                 Some(rate) => {
-                    let spent = self.run_slice(remaining_wall_time, rate, speed, &has_time);
+                    let spent = self.run_until_rate_can_change(remaining_wall_time, rate, speed, &has_time);
                     remaining_wall_time = remaining_wall_time.saturating_sub(spent);
                 }
             }
@@ -286,7 +286,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Runs until the rate can change. Returns the wall time that this corresponds to.
-    fn run_slice(
+    fn run_until_rate_can_change(
         &mut self,
         remaining_wall_time: Duration,
         rate: Rate,

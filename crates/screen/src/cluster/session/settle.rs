@@ -96,7 +96,7 @@ impl<W: Playable> Session<W> {
 
         let is_busy = |node: &NodeView| {
             let is_saving = !node.writes.is_empty() || node.taking.is_some();
-            is_saving || may_time_out(node, &cluster, round_start, deadline)
+            is_saving || may_start_election_before(node, &cluster, round_start, deadline)
         };
         !cluster.nodes.iter().filter(|node| node.is_up()).any(is_busy)
     }
@@ -104,7 +104,7 @@ impl<W: Playable> Session<W> {
 
 /// True if a voter has heard no leader since `round_start`, and its election timer ends before
 /// `deadline`.
-fn may_time_out(
+fn may_start_election_before(
     node: &NodeView,
     cluster: &ClusterView,
     round_start: VirtualTime,

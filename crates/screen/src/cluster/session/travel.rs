@@ -124,7 +124,7 @@ impl<W: Playable> Session<W> {
             self.moment_preview = None;
         }
 
-        self.record_end_of_left_branch();
+        self.record_end_state_of_exited_branch();
         if self.is_mirrored_to_data_folder() {
             self.world.resume_files();
         }
@@ -252,7 +252,7 @@ impl<W: Playable> Session<W> {
             session.timeline.go_past(&mut session.world, line_number)
         });
         let cursor = has_arrived.then_some(line);
-        self.finish_jump(cursor);
+        self.refresh_after_jump(cursor);
         has_arrived
     }
 
@@ -291,7 +291,7 @@ impl<W: Playable> Session<W> {
         let has_arrived = self.go_to_moment(moment_before);
         if has_arrived {
             self.timeline.run_until(&mut self.world, time);
-            self.finish_jump(None);
+            self.refresh_after_jump(None);
         }
         has_arrived
     }
@@ -302,7 +302,7 @@ impl<W: Playable> Session<W> {
         let has_arrived = self.run_with_progress("repeating the run", goal.at, |session| {
             session.timeline.go_to(&mut session.world, goal)
         });
-        self.finish_jump(None);
+        self.refresh_after_jump(None);
         has_arrived
     }
 
@@ -318,7 +318,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Updates the session after a jump in time, and puts the cursor on this line of the story.
-    pub(super) fn finish_jump(&mut self, cursor: Option<usize>) {
+    pub(super) fn refresh_after_jump(&mut self, cursor: Option<usize>) {
         // Drop the state that belongs to the previous position.
         self.time_travel.undo_target = None;
         self.search = None;
@@ -464,7 +464,7 @@ impl<W: Playable> Session<W> {
         let current_branch = self.timeline.branch().id();
         if target_branch == current_branch {
             let has_arrived = jump(self);
-            self.finish_jump(None);
+            self.refresh_after_jump(None);
             return has_arrived;
         }
 
@@ -476,7 +476,7 @@ impl<W: Playable> Session<W> {
             current_branch
         };
         self.load_branch_story(reached_branch);
-        self.finish_jump(None);
+        self.refresh_after_jump(None);
         has_arrived
     }
 
@@ -488,7 +488,7 @@ impl<W: Playable> Session<W> {
 
     /// Records commands as a new branch that begins now, and stays at its beginning. Returns false if
     /// they can't be executed.
-    pub(crate) fn add_branch(&mut self, commands: &[TimedCommand]) -> bool {
+    pub(crate) fn add_branch_with_commands(&mut self, commands: &[TimedCommand]) -> bool {
         let (Some((first, rest)), Some(last)) = (commands.split_first(), commands.last()) else {
             return true;
         };

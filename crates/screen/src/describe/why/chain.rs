@@ -95,7 +95,7 @@ impl<'a> CauseChain<'a> {
 
     /// Adds the step of an outcome, and its direct and indirect causes.
     pub(super) fn add_step_with_causes(&mut self, line: usize) {
-        self.add_recursively(line, 0);
+        self.add_step_and_causes_recursively(line, 0);
     }
 
     /// Adds a step and the command that has started it, but no steps in between.
@@ -107,7 +107,7 @@ impl<'a> CauseChain<'a> {
     /// Adds a cause of the outcome, and the causes behind it. Does nothing if the line is unknown.
     pub(super) fn add_cause(&mut self, line_id: Option<StoryLineId>) {
         if let Some(line) = self.find_line(line_id) {
-            self.add_recursively(line, 1);
+            self.add_step_and_causes_recursively(line, 1);
         }
     }
 
@@ -139,7 +139,7 @@ impl<'a> CauseChain<'a> {
             };
             line = main_cause;
         }
-        self.add_recursively(line, 0);
+        self.add_step_and_causes_recursively(line, 0);
     }
 
     /// Adds the end of each fault in the chain that was over before `before_line`. Without that
@@ -179,7 +179,7 @@ impl<'a> CauseChain<'a> {
     }
 
     /// Adds a line and its causes. `depth` is the line's distance from the outcome.
-    fn add_recursively(&mut self, line: usize, depth: usize) {
+    fn add_step_and_causes_recursively(&mut self, line: usize, depth: usize) {
         let is_new = !self.has_step(line);
         self.add_step(line);
 
@@ -197,7 +197,7 @@ impl<'a> CauseChain<'a> {
             self.add_root_cause(line);
         } else if is_new {
             for cause in self.direct_causes(line) {
-                self.add_recursively(cause, depth + 1);
+                self.add_step_and_causes_recursively(cause, depth + 1);
             }
         }
     }

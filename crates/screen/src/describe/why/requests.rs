@@ -26,7 +26,7 @@ const MAX_BLOCKING_FAULTS: usize = 2;
 /// request is pending or lost, e.g. `It is pending, because S2 is frozen.`
 ///
 /// `outlook` is `None` if the screen shows another moment.
-pub(super) fn explain_request(
+pub(super) fn add_request_steps_and_get_verdict(
     chain: &mut CauseChain<'_>,
     row: &StoryRow,
     request: &TrackedRequest,
@@ -40,25 +40,30 @@ pub(super) fn explain_request(
         chain.add_step(append_line);
     }
 
-    let deciding_line = row.deciding_line(passed_lines);
+    let deciding_line = row.deciding_line_index(passed_lines);
     let status = request.status();
     match (status, &request.entry) {
-        (RequestStatus::Pending, _) => Some(explain_pending_request(chain, request, passed_lines, outlook)),
+        (RequestStatus::Pending, _) => Some(add_pending_causes_and_get_verdict(
+            chain,
+            request,
+            passed_lines,
+            outlook,
+        )),
         (RequestStatus::Committed | RequestStatus::Done, _) => {
-            explain_success(chain, row, request, deciding_line);
+            add_successful_request_steps(chain, row, request, deciding_line);
             None
         }
         (RequestStatus::Refused, _) => {
-            explain_refusal(chain, row, request, deciding_line);
+            add_refused_request_steps(chain, row, request, deciding_line);
             None
         }
         (RequestStatus::Doomed | RequestStatus::Lost, Some(entry)) => {
-            explain_lost_entry(chain, request, entry, deciding_line);
+            add_lost_entry_steps(chain, request, entry, deciding_line);
             let is_doomed = status == RequestStatus::Doomed;
             is_doomed.then(|| "The log of the new leader lacks it, and will replace it.".to_owned())
         }
         (RequestStatus::Unanswered | RequestStatus::Doomed | RequestStatus::Lost, _) => {
-            explain_unanswered_request(chain, request, deciding_line, passed_lines);
+            add_unanswered_request_steps(chain, request, deciding_line, passed_lines);
             let is_lost = status == RequestStatus::Lost;
             is_lost.then(|| "Its server stopped before it could store or send it.".to_owned())
         }
@@ -77,7 +82,7 @@ fn has_won_later_term(winner: &ElectionWinner, request: &TrackedRequest) -> bool
 
 /// Adds the causes that keep a request pending. Returns the verdict, e.g.
 /// `It is pending, because there is no leader to commit it.`
-fn explain_pending_request(
+fn add_pending_causes_and_get_verdict(
     chain: &mut CauseChain<'_>,
     request: &TrackedRequest,
     passed_lines: usize,
@@ -345,7 +350,7 @@ fn add_faults_blocking_majority(chain: &mut CauseChain<'_>, request: &TrackedReq
 }
 
 /// Adds the steps of a committed write or an answered read, and whatever has delayed it.
-fn explain_success(
+fn add_successful_request_steps(
     chain: &mut CauseChain<'_>,
     row: &StoryRow,
     request: &TrackedRequest,
@@ -439,7 +444,7 @@ fn add_indirect_commit(chain: &mut CauseChain<'_>, request: &TrackedRequest, lea
 }
 
 /// Adds the step in which a server refuses a request, and the causes of that refusal.
-fn explain_refusal(
+fn add_refused_request_steps(
     chain: &mut CauseChain<'_>,
     row: &StoryRow,
     request: &TrackedRequest,
@@ -483,13 +488,13 @@ fn explain_refusal(
 }
 
 /// Adds the steps of a request whose entry was appended, but can never be committed.
-fn explain_lost_entry(
+fn add_lost_entry_steps(
     chain: &mut CauseChain<'_>,
     request: &TrackedRequest,
     entry: &LabelledLogEntry,
     deciding_line: usize,
 ) {
-    // The entry is doomed at `doom_line`. If `deciding_line` is another line, it deletes the last
+    // The entry is doomed at `doom_line`. If `deciding_line_index` is another line, it deletes the last
     // copy.
     let story = chain.story;
     let doom_line = chain.find_line(request.lines.decided).unwrap_or(deciding_line);
@@ -553,7 +558,7 @@ fn add_win_without_entry(
     let was_appended_before_win = append_line.is_none_or(|append_line| append_line < win_line);
     if was_appended_before_win {
         chain.add_step_with_text(win_line, format!("{win} without {}", entry.name));
-        add_disabled_log_check(chain, winner.id, append_line.unwrap_or(0)..win_line);
+        blame_disabled_up_to_date_check(chain, winner.id, append_line.unwrap_or(0)..win_line);
     } else {
         chain.add_step_with_text(win_line, format!("{win}, but the old leader doesn't learn of it"));
     }
@@ -590,7 +595,7 @@ fn add_causes_of_missed_majority(
 
 /// If a server with a newer log has voted for `winner` within `lines`, adds the command that has
 /// switched off the up-to-date check (§5.4.1).
-fn add_disabled_log_check(chain: &mut CauseChain<'_>, winner: NodeId, lines: Range<usize>) {
+fn blame_disabled_up_to_date_check(chain: &mut CauseChain<'_>, winner: NodeId, lines: Range<usize>) {
     let story = chain.story;
     let is_vote_for_older_log = |line: &usize| match story.line_facts(*line).decision {
         Some(ServerDecision::Vote {
@@ -610,7 +615,7 @@ fn add_disabled_log_check(chain: &mut CauseChain<'_>, winner: NodeId, lines: Ran
 
 /// Adds the steps of a request whose server has neither appended it nor got an answer from the
 /// leader.
-fn explain_unanswered_request(
+fn add_unanswered_request_steps(
     chain: &mut CauseChain<'_>,
     request: &TrackedRequest,
     deciding_line: usize,

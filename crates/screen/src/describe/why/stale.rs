@@ -12,7 +12,7 @@ use crate::cluster::story::Story;
 
 /// Adds the steps that have led to the stale read reported in `violation_line`. Adds nothing if
 /// that read has no row in the Story.
-pub(super) fn explain_stale_read(chain: &mut CauseChain<'_>, violation_line: usize) {
+pub(super) fn add_stale_read_steps(chain: &mut CauseChain<'_>, violation_line: usize) {
     let story = chain.story;
     let Some((answer_line, read)) = find_offending_read(story, violation_line) else {
         return;
@@ -64,7 +64,7 @@ pub(super) fn explain_stale_read(chain: &mut CauseChain<'_>, violation_line: usi
     }
 
     if matches!(read.content, RequestContent::Read(_, ReadWay::Lease))
-        && let Some(drift_line) = find_clock_slowdown(story, server, request_line)
+        && let Some(drift_line) = find_clock_slowdown_line(story, server, request_line)
     {
         chain.add_step(drift_line);
     }
@@ -112,7 +112,7 @@ fn find_last_confirmed_write(
 
 /// Returns the line of the last `drift` command for a server, if that command has made its clock
 /// slow.
-fn find_clock_slowdown(story: &Story, server: NodeId, before_line: usize) -> Option<usize> {
+fn find_clock_slowdown_line(story: &Story, server: NodeId, before_line: usize) -> Option<usize> {
     for line in (0..before_line).rev() {
         if let StoryEvent::Action(Command::Drift { node, ppm }) = story.line_facts(line).event
             && node == server

@@ -13,7 +13,7 @@ const SEARCH_LIMIT: usize = 40;
 /// Returns the line at which the cursor stops on a row: the line that decides its outcome.
 pub(crate) fn cursor_line_of_row(story: &Story, row_index: usize) -> usize {
     let row = &story.rows().all()[row_index];
-    row.deciding_line(story.len()).max(row.first_line_index)
+    row.deciding_line_index(story.len()).max(row.first_line_index)
 }
 
 /// Returns the rows that have begun within the first `passed_lines` lines.
@@ -39,7 +39,7 @@ pub(crate) fn election_wins_before(
         .rev()
         .filter_map(move |row| {
             let winner = row.content_after(passed_lines).winner()?;
-            Some((winner, row.deciding_line(passed_lines)))
+            Some((winner, row.deciding_line_index(passed_lines)))
         })
 }
 
@@ -125,13 +125,13 @@ pub(crate) fn choose_default_row_to_explain(story: &Story, passed_lines: usize) 
     }
 
     // A command explains itself, so prefer whatever is still stuck.
-    let stuck_row =
-        find_undecided_election(story, passed_lines).or_else(|| find_pending_request(story, passed_lines));
+    let stuck_row = find_undecided_election_row(story, passed_lines)
+        .or_else(|| find_pending_request_row(story, passed_lines));
     Some(stuck_row.unwrap_or(latest_row))
 }
 
 /// Returns the row of the latest election, if it has no winner and the cluster has no leader.
-fn find_undecided_election(story: &Story, passed_lines: usize) -> Option<usize> {
+fn find_undecided_election_row(story: &Story, passed_lines: usize) -> Option<usize> {
     let lifelines = &story.line_facts(passed_lines - 1).lifelines;
     let has_leader = lifelines
         .iter()
@@ -148,7 +148,7 @@ fn find_undecided_election(story: &Story, passed_lines: usize) -> Option<usize> 
 }
 
 /// Returns the latest row with a request that is still pending.
-fn find_pending_request(story: &Story, passed_lines: usize) -> Option<usize> {
+fn find_pending_request_row(story: &Story, passed_lines: usize) -> Option<usize> {
     let rows = story.rows().all();
     recent_row_indices(story, passed_lines).find(|&row_index| {
         let requests = rows[row_index].content_after(passed_lines).requests();

@@ -35,7 +35,7 @@ fn top_row_width_without_name(input: &PaneInput<'_>) -> u16 {
 
 /// Returns the card sizes to try, widest first. Each is `min_size`, widened to fit the server
 /// names.
-pub(super) fn candidate_sizes(input: &PaneInput<'_>, min_size: Size) -> Vec<Size> {
+pub(super) fn list_card_sizes_widest_first(input: &PaneInput<'_>, min_size: Size) -> Vec<Size> {
     let width_without_name = top_row_width_without_name(input);
     let long_names = NameColumnWidths::measure(input, MAX_NAME_WIDTH);
     let ordinary_names = NameColumnWidths::measure(input, ORDINARY_NAME_WIDTH);

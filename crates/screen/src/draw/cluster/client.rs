@@ -117,7 +117,7 @@ impl ClientCardAreas {
         };
 
         if shows_progress && let Some(wordings) = status::describe_leader_progress(input) {
-            write_first_fitting(&wordings, theme.base, &mut progress_area, buffer);
+            write_first_fitting_and_take_rows(&wordings, theme.base, &mut progress_area, buffer);
         }
     }
 
@@ -133,7 +133,12 @@ impl ClientCardAreas {
         let mut free_area = self.verdicts;
         for request in self.visible_requests(input) {
             if let Some(verdict) = input.hidden_fact_about_request(request) {
-                write_first_fitting(verdict.forms(), theme.hidden_fact_style(), &mut free_area, buffer);
+                write_first_fitting_and_take_rows(
+                    verdict.forms(),
+                    theme.hidden_fact_style(),
+                    &mut free_area,
+                    buffer,
+                );
             }
         }
 
@@ -154,7 +159,7 @@ impl ClientCardAreas {
             let mut row = take_top(&mut free_area, 1);
 
             if let Some(verdict) = input.hidden_fact_about_request(request) {
-                write_first_fitting(
+                write_first_fitting_and_take_rows(
                     &[verdict.without_subject().to_owned()],
                     theme.hidden_fact_style(),
                     &mut row,
@@ -229,7 +234,12 @@ fn draw_request_row(request: &ClientBar, theme: &Theme, area: Rect, row: u16, bu
 
 /// Writes the first wording that fits into `area` when wrapped, and removes its rows from `area`.
 /// Writes nothing if none fits, because a truncated sentence could be false.
-fn write_first_fitting(wordings: &[String], style: Style, area: &mut Rect, buffer: &mut Buffer) {
+fn write_first_fitting_and_take_rows(
+    wordings: &[String],
+    style: Style,
+    area: &mut Rect,
+    buffer: &mut Buffer,
+) {
     for wording in wordings {
         let lines = wrap(wording, area.width.saturating_sub(2));
         if lines.len() > usize::from(area.height) {

@@ -52,7 +52,7 @@ pub(super) fn working_links_if_mostly_cut(input: &PaneInput<'_>) -> Option<Vec<U
     }
 
     let is_mostly_cut = cut_count > MAX_DISTINGUISHABLE_CUTS && cut_count >= working_links.len();
-    if is_mostly_cut && input.partition_groups().len() < 2 {
+    if is_mostly_cut && input.visible_or_drafted_partition_groups().len() < 2 {
         Some(working_links)
     } else {
         None
@@ -82,7 +82,7 @@ pub(super) fn collect_leader_and_vote_lines(
     theme: &Theme,
 ) -> LinkLines {
     let cluster = input.snapshot;
-    let focused_server = input.focused_server(&island.group.servers);
+    let focused_server = input.focused_server_if_group_is_crowded(&island.group.servers);
 
     let mut lines = LinkLines::new();
     let mut add_line = |from: NodeId, to: NodeId, style| {

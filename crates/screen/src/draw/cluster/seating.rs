@@ -69,12 +69,12 @@ impl ServerLayout {
     /// Lays out the servers with the largest cards that fit. Returns `None` if even the smallest
     /// cards don't fit.
     pub(in crate::draw) fn new(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
-        let groups = input.partition_groups();
+        let groups = input.visible_or_drafted_partition_groups();
         let group_sizes: Vec<u16> = groups
             .iter()
             .map(|group| saturate_to_u16(group.servers.len()))
             .collect();
-        let all_areas = place_largest_cards(input, &group_sizes, area)?;
+        let all_areas = lay_out_groups_with_largest_cards(input, &group_sizes, area)?;
 
         let islands = groups
             .into_iter()
@@ -118,7 +118,11 @@ fn saturate_to_u16(count: usize) -> u16 {
 }
 
 /// Tries card sizes from large to small, and returns the areas of the first layout that fits.
-fn place_largest_cards(input: &PaneInput<'_>, group_sizes: &[u16], area: Rect) -> Option<Vec<IslandAreas>> {
+fn lay_out_groups_with_largest_cards(
+    input: &PaneInput<'_>,
+    group_sizes: &[u16],
+    area: Rect,
+) -> Option<Vec<IslandAreas>> {
     let framed_sizes = match (area.width, area.height) {
         (MIN_WIDTH_FOR_WIDE_CARDS.., MIN_HEIGHT_FOR_LARGEST_CARDS..) => &FRAMED_CARD_SIZES[..],
         (MIN_WIDTH_FOR_WIDE_CARDS.., _) => &FRAMED_CARD_SIZES[1..],
@@ -131,9 +135,9 @@ fn place_largest_cards(input: &PaneInput<'_>, group_sizes: &[u16], area: Rect) -
         for min_columns in [2, 1] {
             let mut card_sizes = base_sizes
                 .iter()
-                .flat_map(|size| card::candidate_sizes(input, *size));
-            let areas =
-                card_sizes.find_map(|card_size| place_islands(group_sizes, min_columns, card_size, area));
+                .flat_map(|size| card::list_card_sizes_widest_first(input, *size));
+            let areas = card_sizes
+                .find_map(|card_size| place_partition_groups(group_sizes, min_columns, card_size, area));
             if areas.is_some() {
                 return areas;
             }
@@ -143,7 +147,7 @@ fn place_largest_cards(input: &PaneInput<'_>, group_sizes: &[u16], area: Rect) -
 }
 
 /// Places one island for each group, in as few rows as possible. Returns `None` if they don't fit.
-fn place_islands(
+fn place_partition_groups(
     group_sizes: &[u16],
     min_columns: u16,
     card_size: Size,
@@ -159,12 +163,12 @@ fn place_islands(
     }
 
     (1..=group_sizes.len())
-        .find_map(|max_rows| place_islands_in_rows(group_sizes, max_rows, min_columns, card_size, area))
+        .find_map(|max_rows| place_groups_in_rows(group_sizes, max_rows, min_columns, card_size, area))
 }
 
 /// Distributes the islands over up to `max_rows` rows of equal height. Returns `None` if they don't
 /// fit.
-fn place_islands_in_rows(
+fn place_groups_in_rows(
     group_sizes: &[u16],
     max_rows: usize,
     min_columns: u16,
@@ -181,7 +185,7 @@ fn place_islands_in_rows(
             height,
             ..area
         };
-        islands.extend(place_islands_side_by_side(
+        islands.extend(place_groups_side_by_side(
             sizes_in_row,
             min_columns,
             card_size,
@@ -193,7 +197,7 @@ fn place_islands_in_rows(
 
 /// Fills `area` with one row of framed islands. An island with three or more cards gets at least
 /// `min_columns` columns of cards. Returns `None` if the islands don't fit.
-fn place_islands_side_by_side(
+fn place_groups_side_by_side(
     group_sizes: &[u16],
     min_columns: u16,
     card_size: Size,

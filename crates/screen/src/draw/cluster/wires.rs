@@ -86,22 +86,22 @@ pub(super) fn draw_links_and_labels(
         lines.retain(|&(from, to), _| route::is_unbroken(&canvas.find_route(from, to)));
     }
     for message in messages.iter().rev() {
-        if has_line(input, message, is_contested, shows_working_links) {
+        if should_draw_line_for_message(input, message, is_contested, shows_working_links) {
             add_message_line(input, message, &mut lines, theme);
         }
     }
 
     // Earlier labels get the better spots. The lines come last, and use the cells that are left.
     let servers_with_remark = canvas.draw_card_labels(input, theme);
-    canvas.draw_cuts(input, shows_working_links, &mut lines, theme);
-    canvas.draw_faults(faults, &messages, &mut lines, theme);
+    canvas.mark_cut_links_and_add_lines(input, shows_working_links, &mut lines, theme);
+    canvas.label_faulty_links_and_add_lines(faults, &messages, &mut lines, theme);
     canvas.draw_messages(input, &messages, &lines, is_contested, theme);
     canvas.draw_lines(&lines, uses_plain_dots(input, theme));
     servers_with_remark
 }
 
 /// True if a line is drawn for the link that `message` travels on.
-fn has_line(
+fn should_draw_line_for_message(
     input: &PaneInput<'_>,
     message: &MessageView,
     is_contested: bool,
@@ -202,7 +202,7 @@ fn choose_detail_level(
 }
 
 /// Returns the wordings of a message's label, longest first, e.g. ` x=1 ▸`, `x=1▸` and `▸`.
-fn format_message_labels(
+fn format_message_label_variants(
     input: &PaneInput<'_>,
     message: &MessageView,
     detail: MessageDetailLevel,
@@ -339,7 +339,7 @@ impl NetworkLinkCanvas<'_> {
                 && is_campaigning(node)
                 && let Some(tally) = VoteTally::for_candidate(node, input.snapshot)
             {
-                let voter_lists = tally.format_voter_labels(input.story.names());
+                let voter_lists = tally.format_voter_list_variants(input.story.names());
                 let style = theme.term(node.term).add_modifier(Modifier::BOLD);
                 self.try_draw_card_label(id, &voter_lists, false, style);
             }
@@ -381,7 +381,7 @@ impl NetworkLinkCanvas<'_> {
 
     /// Marks each cut link with a cross, and adds its line to `lines`. A one-way cut also gets an
     /// arrow.
-    fn draw_cuts(
+    fn mark_cut_links_and_add_lines(
         &mut self,
         input: &PaneInput<'_>,
         shows_working_links: bool,
@@ -415,7 +415,7 @@ impl NetworkLinkCanvas<'_> {
 
     /// Labels each faulty link with its fault, and adds its line to `lines`. A fault of all links
     /// is written on the longest line.
-    fn draw_faults(
+    fn label_faulty_links_and_add_lines(
         &mut self,
         faults: &[FaultLabel],
         messages: &[&MessageView],
@@ -484,13 +484,13 @@ impl NetworkLinkCanvas<'_> {
             }
 
             if is_contested && !lines.contains_key(&undirected_link_of(message)) {
-                self.add_trail(input, message, theme);
+                self.queue_message_trail(input, message, theme);
             }
         }
     }
 
     /// Records a short line behind a message, which `draw_lines` draws later.
-    fn add_trail(&mut self, input: &PaneInput<'_>, message: &MessageView, theme: &Theme) {
+    fn queue_message_trail(&mut self, input: &PaneInput<'_>, message: &MessageView, theme: &Theme) {
         let route = self.find_route(message.envelope.from, message.envelope.to);
         let message_index = route_index_at(&route, message_progress_permille(message, input, theme));
         let trail_start = message_index.saturating_sub(TRAIL_LENGTH);
@@ -548,7 +548,7 @@ impl NetworkLinkCanvas<'_> {
             let arrow = direction.message_arrow().to_string();
             self.draw_label_on_route(&route, permille, &[arrow], theme.term(envelope.term));
         } else {
-            let wordings = format_message_labels(input, message, detail, direction);
+            let wordings = format_message_label_variants(input, message, detail, direction);
             let style = message_label_style(input, message, theme);
             self.draw_label_on_route(&route, permille, &wordings, style);
         }

@@ -58,7 +58,7 @@ pub(super) fn draw(
 ) {
     let (server_layout, mut side) = lay_out_picture(input, vocabulary, area);
     if let Some(server_layout) = &server_layout {
-        cluster::draw_islands(input, server_layout, &[], theme, buffer);
+        cluster::draw_partition_groups(input, server_layout, &[], theme, buffer);
     }
 
     // Look for a message before drawing the logs, because their pointer is also an arrow.
@@ -67,7 +67,7 @@ pub(super) fn draw(
         .find(|arrow| is_symbol_drawn(*arrow, buffer));
 
     let log_rows = if input.shows_logs() {
-        logs::table::height_in_blocks(input, 1) + 2
+        logs::table::table_height_for_block_count(input, 1) + 2
     } else {
         1
     };

@@ -35,7 +35,7 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buff
     let Some(clients) = input.clients else {
         return;
     };
-    draw_verdict(clients, input, theme, inner, buffer);
+    draw_linearizability_verdict(clients, input, theme, inner, buffer);
     if clients.lanes.is_empty() {
         return;
     }
@@ -51,7 +51,7 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buff
 
     let mut next_row = 1;
     for lane in &lanes {
-        draw_lane(lane, scale, theme, &mut Pen::new(buffer, inner, next_row));
+        draw_client_lane(lane, scale, theme, &mut Pen::new(buffer, inner, next_row));
         next_row += 1;
     }
     if next_row < inner.height {
@@ -69,7 +69,7 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buff
 }
 
 /// Draws the verdict in the first row, in the longest wording that fits, or else the shortest.
-fn draw_verdict(
+fn draw_linearizability_verdict(
     clients: &ClientsView,
     input: &PaneInput<'_>,
     theme: &Theme,
@@ -247,7 +247,7 @@ fn round_up_time_span(nanos: u64) -> u64 {
 }
 
 /// Draws a client's name, followed by a bar for each of its requests within the time scale.
-fn draw_lane(lane: &ClientLane, scale: TimeScale, theme: &Theme, pen: &mut Pen<'_>) {
+fn draw_client_lane(lane: &ClientLane, scale: TimeScale, theme: &Theme, pen: &mut Pen<'_>) {
     let name = format_client_name(lane);
     pen.skip(1).write(&name, theme.accent);
     pen.skip((NAME_WIDTH - 1).saturating_sub(width(&name)));
@@ -257,7 +257,7 @@ fn draw_lane(lane: &ClientLane, scale: TimeScale, theme: &Theme, pen: &mut Pen<'
     for bar in &lane.bars {
         let ends_before_scale = bar.end.at().is_some_and(|end| end < scale.start);
         if !ends_before_scale && !cells.is_empty() {
-            draw_bar(bar, scale, theme, &mut cells);
+            draw_request_bar(bar, scale, theme, &mut cells);
         }
     }
     for (character, style) in cells {
@@ -276,7 +276,7 @@ fn format_client_name(lane: &ClientLane) -> String {
 
 /// Draws a request as a bar, e.g. `[#1 x=1━━━→ok]`. Without a response, the bar runs to the right
 /// edge. `cells` is the whole lane, and must not be empty.
-fn draw_bar(bar: &ClientBar, scale: TimeScale, theme: &Theme, cells: &mut [(char, Style)]) {
+fn draw_request_bar(bar: &ClientBar, scale: TimeScale, theme: &Theme, cells: &mut [(char, Style)]) {
     let (fill, style) = bar_fill_and_style(bar, theme);
     let last_column = cells.len() - 1;
     let start = scale.time_to_column(bar.called);

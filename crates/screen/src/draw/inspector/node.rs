@@ -17,7 +17,7 @@ use raft_simulator::playground::{
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use self::outlook::{explain_commit_status, predict_election};
+use self::outlook::{answer_commit_status_question, answer_election_question};
 use super::super::text::{Pen, fit, wrap};
 use crate::describe::prediction::{self, ReadOutlook, Round};
 use crate::draw::label::NameColumnWidths;
@@ -180,7 +180,7 @@ fn answer_for_observed_server(
         let question = format!("Can {} be reached?", node.id);
         answers.push((question, format!("no: {reason}. This is its last known state")));
     }
-    answers.push(explain_commit_status(node, outlook, names));
+    answers.push(answer_commit_status_question(node, outlook, names));
     answers
 }
 
@@ -195,8 +195,8 @@ fn answer_for_simulated_server(
     let names = input.story.names();
     let notes = &input.view.notes;
 
-    let mut commit_status = explain_commit_status(node, outlook, names);
-    let mut election = predict_election(node, outlook, names);
+    let mut commit_status = answer_commit_status_question(node, outlook, names);
+    let mut election = answer_election_question(node, outlook, names);
 
     // Hide the answers that would give away the prediction that the note asks for.
     if notes.ask() {
@@ -519,7 +519,7 @@ fn describe_link_health(
         .collect();
 
     let answer = if blocked_senders.is_empty() && blocked_receivers.is_empty() {
-        describe_working_links(node.id, &peers, cluster).to_owned()
+        describe_link_loss_or_delay(node.id, &peers, cluster).to_owned()
     } else {
         describe_blocked_links(&blocked_senders, &blocked_receivers, names)
     };
@@ -527,7 +527,7 @@ fn describe_link_health(
 }
 
 /// Says whether any link between `server` and its peers loses or delays messages.
-fn describe_working_links(server: NodeId, peers: &[NodeId], cluster: &ClusterView) -> &'static str {
+fn describe_link_loss_or_delay(server: NodeId, peers: &[NodeId], cluster: &ClusterView) -> &'static str {
     let links: Vec<LinkSettings> = peers
         .iter()
         .flat_map(|&peer| [cluster.link(server, peer), cluster.link(peer, server)])

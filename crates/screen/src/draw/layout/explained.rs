@@ -42,7 +42,7 @@ impl Layout {
         // First choice: the explanation replaces the story in the usual layout.
         let mut picture_area = area;
         let headline_area = take_top(&mut picture_area, top_rows);
-        let mut layout = self.with_picture(frame, input, screen, picture_area, true);
+        let mut layout = self.with_picture_panes(frame, input, screen, picture_area, true);
         if let Some(story_area) = layout.story
             && let Some(position) = fit_explanation_into_story(frame, input, story_area)
         {
@@ -64,7 +64,7 @@ impl Layout {
         // Otherwise, the explanation goes above the picture.
         let mut picture_area = area;
         let position = if let Some(chain) = frame.explanation {
-            let rows = opened::min_pane_height(input, chain, area.width).max(area.height / 3);
+            let rows = opened::min_pane_height_for_explanation(input, chain, area.width).max(area.height / 3);
             ExplanationPosition::Chain(take_top(&mut picture_area, rows))
         } else {
             let rows = why::single_explanation_height(frame, area.width);
@@ -73,13 +73,13 @@ impl Layout {
         Self {
             why: Some(position),
             story: None,
-            ..self.with_picture(frame, input, screen, picture_area, false)
+            ..self.with_picture_panes(frame, input, screen, picture_area, false)
         }
     }
 
     /// Returns the layout with the panes of the picture placed in `area`. `input` replaces
     /// `frame.pane_input`.
-    fn with_picture(
+    fn with_picture_panes(
         mut self,
         frame: &FrameInput<'_>,
         input: &PaneInput<'_>,
@@ -96,7 +96,7 @@ impl Layout {
 
         if includes_story || self.is_large || input.view.zoom.is_some() {
             self.place_panes(input, screen, area);
-        } else if area.height < table::height_in_blocks(input, 1) + 2 + ROWS_ABOVE_LOGS {
+        } else if area.height < table::table_height_for_block_count(input, 1) + 2 + ROWS_ABOVE_LOGS {
             // Drop the cards: logs in two blocks, with one-line cards, would be hard to read.
             self.logs = Some(area);
         } else {
@@ -115,7 +115,8 @@ fn fit_explanation_into_story(
 ) -> Option<ExplanationPosition> {
     if let Some(chain) = frame.explanation {
         let is_zoomed = input.view.zoom.is_some();
-        let fits = is_zoomed || opened::min_pane_height(input, chain, story_area.width) <= story_area.height;
+        let fits = is_zoomed
+            || opened::min_pane_height_for_explanation(input, chain, story_area.width) <= story_area.height;
         fits.then_some(ExplanationPosition::Chain(story_area))
     } else {
         let fits = why::single_explanation_height(frame, story_area.width) <= story_area.height;

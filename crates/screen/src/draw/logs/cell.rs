@@ -70,7 +70,7 @@ impl LogCell {
             term_text: term.map(|term| format_term(input, term)).unwrap_or_default(),
             value,
             short_value,
-            marker: choose_marker(input, node, last_index, last_entry.term, is_committed),
+            marker: choose_entry_status_symbol(input, node, last_index, last_entry.term, is_committed),
             is_committed,
         })
     }
@@ -240,7 +240,7 @@ fn format_term(input: &PaneInput<'_>, term: Term) -> String {
 }
 
 /// Chooses the symbol after the entry that `node` has at `index`.
-fn choose_marker(
+fn choose_entry_status_symbol(
     input: &PaneInput<'_>,
     node: &NodeView,
     index: LogIndex,

@@ -210,7 +210,7 @@ impl LogColumnPlanner<'_, '_> {
 
         // The narrowest column takes two characters with its gap.
         let last_typed_index = self.input.last_typed_log_index();
-        let important = important.with_typed_entries(last_typed_index, self.available_width / 2)?;
+        let important = important.with_typed_entries_required(last_typed_index, self.available_width / 2)?;
 
         // Deleted entries keep their room, so that the cells don't grow during a repair.
         let deleted_count = last_typed_index.saturating_sub(important.last_index);
@@ -292,7 +292,7 @@ impl LogColumnPlanner<'_, '_> {
     }
 
     /// Returns the widest term and value that any server has in `span`. The result is cached.
-    fn measure_content(&self, span: IndexSpan) -> MaxLogCellWidths {
+    fn measure_widest_cell_content(&self, span: IndexSpan) -> MaxLogCellWidths {
         let mut cache = self.content_cache.borrow_mut();
         *cache.entry((span.first, span.last)).or_insert_with(|| {
             let mut widest = MaxLogCellWidths::default();
@@ -319,7 +319,7 @@ impl LogColumnPlanner<'_, '_> {
             };
         }
 
-        let content = self.measure_content(span);
+        let content = self.measure_widest_cell_content(span);
         let term = if detail == ValueOnly { 0 } else { content.term };
         let value = match detail {
             ValueOnly => content.value,

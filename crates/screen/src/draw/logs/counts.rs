@@ -79,7 +79,9 @@ pub(super) fn find_joint_voters<'a>(input: &PaneInput<'a>) -> Option<[&'a BTreeS
     }
 
     // The server that counts the replicas decides by its configuration which voters matter.
-    let (_, counting_server) = input.outlook().find_entry_copies(node, node.log.last_index());
+    let (_, counting_server) = input
+        .outlook()
+        .find_holders_and_counting_server(node, node.log.last_index());
     let configuration = counting_server.log.configuration();
     let old_voters = configuration.outgoing.as_ref()?;
     Some([old_voters, &configuration.voters])
@@ -170,7 +172,7 @@ impl<'t> ReplicaCounts<'t> {
         for &ColumnCount { column, index, count } in &self.columns {
             // A joint count has two numbers, so show the total of all servers with the entry.
             let replica_count = if count.is_joint() {
-                let (holders, _) = input.outlook().find_entry_copies(self.node, index);
+                let (holders, _) = input.outlook().find_holders_and_counting_server(self.node, index);
                 holders.len()
             } else {
                 count.has()

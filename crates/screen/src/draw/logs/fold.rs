@@ -112,7 +112,7 @@ impl ImportantIndices {
 
     /// Returns a copy that also requires all uncompacted entries up to `last_typed_index`. Returns
     /// `None` if there are more than `max_count` of those.
-    pub(super) fn with_typed_entries(&self, last_typed_index: u64, max_count: u16) -> Option<Self> {
+    pub(super) fn with_typed_entries_required(&self, last_typed_index: u64, max_count: u16) -> Option<Self> {
         let last_typed_index = last_typed_index.min(self.last_index);
         if last_typed_index.saturating_sub(self.last_compacted) > u64::from(max_count) {
             return None;

@@ -265,7 +265,7 @@ impl LogHeadingLayout {
 
     /// Draws one server's heading. With `shows_remark`, a remark such as `(stale)` may replace the
     /// name of its role.
-    pub(super) fn draw_for_lane(
+    pub(super) fn draw_server_heading(
         &self,
         input: &PaneInput<'_>,
         lane: &ServerLogLane<'_>,

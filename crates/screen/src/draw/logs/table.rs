@@ -55,20 +55,24 @@ pub(in crate::draw) struct LogTableLayout<'a> {
 }
 
 /// Returns the height that the table needs with one row per lane, split into `block_count` blocks.
-pub(in crate::draw) fn height_in_blocks(input: &PaneInput<'_>, block_count: u16) -> u16 {
+pub(in crate::draw) fn table_height_for_block_count(input: &PaneInput<'_>, block_count: u16) -> u16 {
     let server_count = saturate_to_u16(input.snapshot.nodes.len());
     let mut height = TITLE_HEIGHT + server_count.div_ceil(block_count);
 
     // Only a single block reserves rows for the separators and the footer.
     if block_count == 1 {
-        height += count_separators(&input.partition_groups()) + footer_height(input);
+        height += count_separators(&input.visible_or_drafted_partition_groups()) + footer_height(input);
     }
     height
 }
 
 /// Returns the height that the table needs in one block, with lanes that are `pitch` rows apart.
 pub(in crate::draw) fn height_at_pitch(input: &PaneInput<'_>, pitch: u16) -> u16 {
-    height_with_separators(input, pitch, count_separators(&input.partition_groups()))
+    height_with_separators(
+        input,
+        pitch,
+        count_separators(&input.visible_or_drafted_partition_groups()),
+    )
 }
 
 fn height_with_separators(input: &PaneInput<'_>, pitch: u16, separator_count: u16) -> u16 {
@@ -295,7 +299,7 @@ impl<'a> LogTableLayout<'a> {
     /// Lays out the table. With `spreads_lanes`, the lanes are as high and as far apart as `area`
     /// allows.
     pub(in crate::draw) fn new(input: &PaneInput<'a>, area: Rect, spreads_lanes: bool) -> Self {
-        let groups = input.partition_groups();
+        let groups = input.visible_or_drafted_partition_groups();
         let servers = list_servers_by_group(input, &groups);
         let separator_count = count_separators(&groups);
         let pitch = if spreads_lanes {

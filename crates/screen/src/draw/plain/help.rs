@@ -110,7 +110,7 @@ fn print_all_commands(scope: &CommandScope<'_>, out: &mut PlainPrintout) {
 
 /// Prints the best matches for `query` among the glossary, the commands and the lectures.
 fn print_search_results(query: &str, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
-    if let Some(notice) = palette::format_query_notice(query, &[]) {
+    if let Some(notice) = palette::describe_misspelled_query_words(query, &[]) {
         out.push_text(&notice);
     }
 

@@ -38,7 +38,7 @@ pub(crate) fn print_inspector_tab(tab: Tab, frame: &FrameInput<'_>, out: &mut Pl
         Tab::Node => print_server_tab(server, input, out),
         Tab::Disk => print_disk_tab(server, input, out),
         Tab::Branches => print_branches_tab(input, out),
-        Tab::Clients => print_clients_tab(input, out),
+        Tab::Clients => print_requests_and_linearizability(input, out),
     }
 }
 
@@ -123,7 +123,7 @@ fn print_branches_tab(input: &PaneInput<'_>, out: &mut PlainPrintout) {
 }
 
 /// Prints the clients' requests, oldest first, and whether their history is linearizable.
-fn print_clients_tab(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+fn print_requests_and_linearizability(input: &PaneInput<'_>, out: &mut PlainPrintout) {
     let Some(history) = input.clients.filter(|history| !history.lanes.is_empty()) else {
         out.push_text("No requests are recorded");
         return;
@@ -158,7 +158,7 @@ pub(crate) fn format_current_note(frame: &FrameInput<'_>) -> PlainPrintout {
         notes.steps.len()
     ));
 
-    let mut hints = list_commands_for_mentioned_keys(text);
+    let mut hints = list_command_hints_for_note_keys(text);
     if let Some(hint) = describe_how_to_continue(step, frame) {
         hints.push(hint);
     }
@@ -169,7 +169,7 @@ pub(crate) fn format_current_note(frame: &FrameInput<'_>) -> PlainPrintout {
 }
 
 /// Returns a hint for each key that a note mentions, e.g. ``For the key `3`, type `node 3`.``
-fn list_commands_for_mentioned_keys(note_text: &str) -> Vec<String> {
+fn list_command_hints_for_note_keys(note_text: &str) -> Vec<String> {
     // Authors put keys between backticks, so every second piece can be a key.
     let keys = note_text.split('`').skip(1).step_by(2);
 

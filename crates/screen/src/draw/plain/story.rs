@@ -107,7 +107,7 @@ fn describe_event(story: &Story, line_index: usize) -> String {
 ///
 /// `printed_lines` is the number of lines in the run before the step, and `newest_old_message` is
 /// the newest message that was in flight then.
-pub(crate) fn print_step_effects(
+pub(crate) fn print_single_step_effects(
     input: &PaneInput<'_>,
     printed_lines: u64,
     newest_old_message: Option<MessageId>,
@@ -123,12 +123,16 @@ pub(crate) fn print_step_effects(
     }
     print_sent_messages(input, newest_old_message, out);
     if !input.view.notes.ask() {
-        print_lost_requests(input, &new_lines, out);
+        print_newly_lost_or_doomed_requests(input, &new_lines, out);
     }
 }
 
 /// Prints the requests that became doomed or lost during `new_lines`. No event reports that.
-fn print_lost_requests(input: &PaneInput<'_>, new_lines: &Range<usize>, out: &mut PlainPrintout) {
+fn print_newly_lost_or_doomed_requests(
+    input: &PaneInput<'_>,
+    new_lines: &Range<usize>,
+    out: &mut PlainPrintout,
+) {
     for (_, row) in find_changed_rows(input, new_lines) {
         let status_after = |line_count| {
             row.content_after(line_count)
@@ -277,7 +281,7 @@ fn describe_row_change(
         let (time, _) = row.time_and_server(end);
         (time, unstyled_sentence_text(&row.sentence_variants(end)[0]))
     } else {
-        let deciding_line = row.deciding_line(end).clamp(start, end - 1);
+        let deciding_line = row.deciding_line_index(end).clamp(start, end - 1);
         (story[deciding_line].at, row.describe_without_command(end))
     };
 

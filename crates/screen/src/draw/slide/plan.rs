@@ -76,9 +76,9 @@ impl SlideLayout {
         // A very long title is cut, so that it can't take half of the screen.
         layout.title.truncate(usize::from(screen.height / 4));
         if slide.is_cover && visibility == ClusterVisibility::Hidden {
-            layout.centre_cover(blocks, margin, &mut rest);
+            layout.centre_cover_slide_if_it_fits(blocks, margin, &mut rest);
         }
-        layout.place_title(margin, &mut rest);
+        layout.place_title_and_header(margin, &mut rest);
 
         let placement = if visibility == ClusterVisibility::Hidden {
             layout.choose_placement_without_cluster(blocks, inside_margins(rest, margin))
@@ -98,7 +98,7 @@ impl SlideLayout {
     }
 
     /// Centres a cover slide if it fits, by removing the blank rows above it from `rest`.
-    fn centre_cover(&mut self, blocks: &[TextBlock], margin: u16, rest: &mut Rect) {
+    fn centre_cover_slide_if_it_fits(&mut self, blocks: &[TextBlock], margin: u16, rest: &mut Rect) {
         let text_width = inside_margins(*rest, margin).width;
         let text_rows = typeset_text(blocks, BlockSpacing::Usual, text_width).rows.len();
         // The title is followed by its underline and a blank row.
@@ -110,7 +110,7 @@ impl SlideLayout {
     }
 
     /// Takes the rows of the title and the header from `rest`, with the blank rows around them.
-    fn place_title(&mut self, margin: u16, rest: &mut Rect) {
+    fn place_title_and_header(&mut self, margin: u16, rest: &mut Rect) {
         let has_gaps = !self.title.is_empty() && self.is_roomy;
         if has_gaps && !self.is_centred {
             take_top(rest, 1);

@@ -65,7 +65,7 @@ impl Typesetter {
         let block_rows = blocks
             .iter()
             .map(|block| self.typeset_block(block, max_width, list_depth));
-        stack_groups(block_rows, has_gaps)
+        stack_row_groups(block_rows, has_gaps)
     }
 
     fn typeset_block(&mut self, block: &TextBlock, max_width: u16, list_depth: usize) -> Vec<SlideTextRow> {
@@ -119,7 +119,7 @@ impl Typesetter {
         }
 
         let has_gaps = list_depth == 0 && self.spacing == BlockSpacing::Airy;
-        stack_groups(item_rows.into_iter(), has_gaps)
+        stack_row_groups(item_rows.into_iter(), has_gaps)
     }
 
     /// Typesets the choices of a question below each other. In a caption, they share rows instead.
@@ -128,7 +128,7 @@ impl Typesetter {
             .iter()
             .map(|choice| self.typeset_choice(choice, max_width));
         if self.spacing != BlockSpacing::Caption {
-            return stack_groups(choice_rows, self.spacing == BlockSpacing::Airy);
+            return stack_row_groups(choice_rows, self.spacing == BlockSpacing::Airy);
         }
 
         let mut rows: Vec<SlideTextRow> = Vec::new();
@@ -222,7 +222,7 @@ impl Typesetter {
             let paragraphs = table_rows
                 .iter()
                 .map(|cells| wrap_spans(&cells.join(&TextSpan::plain(" | ")), ColourRole::Text, max_width));
-            return stack_groups(paragraphs, true);
+            return stack_row_groups(paragraphs, true);
         };
 
         let table_width = widths.iter().map(|width| width + CELL_GAP).sum::<u16>() - CELL_GAP;
@@ -316,7 +316,7 @@ fn typeset_table_row(
 
 /// Puts groups of rows below each other, with a blank row between them if `has_gaps`. Marks the
 /// first row of each group as the start of a block.
-fn stack_groups(groups: impl Iterator<Item = Vec<SlideTextRow>>, has_gaps: bool) -> Vec<SlideTextRow> {
+fn stack_row_groups(groups: impl Iterator<Item = Vec<SlideTextRow>>, has_gaps: bool) -> Vec<SlideTextRow> {
     let mut rows = Vec::new();
     for mut group in groups.filter(|group| !group.is_empty()) {
         if has_gaps && !rows.is_empty() {

@@ -115,7 +115,7 @@ impl StateDiffSpans {
 impl ShownDiffSides {
     /// Renders a whole value, without its name, in as many rows as it needs.
     pub(super) fn render_all_rows(self, diff: &ValueDiff<'_>, max_width: u16) -> Vec<StateDiffSpans> {
-        self.render_expanded(StateDiffSpans::default(), diff, max_width.max(1))
+        self.render_value_expanding_to_fit(StateDiffSpans::default(), diff, max_width.max(1))
     }
 
     /// Renders as much of a value as fits into one row.
@@ -168,7 +168,7 @@ impl ShownDiffSides {
 
     /// Renders `prefix` and a value. If they don't fit into one row, expands the value into its
     /// parts, or wraps it if that isn't possible.
-    fn render_expanded(
+    fn render_value_expanding_to_fit(
         self,
         prefix: StateDiffSpans,
         diff: &ValueDiff<'_>,
@@ -227,7 +227,8 @@ impl ShownDiffSides {
         let mut rows: Vec<StateDiffSpans> = Vec::new();
         let mut can_extend_last_row = false;
         for part in nested.pairs.iter().filter(|part| self.has_value(part)) {
-            let mut part_rows = self.render_expanded(self.render_part_label(parent, part), part, max_width);
+            let mut part_rows =
+                self.render_value_expanding_to_fit(self.render_part_label(parent, part), part, max_width);
             let is_single_row = part_rows.len() == 1;
 
             if let Some(last_row) = rows.last_mut() {

@@ -61,7 +61,7 @@ impl StateDiffTable {
         Self {
             name_width,
             value_width,
-            lines: render_lines(diffs, sides, value_width, max_size.height),
+            lines: render_values_expanding_to_fit(diffs, sides, value_width, max_size.height),
         }
     }
 
@@ -70,7 +70,7 @@ impl StateDiffTable {
     }
 
     /// Splits an area into as many columns as fit, each wide enough for the widest line.
-    pub(super) fn split_into_columns(&self, area: Rect) -> Vec<Rect> {
+    pub(super) fn split_area_into_columns(&self, area: Rect) -> Vec<Rect> {
         let cells = self.lines.iter().flat_map(|line| &line.cells);
         let widest_value = cells.map(StateDiffSpans::width).max().unwrap_or(0);
         let column_width = GUTTER + self.name_width + GAP + widest_value + GAP;
@@ -154,7 +154,7 @@ impl StateDiffTable {
 }
 
 /// Renders all values. Each starts collapsed, and is expanded if `max_height` leaves room for it.
-fn render_lines(
+fn render_values_expanding_to_fit(
     diffs: &[ValueDiff<'_>],
     sides: &[ShownDiffSides],
     value_width: u16,
@@ -180,7 +180,8 @@ fn render_lines(
 
         // Expand a value only if all its rows fit. Otherwise a part could seem to belong to the row
         // above it.
-        let expanded_lines = build_value_lines(diff, sides, |side| side.render_all_rows(diff, value_width));
+        let expanded_lines =
+            render_sides_into_lines(diff, sides, |side| side.render_all_rows(diff, value_width));
         let available_rows = spare_rows + lines_by_value[index].len();
         if expanded_lines.len() <= available_rows {
             if !is_overflowing {
@@ -206,7 +207,7 @@ fn render_collapsed_value(
         differing_parts.clear();
     }
 
-    build_value_lines(diff, sides, |side| {
+    render_sides_into_lines(diff, sides, |side| {
         // If the rows below show the old parts, the first row needs only the new value.
         let first_row_side = if side == ShownDiffSides::Change && !differing_parts.is_empty() {
             ShownDiffSides::New
@@ -224,7 +225,7 @@ fn render_collapsed_value(
 
 /// Renders a value once for each of `sides`, and puts the resulting rows side by side. Returns at
 /// least one line.
-fn build_value_lines(
+fn render_sides_into_lines(
     diff: &ValueDiff<'_>,
     sides: &[ShownDiffSides],
     render_side: impl Fn(ShownDiffSides) -> Vec<StateDiffSpans>,

@@ -75,7 +75,7 @@ fn lay_out_pane_lines(
 
 /// Returns the height that a pane needs for the user's commands and the selected step, whichever
 /// step that is. The height includes the frame.
-pub(in crate::draw) fn min_pane_height(
+pub(in crate::draw) fn min_pane_height_for_explanation(
     input: &PaneInput<'_>,
     explanation: &RowExplanation,
     pane_width: u16,

@@ -78,7 +78,7 @@ pub(super) fn choose_visible_items(
     // Reserve space for the main reason.
     let shows_reasons = story.filter().is_none() && !input.view.notes.ask() && height > 2 * MAX_REASON_LINES;
     let mut main_reason = if shows_reasons {
-        find_main_reason(input, reason_width)
+        find_selected_or_latest_row_reason(input, reason_width)
     } else {
         None
     };
@@ -108,14 +108,14 @@ pub(super) fn choose_visible_items(
 
 /// Returns the reason of the selected row. Without a selection, returns that of the latest outcome,
 /// unless the user is browsing.
-fn find_main_reason(input: &PaneInput<'_>, reason_width: u16) -> Option<MainReason> {
+fn find_selected_or_latest_row_reason(input: &PaneInput<'_>, reason_width: u16) -> Option<MainReason> {
     let row = match selected_row(input) {
         Some(row) => row,
         None if is_browsing(input) => return None,
         None => subject::choose_default_row_to_explain(input.story, input.journey.passed(input.story.len()))?,
     };
 
-    let lines = lay_out_reason(input, row, reason_width);
+    let lines = lay_out_row_problem_or_cause(input, row, reason_width);
     if lines.is_empty() {
         return None;
     }
@@ -124,7 +124,7 @@ fn find_main_reason(input: &PaneInput<'_>, reason_width: u16) -> Option<MainReas
 
 /// Returns the lines that say why a row is stuck or has gone wrong. If neither is the case, only
 /// the selected row gets lines, which name its cause.
-fn lay_out_reason(input: &PaneInput<'_>, row: usize, reason_width: u16) -> Vec<StoryPaneItem> {
+fn lay_out_row_problem_or_cause(input: &PaneInput<'_>, row: usize, reason_width: u16) -> Vec<StoryPaneItem> {
     let story = input.story;
     let passed_lines = input.journey.passed(story.len());
 
@@ -167,7 +167,7 @@ fn insert_reasons(
         if let Some(reason) = main_reason_of_row {
             items.splice(below_row..below_row, reason.lines);
         } else if spare_lines > 0 {
-            let lines = lay_out_reason(input, row, reason_width);
+            let lines = lay_out_row_problem_or_cause(input, row, reason_width);
             if lines.len() <= spare_lines {
                 spare_lines -= lines.len();
                 items.splice(below_row..below_row, lines);
@@ -178,18 +178,18 @@ fn insert_reasons(
 
 /// Returns up to `max_items` items of consecutive rows, for a user who browses, scrolls or filters.
 fn choose_items_around_cursor(input: &PaneInput<'_>, max_items: usize) -> Vec<StoryPaneItem> {
-    let (anchor_row, wanted_items_below) = choose_anchor_row(input, max_items);
-    let mut items = VecDeque::from(expand_row(input, anchor_row, max_items));
+    let (anchor_row, wanted_items_below) = choose_anchor_row_and_count_below(input, max_items);
+    let mut items = VecDeque::from(build_items_for_row(input, anchor_row, max_items));
 
     // Add the wanted items below the anchor.
     let later_rows = anchor_row + 1..input.story.row_count();
-    let mut later_items = later_rows.flat_map(|row| expand_row(input, row, max_items));
+    let mut later_items = later_rows.flat_map(|row| build_items_for_row(input, row, max_items));
     let count_below = wanted_items_below.min(max_items - items.len());
     items.extend(later_items.by_ref().take(count_below));
 
     // Add earlier rows as long as they fit completely.
     for row in (0..anchor_row).rev() {
-        let row_items = expand_row(input, row, max_items);
+        let row_items = build_items_for_row(input, row, max_items);
         if items.len() + row_items.len() > max_items {
             break;
         }
@@ -204,7 +204,7 @@ fn choose_items_around_cursor(input: &PaneInput<'_>, max_items: usize) -> Vec<St
 }
 
 /// Returns the index of the row that must be visible, and the number of items to show below it.
-fn choose_anchor_row(input: &PaneInput<'_>, max_items: usize) -> (usize, usize) {
+fn choose_anchor_row_and_count_below(input: &PaneInput<'_>, max_items: usize) -> (usize, usize) {
     let (anchor_line, items_below) = if let Some(explained_line) = input.view.explained() {
         (Some(explained_line), max_items / 2)
     } else if let Some(scroll_line) = input.view.story_scroll {
@@ -242,7 +242,7 @@ fn choose_important_recent_items(input: &PaneInput<'_>, max_items: usize) -> Vec
     // A required row can be unfolded. Each other row takes one item.
     let required_items: usize = required_rows
         .iter()
-        .map(|row| expand_row(input, *row, max_items).len())
+        .map(|row| build_items_for_row(input, *row, max_items).len())
         .sum();
     let max_rows = required_rows.len() + max_items.saturating_sub(required_items);
 
@@ -259,7 +259,7 @@ fn choose_important_recent_items(input: &PaneInput<'_>, max_items: usize) -> Vec
 
     let mut items: Vec<StoryPaneItem> = chosen_rows
         .into_iter()
-        .flat_map(|row| expand_row(input, row, max_items))
+        .flat_map(|row| build_items_for_row(input, row, max_items))
         .collect();
     let first_visible = items.len().saturating_sub(max_items);
     items.split_off(first_visible)
@@ -267,7 +267,7 @@ fn choose_important_recent_items(input: &PaneInput<'_>, max_items: usize) -> Vec
 
 /// Returns up to `max_items` items for a row: the row itself, and some of its events if one of them
 /// has the cursor. With a filter, each row is one matching line.
-fn expand_row(input: &PaneInput<'_>, row: usize, max_items: usize) -> Vec<StoryPaneItem> {
+fn build_items_for_row(input: &PaneInput<'_>, row: usize, max_items: usize) -> Vec<StoryPaneItem> {
     let story = input.story;
     if story.filter().is_some() {
         return match story.shown_at(row) {

@@ -87,8 +87,8 @@ impl<'a> ChainLayout<'a> {
     pub(in crate::draw) fn fit_into_rows(&self, max_rows: usize) -> Vec<ExplanationLine> {
         let selected = self.selected_step();
         self.try_layout_with_rule(selected, max_rows)
-            .or_else(|| self.try_folded_layout(selected, max_rows, StepDetail::FullSentence))
-            .or_else(|| self.try_folded_layout(selected, max_rows, StepDetail::MaxRows(1)))
+            .or_else(|| self.try_layout_with_fewest_folds(selected, max_rows, StepDetail::FullSentence))
+            .or_else(|| self.try_layout_with_fewest_folds(selected, max_rows, StepDetail::MaxRows(1)))
             .unwrap_or_else(|| self.lay_out_essential_steps(selected, max_rows))
     }
 
@@ -130,7 +130,7 @@ impl<'a> ChainLayout<'a> {
 
     /// Lays out the steps without a rule, and folds as few of them as possible. `essential_detail`
     /// applies to the steps that can't be folded. Returns `None` if `max_rows` is still too little.
-    fn try_folded_layout(
+    fn try_layout_with_fewest_folds(
         &self,
         selected: usize,
         max_rows: usize,

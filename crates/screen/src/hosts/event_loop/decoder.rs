@@ -56,7 +56,7 @@ impl InputEventReader {
 
     /// Waits for input, and returns the events that it completes.
     pub(super) fn next_events(&mut self) -> io::Result<Vec<Event>> {
-        let received = match self.decoder.timeout() {
+        let received = match self.decoder.pending_input_timeout() {
             Some(timeout) => self.reads.recv_timeout(timeout),
             None => self.reads.recv().map_err(RecvTimeoutError::from),
         };
@@ -134,8 +134,8 @@ impl EscapeDecoder {
             events.extend(self.flush_incomplete_input(now));
         }
 
-        self.resume_cut_off_paste(bytes, now);
-        self.resume_late_sequence(bytes, now);
+        self.reopen_paste_if_continued(bytes, now);
+        self.restore_escape_if_sequence_continues(bytes, now);
 
         let mut remaining = bytes;
         while let Some((&byte, after_byte)) = remaining.split_first() {
@@ -163,7 +163,7 @@ impl EscapeDecoder {
 
     /// Reopens a paste that was cut off, if `bytes` looks like its continuation. On a bad
     /// connection the rest of a paste can arrive late, and it must not act as keys.
-    fn resume_cut_off_paste(&mut self, bytes: &[u8], now: Instant) {
+    fn reopen_paste_if_continued(&mut self, bytes: &[u8], now: Instant) {
         let Some(cut_off_at) = self.paste_cut_off_at.take() else {
             return;
         };
@@ -175,7 +175,7 @@ impl EscapeDecoder {
 
     /// Puts back an escape byte that was already emitted as `Esc`, if `bytes` looks like the rest
     /// of its sequence.
-    fn resume_late_sequence(&mut self, bytes: &[u8], now: Instant) {
+    fn restore_escape_if_sequence_continues(&mut self, bytes: &[u8], now: Instant) {
         let Some(emitted_at) = self.escape_emitted_at.take() else {
             return;
         };
@@ -188,7 +188,7 @@ impl EscapeDecoder {
     }
 
     /// Returns how long to wait for the rest of the pending event, or `None` if nothing is pending.
-    fn timeout(&self) -> Option<Duration> {
+    fn pending_input_timeout(&self) -> Option<Duration> {
         if self.pending.is_empty() {
             return None;
         }
@@ -340,7 +340,7 @@ mod tests {
 
         for read in reads {
             events.extend(decoder.feed(read, now));
-            if let Some(timeout) = decoder.timeout()
+            if let Some(timeout) = decoder.pending_input_timeout()
                 && timeout < gap
             {
                 events.extend(decoder.flush_incomplete_input(now + timeout));

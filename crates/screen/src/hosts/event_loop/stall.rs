@@ -31,7 +31,7 @@ impl StallDetector {
     ///
     /// Returns true if the program must exit by force. That takes a repeated Ctrl-C, at least
     /// [`SIGNAL_GRACE_PERIOD`] after the first, with no event taken by the loop in between.
-    pub(super) fn record_event(&mut self, event: &Event, queued_count: usize) -> bool {
+    pub(super) fn record_event_and_check_forced_exit(&mut self, event: &Event, queued_count: usize) -> bool {
         let taken_count = self.sent_count - queued_count;
         self.sent_count += 1;
 

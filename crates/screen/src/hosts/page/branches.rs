@@ -5,7 +5,7 @@ use raft_simulator::__private::ServerNames;
 use serde::Serialize;
 
 use super::{
-    Count, Millis, Server, build_servers, count_copies_per_entry, first_column_showing_newest_entries,
+    Count, Millis, Server, build_page_servers, count_copies_per_entry, first_column_showing_newest_entries,
 };
 use crate::cluster::compare::Comparison;
 
@@ -70,7 +70,7 @@ impl Branch {
 
         Self {
             name: side.branch.to_string(),
-            servers: build_servers(cluster, names, first_column, shows_values),
+            servers: build_page_servers(cluster, names, first_column, shows_values),
             model: reference_server.map(|node| node.id),
             copies: count_copies_per_entry(reference_server, cluster, first_column),
             first: first_column,

@@ -29,9 +29,9 @@ pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &PaneInput<'_>) {
     let cluster = input.snapshot;
     let vocabulary = &panel.knows;
 
-    simplify_messages(stage, input, vocabulary);
+    filter_and_retime_course_messages(stage, input, vocabulary);
     for (server, node) in stage.servers.iter_mut().zip(&cluster.nodes) {
-        simplify_values_and_entries(server, node, vocabulary);
+        reword_values_and_entries_for_course(server, node, vocabulary);
     }
 
     // These texts are not limited to the course's vocabulary, so hide them.
@@ -48,7 +48,7 @@ pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &PaneInput<'_>) {
         .map(|node| {
             (
                 vocabulary.role_name(node, cluster),
-                input.describe_activity_for_learner(node, vocabulary),
+                input.describe_server_activity_in_course(node, vocabulary),
             )
         })
         .collect();
@@ -60,7 +60,11 @@ pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &PaneInput<'_>) {
 
 /// Removes routine messages until the course has introduced heartbeats, and sets the departure
 /// times that the course animates.
-fn simplify_messages(stage: &mut Stage, input: &PaneInput<'_>, vocabulary: &IntroducedVocabulary) {
+fn filter_and_retime_course_messages(
+    stage: &mut Stage,
+    input: &PaneInput<'_>,
+    vocabulary: &IntroducedVocabulary,
+) {
     let cluster = input.snapshot;
 
     // The stage has one parcel for each of the cluster's messages, in the same order.
@@ -78,7 +82,11 @@ fn simplify_messages(stage: &mut Stage, input: &PaneInput<'_>, vocabulary: &Intr
 }
 
 /// Describes a server's values and log entries with the words that the course has introduced.
-fn simplify_values_and_entries(server: &mut Server, node: &NodeView, vocabulary: &IntroducedVocabulary) {
+fn reword_values_and_entries_for_course(
+    server: &mut Server,
+    node: &NodeView,
+    vocabulary: &IntroducedVocabulary,
+) {
     server.values = vocabulary.format_applied_values(node);
 
     let simplify_cell = |cell: &mut Cell| {

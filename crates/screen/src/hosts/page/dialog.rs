@@ -77,7 +77,7 @@ fn group_heading(row: &OpenRow) -> &'static str {
 }
 
 /// Returns the label and the description with which the Open dialog lists a row.
-fn format_open_row(row: &OpenRow) -> (String, String) {
+fn format_row_label_and_description(row: &OpenRow) -> (String, String) {
     if row.title.is_empty() {
         return (row.name.clone(), row.origin.clone());
     }
@@ -125,7 +125,7 @@ impl Dialog {
             Some(dialog.chosen)
         };
         Self {
-            choices: dialog.rows.iter().map(format_open_row).collect(),
+            choices: dialog.rows.iter().map(format_row_label_and_description).collect(),
             groups: dialog.rows.iter().map(group_heading).collect(),
             chosen,
             details: dialog.preview.clone(),

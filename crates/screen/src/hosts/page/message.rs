@@ -162,7 +162,10 @@ impl LostParcel {
 }
 
 /// Returns the lost messages that the page still animates.
-pub(super) fn collect_recently_lost(lost_messages: &[LostMessage], cluster: &ClusterView) -> Vec<LostParcel> {
+pub(super) fn collect_recently_lost_messages(
+    lost_messages: &[LostMessage],
+    cluster: &ClusterView,
+) -> Vec<LostParcel> {
     let mut parcels = Vec::new();
     for message in lost_messages {
         let latency = cluster.link(message.envelope.from, message.envelope.to).latency;

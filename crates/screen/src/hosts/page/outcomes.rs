@@ -215,7 +215,7 @@ fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<Pag
     };
 
     let mut rows = Vec::new();
-    for row_index in select_visible_rows(frame, past_line_count) {
+    for row_index in select_visible_story_rows(frame, past_line_count) {
         let mut row = PageStoryRow::from_story_row(story, row_index, past_line_count, input.view.explained());
 
         // A reason could give away the answer to a note's question.
@@ -231,7 +231,7 @@ fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<Pag
 }
 
 /// Returns the indices of the Story rows to show, oldest first.
-fn select_visible_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<usize> {
+fn select_visible_story_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<usize> {
     let input = &frame.pane_input;
     let rows = input.story.rows();
     let row_count = rows.all().len();
@@ -304,7 +304,7 @@ impl PageStoryRow {
 
         // A row that has not begun yet is shown with its final outcome.
         let is_future = row.first_line_index >= past_line_count;
-        let deciding_line = row.deciding_line(if is_future { story.len() } else { past_line_count });
+        let deciding_line = row.deciding_line_index(if is_future { story.len() } else { past_line_count });
         let belongs_to_row =
             |line: usize| line == deciding_line || history.row_of_line(line) == Some(row_index);
 

@@ -167,7 +167,7 @@ impl PageClusterDiagram {
         let vocabulary = input.view.course_vocabulary();
         let is_in_course = vocabulary.is_some();
 
-        let groups = input.partition_groups();
+        let groups = input.visible_or_drafted_partition_groups();
         let unlabelled_messages = groups
             .iter()
             .flat_map(|group| input.unlabelled_messages_in_election(&group.servers))
@@ -175,7 +175,7 @@ impl PageClusterDiagram {
         let islands = groups
             .into_iter()
             .map(|group| PagePartitionGroup {
-                titles: group.format_titles(),
+                titles: group.format_titles_longest_first(),
                 servers: group.servers.into_iter().collect(),
             })
             .collect();
@@ -215,7 +215,7 @@ impl PageClusterDiagram {
             shows_client: is_in_course || !input.view.requests.is_empty(),
             is_board: input.uses_blackboard_notation(),
             is_figure: false,
-            entries: label_special_entries(input, first_column),
+            entries: label_non_command_entries(input, first_column),
             unwritten: input.hidden_leading_entry_count(),
             typed: input.last_typed_log_index(),
             is_untouched: input.is_run_untouched(),
@@ -287,7 +287,7 @@ fn map_default_to_custom_names(cluster: &ClusterView, names: &ServerNames) -> BT
 ///
 /// The stage has these entries in the released notation. In the course it already has them in
 /// words, so the result is empty.
-fn label_special_entries(input: &PaneInput<'_>, first_column: u64) -> BTreeMap<String, String> {
+fn label_non_command_entries(input: &PaneInput<'_>, first_column: u64) -> BTreeMap<String, String> {
     /// The large cells of a slide would cut off a longer label.
     const MAX_LENGTH_ON_SLIDE: usize = 10;
 
@@ -659,7 +659,7 @@ fn describe_activity_in_course(
     vocabulary: &IntroducedVocabulary,
     input: &PaneInput<'_>,
 ) -> Vec<String> {
-    let long_text = input.describe_activity_for_learner(node, vocabulary);
+    let long_text = input.describe_server_activity_in_course(node, vocabulary);
     if long_text.is_empty() {
         return Vec::new();
     }

@@ -58,7 +58,7 @@ pub struct Reason {
 
 /// Returns the events around the story line `current_line`, and the index of the current event
 /// among them. Events that the filter hides are left out.
-pub(super) fn collect_nearby_events(
+pub(super) fn collect_events_around_line(
     story: &Story,
     current_line: Option<usize>,
 ) -> (Vec<Sentence>, Option<usize>) {
@@ -117,7 +117,10 @@ fn mark_symbol(mark: Mark) -> char {
 }
 
 /// Returns the explanation that the user asked for, or else that of the current event.
-pub(super) fn find_explanation(input: &PaneInput<'_>, current_line: Option<usize>) -> Option<Reason> {
+pub(super) fn explain_requested_or_current_event(
+    input: &PaneInput<'_>,
+    current_line: Option<usize>,
+) -> Option<Reason> {
     let explain_line = |line_index: usize| input.story.get(line_index).map(Reason::from_story_line);
 
     match &input.view.overlay {

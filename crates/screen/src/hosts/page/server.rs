@@ -196,7 +196,7 @@ impl Server {
             log,
             next_index,
             match_index,
-            pending: find_pending_entry(node, cluster, names),
+            pending: find_leader_entry_awaiting_commit(node, cluster, names),
             lease_end: active_lease_end.map(Millis::from),
             values,
             members: cluster.configuration_of(node).map(Members::from_configuration),
@@ -263,7 +263,11 @@ pub(super) fn format_payload(payload: &Payload, names: &ServerNames) -> String {
 
 /// Returns the entry whose copies a leader is counting. Returns `None` if there is none, or if the
 /// server is down or not a leader.
-fn find_pending_entry(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> Option<Pending> {
+fn find_leader_entry_awaiting_commit(
+    node: &NodeView,
+    cluster: &ClusterView,
+    names: &ServerNames,
+) -> Option<Pending> {
     let is_leader = matches!(node.role, RoleView::Leader { .. });
     if !is_leader || node.condition == Condition::Down {
         return None;

@@ -8,7 +8,9 @@ use raft_simulator::playground::NodeView;
 
 use super::commands::PaletteCommand;
 use super::lookup::identify_command;
-use super::{CommandScope, ResolvedPaletteLine, needs_full_screen, resolve_line, split_command_line};
+use super::{
+    CommandScope, ResolvedPaletteLine, needs_full_screen, resolve_and_complete_line, split_command_line,
+};
 use crate::state::view::PaletteRow;
 
 /// The remarks to show after a typed line has run, depending on its outcome.
@@ -25,7 +27,7 @@ pub(crate) fn prepare_command_feedback(typed: &str, scope: &CommandScope<'_>) ->
     let Ok((command, line)) = identify_command(typed, scope) else {
         return CommandFeedback::default();
     };
-    let ResolvedPaletteLine::Runnable(row, _) = resolve_line(typed, scope) else {
+    let ResolvedPaletteLine::Runnable(row, _) = resolve_and_complete_line(typed, scope) else {
         return CommandFeedback::default();
     };
 
@@ -59,7 +61,7 @@ fn suggest_crash_before_restart(line: &CanonicalLine, scope: &CommandScope<'_>) 
 /// Returns `None` if the line is invalid, or if it does exactly what it says.
 pub(crate) fn preview_surprising_line(typed: &str, scope: &CommandScope<'_>) -> Option<String> {
     let (command, line) = identify_command(typed, scope).ok()?;
-    let ResolvedPaletteLine::Runnable(row, _) = resolve_line(typed, scope) else {
+    let ResolvedPaletteLine::Runnable(row, _) = resolve_and_complete_line(typed, scope) else {
         return None;
     };
 
@@ -90,7 +92,10 @@ fn normalize_first_word(typed: &str) -> String {
 
 /// True if the user has typed a synonym, or arguments that are not in their canonical form.
 fn is_reworded(command: &PaletteCommand, line: &CanonicalLine, scope: &CommandScope<'_>) -> bool {
-    line.is_translated || command.reword_line(&line.arguments, scope).is_some()
+    line.is_translated
+        || command
+            .canonical_line_if_different(&line.arguments, scope)
+            .is_some()
 }
 
 /// Returns the row's command line. If that is a usage text with placeholders, returns the name.

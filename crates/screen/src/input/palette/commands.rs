@@ -195,7 +195,11 @@ impl PaletteCommand {
 
     /// Returns the whole line in its canonical form, e.g. `crash 2,3` for the arguments
     /// `nodes 2 and 3`. Returns `None` if the arguments are canonical already, or invalid.
-    pub(super) fn reword_line(&self, arguments: &str, scope: &CommandScope<'_>) -> Option<String> {
+    pub(super) fn canonical_line_if_different(
+        &self,
+        arguments: &str,
+        scope: &CommandScope<'_>,
+    ) -> Option<String> {
         match self.parser {
             CommandParser::Cluster(spec) => {
                 spec.parse_and_normalize(arguments, &scope.to_parse_context())

@@ -136,7 +136,7 @@ fn move_first_match_to_front(results: &mut [SearchResult], is_match: impl Fn(&Se
 }
 
 /// Returns a notice that says which words of a query were corrected, and which are unknown.
-pub(crate) fn format_query_notice(query: &str, keys: &[KeyHint]) -> Option<String> {
+pub(crate) fn describe_misspelled_query_words(query: &str, keys: &[KeyHint]) -> Option<String> {
     let query = query.trim();
     if query.chars().count() < MIN_QUERY_CHARS {
         return None;

@@ -104,7 +104,7 @@ fn save_numbered_run(
 /// Returns the numbers of the saved runs, the latest first.
 fn list_saved_numbers(slots: &(dyn Slots + 'static)) -> Vec<usize> {
     slots
-        .list_open_rows()
+        .list_autosaves_as_open_dialog_rows()
         .iter()
         .map(|row| row.title.parse().unwrap())
         .collect()
@@ -121,9 +121,11 @@ fn deletes_oldest_saves_at_count_limit_and_size_limit() {
         (2..PIECES_MAX + 3).rev().collect::<Vec<_>>()
     );
 
-    slots.promote_to_previous(versions[2].unwrap()).unwrap();
+    slots
+        .move_version_to_front_of_history(versions[2].unwrap())
+        .unwrap();
     assert_eq!(list_saved_numbers(slots)[..3], [102, 2, 101]);
-    assert_eq!(slots.list_open_rows().len(), PIECES_MAX + 1);
+    assert_eq!(slots.list_autosaves_as_open_dialog_rows().len(), PIECES_MAX + 1);
 
     let small: &dyn Slots = &MemorySlots::new(slots.size("previous").unwrap() * 5 / 2);
     for number in 0..9 {
@@ -188,7 +190,7 @@ fn kill_at_any_step_of_saving_loses_no_work() {
 
         memory.kill_after_changes(steps);
         if promotes {
-            let _ = slots.promote_to_previous(versions[1].unwrap());
+            let _ = slots.move_version_to_front_of_history(versions[1].unwrap());
         } else {
             let _ = slots.save_as_last(&numbered_run(10, versions[2]));
         }
@@ -196,7 +198,9 @@ fn kill_at_any_step_of_saving_loses_no_work() {
         // The program starts again, and goes on saving.
         memory.kill_after_changes(usize::MAX);
         save_numbered_run(slots, 11, None);
-        slots.promote_to_previous(versions[0].unwrap()).unwrap();
+        slots
+            .move_version_to_front_of_history(versions[0].unwrap())
+            .unwrap();
 
         // Run 10 continues run 2, so it may have replaced it.
         let saved = list_saved_numbers(slots);

@@ -1,8 +1,8 @@
 //! Turns a lecture, a lesson or a save with bookmarks into slides.
 
 use raft_play_files::__private::slides::{
-    AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem,
-    has_exportable_bookmarks, lecture_names, write_lesson,
+    AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem, export_run_as_lesson,
+    has_exportable_bookmarks, lecture_names,
 };
 use raft_play_files::lecture::{Lecture, LectureScene, notes_of};
 use raft_play_files::lesson::LectureNote;
@@ -30,7 +30,7 @@ pub(crate) struct PreparedLecture {
 
 /// Opens the cluster of the part at index `part`. If one of its first `played_count` slides restarts
 /// the part, the latest such start is opened.
-pub(crate) fn open_part<W: Playable>(
+pub(crate) fn open_cluster_of_lecture_part<W: Playable>(
     source: &impl LectureClusterOpener,
     files: &mut dyn ScreenFiles<W>,
     parts: &[LecturePart],
@@ -53,7 +53,7 @@ pub(crate) fn open_part<W: Playable>(
 impl<W: Playable> dyn ScreenFiles<W> + '_ {
     /// Opens a lecture that is a list of scenes. `first_slide` is the scene number and the note number
     /// to start at.
-    pub(crate) fn open_lecture(
+    pub(crate) fn open_scene_list_as_lecture(
         &mut self,
         lecture: Lecture,
         first_slide: (usize, usize),
@@ -102,7 +102,8 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         let past = opened.world.replace_past(None);
         if let Some(past) = past.filter(has_exportable_bookmarks) {
             let labels = log_table_labels_of(&mut opened.world);
-            let exported = write_lesson(&past, labels.as_ref(), &scene.name, FirstSlideMoment::Start)?;
+            let exported =
+                export_run_as_lesson(&past, labels.as_ref(), &scene.name, FirstSlideMoment::Start)?;
             let compiled =
                 lesson::compile_exported_lesson(&exported, &scene.name).map_err(FileError::Invalid)?;
             return Ok(into_first_part(compiled));
@@ -125,12 +126,15 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         file: OpenLessonFile,
         opening: Opening,
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
-        let prepared = self.prepare_lesson(file)?;
+        let prepared = self.compile_lesson_into_lecture(file)?;
         self.open_prepared_lecture(prepared, opening)
     }
 
     /// Compiles a lesson into slides, and collects its warnings. Fails if it has mistakes.
-    pub(crate) fn prepare_lesson(&self, mut file: OpenLessonFile) -> Result<PreparedLecture, FileError> {
+    pub(crate) fn compile_lesson_into_lecture(
+        &self,
+        mut file: OpenLessonFile,
+    ) -> Result<PreparedLecture, FileError> {
         let (name, compiled) = match &file.origin {
             LessonOrigin::Name(name) => (name.clone(), self.compile_lesson(name, &file.text)),
             LessonOrigin::Code(_) => (
@@ -138,7 +142,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
                 lesson::compile_shared_lesson(&file.text),
             ),
         };
-        lesson::check_for_mistakes(&compiled, &name)?;
+        lesson::require_no_mistakes(&compiled, &name)?;
 
         let warnings = [
             compiled.findings.clone(),
@@ -182,7 +186,8 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             prepared.start_indices = find_slide_indices(&prepared.lecture, &prepared.parts, first_slide)?;
         }
 
-        let opened = open_part(&prepared.lecture, self, &prepared.parts, prepared.start_indices)?;
+        let opened =
+            open_cluster_of_lecture_part(&prepared.lecture, self, &prepared.parts, prepared.start_indices)?;
         Ok(ResolvedOpenRequest {
             opened,
             opening,

@@ -26,7 +26,7 @@ impl PreviousSlot {
 impl<S: Store> Desk<S> {
     /// Returns the name for saving the current run, and the run that is stored under it. The name is
     /// `last`, or its spare if `last` can't be read.
-    pub(super) fn load_last_slot(&self) -> Result<(&'static str, Option<SavedRun>), FileError> {
+    pub(super) fn load_last_or_spare_slot(&self) -> Result<(&'static str, Option<SavedRun>), FileError> {
         if let Ok(run) = self.store.load_automatic(LAST).transpose() {
             return Ok((LAST, run));
         }
@@ -41,10 +41,10 @@ impl<S: Store> Desk<S> {
 
     /// Stores a run as `last`. Other work that is stored there, for example by another window, becomes
     /// `previous`.
-    pub(super) fn store_last(&mut self, run: &SavedRun) -> Result<PathBuf, FileError> {
-        self.store_unfinished_task(run)?;
+    pub(super) fn store_as_last_keeping_other_work(&mut self, run: &SavedRun) -> Result<PathBuf, FileError> {
+        self.autosave_task_solution(run)?;
 
-        let (name, stored_run) = self.load_last_slot()?;
+        let (name, stored_run) = self.load_last_or_spare_slot()?;
         if let Some(stored_run) = stored_run {
             let is_other_work = !stored_run.is_unchanged() && !run.contains(&stored_run);
             if is_other_work && !self.is_in_previous_slots(&stored_run) {
@@ -102,7 +102,7 @@ impl<S: Store> Desk<S> {
 
     /// Saves the solution of the current task under the task's name, so that other clusters can't
     /// replace it. Other attempts at the same task are kept, too.
-    pub(super) fn store_unfinished_task(&mut self, run: &SavedRun) -> Result<(), FileError> {
+    pub(super) fn autosave_task_solution(&mut self, run: &SavedRun) -> Result<(), FileError> {
         let (Some(homework), Some(solution)) = (&mut self.task, run.save.solution.as_deref()) else {
             return Ok(());
         };

@@ -95,7 +95,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         if let Some(stored_script) = self.store.script(&path)
             && homework.has_same_task_and_student(&stored_script)
         {
-            homework.confirm_replacing(&stored_script, &solution)?;
+            homework.refuse_smaller_solution_once(&stored_script, &solution)?;
             overwrite = Overwrite::Yes;
         }
 
@@ -153,7 +153,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
             .replay(&commands[..command_count], to, u32::MAX)
             .map_err(FileError::Replay)?;
 
-        let title = title.unwrap_or_else(|| self.format_restart_command());
+        let title = title.unwrap_or_else(|| self.format_command_for_same_cluster());
         let diagram = session.world_mut().take_diagram();
         let svg = diagram.map(|diagram| diagram.svg(&title)).unwrap_or_default();
         write_new_export(&mut self.store, name, ExportKind::Picture, &svg)
@@ -177,8 +177,8 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         let mut session = Session::new(world.with_scheduled_user_commands(run.recording.commands));
         session.watch(self.watcher.clone());
 
-        let text =
-            animation::record_with_slide(run.slide, session, &shot, format).map_err(FileError::Replay)?;
+        let text = animation::record_animation_with_slide(run.slide, session, &shot, format)
+            .map_err(FileError::Replay)?;
         Ok(self.store.write(&path, &text, Overwrite::No)?)
     }
 

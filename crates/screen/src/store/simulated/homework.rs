@@ -233,7 +233,7 @@ impl Homework {
 
     /// Checks that a stored solution may be replaced. If the new one has fewer commands or answers, the
     /// first attempt is refused, and the user confirms by trying again.
-    pub(super) fn confirm_replacing(
+    pub(super) fn refuse_smaller_solution_once(
         &mut self,
         stored_solution: &Script,
         new_solution: &Script,

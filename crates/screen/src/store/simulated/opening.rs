@@ -30,12 +30,12 @@ impl<S: Store> Desk<S> {
     /// Opens a new cluster, an included scene or a save as the start of a run.
     pub(super) fn open_start<M: Inspect + Default>(&mut self, start: Begun) -> OpenClusterResult<M> {
         let opened = self.create_cluster(&start, self.host)?;
-        self.set_current_start(start, &opened);
+        self.record_start_and_clear_task(start, &opened);
         Ok(opened)
     }
 
     /// Records that the current run begins at `start`, with the title and notes of `opened` and no task.
-    fn set_current_start<W>(&mut self, start: Begun, opened: &OpenedCluster<W>) {
+    fn record_start_and_clear_task<W>(&mut self, start: Begun, opened: &OpenedCluster<W>) {
         self.headless = format_headless_command(self.machine_vtable(), &start);
         self.begun = start;
         // The options depend on `self.begun`.
@@ -168,7 +168,7 @@ impl<S: Store> Desk<S> {
     }
 
     /// Opens the cluster in a data folder, or creates one there.
-    pub(crate) fn open_data_folder<M: Inspect + Default>(
+    pub(crate) fn open_or_create_cluster_in_folder<M: Inspect + Default>(
         &mut self,
         folder: ClusterDataFolder,
         node_count: Option<u64>,
@@ -198,7 +198,7 @@ impl<S: Store> Desk<S> {
         self.notes = Vec::new();
         self.task = None;
         let start = self.build_save(&mut opened.world)?;
-        self.set_current_start(Begun::Save(Box::new(start)), &opened);
+        self.record_start_and_clear_task(Begun::Save(Box::new(start)), &opened);
         Ok(opened)
     }
 }

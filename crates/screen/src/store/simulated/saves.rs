@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::identify_story_rule;
-use raft_play_files::__private::lookup::{check_scene_files, find_ambiguous_name_warning};
+use raft_play_files::__private::lookup::{find_ambiguous_name_warning, find_ambiguous_scene_files};
 use raft_play_files::__private::slides::{AuthorFinding, CompiledLecture};
 use raft_play_files::homework as tasks;
 use raft_play_files::lecture::Lecture;
@@ -30,7 +30,7 @@ use crate::store::error::{FileError, TaskActionError, UnsupportedError};
 use crate::store::files::{ClusterSource, OpenedCluster, SaveFiles, UserNamedSave};
 use crate::store::host::Overwrite;
 use crate::store::lesson;
-use crate::store::lookup::{resolve_name, unambiguous_save_name};
+use crate::store::lookup::{resolve_included_name_or_logs_file, unambiguous_save_name};
 use crate::store::preview::format_preview;
 
 impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
@@ -157,7 +157,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         let run = self.build_saved_run(world).ok()?;
 
         // Ignore a failure: nothing is lost, because the returned run also contains the solution.
-        let _ = self.store_unfinished_task(&run);
+        let _ = self.autosave_task_solution(&run);
         Some(run)
     }
 
@@ -194,13 +194,13 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
             return Err(UnsupportedError::SavingLog.into());
         }
         if self.runs_user_programs() {
-            let restart_command = self.format_restart_command();
+            let restart_command = self.format_command_for_same_cluster();
             return Err(UnsupportedError::SavingPrograms { restart_command }.into());
         }
 
         let mut run = self.build_saved_run(world)?;
         run.pose = pose;
-        self.store_last(&run)
+        self.store_as_last_keeping_other_work(&run)
     }
 
     fn save_previous(&mut self, run: &SavedRun) -> Result<(), FileError> {
@@ -213,7 +213,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         }
 
         let program = self.machine_vtable().program;
-        match self.load_last_slot() {
+        match self.load_last_or_spare_slot() {
             Ok((name, _)) if name != LAST => {
                 format!("`last` can't be read, and stays as it is. To continue: {program} --load {name}")
             }
@@ -222,7 +222,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn resolve_name(&self, name: &str) -> Option<Opening> {
-        resolve_name(&self.store, name)
+        resolve_included_name_or_logs_file(&self.store, name)
     }
 
     fn warning_about_name(&self, name: &str) -> Option<String> {
@@ -231,7 +231,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
 
     fn check_scene_files(&self, lecture: &Lecture) -> Vec<AuthorFinding> {
         match self.store.__private_shelf() {
-            Some(folders) => check_scene_files(folders, lecture),
+            Some(folders) => find_ambiguous_scene_files(folders, lecture),
             None => Vec::new(),
         }
     }

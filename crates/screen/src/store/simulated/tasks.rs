@@ -51,7 +51,7 @@ impl<S: Store> TaskFiles for Desk<S> {
         }
 
         // One line can stand for several commands, and so exceed the limit.
-        if let Some(reason) = attempt.explain_exceeded_limit(task, used_count) {
+        if let Some(reason) = attempt.explain_partial_fit_in_limit(task, used_count) {
             return Err(FileError::Invalid(reason));
         }
         Ok(())

@@ -59,13 +59,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Passes a message to the node, unless a check drops or holds it.
     ///
     /// Returns `Some` if the sender belongs to another cluster. The caller then closes the link.
-    pub(super) fn receive(
+    pub(super) fn screen_and_deliver_peer_message(
         &mut self,
         senders_cluster: ClusterId,
         message: Inbound<Envelope>,
     ) -> Result<Option<WireError>, EngineError> {
         // This comes first, because the next step can store the sender's cluster ID.
-        let Some(mut message) = self.filter_for_lost_folder(senders_cluster, message)? else {
+        let Some(mut message) = self.screen_for_loss_of_own_folder(senders_cluster, message)? else {
             return Ok(None);
         };
 
@@ -76,9 +76,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
 
         let log = &self.node.state().persistent.log;
-        let is_admitted = self
-            .founding
-            .admit(senders_cluster, &message.get().message, log)?;
+        let is_admitted =
+            self.founding
+                .check_and_adopt_sender_id(senders_cluster, &message.get().message, log)?;
         if !is_admitted {
             let expected = self.cluster();
             let fault = HelloFault::Cluster {
@@ -91,10 +91,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             }));
         }
 
-        if !self.admit_senders_folder(senders_cluster, message.get())? {
+        if !self.admit_unless_sender_lost_its_folder(senders_cluster, message.get())? {
             return Ok(None);
         }
-        if !self.admit_senders_address(message.get()) {
+        if !self.admit_unless_address_is_shared(message.get()) {
             return Ok(None);
         }
 
@@ -104,7 +104,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
         let cluster = self.node.settings().cluster;
         self.on_peer_message(NodeInput::Receive { cluster, message })?;
-        self.check_for_contradiction();
+        self.raise_alarm_if_commit_contradicted();
         Ok(None)
     }
 
@@ -130,17 +130,17 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let receiver = (self.node.state(), self.node.routes());
         self.peers
             .newcomers
-            .filter_message(message.get_mut(), receiver, self.now)
+            .sanitize_or_reject_message(message.get_mut(), receiver, self.now)
     }
 
-    /// Like [`receive`](Self::receive), but only reports a refusal, because there is no link to close.
+    /// Like [`screen_and_deliver_peer_message`](Self::screen_and_deliver_peer_message), but only reports a refusal, because there is no link to close.
     pub(super) fn receive_without_link(
         &mut self,
         senders_cluster: ClusterId,
         message: Inbound<Envelope>,
     ) -> Result<(), EngineError> {
         let from = Some(message.get().from);
-        if let Some(error) = self.receive(senders_cluster, message)? {
+        if let Some(error) = self.screen_and_deliver_peer_message(senders_cluster, message)? {
             self.reporter
                 .report_closed_link(self.links.record_error(None, from, error), self.observer);
         }
@@ -156,7 +156,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Raises the alarm if the node has seen a leader contradict a committed entry.
-    fn check_for_contradiction(&mut self) {
+    fn raise_alarm_if_commit_contradicted(&mut self) {
         let Some(leader) = self.node.take_contradicting_leader() else {
             return;
         };
@@ -187,7 +187,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Returns the cluster ID, as far as this server knows it.
     pub(super) fn cluster(&self) -> ClusterId {
-        self.founding.cluster(&self.node.state().persistent.log)
+        self.founding
+            .cluster_id_for_log(&self.node.state().persistent.log)
     }
 
     fn term(&self) -> Term {
@@ -198,7 +199,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     ///
     /// Otherwise returns the message, unless it is a [notice](lost_folder::notice) or must wait for the end
     /// of the inquiry.
-    fn filter_for_lost_folder(
+    fn screen_for_loss_of_own_folder(
         &mut self,
         senders_cluster: ClusterId,
         message: Inbound<Envelope>,
@@ -225,7 +226,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
 
         // A server without a term first asks its peers whether it has taken part before.
-        if self.term() > Term::default() || self.peers.inquiry.admit(envelope, self.now) {
+        if self.term() > Term::default() || self.peers.inquiry.record_reply_and_admit(envelope, self.now) {
             return Ok(Some(message));
         }
         self.peers.inquiry.hold(senders_cluster, message, self.now);
@@ -234,7 +235,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Returns false if the sender is a voter that has lost its folder. Its message must be dropped, and it
     /// gets a notice. Also records which voters have taken part in this cluster.
-    fn admit_senders_folder(
+    fn admit_unless_sender_lost_its_folder(
         &mut self,
         senders_cluster: ClusterId,
         envelope: &Envelope,
@@ -250,7 +251,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
         if lost_folder::is_blank(envelope.term, senders_cluster, cluster) {
             if self.addresses.has_taken_part(from) {
-                self.node.send_gossip(self.now, from, lost_folder::notice(from));
+                self.node
+                    .send_gossip(self.now, from, lost_folder::build_lost_folder_notice(from));
                 self.peers.emptied_voters.insert(from);
                 self.reporter
                     .report_alert(OperatorAlert::EmptyVoter(from), self.now, self.observer);
@@ -268,7 +270,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     ///
     /// A learner at the address of an older voter must not catch up, and so become a voter. Only one of the
     /// two could ever run.
-    fn admit_senders_address(&mut self, envelope: &Envelope) -> bool {
+    fn admit_unless_address_is_shared(&mut self, envelope: &Envelope) -> bool {
         let learner = envelope.from;
         let members = self.node.state().configuration();
         if !self.peers.needs_distinct_addresses || !members.learners.contains(&learner) {
@@ -297,7 +299,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     ///
     /// A server without a term asks its peers whether they know it. Any other server introduces itself to the
     /// voters of each new configuration, because followers hardly talk to each other.
-    pub(super) fn greet_peers(&mut self) {
+    pub(super) fn send_lost_folder_detection_gossip(&mut self) {
         if self.term() == Term::default() {
             self.ask_peers_about_lost_folder();
         } else {
@@ -334,7 +336,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     ///
     /// A server of another cluster can have the ID of a healthy follower. So only a silent follower is
     /// marked.
-    pub(super) fn mark_emptied_peers(&self, status: &mut Status) {
+    pub(super) fn mark_voters_with_lost_folders(&self, status: &mut Status) {
         for peer in &mut status.peers {
             if self.peers.emptied_voters.contains(&peer.id)
                 && peer.heard >= self.node.settings().raft.election_timeout

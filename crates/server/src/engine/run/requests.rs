@@ -70,13 +70,15 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 let request = ClientRequest::ProposeIn(command);
                 self.submit_substituted(NodeInput::Request { id, request })
             }
-            EngineRequest::Read(way, query) => match self.reads.admit(query, &self.node) {
-                Ok(query) => self.submit(NodeInput::Read { id, way, query }),
-                Err(refusal) => {
-                    self.effects.answers.push((id, ClientAnswer::Refused(refusal)));
-                    Ok(())
+            EngineRequest::Read(way, query) => {
+                match self.reads.admit_read_and_count_query_bytes(query, &self.node) {
+                    Ok(query) => self.submit(NodeInput::Read { id, way, query }),
+                    Err(refusal) => {
+                        self.effects.answers.push((id, ClientAnswer::Refused(refusal)));
+                        Ok(())
+                    }
                 }
-            },
+            }
             EngineRequest::StepDown => match self.choose_successor() {
                 Ok(target) => {
                     let request = ClientRequest::Transfer(target);
@@ -100,9 +102,16 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Queues a query to this server's state machine, or refuses it if too many reads wait.
-    pub(super) fn on_local_read(&mut self, query: StateQuery, sender: oneshot::Sender<ClientAnswer>) {
+    pub(super) fn queue_or_refuse_local_read(
+        &mut self,
+        query: StateQuery,
+        sender: oneshot::Sender<ClientAnswer>,
+    ) {
         let admitted = match query {
-            StateQuery::Bytes(bytes) => self.reads.admit(bytes, &self.node).map(StateQuery::Bytes),
+            StateQuery::Bytes(bytes) => self
+                .reads
+                .admit_read_and_count_query_bytes(bytes, &self.node)
+                .map(StateQuery::Bytes),
             StateQuery::Closure(_) | StateQuery::Condition(_) => {
                 self.reads.check_room(&self.node).map(|()| query)
             }
@@ -118,7 +127,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.node.substitute_commands(&mut message);
         let accepts_writes =
             matches!(&self.node.state().role, Role::Leader(leader) if leader.transfer.is_none());
-        match admission::log_bytes_of(&message) {
+        match admission::log_bytes_if_subject_to_admission(&message) {
             Some(bytes) if accepts_writes => self.queue_writer(message, bytes),
             Some(_) | None => self.absorb(message),
         }
@@ -126,13 +135,16 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     fn queue_writer(&mut self, request: NodeInput<S>, bytes: u64) -> Result<(), EngineError> {
         self.admission.add(request, bytes, self.now);
-        self.admit_writers()
+        self.admit_or_refuse_queued_writes()
     }
 
     /// Passes on the writers for which there is room, and refuses those that can't wait.
-    fn admit_writers(&mut self) -> Result<(), EngineError> {
+    fn admit_or_refuse_queued_writes(&mut self) -> Result<(), EngineError> {
         let is_paused = self.handover_time_left().is_some();
-        while let Some((request, verdict)) = self.admission.next_verdict(&self.node, self.now, is_paused) {
+        while let Some((request, verdict)) = self
+            .admission
+            .take_next_admitted_or_refused(&self.node, self.now, is_paused)
+        {
             match verdict {
                 AdmissionVerdict::Admitted => self.absorb(request)?,
                 AdmissionVerdict::Refused(reason) => {
@@ -152,7 +164,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Like [`submit`](Self::submit), for a request whose commands need no further substitution.
     fn submit_substituted(&mut self, request: NodeInput<S>) -> Result<(), EngineError> {
-        if let Some(bytes) = admission::log_bytes_of(&request) {
+        if let Some(bytes) = admission::log_bytes_if_subject_to_admission(&request) {
             return self.queue_writer(request, bytes);
         }
 
@@ -172,14 +184,15 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         if !can_forward {
             return None;
         }
-        self.handover.time_left(self.node.state(), self.now)
+        self.handover
+            .time_left_to_wait_for_transfer(self.node.state(), self.now)
     }
 
     /// Passes on the writes that have room now, and the requests that waited for a transfer that is over.
     pub(super) fn release_waiting_requests(&mut self) -> Result<(), EngineError> {
         self.admission.end_batch();
         if !self.admission.is_empty() {
-            self.admit_writers()?;
+            self.admit_or_refuse_queued_writes()?;
             self.timers.wake_within(ADMISSION_RETRY_INTERVAL);
         }
         self.step_down_if_unable_to_serve()?;
@@ -196,7 +209,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Transfers the leadership if this leader's own disk or memory keeps the cluster from serving.
     fn step_down_if_unable_to_serve(&mut self) -> Result<(), EngineError> {
-        let must_step_down = self.admission.take_step_down(&self.node, self.now);
+        let must_step_down = self.admission.decide_step_down_for_overload(&self.node, self.now);
         if !must_step_down {
             return Ok(());
         }

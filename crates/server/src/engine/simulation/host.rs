@@ -446,14 +446,17 @@ impl SimulatedProcess {
             let accepts_writes =
                 matches!(&self.node.state().role, Role::Leader(leader) if leader.transfer.is_none());
             let is_message = matches!(input, NodeInput::Receive { .. });
-            match admission::log_bytes_of(&input) {
+            match admission::log_bytes_if_subject_to_admission(&input) {
                 Some(bytes) if accepts_writes || !is_message => self.admission.add(input, bytes, now),
                 Some(_) | None => self.absorb(now, input)?,
             }
         }
 
         self.admission.end_batch();
-        while let Some((request, verdict)) = self.admission.next_verdict(&self.node, now, false) {
+        while let Some((request, verdict)) = self
+            .admission
+            .take_next_admitted_or_refused(&self.node, now, false)
+        {
             match verdict {
                 AdmissionVerdict::Admitted => self.absorb(now, request)?,
                 AdmissionVerdict::Refused(reason) => {
@@ -463,7 +466,7 @@ impl SimulatedProcess {
             }
         }
 
-        if self.admission.take_step_down(&self.node, now)
+        if self.admission.decide_step_down_for_overload(&self.node, now)
             && let Some(successor) = LeaderSuccessor::next_in_rotation(
                 self.node.settings().raft.id,
                 self.node.state(),

@@ -50,8 +50,8 @@ impl RoundTripDifference<'_> {
     /// Adds the name of each field whose fingerprint this difference can change.
     pub(super) fn add_affected_fields(&self, names: &mut BTreeSet<String>) {
         add_name(self.path.field, names);
-        add_inner_fields(self.original, names);
-        add_inner_fields(self.copy, names);
+        collect_nested_field_names(self.original, names);
+        collect_nested_field_names(self.copy, names);
     }
 }
 
@@ -71,7 +71,10 @@ pub(super) fn find_differences<'a>(
 }
 
 /// Returns `original` with an undecodable value in place of each replaced one.
-pub(super) fn spoil_replaced_values(original: &str, differences: &[RoundTripDifference<'_>]) -> String {
+pub(super) fn make_replaced_values_undecodable(
+    original: &str,
+    differences: &[RoundTripDifference<'_>],
+) -> String {
     let mut replaced_ranges = Vec::new();
     for difference in differences {
         if difference.kind == RoundTripDifferenceKind::Replaced {
@@ -161,7 +164,7 @@ fn comparable_parts<'a>(
 }
 
 /// Adds the names of all fields inside `value`, at any depth.
-fn add_inner_fields(value: &str, names: &mut BTreeSet<String>) {
+fn collect_nested_field_names(value: &str, names: &mut BTreeSet<String>) {
     let Some(compound) = CompoundValueText::parse(value) else {
         return;
     };
@@ -169,7 +172,7 @@ fn add_inner_fields(value: &str, names: &mut BTreeSet<String>) {
         if is_field(&compound, part) {
             add_name(name_of(part), names);
         }
-        add_inner_fields(part.value, names);
+        collect_nested_field_names(part.value, names);
     }
 }
 

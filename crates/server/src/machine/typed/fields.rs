@@ -10,7 +10,7 @@ pub(super) const WHOLE: &str = "state";
 
 /// Returns the fields of a struct. Each entry of a map in it counts as a field, such as `taken[3]`. If the
 /// map is all there is, its keys are the names, because the card of a server has little room.
-pub(super) fn from_debug_text(text: &str) -> Vec<(String, String)> {
+pub(super) fn flatten_debug_text_to_fields(text: &str) -> Vec<(String, String)> {
     let text = sort_maps_and_sets(text);
     // Anything but a struct counts as a single field.
     let fields = parse_struct_fields(&text).unwrap_or_else(|| vec![(WHOLE, &text)]);
@@ -127,14 +127,14 @@ mod tests {
                 "z=P { y: {1, 2}, x: 0 } a=()",
             ),
         ] {
-            let found: Vec<String> = from_debug_text(text)
+            let found: Vec<String> = flatten_debug_text_to_fields(text)
                 .iter()
                 .map(|(name, value)| format!("{name}={value}"))
                 .collect();
             assert_eq!(found.join(" "), listed);
         }
 
-        let fields = from_debug_text("S { a: {1: 2, 3: 4}, ab: 5 }");
+        let fields = flatten_debug_text_to_fields("S { a: {1: 2, 3: 4}, ab: 5 }");
         let answers = ["a", "a[3]", "ab", "b", WHOLE].map(|name| describe_field(&fields, name));
         assert_eq!(
             answers,
@@ -159,12 +159,12 @@ mod tests {
         ) {
             let hashed: HashMap<_, _> =
                 one.iter().map(|(key, (set, list))| (key, (set.iter().collect::<HashSet<_>>(), list))).collect();
-            let listed = from_debug_text(&format!("{one:?}"));
-            prop_assert_eq!(&from_debug_text(&format!("{hashed:?}")), &listed);
+            let listed = flatten_debug_text_to_fields(&format!("{one:?}"));
+            prop_assert_eq!(&flatten_debug_text_to_fields(&format!("{hashed:?}")), &listed);
             prop_assert_eq!(listed.len(), one.len().max(1));
 
             // A custom `Debug` can print anything.
-            prop_assert!(!from_debug_text(&text).is_empty());
+            prop_assert!(!flatten_debug_text_to_fields(&text).is_empty());
         }
     }
 }

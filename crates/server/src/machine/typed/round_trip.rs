@@ -11,7 +11,7 @@ use std::fmt;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::difference::{RoundTripDifferenceKind, find_differences, spoil_replaced_values};
+use super::difference::{RoundTripDifferenceKind, find_differences, make_replaced_values_undecodable};
 use super::encoding::{RoundTripError, describe_field, parse_ron, to_ron_text, to_write_error};
 use super::fingerprint::ValueFingerprint;
 use super::writer::take_fingerprint;
@@ -133,7 +133,7 @@ fn excuse_intended_differences<V: Serialize + DeserializeOwned>(
     }
 
     // If nonsense in the replaced fields gives the same copy, the type never reads them.
-    let (probe, _) = parse_ron::<V>(&spoil_replaced_values(text, &differences)).ok()?;
+    let (probe, _) = parse_ron::<V>(&make_replaced_values_undecodable(text, &differences)).ok()?;
     let probe_fingerprint = take_fingerprint(&probe).ok()?;
     if probe_fingerprint.differs_from(copy_fingerprint, &reordered_fields) {
         return None;

@@ -43,7 +43,7 @@ impl HttpHandler {
     }
 
     /// Passes a connection to the handler if it begins with an HTTP request. Otherwise returns it.
-    fn handle_if_http(&self, socket: TcpStream) -> Option<TcpStream> {
+    fn hand_off_if_http(&self, socket: TcpStream) -> Option<TcpStream> {
         if !is_http(&socket) {
             return Some(socket);
         }
@@ -182,7 +182,7 @@ fn accept_links<L: StreamLayer>(
         links.retain(|link| !link.thread.is_finished());
         match accepted {
             Ok((socket, from)) if links.len() < links_max() && !should_stop.load(Ordering::Acquire) => {
-                links.extend(start_reading(
+                links.extend(spawn_reader_thread(
                     socket,
                     from.ip(),
                     layer,
@@ -208,7 +208,7 @@ fn accept_links<L: StreamLayer>(
 
 /// Starts the thread that reads from a connection. Returns `None` if the operating system refuses. The
 /// sender then tries again.
-fn start_reading<L: StreamLayer>(
+fn spawn_reader_thread<L: StreamLayer>(
     socket: TcpStream,
     host: IpAddr,
     layer: &Arc<L>,
@@ -226,7 +226,7 @@ fn start_reading<L: StreamLayer>(
     let http = http.cloned();
     let serve = move || {
         let socket = match http {
-            Some(http) => match http.handle_if_http(socket) {
+            Some(http) => match http.hand_off_if_http(socket) {
                 Some(socket) => socket,
                 None => return,
             },
@@ -264,7 +264,7 @@ fn serve_link<L: StreamLayer>(
 
     let link = LinkId::unique();
     mailbox.open(link, host);
-    if let Err(reason) = read_link(&mut stream, link, mailbox, should_stop) {
+    if let Err(reason) = forward_link_bytes_to_mailbox(&mut stream, link, mailbox, should_stop) {
         drop(stream.write_all(reason.as_bytes()).and_then(|()| stream.flush()));
     }
     drop(L::socket(&stream).shutdown(Shutdown::Both));
@@ -276,7 +276,7 @@ fn serve_link<L: StreamLayer>(
 /// # Errors
 ///
 /// If the server has refused the link. The error is the reason, which the caller sends to the other server.
-fn read_link(
+fn forward_link_bytes_to_mailbox(
     stream: &mut impl Read,
     link: LinkId,
     mailbox: &Mailbox,

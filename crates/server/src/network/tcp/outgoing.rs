@@ -101,7 +101,7 @@ impl OutgoingLink {
     }
 
     /// Adds a frame to the next flush. Drops it if the queue is full.
-    pub(super) fn push(&mut self, cluster: ClusterId, frame: Bytes) {
+    pub(super) fn buffer_frame_unless_full(&mut self, cluster: ClusterId, frame: Bytes) {
         if cluster != self.cluster {
             self.flush();
             self.cluster = cluster;
@@ -151,7 +151,7 @@ impl<L: StreamLayer> LinkWriter<L> {
         for (cluster, frames) in yielding::receive_until_closed(queue) {
             let byte_count: usize = frames.iter().map(Bytes::len).sum();
             if let Err(error) = self.write_frames(cluster, &frames) {
-                self.handle_failure(error);
+                self.disconnect_and_back_off(error);
                 // Discard the frames that were queued while the write was failing. They are stale.
                 for (_, frames) in queue.try_iter() {
                     queued.fetch_sub(frames.iter().map(Bytes::len).sum(), Ordering::Relaxed);
@@ -197,7 +197,7 @@ impl<L: StreamLayer> LinkWriter<L> {
     }
 
     /// Closes the connection, schedules the next attempt, and reports the failure to the server.
-    fn handle_failure(&mut self, mut error: io::Error) {
+    fn disconnect_and_back_off(&mut self, mut error: io::Error) {
         if let Some(connection) = self.connection.take() {
             // Bytes that are still in the buffer are discarded.
             let (mut stream, _) = connection.into_parts();
@@ -364,7 +364,7 @@ mod tests {
         let mut link = link.unwrap();
         let frame = Bytes::from(vec![0; QUEUED_MAX / 50]);
         for _ in 0..100 {
-            link.push(link.cluster, frame.clone());
+            link.buffer_frame_unless_full(link.cluster, frame.clone());
             link.flush();
         }
         assert!(link.queued.load(Ordering::Relaxed) <= QUEUED_MAX);

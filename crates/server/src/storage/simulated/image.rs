@@ -138,7 +138,7 @@ impl SimulatedDisk {
         if number > self.last_file || self.files.contains_key(&number) {
             return Err(ImageError::FileNumber { number });
         }
-        check_changes(&image, self.last_op)?;
+        check_op_order_and_file_length(&image, self.last_op)?;
         if let Some(name) = image.durable_name {
             check_name(&name)?;
             if self.durable_names.contains_key(&name) {
@@ -210,7 +210,7 @@ fn check_name(name: &str) -> Result<(), ImageError> {
 }
 
 /// Checks the order of a file's changes, and the length that they lead to.
-fn check_changes(image: &FileImage, last_op: OpNumber) -> Result<(), ImageError> {
+fn check_op_order_and_file_length(image: &FileImage, last_op: OpNumber) -> Result<(), ImageError> {
     let file = image.number;
     let mut previous = OpNumber::default();
     for unsynced in &image.unsynced {

@@ -20,7 +20,7 @@ pub(super) struct RereadVerifiedFile {
 
 impl RereadVerifiedFile {
     /// Reads the whole file. `on_block` gets each block with its offset.
-    pub(super) fn new(
+    pub(super) fn scan_and_checksum_blocks(
         name: &str,
         file: Arc<dyn ReadAt>,
         mut on_block: impl FnMut(usize, &[u8]),

@@ -9,7 +9,7 @@ use raft_consensus::types::{Entry, LogIndex, LogPosition};
 
 use super::error::{Damage, OpenError};
 use super::record::{self, ChecksumSeed, WalChange};
-use super::scan::{list_segments, read_batch, read_segment_file};
+use super::scan::{list_last_contiguous_segments, read_batch, read_segment_file};
 use super::segment::SegmentNumber;
 use super::{Identity, TornTail, Wal};
 use crate::storage::wal::header::SegmentHeader;
@@ -87,7 +87,7 @@ impl<D: Disk> Wal<D> {
     /// Lists up to `max_batches` of the newest batches. Changes nothing.
     pub fn list(disk: &D, identity: Identity, max_batches: usize) -> Result<Listing, OpenError> {
         let mut listing = Listing::default();
-        let numbers = list_segments(disk)?;
+        let numbers = list_last_contiguous_segments(disk)?;
         for (position, number) in numbers.iter().enumerate().rev() {
             let remaining = max_batches.saturating_sub(listing.batches.len());
             if remaining == 0 {
@@ -95,7 +95,7 @@ impl<D: Disk> Wal<D> {
             }
 
             let bytes = read_segment_file(disk, *number)?;
-            let mut segment_listing = list_segment(&bytes, *number, identity, remaining);
+            let mut segment_listing = list_newest_batches_in_segment(&bytes, *number, identity, remaining);
             let is_last_segment = position + 1 == numbers.len();
             if is_last_segment {
                 listing.torn = segment_listing.torn;
@@ -111,7 +111,12 @@ impl<D: Disk> Wal<D> {
 }
 
 /// Lists up to `max_batches` of the newest batches in one segment. `bytes` is the whole segment.
-fn list_segment(bytes: &[u8], number: SegmentNumber, identity: Identity, max_batches: usize) -> Listing {
+fn list_newest_batches_in_segment(
+    bytes: &[u8],
+    number: SegmentNumber,
+    identity: Identity,
+    max_batches: usize,
+) -> Listing {
     let torn_tail = |offset: usize, reason: Damage| TornTail {
         file: number.file_name(),
         offset: offset as u64,

@@ -102,7 +102,7 @@ impl<D: Disk> Wal<D> {
     }
 
     /// Returns a reader for the entry at `first` and the entries after it in the same location.
-    pub(crate) fn entries_from(&self, first: LogIndex) -> io::Result<StoredEntriesReader> {
+    pub(crate) fn open_entries_reader(&self, first: LogIndex) -> io::Result<StoredEntriesReader> {
         let missing = || io::Error::new(ErrorKind::NotFound, "the log does not have it");
         let location = self.state.locations.find(first).ok_or_else(missing)?.clone();
 

@@ -110,11 +110,11 @@ pub(super) struct WalRecord<'a> {
 
 /// Reads the record at an offset of a segment.
 pub(super) fn read(seed: ChecksumSeed, segment: &[u8], offset: usize) -> Result<WalRecord<'_>, Damage> {
-    read_first(seed, segment.get(offset..).unwrap_or_default(), offset)
+    read_first_record(seed, segment.get(offset..).unwrap_or_default(), offset)
 }
 
 /// Reads the first record of `rest`, which begins at this offset of its segment.
-fn read_first(seed: ChecksumSeed, rest: &[u8], offset: usize) -> Result<WalRecord<'_>, Damage> {
+fn read_first_record(seed: ChecksumSeed, rest: &[u8], offset: usize) -> Result<WalRecord<'_>, Damage> {
     if rest.iter().take(RECORD_HEADER_BYTES).all(|byte| *byte == 0) {
         return Err(Damage::Blank);
     }
@@ -146,7 +146,7 @@ pub(super) fn read_all_entries(seed: ChecksumSeed, start: usize, records: &[u8])
     let mut entries = Vec::new();
     let mut offset = start;
     while offset < start + records.len() {
-        let record = read_first(seed, &records[offset - start..], offset).ok()?;
+        let record = read_first_record(seed, &records[offset - start..], offset).ok()?;
         if record.kind == KIND_ENTRIES {
             let (_, record_entries) = read_entries(record.payload)?;
             entries.extend(record_entries);
@@ -163,12 +163,12 @@ pub(super) fn batch_header_at(seed: ChecksumSeed, segment: &[u8], offset: usize)
     if candidate[KIND_OFFSET] != KIND_BATCH || u32_at(candidate, LENGTH_OFFSET) != BATCH_PAYLOAD_BYTES {
         return None;
     }
-    read(seed, segment, offset).ok()?.batch_header(offset).ok()
+    read(seed, segment, offset).ok()?.decode_batch_header(offset).ok()
 }
 
 impl WalRecord<'_> {
     /// Decodes the record as a batch header. `offset` is its position.
-    pub(super) fn batch_header(&self, offset: usize) -> Result<BatchHeader, Inconsistency> {
+    pub(super) fn decode_batch_header(&self, offset: usize) -> Result<BatchHeader, Inconsistency> {
         match self.kind {
             KIND_BATCH => {}
             KIND_METADATA | KIND_TRUNCATE | KIND_ENTRIES | KIND_SNAPSHOT | KIND_COMPACT => {
@@ -192,7 +192,7 @@ impl WalRecord<'_> {
     }
 
     /// Decodes the record as a change.
-    pub(super) fn change(&self) -> Result<WalChange, Inconsistency> {
+    pub(super) fn decode_change(&self) -> Result<WalChange, Inconsistency> {
         let change = match self.kind {
             KIND_METADATA => read_metadata(self.payload).map(WalChange::Metadata),
             KIND_SNAPSHOT => decode_exact(self.payload, SnapshotFileRef::read).map(WalChange::Snapshot),
@@ -416,7 +416,7 @@ mod tests {
         let mut changes = Vec::new();
         while end < segment.len() {
             let record = read(seed(), &segment, end).unwrap();
-            changes.push(record.change().unwrap());
+            changes.push(record.decode_change().unwrap());
             end = record.end;
         }
         changes
@@ -488,9 +488,9 @@ mod tests {
             payload in prop::collection::vec(prop_oneof![Just(0xff), 0..4u8, any::<u8>()], 0..40),
         ) {
             let record = WalRecord { kind, payload: &payload, end: 0 };
-            let change = record.change();
+            let change = record.decode_change();
             prop_assert_eq!(change.is_ok() && matches!(kind, 0 | KIND_BATCH | 7..), false);
-            let _ = record.batch_header(0);
+            let _ = record.decode_batch_header(0);
         }
     }
 
@@ -498,12 +498,12 @@ mod tests {
     fn a_mark_past_its_own_offset_is_refused() {
         let batch = encode_batch(seed(), 64, 64, &nothing(), None, |_, _| {}).unwrap();
         let segment = [vec![0; 64], batch].concat();
-        let header = read(seed(), &segment, 64).unwrap().batch_header(64);
+        let header = read(seed(), &segment, 64).unwrap().decode_batch_header(64);
         assert_eq!(header, Ok(BatchHeader { synced: 64, bytes: 0 }));
         let batch = encode_batch(seed(), 64, 65, &nothing(), None, |_, _| {}).unwrap();
         let segment = [vec![0; 64], batch].concat();
         assert_eq!(
-            read(seed(), &segment, 64).unwrap().batch_header(64),
+            read(seed(), &segment, 64).unwrap().decode_batch_header(64),
             Err(Inconsistency::Mark)
         );
         assert_eq!(

@@ -64,7 +64,7 @@ fn make_last_segment_durable<D: Disk>(
             Ok(SegmentWritePosition::new(*number, header_bytes))
         }
         LastSegment::Valid(last) => {
-            rewrite_tail(disk, last, options)?;
+            truncate_and_rewrite_tail(disk, last, options)?;
             Ok(last.write_position())
         }
     }
@@ -94,7 +94,11 @@ pub(super) fn write_header<D: Disk>(disk: &mut D, header: &SegmentHeader) -> io:
 ///
 /// A sync alone is not enough: after a failed sync, the operating system can treat pages as clean that never
 /// reached the disk.
-fn rewrite_tail<D: Disk>(disk: &mut D, last: &ValidSegment, options: WalOptions) -> io::Result<()> {
+fn truncate_and_rewrite_tail<D: Disk>(
+    disk: &mut D,
+    last: &ValidSegment,
+    options: WalOptions,
+) -> io::Result<()> {
     let file = last.number.file_name();
     let has_torn_tail = last.cut.is_some();
     let preallocates = options.room_bytes > 0;

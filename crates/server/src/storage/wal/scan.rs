@@ -146,7 +146,7 @@ impl WalScan {
             last: LastSegment::None,
         };
 
-        let numbers = list_segments(disk)?;
+        let numbers = list_last_contiguous_segments(disk)?;
         let synced = synced_bytes_of_last_segment(disk, numbers.last())?;
         if let Some((&last, closed)) = numbers.split_last() {
             for &number in closed {
@@ -222,11 +222,11 @@ impl WalScan {
         bytes: &[u8],
         identity: Identity,
     ) -> Result<(), OpenError> {
-        let start = match self.read_header(number, bytes, identity)? {
+        let start = match self.read_header_and_begin_segment(number, bytes, identity)? {
             Ok(start) => start,
             Err(damage) => return Err(self.damage_error(number, 0, damage, Evidence::Closed)),
         };
-        let batches = self.read_batches(number, start, bytes)?;
+        let batches = self.replay_batches(number, start, bytes)?;
         if let Some(DamageAt { offset, damage }) = batches.damage {
             return Err(self.damage_error(number, offset, damage, Evidence::Closed));
         }
@@ -251,7 +251,7 @@ impl WalScan {
             reason,
         };
 
-        let start = match self.read_header(number, &bytes, identity)? {
+        let start = match self.read_header_and_begin_segment(number, &bytes, identity)? {
             Ok(start) => start,
             Err(damage) => {
                 // A damaged header is an interrupted write only if nothing proves that it was synced.
@@ -269,7 +269,7 @@ impl WalScan {
             mut marked,
             end,
             damage,
-        } = self.read_batches(number, start, &bytes)?;
+        } = self.replay_batches(number, start, &bytes)?;
         marked = marked.max(synced);
         let damage = damage_after_batches(&bytes, end, synced, damage);
 
@@ -321,7 +321,7 @@ impl WalScan {
     /// to the state.
     ///
     /// Damage is the inner error, because the caller decides if it is corruption or an interrupted write.
-    fn read_header(
+    fn read_header_and_begin_segment(
         &mut self,
         number: SegmentNumber,
         bytes: &[u8],
@@ -364,7 +364,7 @@ impl WalScan {
     }
 
     /// Applies the batches of a segment, up to its end or the first damaged batch.
-    fn read_batches(
+    fn replay_batches(
         &mut self,
         number: SegmentNumber,
         start: BatchesStart,
@@ -480,7 +480,7 @@ pub(super) fn read_batch(
     let header_record =
         record::read(seed, bytes, start).map_err(|damage| WalBatchReadError::Damage(start, damage))?;
     let header = header_record
-        .batch_header(start)
+        .decode_batch_header(start)
         .map_err(|reason| WalBatchReadError::Inconsistency(start, reason))?;
 
     // Cut the segment at the end of the batch, so that no record can reach past it.
@@ -497,7 +497,7 @@ pub(super) fn read_batch(
         let record =
             record::read(seed, bytes, offset).map_err(|damage| WalBatchReadError::Damage(offset, damage))?;
         let change = record
-            .change()
+            .decode_change()
             .map_err(|reason| WalBatchReadError::Inconsistency(offset, reason))?;
         changes.push((offset, change));
         offset = record.end;
@@ -561,7 +561,7 @@ fn count_entries(after: LogIndex, through: LogIndex) -> usize {
 /// Returns the last unbroken sequence of segments. Segments before a gap are left over from a
 /// removal that a power failure partly undid. If they are still needed,
 /// [`WalScan::check_no_segment_is_missing`] reports it.
-pub(super) fn list_segments(disk: &impl Disk) -> Result<Vec<SegmentNumber>, OpenError> {
+pub(super) fn list_last_contiguous_segments(disk: &impl Disk) -> Result<Vec<SegmentNumber>, OpenError> {
     let names = disk.list().map_err(|source| OpenError::Disk {
         file: ".".into(),
         source,

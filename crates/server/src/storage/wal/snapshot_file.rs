@@ -338,7 +338,7 @@ impl<D: Disk> durable::SnapshotWriter for BackgroundSnapshotWriter<D> {
 
         // Read the file back, and verify what the disk has stored.
         let file = snapshot_ref.number.file_name();
-        let (opened, checksum) = OpenedSnapshot::open(&self.disk, &file)?;
+        let (opened, checksum) = OpenedSnapshot::open_and_compute_checksum(&self.disk, &file)?;
         if checksum != snapshot_ref.checksum {
             return Err(io::Error::new(
                 ErrorKind::InvalidData,
@@ -425,7 +425,7 @@ pub(super) fn read(
         },
     };
 
-    let (opened, checksum) = OpenedSnapshot::open(disk, &file).map_err(io_error)?;
+    let (opened, checksum) = OpenedSnapshot::open_and_compute_checksum(disk, &file).map_err(io_error)?;
     let damaged = |(offset, damage)| OpenError::SnapshotDamaged {
         file: file.clone(),
         offset,
@@ -492,7 +492,7 @@ enum OpenedSnapshot {
 
 impl OpenedSnapshot {
     /// Opens a file and reads it once. Returns it with its computed [checksum](file_checksum).
-    fn open(disk: &impl Disk, name: &str) -> io::Result<(Self, u32)> {
+    fn open_and_compute_checksum(disk: &impl Disk, name: &str) -> io::Result<(Self, u32)> {
         let mut checksum = 0;
         let mut update_checksum = |offset, bytes: &[u8]| {
             // The first block holds the stored checksum, which the computation must skip.
@@ -505,7 +505,11 @@ impl OpenedSnapshot {
         };
 
         let opened = if let Some(file) = disk.open(name)? {
-            Self::Parts(Arc::new(RereadVerifiedFile::new(name, file, update_checksum)?))
+            Self::Parts(Arc::new(RereadVerifiedFile::scan_and_checksum_blocks(
+                name,
+                file,
+                update_checksum,
+            )?))
         } else {
             let bytes = disk.read(name)?;
             update_checksum(0, &bytes);

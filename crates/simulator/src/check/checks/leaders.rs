@@ -12,14 +12,14 @@ use crate::check::violation::{Property, Violation};
 impl Checker {
     /// Checks that a leader has votes from a majority, or from both majorities of a joint
     /// configuration. This is skipped if votes could have been sent before the checker began.
-    pub(super) fn check_election(&mut self, node: NodeId, term: Term) {
+    pub(super) fn check_elected_by_majority(&mut self, node: NodeId, term: Term) {
         if !self.has_seen_election(node, term) {
             return;
         }
 
         // The leader wrote entries of its own term after the election, so they don't count.
         let log = &self.servers[&node].log;
-        let latest = self.latest_configuration(log, |position| position.term < term);
+        let latest = self.latest_configuration_matching(log, |position| position.term < term);
         let configuration = latest.map_or(&*self.genesis, |(_, configuration)| configuration);
 
         let has_voted_for_node = |id: &&NodeId| self.votes.get(&(term, **id)) == Some(&node);
@@ -41,7 +41,12 @@ impl Checker {
 
     /// Checks a new match index: it does not decrease, the follower has the entries, and the leader
     /// commits what it can.
-    pub(in crate::check) fn on_matched(&mut self, node: NodeId, follower: NodeId, through: LogIndex) {
+    pub(in crate::check) fn on_match_index_updated(
+        &mut self,
+        node: NodeId,
+        follower: NodeId,
+        through: LogIndex,
+    ) {
         let Some(term) = self.server(node).leader_term else {
             return;
         };
@@ -63,7 +68,7 @@ impl Checker {
         }
 
         self.check_follower_has_match(node, term, follower, through);
-        self.check_commit_is_current(node, term);
+        self.check_leader_commits_promptly(node, term);
     }
 
     /// Checks that a follower's disk has the entries up to its match index. A follower in a later
@@ -118,7 +123,7 @@ impl Checker {
 
     /// Checks that a leader commits as soon as it can. The caller must report the leader's commitment
     /// before the match index that caused it.
-    fn check_commit_is_current(&mut self, node: NodeId, term: Term) {
+    fn check_leader_commits_promptly(&mut self, node: NodeId, term: Term) {
         let server = &self.servers[&node];
         let commit = server.commit;
         let is_uncommitted = |through: LogIndex| through > commit;

@@ -16,7 +16,7 @@ use crate::check::{Checker, ConfigurationChange};
 
 impl Checker {
     /// Checks the new entries of a write, and applies the write to the checker's copy of the server.
-    pub(in crate::check) fn on_wrote(
+    pub(in crate::check) fn check_and_record_appended_entries(
         &mut self,
         node: NodeId,
         sequence: WriteSequence,
@@ -42,7 +42,7 @@ impl Checker {
         self.server(node).append_to_write(append);
     }
 
-    /// Checks and returns what a write removes or replaces. [`on_wrote`](Self::on_wrote) checks its new
+    /// Checks and returns what a write removes or replaces. [`check_and_record_appended_entries`](Self::check_and_record_appended_entries) checks its new
     /// entries.
     pub(in crate::check) fn check_write_removals(
         &mut self,
@@ -56,7 +56,7 @@ impl Checker {
             self.check_ballot_change(node, ballot);
         }
         if let Some(new_snapshot) = snapshot {
-            self.check_snapshot(node, new_snapshot);
+            self.check_and_record_snapshot(node, new_snapshot);
         }
         if let Some(from) = truncate {
             self.check_truncation(node, from);
@@ -68,7 +68,7 @@ impl Checker {
         DestructiveWriteParts {
             ballot,
             compact: compact.map(|base| {
-                let covered_log = self.covered_log(base);
+                let covered_log = self.log_covered_by_snapshot(base);
                 Box::new(Compaction { base, covered_log })
             }),
             truncate,
@@ -87,7 +87,7 @@ impl Checker {
 
         let log = self.server(leader).log.clone();
         let previous = self
-            .latest_configuration(&log, |_| true)
+            .latest_configuration_matching(&log, |_| true)
             .map(|(position, _)| position);
         if let Some(Payload::Configuration(new_configuration)) =
             append.entry(index).map(|entry| &entry.payload)

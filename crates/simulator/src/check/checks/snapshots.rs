@@ -13,7 +13,7 @@ use crate::check::{Checker, FirstSnapshot};
 
 impl Checker {
     /// Returns the log that a snapshot through `last` covers, as far as it is known.
-    pub(in crate::check) fn covered_log(&self, last: LogPosition) -> Outline {
+    pub(in crate::check) fn log_covered_by_snapshot(&self, last: LogPosition) -> Outline {
         let committed = self.committed.log();
         let is_known_committed = committed.last_index() >= last.index
             && committed.knows(last.index)
@@ -51,10 +51,10 @@ impl Checker {
 
     /// Checks that a snapshot contains the state that results from the committed entries up to its
     /// last one. The server has applied these entries, directly or with the snapshot.
-    pub(super) fn check_snapshot(&mut self, node: NodeId, new_snapshot: Kept<'_>) {
+    pub(super) fn check_and_record_snapshot(&mut self, node: NodeId, new_snapshot: Kept<'_>) {
         let Kept { snapshot, replayed } = new_snapshot;
         let last = snapshot.last;
-        self.check_covers_committed(node, last);
+        self.check_snapshot_end_is_committed(node, last);
 
         if let Some(expected) = self.configuration_through(last.index)
             && *expected != *snapshot.configuration
@@ -83,7 +83,7 @@ impl Checker {
     }
 
     /// Checks that the last entry of a snapshot is a committed entry.
-    fn check_covers_committed(&mut self, node: NodeId, last: LogPosition) {
+    fn check_snapshot_end_is_committed(&mut self, node: NodeId, last: LogPosition) {
         let committed = self.committed.log();
         let last_committed = committed.last_index();
 
@@ -137,7 +137,7 @@ impl Checker {
     /// Returns the configuration after the committed entries up to `index`, if it is known.
     fn configuration_through(&self, index: LogIndex) -> Option<&Configuration> {
         let committed = self.committed.log();
-        let latest = self.latest_configuration(committed, |position| position.index <= index);
+        let latest = self.latest_configuration_matching(committed, |position| position.index <= index);
 
         // An unknown entry could hide a configuration, so usually the whole log must be known. A save can
         // lack the first entries, but it has each configuration from its snapshots on.

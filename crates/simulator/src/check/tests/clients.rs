@@ -154,7 +154,8 @@ fn read_needs_both_majorities_and_no_learner_counts() {
         ..Configuration::of_voters([S2])
     };
     for (by, is_enough) in [([S1, S2], true), ([S1, S3], false), ([S2, S3], false)] {
-        let violation = Checker::new(joint.clone()).check_confirmation(S1, &by.into(), Some(&joint));
+        let violation =
+            Checker::new(joint.clone()).check_read_confirmed_by_majority(S1, &by.into(), Some(&joint));
         assert_eq!(violation.is_none(), is_enough, "{by:?}");
     }
 }

@@ -96,7 +96,7 @@ impl ElectionTriggers {
     pub(super) fn find_no_leader_cause(&self, context: CauseContext<'_>, id: NodeId) -> Option<StoryLineId> {
         let leaderless_since = self.servers.get(&id)?.leaderless_since;
         if leaderless_since.is_none() {
-            return self.explain_silence(context, id)?.line;
+            return self.explain_missing_heartbeats(context, id)?.line;
         }
 
         // The server's latest campaign is the cause if it began after the leader was lost.
@@ -164,7 +164,7 @@ impl ElectionTriggers {
     /// Updates the triggers with an event of server `id`.
     ///
     /// Returns the event's cause, or `None` if the event is not part of an election.
-    pub(super) fn explain_election_event(
+    pub(super) fn track_and_explain_election_event(
         &mut self,
         context: CauseContext<'_>,
         id: NodeId,
@@ -174,13 +174,13 @@ impl ElectionTriggers {
             |candidate| StoryLineCause::from_lines([context.campaign_start_line(candidate)]);
 
         match event {
-            Event::PreVoteStarted { .. } => Some(self.explain_timeout(context, id)),
+            Event::PreVoteStarted { .. } => Some(self.record_and_explain_timeout(context, id)),
             Event::ElectionStarted { origin, .. } => Some(self.explain_election_start(context, id, *origin)),
-            Event::BecameLeader { tally, .. } => Some(self.explain_win(context, id, tally)),
+            Event::BecameLeader { tally, .. } => Some(self.record_and_explain_win(context, id, tally)),
             Event::AdoptedTerm { role, from, .. } => {
-                Some(self.explain_adopted_term(context, id, *role, *from))
+                Some(self.record_and_explain_adopted_term(context, id, *role, *from))
             }
-            Event::LostQuorum { heard } => Some(self.explain_lost_quorum(context, id, heard)),
+            Event::LostQuorum { heard } => Some(self.record_and_explain_lost_quorum(context, id, heard)),
 
             Event::VoteGranted { candidate, .. } | Event::PreVoteGranted { candidate, .. } => {
                 let term = context.memory.node(id).term;
@@ -240,7 +240,7 @@ impl ElectionTriggers {
             return StoryLineCause::from_lines([context.campaign_start_line(id)]);
         }
 
-        self.explain_timeout(context, id)
+        self.record_and_explain_timeout(context, id)
     }
 
     /// Returns how a server's last leadership ended, unless it has won again since.
@@ -249,7 +249,7 @@ impl ElectionTriggers {
     }
 
     /// Returns why a server's election timer has expired, and records that it has no leader.
-    fn explain_timeout(&mut self, context: CauseContext<'_>, id: NodeId) -> StoryLineCause {
+    fn record_and_explain_timeout(&mut self, context: CauseContext<'_>, id: NodeId) -> StoryLineCause {
         let node = context.memory.node(id);
         let timer_command = context
             .commands
@@ -275,12 +275,12 @@ impl ElectionTriggers {
             (Some(MissedHeartbeatReason::Fired), timer_command)
         } else if !is_first_attempt {
             (None, leaderless_since)
-        } else if let Some(silence) = self.explain_silence(context, id) {
+        } else if let Some(silence) = self.explain_missing_heartbeats(context, id) {
             (Some(silence.reason), silence.line)
         } else {
             (None, None)
         };
-        let (failure, failure_lines) = match self.explain_previous_failure(context, id) {
+        let (failure, failure_lines) = match self.explain_previous_election_failure(context, id) {
             Some((failure, lines)) => (Some(failure), lines),
             None => (None, Vec::new()),
         };
@@ -300,7 +300,7 @@ impl ElectionTriggers {
         // Add the secondary causes.
         let mut lines = vec![main_line];
         if timer_command.is_some()
-            && let Some(silence) = self.explain_silence(context, id)
+            && let Some(silence) = self.explain_missing_heartbeats(context, id)
         {
             // Without a leader, the timer would soon have expired even without the command.
             lines.push(silence.line);
@@ -315,7 +315,7 @@ impl ElectionTriggers {
 
     /// Returns why the election before a server's timeout had no winner, and the lines of the
     /// faults.
-    fn explain_previous_failure(
+    fn explain_previous_election_failure(
         &self,
         context: CauseContext<'_>,
         id: NodeId,
@@ -346,7 +346,12 @@ impl ElectionTriggers {
     }
 
     /// Returns the causes of a win, and ends the winner's time without a leader.
-    fn explain_win(&mut self, context: CauseContext<'_>, winner: NodeId, tally: &Tally) -> StoryLineCause {
+    fn record_and_explain_win(
+        &mut self,
+        context: CauseContext<'_>,
+        winner: NodeId,
+        tally: &Tally,
+    ) -> StoryLineCause {
         let server = self.server_mut(winner);
         let leaderless_since = server.leaderless_since.take();
         server.leadership_end = None;
@@ -386,7 +391,7 @@ impl ElectionTriggers {
     /// Records that CheckQuorum makes a leader step down, and returns why it has heard no majority.
     ///
     /// `responders` has the servers that the leader has heard, as granted votes.
-    fn explain_lost_quorum(
+    fn record_and_explain_lost_quorum(
         &mut self,
         context: CauseContext<'_>,
         leader: NodeId,
@@ -414,7 +419,7 @@ impl ElectionTriggers {
 
     /// Records that server `id` adopts the higher term of `sender`, and returns why that term
     /// began.
-    fn explain_adopted_term(
+    fn record_and_explain_adopted_term(
         &mut self,
         context: CauseContext<'_>,
         id: NodeId,

@@ -65,7 +65,7 @@ impl UnsafeStepTracker {
 
     /// Remembers an event that is a second vote, a vote for an older log, or a commit of an old
     /// term.
-    pub(super) fn detect_unsafe_step(&mut self, context: CauseContext<'_>, server: NodeId, event: &Event) {
+    pub(super) fn record_step_if_unsafe(&mut self, context: CauseContext<'_>, server: NodeId, event: &Event) {
         let current_term = context.memory.node(server).term;
 
         match *event {

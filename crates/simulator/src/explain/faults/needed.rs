@@ -61,7 +61,7 @@ pub(crate) fn is_delayed_beyond<'a>(
 ///
 /// If the obstacles leave a majority, all faults are returned. If several sets would do, earlier
 /// faults are preferred, because the later ones have changed nothing.
-pub(crate) fn find_needed_faults(
+pub(crate) fn find_faults_needed_to_stall_quorum(
     members: &Configuration,
     obstacles: &BTreeMap<NodeId, Vec<VoterObstacle>>,
     waited: Duration,
@@ -112,7 +112,7 @@ impl FaultHistory {
         if has_majority(members, is_in_time) {
             return None;
         }
-        Some(find_needed_faults(members, &obstacles, waited))
+        Some(find_faults_needed_to_stall_quorum(members, &obstacles, waited))
     }
 
     /// Returns the faults that block either direction between a leader and a voter.

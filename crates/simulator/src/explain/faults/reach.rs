@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_consensus::types::{Configuration, NodeId, majority_of};
 
 use super::FaultHistory;
-use super::needed::{VoterObstacle, find_needed_faults};
+use super::needed::{VoterObstacle, find_faults_needed_to_stall_quorum};
 use crate::explain::cause::StoryLineId;
 
 /// The voters with which a server can exchange messages.
@@ -90,7 +90,7 @@ impl FaultHistory {
             .iter()
             .map(|voter| (*voter, self.find_blocking_obstacles(server, *voter)))
             .collect();
-        let mut origins = find_needed_faults(members, &obstacles, Duration::ZERO);
+        let mut origins = find_faults_needed_to_stall_quorum(members, &obstacles, Duration::ZERO);
 
         // Put the decisive fault first: the latest one without which the server would have its
         // majority. The faults are latest first, the sort is stable, and `false` sorts first.

@@ -32,7 +32,7 @@ impl FaultHistory {
     /// one.
     ///
     /// Returns `None` if there are none.
-    pub(crate) fn find_reconnected_servers(
+    pub(crate) fn find_repartition_side_effect(
         &self,
         line: StoryLineId,
         all_servers: &[NodeId],
@@ -76,7 +76,7 @@ impl FaultHistory {
     }
 
     /// Returns the servers whose individual disk latency a line has replaced with a different one.
-    pub(crate) fn find_replaced_disk_settings(&self, line: StoryLineId) -> Vec<NodeId> {
+    pub(crate) fn servers_with_replaced_disk_latency(&self, line: StoryLineId) -> Vec<NodeId> {
         let mut servers = Vec::new();
         for kind in self.faults_ended_at(line) {
             if let FaultKind::DiskLatency(Some(server), old_latency) = *kind

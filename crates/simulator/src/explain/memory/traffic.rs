@@ -121,7 +121,7 @@ pub(crate) struct DeliveryProblemMemory {
 impl DeliveryProblemMemory {
     /// Returns the line of the fault that has last hit a message between two servers, at `since` or
     /// later. If both directions were hit, the more severe problem wins.
-    pub(crate) fn find_recent_fault(
+    pub(crate) fn find_recent_link_fault_line(
         &self,
         server: NodeId,
         peer: NodeId,
@@ -181,14 +181,19 @@ impl DeliveryProblemMemory {
         }
 
         if incident.problem != DeliveryProblem::Held {
-            self.record_gap(envelope, incident, match_index);
+            self.record_undelivered_entries(envelope, incident, match_index);
         } else if let Some(line) = incident.origin {
             self.hold_lines.insert(link, line);
         }
     }
 
     /// Records the entries that a lost message was about, unless they are acknowledged already.
-    fn record_gap(&mut self, envelope: &Envelope, incident: DeliveryIncident, match_index: LogIndex) {
+    fn record_undelivered_entries(
+        &mut self,
+        envelope: &Envelope,
+        incident: DeliveryIncident,
+        match_index: LogIndex,
+    ) {
         let Some((first, last)) = entry_range_of_message(&envelope.message) else {
             return;
         };

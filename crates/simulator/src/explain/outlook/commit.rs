@@ -203,7 +203,11 @@ impl<'a> ClusterOutlook<'a> {
     ///
     /// Servers can disagree about the voters (§6). A leader that has the entry decides, because it
     /// would commit it.
-    pub fn find_entry_copies(&self, node: &'a NodeView, index: LogIndex) -> (BTreeSet<NodeId>, &'a NodeView) {
+    pub fn find_holders_and_counting_server(
+        &self,
+        node: &'a NodeView,
+        index: LogIndex,
+    ) -> (BTreeSet<NodeId>, &'a NodeView) {
         let has_entry = |leader: &&NodeView| leader.log.term_at(index) == node.log.term_at(index);
         let counting_server = match node.role {
             RoleView::Leader { .. } => node,
@@ -302,7 +306,7 @@ impl<'a> AwaitedReplicationAck<'a> {
 
     /// Returns the lost entries that the voter needs for this acknowledgement, or else the lost
     /// answers.
-    fn find_open_gap(&self) -> Option<&'a UndeliveredEntryRange> {
+    fn find_undelivered_entry_range(&self) -> Option<&'a UndeliveredEntryRange> {
         let gaps = &self.outlook.trace_facts().traffic.gaps;
         let lost_entries = gaps.get(&(self.leader.id, self.voter.id));
         let lost_answers = gaps.get(&(self.voter.id, self.leader.id));
@@ -373,7 +377,7 @@ impl<'a> AwaitedReplicationAck<'a> {
             ReplicationStage::Request(time_left)
         } else if request.is_some() || answer.is_some() {
             ReplicationStage::Held
-        } else if self.find_open_gap().is_some() {
+        } else if self.find_undelivered_entry_range().is_some() {
             ReplicationStage::Lost
         } else {
             ReplicationStage::Unsent
@@ -517,7 +521,7 @@ impl<'a> AwaitedReplicationAck<'a> {
 
     /// Returns a holdup if a lost message has delayed the acknowledgement.
     fn find_loss_holdup(&self, request_in_flight: Option<&MessageView>) -> Option<AckHoldup> {
-        let loss = self.find_open_gap()?.incident;
+        let loss = self.find_undelivered_entry_range()?.incident;
 
         // A loss has cost time only if the request that travels now was sent after it.
         if request_in_flight.is_some_and(|request| request.sent <= loss.time) {

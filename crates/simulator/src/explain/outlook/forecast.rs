@@ -131,7 +131,7 @@ impl<'a> ClusterOutlook<'a> {
 
         // It needs both a start and a majority, so the worse of the two chances counts.
         let chance = match majority_chance {
-            Some(chance) if obstacle.is_none() => chance.max(forecaster.forecast_start()),
+            Some(chance) if obstacle.is_none() => chance.max(forecaster.forecast_election_start()),
             _ => Feasibility::No,
         };
         ElectionForecast {

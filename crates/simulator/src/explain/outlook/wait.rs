@@ -13,7 +13,7 @@ use super::commit::{
     find_first_uncommitted_in_term,
 };
 use crate::explain::cause::StoryLineId;
-use crate::explain::faults::needed::find_needed_faults;
+use crate::explain::faults::needed::find_faults_needed_to_stall_quorum;
 use crate::explain::faults::reach::{ReachableVoters, find_decisive_obstacle, has_majority};
 use crate::explain::faults::{FaultHistory, FaultKind, SLOW_MESSAGE};
 use crate::explain::line_facts::{LifelineRole, LineFacts, RequestContent};
@@ -273,8 +273,13 @@ impl<'a> ClusterOutlook<'a> {
                     None,
                 ));
             }
-            let needed_faults = find_needed_faults(&members, &obstacles, waited);
-            return Some(blame_needed_fault(leader.id, holdup, &holdups, needed_faults));
+            let needed_faults = find_faults_needed_to_stall_quorum(&members, &obstacles, waited);
+            return Some(build_reason_from_needed_faults(
+                leader.id,
+                holdup,
+                &holdups,
+                needed_faults,
+            ));
         }
 
         // No holdup costs the majority. Check that enough acknowledgements are really under way.
@@ -296,7 +301,7 @@ impl<'a> ClusterOutlook<'a> {
 ///
 /// The reason should be about a needed fault. So if the fault behind `decisive_holdup` is not
 /// needed, the first other holdup with a needed fault takes its place.
-fn blame_needed_fault(
+fn build_reason_from_needed_faults(
     leader: NodeId,
     decisive_holdup: AckHoldup,
     holdups: &BTreeMap<NodeId, RankedHoldup>,

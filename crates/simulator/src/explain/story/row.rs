@@ -59,7 +59,7 @@ impl StoryRow {
     pub(super) fn repartition_side_effect(&self) -> Option<RepartitionSideEffect> {
         let servers: Vec<NodeId> = self.lifelines.iter().map(|server| server.id).collect();
         self.faults
-            .find_reconnected_servers(StoryLineId(self.head_line.ordinal), &servers)
+            .find_repartition_side_effect(StoryLineId(self.head_line.ordinal), &servers)
     }
 
     /// Returns the row's most recent content.
@@ -92,7 +92,7 @@ impl StoryRow {
 
     /// Returns the index of the line that decided the row's state after `line_count` lines, e.g.
     /// the win of an election. If nothing is decided, returns the row's latest line until then.
-    pub fn deciding_line(&self, line_count: usize) -> usize {
+    pub fn deciding_line_index(&self, line_count: usize) -> usize {
         let has_deleted_entries = |state: &RowContent| matches!(state, RowContent::Repair(repair) if !repair.deleted.labelled_entries.is_empty());
         let deciding_line = match self.content_after(line_count) {
             content if content.winner().is_some() => self.find_first_change(|state| state.winner().is_some()),

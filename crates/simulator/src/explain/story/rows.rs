@@ -160,7 +160,7 @@ impl StoryRows {
 
         // A line finds no row if its outcome began earlier, for example before a save. It gets a
         // new row if it is important, or if there is no row to fold it into.
-        let mut related_row = self.record_line(incoming);
+        let mut related_row = self.dispatch_line_to_event_handler(incoming);
         if related_row.is_none() && (line.weight >= Weight::Act || old_row_count == 0) {
             related_row = Some(self.record_standalone_event(incoming));
         }
@@ -168,7 +168,7 @@ impl StoryRows {
         // Apply the line's other effects, which can begin further rows.
         self.record_answer(incoming);
         self.apply_stops_and_thaws_to_requests(incoming);
-        self.report_changed_requests(incoming);
+        self.update_rows_of_changed_requests(incoming);
         let has_open_row = self.total_row_count() != self.closed_count;
         if !has_open_row && self.changes_servers_or_leaders(incoming) {
             self.record_standalone_event(incoming);
@@ -306,7 +306,7 @@ impl StoryRows {
 
     /// Dispatches the incoming line to the handler for its event. Returns the number of the row
     /// that the line belongs to, which can be a closed row.
-    fn record_line(&mut self, incoming: IncomingStoryLine<'_>) -> Option<usize> {
+    fn dispatch_line_to_event_handler(&mut self, incoming: IncomingStoryLine<'_>) -> Option<usize> {
         match incoming.facts.cause.reason.as_deref() {
             Some(EventReason::Violation(violation)) => {
                 return Some(self.record_violation(incoming, violation));
@@ -359,7 +359,9 @@ impl StoryRows {
             StoryEvent::Started { unsynced, last } => {
                 Some(self.record_server_start(incoming, server?, unsynced, *last))
             }
-            StoryEvent::Behind(follower) => Some(self.update_repair_row(incoming, *follower, |_| {})),
+            StoryEvent::Behind(follower) => {
+                Some(self.update_or_begin_repair_row(incoming, *follower, |_| {}))
+            }
             StoryEvent::RepairStep(follower) => self.recovery_row_by_server.get(follower).copied(),
             StoryEvent::Deleted(entries) => Some(self.record_deleted_entries(incoming, server?, entries)),
             StoryEvent::Installed { last, keeps_rest } => {

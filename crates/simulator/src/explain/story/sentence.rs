@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use raft_consensus::types::{NodeId, Term};
 use serde::Serialize;
 
-use self::request::{describe_request, describe_request_command, describe_results};
+use self::request::{describe_request, describe_request_command, describe_shared_request_status};
 use super::row::StoryRow;
 use super::row_content::{
     ElectionSummary, ElectionWinner, EntriesWithoutRequests, LogRepairSummary, RequestStatus, RowContent,
@@ -95,8 +95,8 @@ impl StoryRow {
         let texts = match self.content_after(line_count) {
             // These rows have styled parts.
             RowContent::Request(request) => return describe_request(request, self),
-            RowContent::Results(requests) => return describe_results(requests, self),
-            RowContent::Entries(entries) => return describe_entries(entries, names),
+            RowContent::Results(requests) => return describe_shared_request_status(requests, self),
+            RowContent::Entries(entries) => return describe_entries_without_requests(entries, names),
             RowContent::Repair(repair) => return describe_log_repair(repair, names),
 
             // All others are plain text.
@@ -137,7 +137,7 @@ impl StoryRow {
             RowContent::Request(request) => match request.content {
                 // The answers to these requests have a special wording, which needs the command.
                 RequestContent::Other(_) | RequestContent::Transfer(_) => self.sentence_variants(line_count),
-                _ => describe_results(std::slice::from_ref(request), self),
+                _ => describe_shared_request_status(std::slice::from_ref(request), self),
             },
             _ => self.sentence_variants(line_count),
         };
@@ -568,7 +568,10 @@ fn describe_workload(workload: WorkloadSummary) -> Vec<String> {
 
 /// Describes entries without requests, longest first, e.g. `S1 appends x=1: committed` or
 /// `S1 appends x=1 … x=3: 2 committed, 1 waiting`.
-fn describe_entries(entries: &EntriesWithoutRequests, names: &ServerNames) -> Vec<StyledSentence> {
+fn describe_entries_without_requests(
+    entries: &EntriesWithoutRequests,
+    names: &ServerNames,
+) -> Vec<StyledSentence> {
     let EntriesWithoutRequests {
         count,
         committed,

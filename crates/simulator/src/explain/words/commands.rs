@@ -51,12 +51,12 @@ pub(crate) fn describe_command(
         Command::Retry { to } => session::describe_retry(memory, wording, optional_name(to)),
         Command::Read { at, query, way } => describe_read_request(optional_name(at), query, *way),
         Command::Via { node, command } => describe_command(memory, wording, command)?.via_server(name(node)),
-        Command::Load(load) => describe_workload(names, *load),
+        Command::Load(load) => describe_workload_start_or_stop(names, *load),
 
         // Servers, disks and clocks
         Command::Crash(node) => describe_crash(memory, name(node)),
         Command::CutPower(node) => describe_power_cut(memory, name(node)),
-        Command::Tear(node) => describe_torn_write(memory, name(node)),
+        Command::Tear(node) => describe_power_cut_mid_write(memory, name(node)),
         Command::Restart(node) => describe_restart_command(name(node)),
         Command::Freeze(node) => {
             describe_freeze_or_thaw(name(node), "freeze", "it keeps its memory, but does nothing")
@@ -317,7 +317,7 @@ pub(crate) fn describe_simulated_client_request(
         } => {
             let server = wording.names.of(*server);
             let query = format_label(&readable(query.as_bytes()));
-            let (method, reason) = explain_read_method(*way);
+            let (method, reason) = read_method_phrase_and_explanation(*way);
             LineDraft::new_step(server, format!("a client reads {query} at {server}"))
                 .with_long_form(format!("a client reads {query} at {server}, {method}"))
                 .with_reason(reason, "§8, thesis §6.4")
@@ -330,7 +330,7 @@ pub(crate) fn describe_simulated_client_request(
 }
 
 /// Returns the line `you start a workload`, or `you stop the workload` if `load` is `None`.
-fn describe_workload(names: &ServerNames, load: Option<Load>) -> LineDraft {
+fn describe_workload_start_or_stop(names: &ServerNames, load: Option<Load>) -> LineDraft {
     let Some(load) = load else {
         return new_cluster_action_line("you stop the workload".to_owned())
             .with_reason(CLIENT_REQUEST_RULE, "§8");
@@ -365,7 +365,7 @@ fn describe_workload(names: &ServerNames, load: Option<Load>) -> LineDraft {
 }
 
 /// Returns a phrase that names the read method, e.g. `by lease`, and a sentence that explains it.
-fn explain_read_method(way: ReadWay) -> (&'static str, &'static str) {
+fn read_method_phrase_and_explanation(way: ReadWay) -> (&'static str, &'static str) {
     match way {
         ReadWay::Log => (
             "through the log",
@@ -389,7 +389,7 @@ fn describe_read_request(target: Option<ServerName<'_>>, query: &str, way: ReadW
         Some(server) => format!("at {server}"),
         None => "at the leader".to_owned(),
     };
-    let (method, reason) = explain_read_method(way);
+    let (method, reason) = read_method_phrase_and_explanation(way);
 
     LineDraft::new_user_action(target, format!("you read {query} {destination}"))
         .with_long_form(format!("you read {query} {destination}, {method}"))
@@ -539,7 +539,7 @@ fn describe_power_cut(memory: &NarratorMemory, node: ServerName<'_>) -> LineDraf
 }
 
 /// Returns e.g. the line `you cut S2's power mid-write`.
-fn describe_torn_write(memory: &NarratorMemory, node: ServerName<'_>) -> LineDraft {
+fn describe_power_cut_mid_write(memory: &NarratorMemory, node: ServerName<'_>) -> LineDraft {
     LineDraft::new_user_action(Some(node), format!("you cut {node}'s power mid-write"))
         .with_long_form(format!("you cut {node}'s power while it writes"))
         .with_reason(

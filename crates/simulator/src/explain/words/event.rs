@@ -27,7 +27,7 @@ pub(crate) fn describe_consensus_event(
     let is_timestamp =
         memory.is_time_stamp_entry(server.id, index) || memory.has_just_received_time_stamp(server.id, index);
     if is_timestamp && !affects_several_entries(memory, server, event) {
-        return Some(draft.demote_to_routine());
+        return Some(draft.demote_step_or_commit_to_routine());
     }
 
     Some(draft)
@@ -184,10 +184,10 @@ fn draft_event_line(
             forwarding::describe_forwarded_request(wording, server, name(leader), request)
         }
         Event::AnswerCame { leader, outcome, .. } => {
-            forwarding::describe_leader_response(server, name(leader), *outcome)
+            forwarding::describe_forwarded_request_outcome(server, name(leader), *outcome)
         }
         Event::AnswerLost { leader, .. } => {
-            forwarding::describe_missing_leader_response(server, name(leader))
+            forwarding::describe_forwarded_request_timeout(server, name(leader))
         }
         Event::WaitsEnded {
             requests,
@@ -223,7 +223,7 @@ fn draft_event_line(
             // Without automatic promotion, the duration of later rounds has no effect.
             let is_routine = *round > 1 && !memory.is_auto_promote_on();
             if is_routine {
-                draft.demote_to_routine()
+                draft.demote_step_or_commit_to_routine()
             } else {
                 draft
             }

@@ -56,7 +56,7 @@ fn format_client_request(wording: Wording<'_>, request: &ClientRequest) -> Strin
 }
 
 /// Describes the leader's response to a forwarded request: `S2 hears: its request is entry 5`.
-pub(crate) fn describe_leader_response(
+pub(crate) fn describe_forwarded_request_outcome(
     server: ServerName<'_>,
     leader: ServerName<'_>,
     outcome: ProposalOutcome,
@@ -129,7 +129,10 @@ pub(crate) fn format_refusal_reason(names: &ServerNames, reason: ProposalRefusal
 }
 
 /// Describes a forwarded request that got no response: `S2 gives up on S1's answer`.
-pub(crate) fn describe_missing_leader_response(server: ServerName<'_>, leader: ServerName<'_>) -> LineDraft {
+pub(crate) fn describe_forwarded_request_timeout(
+    server: ServerName<'_>,
+    leader: ServerName<'_>,
+) -> LineDraft {
     LineDraft::new_milestone(server, format!("{server} gives up on {leader}'s answer"))
         .with_long_form(format!(
             "{server} no longer waits for {leader}'s answer: the outcome is unknown"

@@ -79,7 +79,7 @@ impl LineDraft {
     }
 
     /// Makes a step or a commit routine, which hides it by default. Other lines don't change.
-    pub(crate) fn demote_to_routine(self) -> Self {
+    pub(crate) fn demote_step_or_commit_to_routine(self) -> Self {
         let can_be_hidden = self.weight == Weight::Step || self.mark == Some(Mark::Commit);
         if !can_be_hidden {
             return self;

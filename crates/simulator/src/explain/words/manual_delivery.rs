@@ -21,7 +21,7 @@ pub(crate) fn describe_dropped_message(wording: Wording<'_>, envelope: &Envelope
 
 /// Describes that the user held, released, delivered or duplicated a message at the time `now`:
 /// `you hold S1's heartbeat to S2`.
-pub(crate) fn describe_message_handling(
+pub(crate) fn describe_manual_message_handling(
     wording: Wording<'_>,
     now: VirtualTime,
     envelope: &Envelope,

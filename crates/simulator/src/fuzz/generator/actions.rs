@@ -9,33 +9,33 @@ use crate::fuzz::profile::FuzzActionKind;
 use crate::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Span, Switch};
 
 impl<M: Workload> FuzzCommandGenerator<'_, M> {
-    pub(super) fn perform(&mut self, action: FuzzActionKind) {
+    pub(super) fn perform_action(&mut self, action: FuzzActionKind) {
         match action {
             FuzzActionKind::Propose => self.propose(),
-            FuzzActionKind::Session => self.use_session(),
+            FuzzActionKind::Session => self.perform_random_session_action(),
             FuzzActionKind::Read => self.read_somewhere(),
             FuzzActionKind::Crash => self.stop_and_restart_node(Command::Crash),
             FuzzActionKind::PowerCut => {
                 let stop = self.choose_power_cut();
                 self.stop_and_restart_node(stop);
             }
-            FuzzActionKind::Blackout => self.black_out(),
+            FuzzActionKind::Blackout => self.stop_and_restart_all_nodes(),
             FuzzActionKind::Freeze => self.freeze_node(),
             FuzzActionKind::Partition => self.partition_network(),
             FuzzActionKind::OneWay => self.cut_one_way(),
             FuzzActionKind::Bridge => self.partition_with_bridge(),
             FuzzActionKind::Hold => self.delay_messages(),
-            FuzzActionKind::Network => self.change_network(),
+            FuzzActionKind::Network => self.randomize_links_temporarily(),
             FuzzActionKind::SlowDisk => self.slow_down_disk(),
             FuzzActionKind::BadDisk => self.break_disk(),
             FuzzActionKind::Drift => self.drift_clock(),
-            FuzzActionKind::Change => drop(self.change_configuration()),
+            FuzzActionKind::Change => drop(self.request_random_membership_change()),
             FuzzActionKind::Transfer => self.transfer_leadership(),
             FuzzActionKind::Snapshot => self.take_snapshot(),
-            FuzzActionKind::Timers => self.change_timers(),
-            FuzzActionKind::Switches => self.toggle_option(),
-            FuzzActionKind::Rival => self.set_up_rival(),
-            FuzzActionKind::Routes => self.disturb_routes(),
+            FuzzActionKind::Timers => self.tie_spread_or_fire_timers(),
+            FuzzActionKind::Switches => self.set_random_feature_switch(),
+            FuzzActionKind::Rival => self.start_rival_leader_scenario(),
+            FuzzActionKind::Routes => self.lose_route_or_change_address(),
         }
     }
 
@@ -59,7 +59,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Opens or closes a session, or sends or repeats a command in one.
-    fn use_session(&mut self) {
+    fn perform_random_session_action(&mut self) {
         let to = self.choose_receiver();
         if self.sessions.is_empty() || self.random.one_in(12) {
             let timeout_ms = self.random.one_of(&[500, 3_000, 60_000]);
@@ -156,7 +156,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Stops all nodes at once, and plans their restarts.
-    fn black_out(&mut self) {
+    fn stop_and_restart_all_nodes(&mut self) {
         let power_cut = self.choose_power_cut();
         let stop = self
             .random
@@ -265,7 +265,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         self.plan_after((1, 60), Command::Link { from, to, settings });
     }
 
-    fn change_network(&mut self) {
+    fn randomize_links_temporarily(&mut self) {
         let settings = LinkSettings {
             latency: self.random.one_of(&[
                 self.profile.link.latency,
@@ -343,7 +343,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Changes the configuration. Returns false if that was impossible, for example without a
     /// leader.
-    pub(super) fn change_configuration(&mut self) -> bool {
+    pub(super) fn request_random_membership_change(&mut self) -> bool {
         let all = self.all_nodes();
         let node = self.random.one_of(&all);
         let can_add_node = (all.len() as u64) < self.profile.max_nodes;
@@ -381,7 +381,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         }
     }
 
-    fn change_timers(&mut self) {
+    fn tie_spread_or_fire_timers(&mut self) {
         let up = self.nodes_in(Condition::Up);
         let command = match self.random.below(6) {
             0 => Command::TieTimers(Vec::new()),
@@ -395,7 +395,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         self.give(command);
     }
 
-    fn toggle_option(&mut self) {
+    fn set_random_feature_switch(&mut self) {
         let switch = self.random.one_of(&[Switch::Off, Switch::On]);
         let command = match self.random.below(5) {
             0 => Command::PreVote(switch),
@@ -408,7 +408,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Makes a node lose a route, or gives a node a new address.
-    fn disturb_routes(&mut self) {
+    fn lose_route_or_change_address(&mut self) {
         let all = self.all_nodes();
         let at = self.random.one_of(&all);
         let of = self.random.one_of(&all);

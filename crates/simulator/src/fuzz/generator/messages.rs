@@ -42,7 +42,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         };
         let critical_odds = odds.div_ceil(CRITICAL_MESSAGE_FACTOR);
         if kind == MessageKind::Forward && self.random.one_in(critical_odds) {
-            return self.forward_twice(id, envelope);
+            return self.plan_duplicate_forward_after_restart(id, envelope);
         }
 
         let odds_for_kind = match kind {
@@ -77,7 +77,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Delivers a forwarded request twice, the second time after a restart of the leader. The first
     /// response is held.
-    fn forward_twice(&mut self, id: MessageId, envelope: &Envelope) {
+    fn plan_duplicate_forward_after_restart(&mut self, id: MessageId, envelope: &Envelope) {
         let Envelope { from, to: leader, .. } = *envelope;
         self.plan_now(Command::Duplicate(id));
         self.hold_message(id, leader);
@@ -91,7 +91,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Delivers all messages that are held for a server, even across a partition. Half of them are
     /// duplicated, so that they arrive again later.
-    pub(super) fn deliver_held(&mut self, to: NodeId) {
+    pub(super) fn deliver_held_messages(&mut self, to: NodeId) {
         let (due, rest): (VecDeque<_>, VecDeque<_>) = std::mem::take(&mut self.held_messages)
             .into_iter()
             .partition(|message: &HeldMessage| message.to == to);

@@ -67,7 +67,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             let at = self.random.within(now, (0, 5));
             // The held response was on its way to the leader.
             let leader = to;
-            self.replace_leader(at, leader, rival);
+            self.plan_leader_replacement(at, leader, rival);
         }
         must_hold
     }
@@ -78,7 +78,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Disconnects the leader, and lets another server win an election as soon as leader stickiness
     /// allows it.
-    pub(super) fn set_up_rival(&mut self) {
+    pub(super) fn start_rival_leader_scenario(&mut self) {
         let Some(leader) = self.world.leader() else {
             return;
         };
@@ -91,26 +91,26 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
         self.probe.until = self.world.now().after(PROBE_DURATION);
         if self.profile.reads_by_lease() {
-            self.stretch_leases(leader, &others);
+            self.maybe_drift_clocks_to_lease_limit(leader, &others);
         }
 
         match self.random.below(6) {
             0 if running_others.len() > 2 => self.depose_and_reinstate(leader),
-            // `react_to_handover` disconnects the leader when the rival campaigns.
+            // `maybe_isolate_leader_on_transfer` disconnects the leader when the rival campaigns.
             1 | 2 => self.plan_after((0, 20), Command::Transfer(rival)),
             0 | 3.. => {
                 if self.random.one_in(2) {
                     // `apply_hold_rules` replaces the leader when the first response is held.
                     self.start_holding_responses(None, leader, Some(rival));
                 } else {
-                    self.replace_leader(self.world.now(), leader, rival);
+                    self.plan_leader_replacement(self.world.now(), leader, rival);
                 }
             }
         }
     }
 
     /// Plans to disconnect a leader, and to let another server campaign.
-    fn replace_leader(&mut self, at: VirtualTime, leader: NodeId, rival: NodeId) {
+    fn plan_leader_replacement(&mut self, at: VirtualTime, leader: NodeId, rival: NodeId) {
         let others = self.nodes_except(leader);
         self.plan(
             at,
@@ -147,7 +147,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Lets the clocks drift apart as far as leases allow for. Can turn leader stickiness off.
-    fn stretch_leases(&mut self, leader: NodeId, others: &[NodeId]) {
+    fn maybe_drift_clocks_to_lease_limit(&mut self, leader: NodeId, others: &[NodeId]) {
         if self.random.one_in(2) {
             // The worst case: the leader's lease runs slowly, and the followers' promises run fast.
             let bound = i32::try_from(self.profile.drift_ppm).expect("a drift is below a million ppm");
@@ -165,7 +165,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Turns leader stickiness on, or extends it. This must not renew an expired lease.
-    fn change_stickiness(&mut self) {
+    fn maybe_extend_leader_stickiness(&mut self) {
         let timeout_ms = self.profile.election_ms;
         match self.random.below(6) {
             0 | 1 => self.plan_now(Command::CheckQuorum(Switch::On)),
@@ -263,7 +263,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Disconnects the old leader when the target of its transfer campaigns.
-    pub(super) fn react_to_handover(&mut self, candidate: NodeId) {
+    pub(super) fn maybe_isolate_leader_on_transfer(&mut self, candidate: NodeId) {
         let Some(old_leader) = self.world.leader().filter(|leader| *leader != candidate) else {
             return;
         };
@@ -277,7 +277,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Sends commands to a new leader if an old one still leads. Sometimes deposes and reinstates the new
     /// leader instead.
-    pub(super) fn challenge_old_leader(&mut self, leader: NodeId) {
+    pub(super) fn propose_at_or_depose_new_leader(&mut self, leader: NodeId) {
         if self.profile.has(FuzzActionKind::Rival) && self.nodes.len() > 3 && self.random.one_in(8) {
             // If the leader is reinstated, it can confuse responses of this term with those of its next one.
             return self.depose_and_reinstate(leader);
@@ -317,7 +317,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
         self.probe.next_read = now.after(BETWEEN_READS);
         if self.profile.reads_by_lease() {
-            self.change_stickiness();
+            self.maybe_extend_leader_stickiness();
         }
         for way in [ReadWay::Lease, ReadWay::Index] {
             if self.profile.read_ways.contains(&way) {

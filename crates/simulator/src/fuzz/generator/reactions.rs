@@ -16,14 +16,14 @@ const BETWEEN_REACTIONS: Duration = Duration::from_millis(40);
 
 impl<M: Workload> FuzzCommandGenerator<'_, M> {
     /// Reacts to some events with further commands.
-    pub(super) fn react(&mut self, event: &TraceEvent) {
+    pub(super) fn react_to_trace_event(&mut self, event: &TraceEvent) {
         match event {
             TraceEvent::Answered {
                 answer: ClientAnswer::SessionOpened(session),
                 ..
             } => self.sessions.push(*session),
-            TraceEvent::Node { node, event } => self.react_to_event(*node, event),
-            TraceEvent::WriteBegun { node, due, .. } => self.react_to_write(*node, *due),
+            TraceEvent::Node { node, event } => self.react_to_raft_event(*node, event),
+            TraceEvent::WriteBegun { node, due, .. } => self.maybe_cut_power_during_write(*node, *due),
             TraceEvent::Sent {
                 message,
                 envelope,
@@ -58,17 +58,17 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Reacts to an event of a node's Raft core: first with the steps that probe old leaders and deliver
     /// held messages, then with random faults.
-    fn react_to_event(&mut self, node: NodeId, event: &Event) {
+    fn react_to_raft_event(&mut self, node: NodeId, event: &Event) {
         match event {
             Event::BecameLeader { .. } => {
-                self.challenge_old_leader(node);
+                self.propose_at_or_depose_new_leader(node);
                 self.plan_held_deliveries(node);
             }
             Event::Stayed { reason } => self.react_to_prevented_election(node, *reason),
             Event::ElectionStarted {
                 origin: ElectionOrigin::Transfer,
                 ..
-            } => self.react_to_handover(node),
+            } => self.maybe_isolate_leader_on_transfer(node),
             Event::ElectionStarted { .. } | Event::LostQuorum { .. } | Event::PreVoteStarted { .. } => {
                 self.plan_held_deliveries(node);
             }
@@ -82,14 +82,14 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         let reactions = self.profile.reactions;
         match event {
             Event::BecameLeader { .. } if self.decide_to_react(reactions.leader) => {
-                self.react_to_leader(node);
+                self.disturb_new_leader(node);
             }
             Event::CommittedByCounting { .. } if self.decide_to_react(reactions.commit) => {
-                self.inject_fault(node);
+                self.plan_random_node_fault(node);
                 self.expire_another_timer(node);
             }
             Event::ConfigurationAppended { .. } if self.decide_to_react(reactions.configuration) => {
-                self.react_to_configuration(node);
+                self.disturb_membership_change(node);
             }
             Event::ElectionStarted { .. } if self.decide_to_react(reactions.candidate) => {
                 self.expire_another_timer(node);
@@ -98,7 +98,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
                 if self.decide_to_react(reactions.snapshot) =>
             {
                 let victim = self.maybe_leader().unwrap_or(node);
-                self.inject_fault(victim);
+                self.plan_random_node_fault(victim);
             }
             Event::TransferAsked { .. } if self.decide_to_react(reactions.transfer) => {
                 self.react_to_transfer(node);
@@ -123,7 +123,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Disturbs a newly elected leader in a random way.
-    fn react_to_leader(&mut self, leader: NodeId) {
+    fn disturb_new_leader(&mut self, leader: NodeId) {
         match self.random.below(6) {
             0 | 1 => {
                 let command = M::command(&mut self.random);
@@ -131,7 +131,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
                     to: Some(leader),
                     command,
                 });
-                self.inject_fault(leader);
+                self.plan_random_node_fault(leader);
                 self.expire_another_timer(leader);
             }
             2 if self.profile.has(FuzzActionKind::Read) => {
@@ -141,18 +141,18 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
                     self.plan_now(Command::Read { at, query, way });
                 }
             }
-            3 if self.profile.has(FuzzActionKind::Change) => drop(self.change_configuration()),
-            4 => self.inject_fault(leader),
+            3 if self.profile.has(FuzzActionKind::Change) => drop(self.request_random_membership_change()),
+            4 => self.plan_random_node_fault(leader),
             2 | 3 | 5.. => self.expire_another_timer(leader),
         }
     }
 
     /// Disturbs a leader that has just appended a configuration.
-    fn react_to_configuration(&mut self, leader: NodeId) {
+    fn disturb_membership_change(&mut self, leader: NodeId) {
         self.plan_requests_during_change(leader);
         match self.random.below(5) {
             0 => {
-                self.inject_fault(leader);
+                self.plan_random_node_fault(leader);
                 self.expire_another_timer(leader);
             }
             1 => {
@@ -163,7 +163,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
                 self.plan_fault_end(Command::Heal);
             }
             2 => self.isolate_leader_with_one_side(leader),
-            3 => drop(self.change_configuration()),
+            3 => drop(self.request_random_membership_change()),
             4.. => {}
         }
     }
@@ -219,12 +219,12 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     fn react_to_transfer(&mut self, leader: NodeId) {
         self.plan_reads_soon(leader);
         if self.random.one_in(2) {
-            self.inject_fault(leader);
+            self.plan_random_node_fault(leader);
         }
     }
 
     /// Sometimes cuts the power of a node during a write that completes at `due`.
-    fn react_to_write(&mut self, node: NodeId, due: VirtualTime) {
+    fn maybe_cut_power_during_write(&mut self, node: NodeId, due: VirtualTime) {
         if !self.profile.has(FuzzActionKind::PowerCut) || !self.decide_to_react(self.profile.reactions.write)
         {
             return;
@@ -242,7 +242,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Plans a random fault of a node, now or soon.
-    fn inject_fault(&mut self, node: NodeId) {
+    fn plan_random_node_fault(&mut self, node: NodeId) {
         let delay_ms = self.random.one_of(&[(0, 0), (0, 0), (0, 10), (0, 60)]);
         let others = self.nodes_except(node);
         match self.random.below(5) {

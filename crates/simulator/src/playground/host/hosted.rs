@@ -182,12 +182,12 @@ impl<M: Inspect + Default> HostedNode<M> {
     ) -> StepEffects {
         let mut step_effects = StepEffects::default();
         self.effects = effects;
-        self.move_effects(&mut step_effects);
+        self.move_step_effects_into(&mut step_effects);
         step_effects
     }
 
     /// Moves the effects of a step to `effects`, and takes its empty lists in exchange.
-    fn move_effects(&mut self, effects: &mut StepEffects) {
+    fn move_step_effects_into(&mut self, effects: &mut StepEffects) {
         let Effects {
             write,
             sent,
@@ -229,7 +229,7 @@ impl<M: Inspect + Default> HostedNode<M> {
     }
 
     /// Executes a request. A panic stops the node, not the world.
-    pub(super) fn serve(&mut self, request: HostRequest) -> HostResponse {
+    pub(super) fn execute_request_catching_panic(&mut self, request: HostRequest) -> HostResponse {
         catch_panic(|| self.execute(request)).unwrap_or_else(|panic| {
             // A panic in a user's state machine, which has a name, is reported with its entry.
             if M::machine_name().is_some()
@@ -276,7 +276,7 @@ impl<M: Inspect + Default> HostedNode<M> {
                 HostResponse::Inspected(Box::new(self.inspect_without_contents()))
             }
             HostRequest::List => HostResponse::Listed(Box::new(self.list_disk_records())),
-            HostRequest::Dump => HostResponse::Dumped(self.dump()),
+            HostRequest::Dump => HostResponse::Dumped(self.export_node_state()),
             HostRequest::Settings(new_settings) => {
                 self.node.change_settings(|settings| *settings = *new_settings);
                 HostResponse::Done(None)
@@ -334,7 +334,7 @@ impl<M: Inspect + Default> HostedNode<M> {
         let absorbed = self.node.absorb(now, input, effects, events);
         match absorbed.and_then(|()| self.node.act(now, effects, events)) {
             Ok(()) => {
-                self.move_effects(&mut step_effects);
+                self.move_step_effects_into(&mut step_effects);
                 HostResponse::Stepped(step_effects)
             }
             Err(error) => HostResponse::Failed(error.to_string()),
@@ -358,7 +358,7 @@ impl<M: Inspect + Default> HostedNode<M> {
         mirror.apply_changes(self.node.disk_mut().drain_journal())
     }
 
-    fn dump(&self) -> Option<Box<NodeDump>> {
+    fn export_node_state(&self) -> Option<Box<NodeDump>> {
         let memory = export_node(&self.node)?;
         let syncs = self
             .syncs

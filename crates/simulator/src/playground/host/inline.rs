@@ -27,7 +27,7 @@ impl<M: Inspect + Default> NodeHost<M> for InlineHost<M> {
         self.nodes
             .get_mut(&id)
             .expect("the world only calls running nodes")
-            .serve(request)
+            .execute_request_catching_panic(request)
     }
 
     fn remove(&mut self, id: NodeId) -> HostedNode<M> {

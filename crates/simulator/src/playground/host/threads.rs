@@ -35,7 +35,10 @@ impl<M: Inspect + Default> NodeThread<M> {
         let (outbox, responses) = bounded(1);
         let serve = move || {
             for request in &inbox {
-                if outbox.send(hosted.serve(request)).is_err() {
+                if outbox
+                    .send(hosted.execute_request_catching_panic(request))
+                    .is_err()
+                {
                     break;
                 }
             }

@@ -69,7 +69,7 @@ pub(super) fn derive_events(
             before.role == RoleName::Candidate && envelope.term == before.ballot.term;
         match &envelope.message {
             Message::RequestVote(request) => {
-                events.extend(vote_event(before, after, envelope, *request, answer));
+                events.extend(derive_vote_event(before, after, envelope, *request, answer));
             }
             Message::RequestVoteResponse(response) if is_campaigning_in_term => {
                 let verdict = match response {
@@ -89,7 +89,7 @@ pub(super) fn derive_events(
         }
     }
 
-    events.extend(snapshots::snapshot_event(before, after, received, answer));
+    events.extend(snapshots::derive_snapshot_event(before, after, received, answer));
     if after.role == RoleName::Leader && before.role != RoleName::Leader {
         events.push(Event::BecameLeader {
             tally: tally(after),
@@ -112,7 +112,7 @@ fn tally(state: &ProgramServerState) -> Tally {
 }
 
 /// Returns how the program answered a vote request, if it did.
-fn vote_event(
+fn derive_vote_event(
     before: &StateBeforeEvent,
     after: &ProgramServerState,
     envelope: &Envelope,

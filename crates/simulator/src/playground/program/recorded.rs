@@ -75,7 +75,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         original: Option<Arc<RawProgramMessage>>,
     ) -> ProgramEvent {
         let event = match (&recorded.cause, received) {
-            (Cause::Receive(_), Some(envelope)) => self.event_for_message(envelope, original),
+            (Cause::Receive(_), Some(envelope)) => self.receive_message_as_event(envelope, original),
             (Cause::ElectionTimeout, _) => Some(ProgramEvent::ElectionTimeout),
             (Cause::Propose(command), _) => Some(ProgramEvent::Propose {
                 command: command.clone(),

@@ -139,7 +139,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
 
     /// Goes to an earlier or later state of the same run. Rebuilds the state machine from the snapshot and
     /// the applied entries.
-    pub(in crate::playground) fn return_to(&mut self, state: ProgramServerState) {
+    pub(in crate::playground) fn restore_state_and_rebuild_machine(&mut self, state: ProgramServerState) {
         self.state = state;
         let snapshot = self.state.snapshot.as_ref();
         let machine = snapshot.and_then(|snapshot| snapshots::restore_machine(&snapshot.data));
@@ -240,7 +240,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
             ProgramInput::Saved(sequence) => {
                 return self.on_write_durable(sequence).map_err(ProgramFailure::from);
             }
-            ProgramInput::TakeSnapshot => return self.take_snapshot(),
+            ProgramInput::TakeSnapshot => return self.offer_snapshot_to_program(),
             ProgramInput::ElectionTimeout => (ProgramEvent::ElectionTimeout, None),
             ProgramInput::HeartbeatTimeout => (ProgramEvent::HeartbeatTimeout, None),
             ProgramInput::Propose(id, command) => {
@@ -248,8 +248,8 @@ impl<M: Inspect + Default> ProgramServer<M> {
                 (ProgramEvent::Propose { command }, Some(id))
             }
             ProgramInput::Receive(envelope, original) => {
-                let Some(event) = self.event_for_message(&envelope, original) else {
-                    return Ok(self.answer_for_program(&envelope));
+                let Some(event) = self.receive_message_as_event(&envelope, original) else {
+                    return Ok(self.answer_on_behalf_of_program(&envelope));
                 };
                 return self.run_event(&event, None, Some(&envelope));
             }
@@ -259,7 +259,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
 
     /// Translates a received message to an event. Returns `None` if the program must not get it: the protocol
     /// does not have this message, a snapshot is still incomplete, or a response has no known request.
-    pub(super) fn event_for_message(
+    pub(super) fn receive_message_as_event(
         &mut self,
         envelope: &Envelope,
         original: Option<Arc<RawProgramMessage>>,
@@ -364,7 +364,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
 
     /// Answers messages that the protocol does not have: PreVote requests, from the reported state,
     /// and chunks of a snapshot.
-    fn answer_for_program(&mut self, envelope: &Envelope) -> ProgramStep {
+    fn answer_on_behalf_of_program(&mut self, envelope: &Envelope) -> ProgramStep {
         let mut step = ProgramStep::default();
         if let Message::InstallSnapshot(chunk) = &envelope.message {
             let response = OutgoingMessage {
@@ -441,7 +441,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let accepts_later = self.state.clock.is_some_and(|clock| clock.accepts_later);
         match proposal {
             Some(id) if accepts_later => step.answers.push((id, ClientAnswer::Unknown)),
-            Some(id) => self.track_proposal(id, event, answer, &mut step)?,
+            Some(id) => self.answer_or_track_proposal(id, event, answer, &mut step)?,
             None => {}
         }
 
@@ -518,7 +518,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
     /// The only server of a cluster can report an entry as committed before its save is durable. The entry
     /// only counts as committed once the save is durable.
     fn apply_committed(&mut self, previous_commit: LogIndex, step: &mut ProgramStep) -> Result<(), String> {
-        self.install_snapshot(step)?;
+        self.restore_machine_if_snapshot_ahead(step)?;
         let state = &mut self.state;
 
         let is_alone = state.founders.voters.len() == 1;
@@ -558,7 +558,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
 
     /// Answers the client if the program refused its proposal or has already applied it. Otherwise the client
     /// waits until its index is applied.
-    fn track_proposal(
+    fn answer_or_track_proposal(
         &mut self,
         id: ProposalId,
         event: &ProgramEvent,

@@ -34,7 +34,7 @@ impl ProgramServerState {
 
     /// Adopts the reported last entry of the snapshot, and compacts the log up to it. Returns the snapshot
     /// if it is new.
-    pub(super) fn adopt_reported_base(&mut self, base: LogPosition) -> Result<Option<Snapshot>, String> {
+    pub(super) fn adopt_reported_snapshot(&mut self, base: LogPosition) -> Result<Option<Snapshot>, String> {
         let id = self.id;
         let old_base = self.log.base();
         if base == old_base {
@@ -150,7 +150,7 @@ impl ProgramServerState {
 
 impl<M: Inspect + Default> ProgramServer<M> {
     /// Gives the program a snapshot of the applied state, unless there is nothing new.
-    pub(super) fn take_snapshot(&mut self) -> Result<ProgramStep, ProgramFailure> {
+    pub(super) fn offer_snapshot_to_program(&mut self) -> Result<ProgramStep, ProgramFailure> {
         let index = self.state.applied;
         self.state.offered_through = index;
         let Some(last) = self.state.log.position_at(index) else {
@@ -182,7 +182,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
 
     /// Resets the state machine if the program has installed a snapshot with entries that were not
     /// applied. Clients that wait for these entries learn that the outcome is unknown.
-    pub(super) fn install_snapshot(&mut self, step: &mut ProgramStep) -> Result<(), String> {
+    pub(super) fn restore_machine_if_snapshot_ahead(&mut self, step: &mut ProgramStep) -> Result<(), String> {
         let state = &mut self.state;
         let snapshot = state.snapshot.as_ref();
         let Some(snapshot) = snapshot.filter(|snapshot| snapshot.last.index > state.applied) else {
@@ -214,7 +214,7 @@ pub(super) fn restore_machine<M: Inspect + Default>(data: &SnapshotData) -> Opti
 
 /// Returns what happened to the snapshot in an answer: the program took the one that it was
 /// offered, or installed one of the leader.
-pub(super) fn snapshot_event(
+pub(super) fn derive_snapshot_event(
     before: &StateBeforeEvent,
     after: &ProgramServerState,
     received: Option<&Envelope>,
@@ -243,7 +243,7 @@ pub(super) fn snapshot_event(
 
     let last = chunk.last;
     if has_new_snapshot {
-        return Some(installed_event(old_log, new_log, leader, chunk));
+        return Some(snapshot_installed_event(old_log, new_log, leader, chunk));
     }
 
     // The program did not install the leader's snapshot. Report that only if it had committed as much already.
@@ -253,7 +253,7 @@ pub(super) fn snapshot_event(
 }
 
 /// Returns the event for an installed snapshot, with what became of the entries after it.
-fn installed_event(old_log: &Log, new_log: &Log, leader: NodeId, chunk: &InstallSnapshot) -> Event {
+fn snapshot_installed_event(old_log: &Log, new_log: &Log, leader: NodeId, chunk: &InstallSnapshot) -> Event {
     let last = chunk.last;
     let first_later = last.index.next();
     let old_last = old_log.last_index();

@@ -284,7 +284,7 @@ impl ProgramServerState {
     /// Adopts the reported snapshot, log, term and vote. Returns the change as a write, or `None` if nothing
     /// changed.
     pub(super) fn adopt_reported_state(&mut self, answer: &ProgramAnswer) -> Result<Option<Write>, String> {
-        let snapshot = self.adopt_reported_base(answer.state.base)?;
+        let snapshot = self.adopt_reported_snapshot(answer.state.base)?;
         let end = &answer.state.log_end;
         self.check_log_end(end)?;
 

@@ -82,7 +82,7 @@ pub(super) fn review_step(
     let reference = if is_wake_up {
         None
     } else {
-        reference_step::take_same_step(step, facts)
+        reference_step::run_reference_algorithm_step(step, facts)
     };
     facts.observe_event(step);
 

@@ -124,7 +124,7 @@ impl<'a> DiagramCanvas<'a> {
         }
     }
 
-    pub(super) fn draw(mut self) -> String {
+    pub(super) fn render_svg(mut self) -> String {
         let bottom = self.lane_y.values().copied().fold(TOP, f64::max);
         let story = &self.diagram.rows;
         let shown_rows = story.select_most_important(0..story.all().len(), CAPTIONS_MOST);

@@ -122,7 +122,7 @@ impl<C> Branch<C> {
 
     /// Returns the last checkpoint that meets a condition. The condition must be true up to some
     /// checkpoint, and false after it.
-    pub(super) fn checkpoint_before(
+    pub(super) fn last_checkpoint_matching(
         &self,
         condition: impl Fn(&TimelineCheckpoint<C>) -> bool,
     ) -> Option<TimelineCheckpoint<C>> {

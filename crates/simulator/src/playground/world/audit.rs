@@ -47,7 +47,7 @@ impl<M: Inspect + Default> World<M> {
         let request = ClientRequest::Reconfigure(MembershipChange::Join(token));
         let outcome = self.send_to_copy_of_node(node, id, request.clone());
         if let (Some(audit), Some(ProposalOutcome::Joined(joined))) = (&mut self.audit, outcome) {
-            audit.check_justified(node, id, Some(&request), &ClientAnswer::Joined(joined));
+            audit.record_if_unjustified(node, id, Some(&request), &ClientAnswer::Joined(joined));
         }
     }
 
@@ -106,11 +106,11 @@ impl ClientAnswerAudit {
 
     pub(super) fn check_answer(&mut self, node: NodeId, id: ProposalId, answer: &ClientAnswer) {
         let request = self.pending_requests.remove(&id);
-        self.check_justified(node, id, request.as_ref(), answer);
+        self.record_if_unjustified(node, id, request.as_ref(), answer);
     }
 
     /// Remembers the answer if it is the first one that the committed entries don't justify.
-    fn check_justified(
+    fn record_if_unjustified(
         &mut self,
         node: NodeId,
         id: ProposalId,

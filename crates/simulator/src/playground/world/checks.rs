@@ -65,7 +65,7 @@ impl SafetyChecks {
 
     /// Returns the data of a snapshot through `last`, for a server whose log does not contain it.
     /// `covered` are the entries that the server knows. If some are unknown, the state begins empty.
-    pub(super) fn snapshot_through<M: StateMachine + Default>(
+    pub(super) fn replay_snapshot_or_assume_empty<M: StateMachine + Default>(
         &mut self,
         last: LogIndex,
         covered: Vec<(LogIndex, Payload)>,
@@ -73,12 +73,12 @@ impl SafetyChecks {
         for (index, payload) in covered {
             self.snapshot_replay.record_applied(index, &payload);
         }
-        if let Some(data) = self.snapshot_replay.data_through::<M>(last) {
+        if let Some(data) = self.snapshot_replay.replay_snapshot_data_through::<M>(last) {
             return data;
         }
 
         // Entries are missing. Use the snapshot of an empty state, and let later replays begin from it.
-        let empty_state = SnapshotReplayChecker::new().data_through::<M>(LogIndex::GENESIS);
+        let empty_state = SnapshotReplayChecker::new().replay_snapshot_data_through::<M>(LogIndex::GENESIS);
         let empty_state = empty_state.unwrap_or_default();
         self.snapshot_replay.trust_data(last, empty_state.clone());
         empty_state
@@ -122,7 +122,7 @@ impl SafetyChecks {
     pub(super) fn begin_at_save(&mut self, pending: ImagePendingEffects) {
         self.checker.begin_at_save(pending.bounds);
         for (_, request, ref command) in pending.requests {
-            self.observe(&Fact::CommandSent { request, command });
+            self.check_fact(&Fact::CommandSent { request, command });
         }
     }
 
@@ -158,7 +158,7 @@ impl SafetyChecks {
     pub(super) fn on_started<M: Inspect + Default>(&mut self, node: NodeId, persistent: &Persistent) {
         let snapshot = self.trust_and_normalize_snapshot::<M>(persistent);
         let log = all_entries(&persistent.log);
-        self.observe(&Fact::Started {
+        self.check_fact(&Fact::Started {
             node,
             ballot: ballot(persistent.metadata),
             base: log_base(persistent, snapshot.as_ref()),
@@ -173,7 +173,7 @@ impl SafetyChecks {
     ) -> Option<Snapshot> {
         let snapshot = persistent.snapshot.as_ref()?;
         self.snapshot_replay.trust_snapshot(snapshot);
-        Some(self.snapshot_replay.normalized::<M>(snapshot))
+        Some(self.snapshot_replay.normalize_snapshot_bytes::<M>(snapshot))
     }
 
     /// Records the state of a node that was running when a save was made.
@@ -187,7 +187,7 @@ impl SafetyChecks {
         let durability = &state.volatile.durability;
         let log = all_entries(&state.persistent.log);
         let under_way: Vec<_> = durability.under_way.iter().copied().collect();
-        self.observe(&Fact::Found(Found {
+        self.check_fact(&Fact::Found(Found {
             node,
             ballot: ballot(state.persistent.metadata),
             ballot_write: (!durability.is_metadata_flushed()).then_some(durability.metadata),
@@ -200,7 +200,7 @@ impl SafetyChecks {
         }));
 
         if state.role.name() == RoleName::Leader {
-            self.observe(&Fact::Led {
+            self.check_fact(&Fact::Led {
                 node,
                 term: state.persistent.metadata.term,
             });
@@ -230,7 +230,7 @@ impl SafetyChecks {
     }
 
     /// Returns the mistake behind a violation. If that was not reported here, `find` is called once.
-    pub(super) fn finding_of(
+    pub(super) fn cached_finding_or_search(
         &mut self,
         violation: &Violation,
         find: impl FnOnce() -> Option<Box<StateMachineFinding>>,
@@ -256,7 +256,7 @@ impl SafetyChecks {
     }
 
     pub(super) fn on_stopped(&mut self, node: NodeId) {
-        self.observe(&Fact::Stopped { node });
+        self.check_fact(&Fact::Stopped { node });
     }
 
     /// Checks what a node did in one step: its write, its leadership, its commit index and its match indices.
@@ -277,14 +277,14 @@ impl SafetyChecks {
             self.check_write::<M>(node, write);
         }
         if role == RoleName::Leader {
-            self.observe(&Fact::Led { node, term });
+            self.check_fact(&Fact::Led { node, term });
         }
         if let Some(through) = commit {
-            self.observe(&Fact::Committed { node, through });
+            self.check_fact(&Fact::Committed { node, through });
         }
         for event in events {
             if let Event::MatchAdvanced { follower, matched } = event {
-                self.observe(&Fact::Matched {
+                self.check_fact(&Fact::Matched {
                     node,
                     follower: *follower,
                     through: *matched,
@@ -306,9 +306,11 @@ impl SafetyChecks {
 
         // Replay first: `normalized` compares the snapshot with the replayed state.
         let snapshot = snapshot.as_ref();
-        let replayed =
-            snapshot.and_then(|snapshot| self.snapshot_replay.data_through::<M>(snapshot.last.index));
-        let snapshot = snapshot.map(|snapshot| self.snapshot_replay.normalized::<M>(snapshot));
+        let replayed = snapshot.and_then(|snapshot| {
+            self.snapshot_replay
+                .replay_snapshot_data_through::<M>(snapshot.last.index)
+        });
+        let snapshot = snapshot.map(|snapshot| self.snapshot_replay.normalize_snapshot_bytes::<M>(snapshot));
         if let Some(first) = self.snapshot_replay.first_state_index() {
             self.checker.forget_states_before(first);
         }
@@ -317,7 +319,7 @@ impl SafetyChecks {
             snapshot,
             replayed: replayed.as_deref(),
         });
-        self.observe(&Fact::Wrote {
+        self.check_fact(&Fact::Wrote {
             node,
             sequence: *sequence,
             ballot: metadata.map(ballot),
@@ -336,7 +338,9 @@ impl SafetyChecks {
             if let Event::ConfigurationAppended { after, .. } = event {
                 appended_configuration = Some(&**after);
             } else if let Event::RoundConfirmed { by, .. } = event
-                && let Some(violation) = self.checker.check_confirmation(node, by, appended_configuration)
+                && let Some(violation) =
+                    self.checker
+                        .check_read_confirmed_by_majority(node, by, appended_configuration)
             {
                 self.report_once(violation);
             }
@@ -344,12 +348,12 @@ impl SafetyChecks {
     }
 
     pub(super) fn on_flushed(&mut self, node: NodeId, through: WriteSequence) {
-        self.observe(&Fact::Durable { node, through });
+        self.check_fact(&Fact::Durable { node, through });
     }
 
     pub(super) fn on_command_sent(&mut self, request: ProposalId, command: &Bytes) {
-        self.observe(&Fact::WriteBegan { write: request });
-        self.observe(&Fact::CommandSent { request, command });
+        self.check_fact(&Fact::WriteBegan { write: request });
+        self.check_fact(&Fact::CommandSent { request, command });
     }
 
     /// Records the comparison of an answer with a replay. It is ignored if this step already
@@ -359,29 +363,29 @@ impl SafetyChecks {
             && !self.has_new_violation()
         {
             let wrong = wrong.as_ref();
-            self.observe(&Fact::Replayed { node, index, wrong });
+            self.check_fact(&Fact::Replayed { node, index, wrong });
         }
     }
 
     pub(super) fn on_read_sent(&mut self, read: ProposalId) {
-        self.observe(&Fact::ReadBegan { read });
+        self.check_fact(&Fact::ReadBegan { read });
     }
 
     /// Records an answer to a client. All later reads must see the acknowledged command.
     pub(super) fn on_answer(&mut self, node: NodeId, proposal: ProposalId, answer: &ClientAnswer) {
         match answer {
-            ClientAnswer::Done { index, .. } => self.observe(&Fact::WriteDone {
+            ClientAnswer::Done { index, .. } => self.check_fact(&Fact::WriteDone {
                 node,
                 write: proposal,
                 index: *index,
             }),
-            ClientAnswer::Read { applied, .. } => self.observe(&Fact::ReadServed {
+            ClientAnswer::Read { applied, .. } => self.check_fact(&Fact::ReadServed {
                 node,
                 read: proposal,
                 applied: *applied,
             }),
             ClientAnswer::Refused(_) | ClientAnswer::Overwritten { .. } => {
-                self.observe(&Fact::CommandRefused {
+                self.check_fact(&Fact::CommandRefused {
                     node,
                     request: proposal,
                 });
@@ -398,7 +402,7 @@ impl SafetyChecks {
     }
 
     pub(super) fn on_message_sent(&mut self, envelope: &Envelope) {
-        self.observe(&Fact::Sent(envelope));
+        self.check_fact(&Fact::Sent(envelope));
     }
 
     pub(super) fn on_applied(&mut self, node: NodeId, applied: &Applied) {
@@ -409,7 +413,7 @@ impl SafetyChecks {
         let position = applied.position;
         let payload = &applied.payload;
         self.snapshot_replay.record_applied(position.index, payload);
-        self.observe(&Fact::Applied {
+        self.check_fact(&Fact::Applied {
             node,
             position,
             payload,
@@ -418,7 +422,7 @@ impl SafetyChecks {
         if let Payload::CloseSession(session) = *payload {
             let is_closed = matches!(applied.execution, Execution::Closed(_));
             let effect = if is_closed { Effect::First } else { Effect::Refused };
-            self.observe(&Fact::SessionClosed {
+            self.check_fact(&Fact::SessionClosed {
                 node,
                 index: position.index,
                 session,
@@ -428,7 +432,7 @@ impl SafetyChecks {
         if let Payload::SessionCommand(session_command) = payload
             && let Some((effect, answer)) = command_effect_and_answer(&applied.execution)
         {
-            self.observe(&Fact::Executed {
+            self.check_fact(&Fact::Executed {
                 node,
                 index: position.index,
                 guarded: session_command,
@@ -439,7 +443,7 @@ impl SafetyChecks {
     }
 
     /// Passes a fact to the checker, and keeps the first violation of each property.
-    fn observe(&mut self, fact: &Fact<'_>) {
+    fn check_fact(&mut self, fact: &Fact<'_>) {
         if self.is_off {
             return;
         }

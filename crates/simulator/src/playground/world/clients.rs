@@ -98,7 +98,7 @@ impl Clients {
     }
 
     /// Creates a command in a session. It acknowledges all answers that the client has received.
-    pub(super) fn record_session_command(
+    pub(super) fn create_session_command(
         &mut self,
         id: ProposalId,
         (session, serial): (SessionId, SerialNumber),

@@ -111,14 +111,16 @@ impl<M: Inspect + Default> World<M> {
                 command,
             } => {
                 let place = (session, serial.expect("the command is resolved"));
-                self.propose_in(
+                self.propose_in_session(
                     to.expect("the command is resolved"),
                     place,
                     Self::encode_command(&command),
                 );
             }
-            Command::Retry { to } => self.retry(to.expect("the command is resolved")),
-            Command::Read { at, query, way } => self.read(at.expect("the command is resolved"), query, way),
+            Command::Retry { to } => self.retry_last_proposal(to.expect("the command is resolved")),
+            Command::Read { at, query, way } => {
+                self.send_read_request(at.expect("the command is resolved"), query, way)
+            }
             Command::Crash(id) => self.crash(id),
             Command::CutPower(id) => self.cut_power(id, PowerLossEffect::LosingEverything),
             Command::Tear(id) => self.cut_power(id, PowerLossEffect::Torn),
@@ -126,8 +128,8 @@ impl<M: Inspect + Default> World<M> {
             Command::Freeze(id) => self.server(id).condition = Condition::Frozen,
             Command::Thaw(id) => self.thaw(id),
             Command::FireTimer(id) => self.fire_timer_now(id),
-            Command::TieTimers(ids) => self.tie_timers(&ids),
-            Command::SpreadTimers => self.spread_timers(),
+            Command::TieTimers(ids) => self.fire_election_timers_together(&ids),
+            Command::SpreadTimers => self.spread_election_timeouts(),
             Command::Partition(groups) => self.partition_network(groups),
             Command::CutOnly(links) => {
                 self.network.heal();
@@ -138,7 +140,7 @@ impl<M: Inspect + Default> World<M> {
             Command::CutOneWay { from, to } => self.set_cut(&[(from, to)], true),
             Command::MendOneWay { from, to } => self.set_cut(&[(from, to)], false),
             Command::Heal => self.network.heal(),
-            Command::Link { from, to, settings } => self.set_links(from, to, settings),
+            Command::Link { from, to, settings } => self.set_link_settings(from, to, settings),
             Command::Disk {
                 node: Some(id),
                 settings,
@@ -152,14 +154,16 @@ impl<M: Inspect + Default> World<M> {
             Command::DiskFault { node, fault } => self.set_disk_fault(node, fault),
             Command::Drift { node, ppm } => {
                 let now = self.now;
-                self.change_timing(|world| {
+                self.change_timing_and_restart_new_timers(|world| {
                     let server = world.server(node);
                     server.clock = server.clock.drifting(now, ppm);
                 });
             }
             Command::ElectionTimeout { min_ms, max_ms } => self.set_election_timeout(min_ms, max_ms),
             Command::Heartbeat { every_ms } => {
-                self.change_timing(|world| world.settings.heartbeat = milliseconds(every_ms));
+                self.change_timing_and_restart_new_timers(|world| {
+                    world.settings.heartbeat = milliseconds(every_ms)
+                });
             }
             Command::Batch { entries } => self.change_limits(|limits| {
                 limits.entries_per_request = usize::try_from(entries).unwrap_or(usize::MAX);
@@ -203,7 +207,7 @@ impl<M: Inspect + Default> World<M> {
             }
             Command::Gossip(switch) => self.set_gossip(switch.is_on()),
             Command::LoseRoute { at, of } => self.lose_route(at, of),
-            Command::Readdress(id) => self.readdress(id),
+            Command::Readdress(id) => self.assign_new_address(id),
             Command::PreVote(switch) => {
                 self.change_protections(|protections| protections.pre_vote = switch.is_on());
             }
@@ -224,9 +228,9 @@ impl<M: Inspect + Default> World<M> {
             }
             Command::Drop(message) => self.drop_message(message),
             Command::Hold(message) => self.hold(message),
-            Command::Release(message) => self.release(message),
+            Command::Release(message) => self.release_held_message(message),
             Command::Deliver(message) => self.deliver_now(message),
-            Command::Duplicate(message) => self.duplicate(message),
+            Command::Duplicate(message) => self.duplicate_message(message),
             Command::Manual(switch) => self.settings.manual = switch.is_on(),
             Command::FinishWrite(id) => self.finish_write_now(id),
             Command::FinishSnapshot(id) => self.finish_snapshot_now(id),
@@ -238,7 +242,7 @@ impl<M: Inspect + Default> World<M> {
     fn set_election_timeout(&mut self, min_ms: u64, max_ms: u64) {
         let span = Span::new(milliseconds(min_ms), milliseconds(max_ms));
         let span = span.expect("`check` validated the range");
-        self.change_timing(|world| world.settings.election_timeout = span);
+        self.change_timing_and_restart_new_timers(|world| world.settings.election_timeout = span);
         self.send_settings_to_nodes();
     }
 

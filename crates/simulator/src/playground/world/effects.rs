@@ -41,7 +41,7 @@ impl<M: Inspect + Default> World<M> {
         if let Some(write) = effects.write.take() {
             self.begin_sync(id, write.sequence);
         }
-        self.set_timers(id, effects.election, effects.heartbeat);
+        self.apply_timer_changes(id, effects.election, effects.heartbeat);
         self.schedule_wait_deadline(id, effects.waits_due);
 
         let mut newest_configuration = None;
@@ -56,7 +56,7 @@ impl<M: Inspect + Default> World<M> {
         for (proposal, answer) in effects.answers.drain(..) {
             match self.join_redirect_target(id, proposal, &answer) {
                 Some(leader) => redirected_joins.push((proposal, leader)),
-                None => self.answer(id, proposal, answer),
+                None => self.check_and_record_answer(id, proposal, answer),
             }
         }
 
@@ -66,14 +66,14 @@ impl<M: Inspect + Default> World<M> {
         if let Some(reason) = effects.snapshot_failure.take() {
             self.record(TraceEvent::SnapshotFailed { node: id, reason });
         }
-        self.track_pending_snapshot(id, effects.taking);
+        self.reschedule_snapshot_completion(id, effects.taking);
 
         // These run steps of other nodes, so they come after all effects of this step.
         if let Some(newest_configuration) = newest_configuration {
             self.start_joined_servers(&newest_configuration, id);
         }
         for (proposal, leader) in redirected_joins {
-            self.ask_leader_to_join(id, proposal, leader);
+            self.forward_join_to_leader(id, proposal, leader);
         }
     }
 
@@ -89,7 +89,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Updates the snapshot that a node is taking, which ends at the index `taking`. Cancels the completion
     /// of an earlier snapshot, and schedules that of a new one.
-    pub(super) fn track_pending_snapshot(&mut self, id: NodeId, taking: Option<LogIndex>) {
+    pub(super) fn reschedule_snapshot_completion(&mut self, id: NodeId, taking: Option<LogIndex>) {
         let previous = self.server(id).pending_snapshot;
         if previous.map(|snapshot| snapshot.index) == taking {
             return;
@@ -171,7 +171,12 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Checks and records a node's answer to a client.
-    pub(super) fn answer(&mut self, node: NodeId, proposal: ProposalId, answer: ClientAnswer) {
+    pub(super) fn check_and_record_answer(
+        &mut self,
+        node: NodeId,
+        proposal: ProposalId,
+        answer: ClientAnswer,
+    ) {
         self.checks.on_answer(node, proposal, &answer);
         let comparison = self
             .reference_machine
@@ -206,7 +211,7 @@ impl<M: Inspect + Default> World<M> {
         let envelope = message.get();
         let (outcome, duplicate) =
             self.network
-                .post(self.now, &message, self.random, self.settings.link, reachability);
+                .send_outbound(self.now, &message, self.random, self.settings.link, reachability);
         if let Some(duplicate) = duplicate {
             self.record_and_schedule_message(outcome, envelope.clone());
             return self.record_and_schedule_message(duplicate, message.into_inner());

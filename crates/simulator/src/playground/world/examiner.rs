@@ -177,7 +177,7 @@ pub(super) struct StateMachineExaminer<M> {
 
 impl<M: Inspect + Default> StateMachineExaminer<M> {
     /// Returns `None` unless the state machine opts in to these checks, by having a name or its own disk.
-    pub(super) fn new() -> Option<Self> {
+    pub(super) fn new_if_opted_in() -> Option<Self> {
         (M::machine_name().is_some() || restarts::has_disk::<M>()).then(|| Self {
             first: M::default(),
             second: M::default(),
@@ -190,10 +190,10 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
         })
     }
 
-    /// Like [`new`](Self::new), but starts from a node's snapshot through `applied`. Also returns `None` if
+    /// Like [`new_if_opted_in`](Self::new_if_opted_in), but starts from a node's snapshot through `applied`. Also returns `None` if
     /// the snapshot can't be restored.
     pub(super) fn from_snapshot(applied: LogIndex, data: &Bytes) -> Option<Self> {
-        let examiner = Self::new()?;
+        let examiner = Self::new_if_opted_in()?;
         let (_, state) = snapshot::decode(data).ok()?;
         Some(Self {
             first: restore_machine(Some(&state)).ok()?,
@@ -211,7 +211,7 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
     }
 
     /// Applies an entry that a server has just applied, and returns the mistake that it reveals, if any.
-    pub(super) fn examine(
+    pub(super) fn apply_and_check_entry(
         &mut self,
         node: NodeId,
         entry: &StateMachineInputEntry,
@@ -223,7 +223,7 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
     }
 
     /// Tests crashes and restarts of a state machine on disk with the recent entries, if that is due.
-    pub(super) fn check_restarts(&mut self, node: NodeId) -> Result<(), Box<StateMachineFinding>> {
+    pub(super) fn check_restarts_if_due(&mut self, node: NodeId) -> Result<(), Box<StateMachineFinding>> {
         if self.entry_count < self.next_restart {
             return Ok(());
         }

@@ -13,22 +13,22 @@ use super::examiner::StateMachineMistake;
 use super::{FrozenNodeEvent, PendingSnapshot, ScheduledEvent, World};
 
 impl<M: Inspect + Default> World<M> {
-    pub(super) fn execute(&mut self, event: ScheduledEvent) {
+    pub(super) fn execute_event(&mut self, event: ScheduledEvent) {
         match event {
-            ScheduledEvent::Delivery(message) => self.deliver(message),
+            ScheduledEvent::Delivery(message) => self.deliver_message(message),
             ScheduledEvent::Timer(id, timer) => self.fire_timer(id, timer),
             ScheduledEvent::Sync(id, sequence) => self.finish_sync(id, sequence),
-            ScheduledEvent::Gossip(id) => self.gossip(id),
+            ScheduledEvent::Gossip(id) => self.run_gossip_round(id),
             ScheduledEvent::Snapshot(id, index) => self.finish_snapshot(id, index),
-            ScheduledEvent::EndWaits(id) => self.end_waits(id),
+            ScheduledEvent::EndWaits(id) => self.fire_wait_deadline(id),
             ScheduledEvent::Client => self.send_workload_request(),
-            ScheduledEvent::Recorded => self.play_recorded(),
+            ScheduledEvent::Recorded => self.play_next_recorded_event(),
         }
     }
 
     /// Delivers a message that has arrived. A frozen receiver keeps it in its backlog, and a stopped one
     /// loses it.
-    pub(super) fn deliver(&mut self, id: MessageId) {
+    pub(super) fn deliver_message(&mut self, id: MessageId) {
         let message = self
             .network
             .in_flight
@@ -40,7 +40,7 @@ impl<M: Inspect + Default> World<M> {
         match self.server(to).condition {
             Condition::Up => {}
             Condition::Frozen => return self.server(to).backlog.push_back(FrozenNodeEvent::Delivery(id)),
-            Condition::Down => return self.lose(id, Loss::ReceiverDown),
+            Condition::Down => return self.lose_message(id, Loss::ReceiverDown),
         }
 
         let MessageInFlight {
@@ -61,7 +61,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Removes a message from the network, and records its loss.
-    pub(super) fn lose(&mut self, message: MessageId, reason: Loss) {
+    pub(super) fn lose_message(&mut self, message: MessageId, reason: Loss) {
         let lost = self
             .network
             .take(message)
@@ -145,13 +145,13 @@ impl<M: Inspect + Default> World<M> {
                 self.process_effects(id, &mut effects);
                 self.reused_step = Some(effects);
             }
-            HostResponse::Failed(reason) => self.stop(id, |_| Stop::Failed { reason }),
+            HostResponse::Failed(reason) => self.stop_node(id, |_| Stop::Failed { reason }),
             HostResponse::Panicked(panicked) => {
                 let (index, payload, panic) = *panicked;
                 let reason = format!("its state machine panics at entry {index}");
                 let finding = StateMachineMistake::Panic(panic).into_finding::<M>(id, index, &payload);
                 self.checks.report_finding(finding);
-                self.stop(id, |_| Stop::Failed { reason });
+                self.stop_node(id, |_| Stop::Failed { reason });
             }
             HostResponse::Inspected(_)
             | HostResponse::Listed(_)

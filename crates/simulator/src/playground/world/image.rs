@@ -36,7 +36,7 @@ use super::super::random::{RandomPurpose, RandomSource};
 use super::super::record::Timer;
 use super::super::settings::{DiskSettings, Settings};
 use super::load::client_pause;
-use super::routes::{gossip_pause, usual_routes};
+use super::routes::{build_initial_routes, gossip_pause};
 use super::start::{NODES_MAX, WorldError, node_settings};
 use super::{Clients, FrozenNodeEvent, SimulatedServerState, World};
 use crate::check::Violation;
@@ -296,7 +296,7 @@ impl WorldImage {
     /// Returns routes to all nodes of this world. Used for saves without routes.
     pub fn usual_routes(&self, id: NodeId, incarnation: Incarnation) -> Routes {
         let nodes = self.nodes.iter().map(|node| (node.id, node.moves));
-        usual_routes(id, incarnation, nodes)
+        build_initial_routes(id, incarnation, nodes)
     }
 
     /// Returns the pause before a node's first round of gossip. Used for saves without it.

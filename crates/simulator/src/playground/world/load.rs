@@ -47,7 +47,7 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn send_workload_request(&mut self) {
         self.workload.next = None;
         let load = self.settings.load;
-        if let Some((node, operation)) = load.and_then(|load| self.next_operation(load)) {
+        if let Some((node, operation)) = load.and_then(|load| self.generate_workload_request(load)) {
             match operation {
                 WorkloadOperation::Command(command) => {
                     self.record(TraceEvent::ClientAsked(Command::Propose {
@@ -66,7 +66,7 @@ impl<M: Inspect + Default> World<M> {
                         query: query.clone(),
                         way,
                     }));
-                    self.read(node, query, way);
+                    self.send_read_request(node, query, way);
                 }
             }
         }
@@ -84,7 +84,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Returns the next request and its receiver.
-    fn next_operation(&self, load: Load) -> Option<(NodeId, WorkloadOperation)> {
+    fn generate_workload_request(&self, load: Load) -> Option<(NodeId, WorkloadOperation)> {
         let ordinal = self.workload.requests_scheduled;
         let draw = |purpose| self.random.word(purpose, &[ordinal]);
         let happens = |purpose, percent: u32| draw(purpose) % 100 < u64::from(percent);

@@ -140,7 +140,7 @@ impl<M: Inspect + Default> World<M> {
                 self.process_program_step(id, step);
                 self.begin_gossip(id);
             }
-            Err(failure) => self.fail_program(id, failure),
+            Err(failure) => self.stop_program_and_report_failure(id, failure),
         }
         self.halt_on_violation();
     }
@@ -161,11 +161,15 @@ impl<M: Inspect + Default> World<M> {
                 | ClientRequest::Read(_) => return self.refuse_request(id, proposal),
                 ClientRequest::Reconfigure(_) => {
                     let refusal = ChangeRefusal::NotLeader { leader: None };
-                    return self.answer(id, proposal, ClientAnswer::ChangeRefused(refusal));
+                    return self.check_and_record_answer(id, proposal, ClientAnswer::ChangeRefused(refusal));
                 }
                 ClientRequest::Transfer(_) => {
                     let refusal = TransferRefusal::NotLeader { leader: None };
-                    return self.answer(id, proposal, ClientAnswer::TransferRefused(refusal));
+                    return self.check_and_record_answer(
+                        id,
+                        proposal,
+                        ClientAnswer::TransferRefused(refusal),
+                    );
                 }
             },
             HostInput::Read(proposal, ..) => return self.refuse_request(id, proposal),
@@ -177,7 +181,7 @@ impl<M: Inspect + Default> World<M> {
 
     fn refuse_request(&mut self, id: NodeId, proposal: ProposalId) {
         let refusal = ProposalRefusal::NotLeader { leader: None };
-        self.answer(id, proposal, ClientAnswer::Refused(refusal));
+        self.check_and_record_answer(id, proposal, ClientAnswer::Refused(refusal));
         self.halt_on_violation();
     }
 
@@ -191,26 +195,26 @@ impl<M: Inspect + Default> World<M> {
             Ok(step) => {
                 self.process_program_step(id, step);
                 if self.network.in_flight.len() > IN_FLIGHT_MAX {
-                    self.fail_program(id, too_many_messages(id));
+                    self.stop_program_and_report_failure(id, too_many_messages_failure(id));
                 }
             }
             Err(failure) => {
                 if let Some(proposal) = proposal {
-                    self.answer(id, proposal, ClientAnswer::Unknown);
+                    self.check_and_record_answer(id, proposal, ClientAnswer::Unknown);
                 }
-                self.fail_program(id, failure);
+                self.stop_program_and_report_failure(id, failure);
             }
         }
         self.halt_on_violation();
     }
 
     /// Stops a server whose program made a mistake. Time stops, too.
-    fn fail_program(&mut self, id: NodeId, failure: ProgramFailure) {
+    fn stop_program_and_report_failure(&mut self, id: NodeId, failure: ProgramFailure) {
         let ProgramFailure { reason, printed } = failure;
         self.record_printed(id, printed);
         self.program(id).end_process();
         let property = self.program(id).state().failed_property();
-        self.stop(id, |unsynced_from| Stop::Crash { unsynced_from });
+        self.stop_node(id, |unsynced_from| Stop::Crash { unsynced_from });
         self.server(id).failure = Some("its program failed".to_owned());
         self.checks.report(Violation {
             property,
@@ -288,7 +292,7 @@ impl<M: Inspect + Default> World<M> {
             self.process_applied(id, applied);
         }
         for (proposal, answer) in step.answers {
-            self.answer(id, proposal, answer);
+            self.check_and_record_answer(id, proposal, answer);
         }
         for outgoing in step.sent {
             self.send_program_message(id, outgoing);
@@ -341,7 +345,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Refuses commands that programs can't take part in.
-    pub(super) fn check_for_programs(&self, command: &Command) -> Result<(), CommandError> {
+    pub(super) fn check_programs_support_command(&self, command: &Command) -> Result<(), CommandError> {
         if self.host.programs.is_empty() {
             return Ok(());
         }
@@ -386,7 +390,7 @@ impl<M: Inspect + Default> World<M> {
 }
 
 /// Describes the mistake of a program that sends a message while too many are in flight.
-fn too_many_messages(id: NodeId) -> ProgramFailure {
+fn too_many_messages_failure(id: NodeId) -> ProgramFailure {
     let reason = format!(
         "{id} sends a message while more than {IN_FLIGHT_MAX} are on their way. Links can \
          duplicate messages. If each response leads to a new request, there are more and \
@@ -444,7 +448,7 @@ impl<M: Inspect + Default> World<M> {
 
         for (&id, saved) in &checkpoint.servers {
             let program = self.program(id);
-            program.return_to(saved.state.clone());
+            program.restore_state_and_rebuild_machine(saved.state.clone());
             let persistent = program.state().persistent();
             let applied = program.state().applied();
             self.reference_machine.catch_up_with_node(&persistent, applied);

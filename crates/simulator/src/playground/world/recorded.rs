@@ -142,7 +142,7 @@ impl<M: Inspect + Default> World<M> {
             servers_with_steps: BTreeSet::new(),
             saved_votes: BTreeMap::new(),
         });
-        self.schedule_recorded();
+        self.schedule_next_recorded_event();
     }
 
     /// Continues a recording from a checkpoint.
@@ -158,7 +158,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Schedules the next print or step of the log, if there is one.
-    fn schedule_recorded(&mut self) {
+    fn schedule_next_recorded_event(&mut self) {
         let next_time = self.replay.as_ref().and_then(|replay| {
             let step_time = replay.recording.steps.get(replay.next_step).map(|step| step.at);
             let print_time = replay.due_print().map(|print| print.at);
@@ -171,11 +171,11 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Plays the next print or step of the log.
-    pub(super) fn play_recorded(&mut self) {
+    pub(super) fn play_next_recorded_event(&mut self) {
         let Some(replay) = &mut self.replay else { return };
         if let Some(print) = replay.due_print().cloned() {
             replay.next_print += 1;
-            self.schedule_recorded();
+            self.schedule_next_recorded_event();
             return self.play_print(print);
         }
 
@@ -185,7 +185,7 @@ impl<M: Inspect + Default> World<M> {
         };
         replay.next_step += 1;
         let is_first = replay.servers_with_steps.insert(step.node);
-        self.schedule_recorded();
+        self.schedule_next_recorded_event();
 
         if let Err(problem) = self.play_step(&recording, step, is_first) {
             self.checks.report(Violation {
@@ -201,7 +201,7 @@ impl<M: Inspect + Default> World<M> {
 
     fn play_print(&mut self, print: RecordedPrint) {
         if let Some(reached) = &print.reachable {
-            self.show_network(reached);
+            self.apply_recorded_reachability(reached);
         }
 
         let node = print.node.unwrap_or(RecordedPrint::NOBODY);
@@ -229,7 +229,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Shows which servers each server reaches, as a partition or as cut links. This only changes the
     /// picture, because the log says which messages arrive.
-    fn show_network(&mut self, reached: &BTreeMap<NodeId, BTreeSet<NodeId>>) {
+    fn apply_recorded_reachability(&mut self, reached: &BTreeMap<NodeId, BTreeSet<NodeId>>) {
         self.network.heal();
 
         // It is a partition if all servers that a server reaches reach the same group.
@@ -267,7 +267,7 @@ impl<M: Inspect + Default> World<M> {
         let is_up = self.nodes[&id].condition == Condition::Up;
         if let Cause::Stop = step.cause {
             if is_up {
-                self.stop(id, |_| Stop::Crash { unsynced_from: None });
+                self.stop_node(id, |_| Stop::Crash { unsynced_from: None });
             }
             return Ok(());
         }
@@ -277,14 +277,14 @@ impl<M: Inspect + Default> World<M> {
         // A start of a server that is up means that it has crashed, although the log does not say so.
         let is_start = matches!(step.cause, Cause::Start);
         if !is_first && is_up && is_start {
-            self.stop(id, |_| Stop::Crash { unsynced_from: None });
+            self.stop_node(id, |_| Stop::Crash { unsynced_from: None });
         }
-        self.give_snapshots(step);
+        self.create_missing_snapshots(step);
         let is_down = self.nodes[&id].condition == Condition::Down;
-        self.track_saved_vote(step, is_down);
+        self.check_and_record_saved_vote(step, is_down);
 
         if is_first || is_down {
-            return self.adopt_server(step, !is_first);
+            return self.adopt_recorded_server_state(step, !is_first);
         }
 
         self.play_step_of_running_server(recording, step)
@@ -307,7 +307,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Records the term and the vote that a server must have saved. At a restart, first reports a violation
     /// if it has lost the earlier ones.
-    fn track_saved_vote(&mut self, step: &RecordedStep, is_restart: bool) {
+    fn check_and_record_saved_vote(&mut self, step: &RecordedStep, is_restart: bool) {
         let Some(replay) = &mut self.replay else { return };
         let violation = if is_restart {
             replay.check_saved_vote(step)
@@ -335,7 +335,7 @@ impl<M: Inspect + Default> World<M> {
             }
         }
         let received = match step.cause {
-            Cause::Receive(number) => self.receive_recorded(number),
+            Cause::Receive(number) => self.deliver_recorded_message(number),
             _ => None,
         };
         if let Some(configuration) = &step.configuration {
@@ -372,7 +372,7 @@ impl<M: Inspect + Default> World<M> {
             effects
                 .events
                 .iter_mut()
-                .for_each(|event| forget_missing_counts(event, is_single_server_log));
+                .for_each(|event| clear_incomplete_quorum_counts(event, is_single_server_log));
         }
 
         // The write is durable at once, but the checks must see it begin first.
@@ -392,7 +392,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Gives the servers the snapshots that they report or send in a step. A log does not contain the
     /// state of the state machine, so it results from the committed entries.
-    fn give_snapshots(&mut self, step: &RecordedStep) {
+    fn create_missing_snapshots(&mut self, step: &RecordedStep) {
         let sent = step.sent.iter().filter_map(|message| match &message.rpc {
             Rpc::InstallSnapshot { last, .. } => Some((message.from, *last)),
             _ => None,
@@ -403,14 +403,16 @@ impl<M: Inspect + Default> World<M> {
                 continue;
             }
             let covered = program.entries_through(last.index);
-            let data = self.checks.snapshot_through::<M>(last.index, covered);
+            let data = self
+                .checks
+                .replay_snapshot_or_assume_empty::<M>(last.index, covered);
             self.program(id).give_snapshot(last, data);
         }
     }
 
     /// Takes over the state of a server that starts, or that was running before the log began. What it
     /// did before is unknown, so the checks trust this state.
-    fn adopt_server(&mut self, step: &RecordedStep, is_restart: bool) -> Result<(), String> {
+    fn adopt_recorded_server_state(&mut self, step: &RecordedStep, is_restart: bool) -> Result<(), String> {
         let id = step.node;
         let (effects, mut state) = self.program(id).adopt_recorded_state(step)?;
         if step.unknown.term {
@@ -465,7 +467,10 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Delivers the message with this number in the log. Returns `None` if it is not in flight.
-    fn receive_recorded(&mut self, number: usize) -> Option<(Envelope, Option<Arc<RawProgramMessage>>)> {
+    fn deliver_recorded_message(
+        &mut self,
+        number: usize,
+    ) -> Option<(Envelope, Option<Arc<RawProgramMessage>>)> {
         let message = self.replay.as_mut()?.messages.remove(&number)?;
         let received = self.network.take(message)?;
         self.delivered += 1;
@@ -479,7 +484,7 @@ impl<M: Inspect + Default> World<M> {
 
 /// Removes counts that are too low because the log does not contain all votes and acknowledgements.
 /// A log of a single server does not even show the number of servers, so it loses all counts.
-fn forget_missing_counts(event: &mut Event, is_single_server_log: bool) {
+fn clear_incomplete_quorum_counts(event: &mut Event, is_single_server_log: bool) {
     match event {
         Event::CommittedByCounting { copies, voters, .. }
             if is_single_server_log || *copies <= *voters / 2 =>

@@ -155,7 +155,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             lagging_replays: BTreeMap::new(),
             change_replays: BTreeMap::new(),
             pending_reads: BTreeMap::new(),
-            examiner: StateMachineExaminer::new().map(Box::new),
+            examiner: StateMachineExaminer::new_if_opted_in().map(Box::new),
             examined: StateMachineCheckCounts::default(),
             has_broken_invariant: false,
             is_off: false,
@@ -185,7 +185,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             if index > applied {
                 continue;
             }
-            let input = self.replay(index, &entry.payload);
+            let input = self.replay_entry_if_next(index, &entry.payload);
             if let Some(input) = input
                 && let Some(examiner) = &mut self.examiner
             {
@@ -219,7 +219,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     }
 
     /// Replays an entry if it is the next one. Returns it if the examiner needs it.
-    fn replay(&mut self, index: LogIndex, payload: &Payload) -> Option<StateMachineInputEntry> {
+    fn replay_entry_if_next(&mut self, index: LogIndex, payload: &Payload) -> Option<StateMachineInputEntry> {
         if index != self.latest.applied.next() {
             return None;
         }
@@ -253,8 +253,8 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         }
         let index = applied.position.index;
         let is_new = index == self.latest.applied.next();
-        match self.replay(index, &applied.payload) {
-            Some(entry) => self.run_examiner(|examiner| examiner.examine(node, &entry)),
+        match self.replay_entry_if_next(index, &applied.payload) {
+            Some(entry) => self.run_examiner(|examiner| examiner.apply_and_check_entry(node, &entry)),
             // A state machine without a name may have no examiner, but its invariant is still checked.
             None if is_new && M::machine_name().is_none() => self.check_invariant(node, applied),
             None => None,
@@ -276,7 +276,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
 
     /// Returns a mistake that the state machine would make at this restart of a node, if it had its own disk.
     pub(super) fn check_restarts(&mut self, node: NodeId) -> Option<Box<StateMachineFinding>> {
-        self.run_examiner(|examiner| examiner.check_restarts(node))
+        self.run_examiner(|examiner| examiner.check_restarts_if_due(node))
     }
 
     /// Runs a check of the examiner, if there is one. A finding ends all its checks.
@@ -297,7 +297,10 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     ///
     /// There are two reasons why a violation can lack its finding. A save has only the violation, without the
     /// two states. And the examiner's copies can have agreed by chance, although a node differs.
-    pub(super) fn find_again(&self, violation: &Violation) -> Option<Box<StateMachineFinding>> {
+    pub(super) fn search_for_mistake_behind(
+        &self,
+        violation: &Violation,
+    ) -> Option<Box<StateMachineFinding>> {
         // Only a state machine with a name is searched.
         M::machine_name()?;
         let node = *violation.nodes.first()?;
@@ -317,12 +320,12 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         let mut replay = MachineReplay::<M>::from_base(&self.base)?;
         let mut examiner = match &self.base.data {
             Some(data) => StateMachineExaminer::<M>::from_snapshot(self.base.index, data)?,
-            None => StateMachineExaminer::new()?,
+            None => StateMachineExaminer::new_if_opted_in()?,
         };
         self.entries.iter().take(entry_count).find_map(|replayed| {
             let execution = replay.apply(&replayed.payload);
             let input = replay.last_machine_input(&replayed.payload, &execution)?;
-            examiner.examine(node, &input).err()
+            examiner.apply_and_check_entry(node, &input).err()
         })
     }
 
@@ -352,12 +355,12 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         let is_wrong = replayed.hash != hash_answer(&applied.execution);
         let wrong = is_wrong.then(|| WrongAnswer {
             request: match &applied.payload {
-                Payload::Command(command) => quote(command),
-                Payload::SessionCommand(session_command) => quote(&session_command.command),
+                Payload::Command(command) => quote_truncated(command),
+                Payload::SessionCommand(session_command) => quote_truncated(&session_command.command),
                 _ => format!("entry {index}"),
             },
-            answer: quote(execution_answer(&applied.execution)),
-            replayed: quote(&replayed.answer_prefix),
+            answer: quote_truncated(execution_answer(&applied.execution)),
+            replayed: quote_truncated(&replayed.answer_prefix),
         });
         Some(AnswerComparison { index, wrong })
     }
@@ -385,12 +388,12 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         let replay = if index == self.latest.applied {
             &self.latest
         } else {
-            self.state_at(node, index)?
+            self.replay_node_to_index(node, index)?
         };
 
         let replayed = replay.machine.machine().query(&query);
         let wrong = (replayed != *answer).then(|| WrongAnswer {
-            request: format!("the query {}", quote(&query)),
+            request: format!("the query {}", quote_truncated(&query)),
             answer: quote_near_difference(answer, &replayed),
             replayed: quote_near_difference(&replayed, answer),
         });
@@ -399,7 +402,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
 
     /// Returns the state at an earlier index. A running node never goes back, so it replays each
     /// entry at most once.
-    fn state_at(&mut self, node: NodeId, index: LogIndex) -> Option<&MachineReplay<M>> {
+    fn replay_node_to_index(&mut self, node: NodeId, index: LogIndex) -> Option<&MachineReplay<M>> {
         if index < self.base.index || index > self.latest.applied {
             return None;
         }
@@ -437,7 +440,7 @@ fn execution_answer(execution: &Execution) -> &[u8] {
 }
 
 /// Returns the beginning of a command or an answer, for people.
-fn quote(bytes: &[u8]) -> String {
+fn quote_truncated(bytes: &[u8]) -> String {
     let end = match std::str::from_utf8(bytes) {
         // The bytes end within a character.
         Err(error) if error.error_len().is_none() => error.valid_up_to(),
@@ -451,7 +454,7 @@ fn quote(bytes: &[u8]) -> String {
     }
 }
 
-/// Like [`quote`], but leaves out a beginning that would hide the difference from another answer.
+/// Like [`quote_truncated`], but leaves out a beginning that would hide the difference from another answer.
 fn quote_near_difference(bytes: &[u8], other: &[u8]) -> String {
     let text = readable(bytes);
     let other_text = readable(other);
@@ -461,7 +464,7 @@ fn quote_near_difference(bytes: &[u8], other: &[u8]) -> String {
         .take_while(|(left, right)| left == right)
         .count();
     if common_prefix_length < CHARACTERS_SHOWN {
-        return quote(bytes);
+        return quote_truncated(bytes);
     }
 
     // Begin so that the difference is in the middle of the quote, and mark the omission with `…`.
@@ -469,7 +472,7 @@ fn quote_near_difference(bytes: &[u8], other: &[u8]) -> String {
         .chars()
         .skip(common_prefix_length - CHARACTERS_SHOWN / 2)
         .collect();
-    quote(rest.as_bytes()).replacen('`', "`…", 1)
+    quote_truncated(rest.as_bytes()).replacen('`', "`…", 1)
 }
 
 /// Hashes the answer to a command. A repeated answer has the same hash as the first one.
@@ -596,7 +599,7 @@ mod tests {
             (&[0xff, 0x00], "`ff00`"),
         ];
         for (bytes, expected) in cases {
-            assert_eq!(quote(bytes), expected);
+            assert_eq!(quote_truncated(bytes), expected);
         }
 
         let [one, other] = ["1", "2"].map(|end| format!("{long}{end}"));

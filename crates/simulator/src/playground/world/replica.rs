@@ -57,7 +57,10 @@ impl SnapshotReplayChecker {
 
     /// Returns the data that a snapshot through `index` must contain, or `None` if earlier entries
     /// were not seen.
-    pub(super) fn data_through<M: StateMachine + Default>(&mut self, index: LogIndex) -> Option<Bytes> {
+    pub(super) fn replay_snapshot_data_through<M: StateMachine + Default>(
+        &mut self,
+        index: LogIndex,
+    ) -> Option<Bytes> {
         // Begin at the latest known state up to `index`, or else at the empty state.
         let mut machine = Sessions::around(M::default());
         let mut next = LogIndex::GENESIS.next();
@@ -82,7 +85,7 @@ impl SnapshotReplayChecker {
 
     /// Returns a snapshot with the bytes of the replay if both contain the same state. The checks
     /// compare bytes, but some state machines have several representations of a state.
-    pub(super) fn normalized<M: Inspect + Default>(&self, snapshot: &Snapshot) -> Snapshot {
+    pub(super) fn normalize_snapshot_bytes<M: Inspect + Default>(&self, snapshot: &Snapshot) -> Snapshot {
         let mut snapshot = snapshot.clone();
         let index = snapshot.last.index;
         if let Some(expected) = self.states.get(&index)

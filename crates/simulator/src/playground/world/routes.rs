@@ -36,7 +36,7 @@ pub(super) fn address_of(id: NodeId, moves: u64) -> Address {
 
 /// Returns the routes of a node in a new cluster. It knows the addresses of all nodes, as from a
 /// configuration file. `nodes` has each node with its number of address changes.
-pub(super) fn usual_routes(
+pub(super) fn build_initial_routes(
     owner: NodeId,
     incarnation: Incarnation,
     nodes: impl IntoIterator<Item = (NodeId, u64)>,
@@ -94,7 +94,7 @@ pub(super) fn gossip_pause(random: RandomSource, id: NodeId, gossips: u64) -> Du
 
 impl<M: Inspect + Default> World<M> {
     /// Executes a round of gossip, and schedules the next one. A frozen node skips it.
-    pub(super) fn gossip(&mut self, id: NodeId) {
+    pub(super) fn run_gossip_round(&mut self, id: NodeId) {
         let server = self.server(id);
         server.next_gossip = None;
         if server.condition == Condition::Up {
@@ -148,7 +148,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Gives a node a new address. Messages to the old one are lost. If gossip is on, the node
     /// sends its new address at once.
-    pub(super) fn readdress(&mut self, id: NodeId) {
+    pub(super) fn assign_new_address(&mut self, id: NodeId) {
         let server = self.server(id);
         server.set_moves(server.moves + 1);
         let address = server.address.clone();
@@ -212,11 +212,11 @@ impl<M: Inspect + Default> World<M> {
 
     /// Sends the join request to the leader. The same token ensures that the server gets only one
     /// ID.
-    pub(super) fn ask_leader_to_join(&mut self, seed: NodeId, proposal: ProposalId, leader: NodeId) {
+    pub(super) fn forward_join_to_leader(&mut self, seed: NodeId, proposal: ProposalId, leader: NodeId) {
         if self.nodes.get(&leader).map(|server| server.condition) != Some(Condition::Up) {
             let leader = Some(leader);
             let refusal = ClientAnswer::ChangeRefused(ChangeRefusal::NotLeader { leader });
-            return self.answer(seed, proposal, refusal);
+            return self.check_and_record_answer(seed, proposal, refusal);
         }
 
         self.record(TraceEvent::JoinSentOn { seed, leader });
@@ -234,7 +234,12 @@ impl<M: Inspect + Default> World<M> {
     /// server that joined through a seed knows only the seed. It is known to the seed, and to the
     /// node that committed its ID. Otherwise all nodes know each other, as from a configuration
     /// file.
-    pub(super) fn introduce(&mut self, id: NodeId, seed: Option<NodeId>, committed_by: NodeId) -> Routes {
+    pub(super) fn exchange_routes_with_new_server(
+        &mut self,
+        id: NodeId,
+        seed: Option<NodeId>,
+        committed_by: NodeId,
+    ) -> Routes {
         let now = self.clock(id).at(self.now);
         let known_to_new_server: Vec<NodeId> = match seed {
             Some(seed) => vec![seed],

@@ -27,7 +27,7 @@ use super::super::settings::Settings;
 use super::super::trace::TraceBuffer;
 use super::checks::SafetyChecks;
 use super::reference_machine::ReferenceMachine;
-use super::routes::{address_of, usual_routes};
+use super::routes::{address_of, build_initial_routes};
 use super::{Clients, Requests, SimulatedServerState, World};
 
 /// Maximum clock drift that leases allow for, in parts per million.
@@ -90,7 +90,7 @@ pub fn begin_world<M: Inspect + Default>(
     options: WorldOptions,
     programs: BTreeMap<NodeId, Box<dyn Program>>,
 ) -> Result<World<M>, WorldError> {
-    World::begin(vtable, options, programs)
+    World::start_with_programs(vtable, options, programs)
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -106,11 +106,11 @@ impl<M: Inspect + Default> World<M> {
         options: WorldOptions,
         programs: BTreeMap<NodeId, Box<dyn Program>>,
     ) -> Result<Self, WorldError> {
-        Self::begin(MachineVtable::key_value(), options, programs)
+        Self::start_with_programs(MachineVtable::key_value(), options, programs)
     }
 
     #[inline(never)]
-    pub(crate) fn begin(
+    pub(crate) fn start_with_programs(
         vtable: &'static MachineVtable,
         options: WorldOptions,
         programs: BTreeMap<NodeId, Box<dyn Program>>,
@@ -140,9 +140,9 @@ impl<M: Inspect + Default> World<M> {
         let mut world = Self::empty(RandomSource::new(seed), settings, configuration, host);
         world.machine_vtable = vtable;
         for id in first_nodes(nodes) {
-            let (disk, mirror) = open_files(data_dir.as_ref(), id, founding)?;
+            let (disk, mirror) = load_disk_and_mirror(data_dir.as_ref(), id, founding)?;
             let unmoved_nodes = first_nodes(nodes).map(|other| (other, 0));
-            let routes = usual_routes(id, Incarnation::default(), unmoved_nodes);
+            let routes = build_initial_routes(id, Incarnation::default(), unmoved_nodes);
             world.add_stopped_server(id, disk, mirror, routes);
         }
 
@@ -214,7 +214,7 @@ impl<M: Inspect + Default> World<M> {
 
             let (disk, mirror) = self.create_disk_and_mirror(id);
             let has_files = mirror.is_some();
-            let routes = self.introduce(id, seed, committed_by);
+            let routes = self.exchange_routes_with_new_server(id, seed, committed_by);
             self.network.isolate_if_partitioned(id);
             self.add_stopped_server(id, disk, mirror, routes);
 
@@ -222,7 +222,7 @@ impl<M: Inspect + Default> World<M> {
                 self.mirror_errors.push(error.to_string());
             }
             if has_files {
-                self.mark_joined(id);
+                self.add_node_to_data_dir_marker(id);
             }
         }
     }
@@ -244,7 +244,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Adds a node to the description of the cluster in the data directory. The node has a log by
     /// then. If its files are missing at the next start, that is an error.
-    fn mark_joined(&mut self, id: NodeId) {
+    fn add_node_to_data_dir_marker(&mut self, id: NodeId) {
         let Some(folder) = self.data_dir.clone() else {
             return;
         };
@@ -440,7 +440,7 @@ impl SimulatedServerState {
 }
 
 /// Returns a node's disk and its mirror. The disk is empty only if the cluster is being founded.
-fn open_files(
+fn load_disk_and_mirror(
     data_dir: Option<&DataDir>,
     id: NodeId,
     founding: ClusterFoundingInfo,

@@ -13,7 +13,7 @@ use super::super::record::Timer;
 use super::{RunningTimer, ScheduledEvent, World, image};
 
 impl<M: Inspect + Default> World<M> {
-    pub(super) fn set_timers(
+    pub(super) fn apply_timer_changes(
         &mut self,
         id: NodeId,
         election: Option<TimerChange>,
@@ -74,7 +74,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Tells a node that the deadline of a waiting client request has passed. A frozen node is told
     /// later.
-    pub(super) fn end_waits(&mut self, id: NodeId) {
+    pub(super) fn fire_wait_deadline(&mut self, id: NodeId) {
         self.server(id).wait_deadline = None;
         if self.server(id).condition == Condition::Frozen {
             let later = self

@@ -159,7 +159,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Returns the last index that a stopped node would recover. Returns 0 if it can't start.
-    pub(super) fn last_on_disk(&self, id: NodeId) -> LogIndex {
+    pub(super) fn last_recoverable_index(&self, id: NodeId) -> LogIndex {
         if let Some(program) = self.host.programs.get(&id) {
             return program.state().disk_last_index();
         }

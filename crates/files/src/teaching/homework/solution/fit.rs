@@ -26,7 +26,7 @@ pub enum SolutionTaskFit {
 /// Rates how well the task that a solution has recorded matches `task_text`.
 ///
 /// Returns `None` if there is no evidence, e.g. because a handwritten solution names no task.
-pub fn compare_with_task(solution: &Solution, task_text: &TaskText) -> Option<SolutionTaskFit> {
+pub fn rate_task_fit(solution: &Solution, task_text: &TaskText) -> Option<SolutionTaskFit> {
     let task = solution.task(task_text).ok()?;
     let recorded_name = solution.script.task.as_deref();
     let is_built_in = task.revision.is_some();
@@ -37,7 +37,7 @@ pub fn compare_with_task(solution: &Solution, task_text: &TaskText) -> Option<So
     // Teacher and student keep the task file in different folders, so compare only file names.
     let has_same_name = !is_built_in && recorded_name.map(file_name) == Some(file_name(&task.name));
     let Some(fingerprints) = &solution.fingerprints else {
-        return compare_by_name_and_start(solution, &task, has_same_name);
+        return rate_fit_by_name_and_start(solution, &task, has_same_name);
     };
 
     let has_same_goals_and_start = fingerprints.goals == fingerprint_goals(&task)
@@ -61,7 +61,7 @@ pub fn compare_with_task(solution: &Solution, task_text: &TaskText) -> Option<So
 
 /// Rates a solution without fingerprints, which is handwritten or comes from an early release. It
 /// records at most a task name and a start hash.
-fn compare_by_name_and_start(
+fn rate_fit_by_name_and_start(
     solution: &Solution,
     task: &Task,
     has_same_name: bool,

@@ -185,9 +185,9 @@ impl LectureCompiler<'_> {
                     .map_err(|_| "Write all logs in this line, as in: logs 1 1 2 / 1 / 1 3")?;
                 ScriptStatement::Origin(ClusterOrigin::Logs(logs.parse::<State>()?))
             }
-            "open" => {
-                ScriptStatement::Origin(self.open_scene_or_file(require_argument(arguments)?, line.number)?)
-            }
+            "open" => ScriptStatement::Origin(
+                self.resolve_open_argument(require_argument(arguments)?, line.number)?,
+            ),
             "without" => ScriptStatement::Story(parse_rule_or_part(require_argument(arguments)?)?),
             "seed" => ScriptStatement::Seed(parse_seed(arguments)?),
             "figure-2" => ScriptStatement::Figure2(arguments.is_empty() || parse_switch(arguments)?.is_on()),
@@ -201,7 +201,7 @@ impl LectureCompiler<'_> {
     }
 
     /// Resolves the argument of `open`. An included scene takes precedence over the author's save.
-    fn open_scene_or_file(&mut self, name: &str, line: usize) -> Result<ClusterOrigin, String> {
+    fn resolve_open_argument(&mut self, name: &str, line: usize) -> Result<ClusterOrigin, String> {
         let is_included_scene = save::shipped_text(name).is_some();
         if is_included_scene {
             return Ok(ClusterOrigin::Scene(name.to_owned()));

@@ -124,7 +124,7 @@ impl LectureCompiler<'_> {
     }
 
     /// Uses a heading as the lecture's title, as the heading of a part, or as text on a slide.
-    pub(super) fn add_heading(&mut self, level: u8, text: RichText, line: usize) {
+    pub(super) fn add_title_or_heading(&mut self, level: u8, text: RichText, line: usize) {
         let (pictures, words): (RichText, RichText) = text.into_iter().partition(TextSpan::is_picture);
         let title = to_plain_text(&words);
 
@@ -142,7 +142,7 @@ impl LectureCompiler<'_> {
             if is_top_of_slide {
                 self.set_part_heading(level, title, line);
             } else {
-                self.add_content(TextBlock::Heading(words), line);
+                self.add_block_to_open_or_new_slide(TextBlock::Heading(words), line);
             }
         } else if !is_title {
             self.begin_part(line);
@@ -155,7 +155,7 @@ impl LectureCompiler<'_> {
         }
 
         if !pictures.is_empty() {
-            self.add_content(TextBlock::Paragraph(pictures), line);
+            self.add_block_to_open_or_new_slide(TextBlock::Paragraph(pictures), line);
         }
     }
 
@@ -179,14 +179,14 @@ impl LectureCompiler<'_> {
     /// Adds a paragraph. In lecture notes, it always begins a new slide.
     pub(super) fn add_paragraph(&mut self, text: RichText, line: usize) {
         if self.lecture.is_deck {
-            self.add_content(TextBlock::Paragraph(text), line);
+            self.add_block_to_open_or_new_slide(TextBlock::Paragraph(text), line);
         } else {
             self.begin_slide_with(TextBlock::Paragraph(text), line);
         }
     }
 
     /// Adds `block` to the open slide, or to a new slide if none is open.
-    pub(super) fn add_content(&mut self, block: TextBlock, line: usize) {
+    pub(super) fn add_block_to_open_or_new_slide(&mut self, block: TextBlock, line: usize) {
         // A short text can be about the cluster of an earlier section, but a list or a table rarely is.
         let hides_cluster =
             !block.is_prose() && self.draft.last_block == CommandBlockRecency::InEarlierSection;
@@ -194,7 +194,7 @@ impl LectureCompiler<'_> {
         if self.draft.has_open_slide() {
             self.draft.append_to_last_slide(block);
         } else if self.lecture.is_deck {
-            self.add_deck_step(block, line);
+            self.add_slide_extending_previous(block, line);
         } else {
             self.begin_slide_with(block, line);
         }
@@ -205,7 +205,7 @@ impl LectureCompiler<'_> {
     }
 
     /// Adds a slide that shows the text of the previous slide, followed by `block`.
-    fn add_deck_step(&mut self, block: TextBlock, line: usize) {
+    fn add_slide_extending_previous(&mut self, block: TextBlock, line: usize) {
         let previous_range = self
             .draft
             .part
@@ -366,7 +366,11 @@ impl LectureCompiler<'_> {
     }
 
     /// Adds the choices of a question to the last slide, and keeps the solution for the next slide.
-    pub(in crate::teaching::slides) fn add_choices(&mut self, choices: Vec<ParsedChoice>, line: usize) {
+    pub(in crate::teaching::slides) fn add_question_choices(
+        &mut self,
+        choices: Vec<ParsedChoice>,
+        line: usize,
+    ) {
         // Only a deck can have several lists of choices on one slide.
         if self.draft.pending_solution.is_some() && !self.lecture.is_deck {
             self.report_mistake(

@@ -64,7 +64,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         if let Some(unsettled) = &state.unsettled {
             self.settle_at_end_of_block(unsettled, is_offscreen);
         }
-        self.flush_status_requests(&mut state);
+        self.convert_pending_status_lines(&mut state);
         state.decider
     }
 
@@ -84,7 +84,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     }
 
     /// Turns the pending `status` lines into requests for the current moment.
-    fn flush_status_requests(&mut self, state: &mut CommandBlockState) {
+    fn convert_pending_status_lines(&mut self, state: &mut CommandBlockState) {
         let rehearsal = &self.cluster.rehearsal;
         let command_count = rehearsal.executed_command_count();
         let RunSegment {
@@ -110,11 +110,11 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         let rehearsal = &mut self.cluster.rehearsal;
         match statement {
             ScriptStatement::Typed(verb, arguments) => {
-                self.settle_before_command(verb.kind, state)?;
-                self.execute_typed_command(line, verb, &arguments, state)
+                self.settle_if_next_command_depends(verb.kind, state)?;
+                self.await_prerequisites_and_execute(line, verb, &arguments, state)
             }
             ScriptStatement::Ron(command) => {
-                self.settle_before_command(CommandKind::of(&command), state)?;
+                self.settle_if_next_command_depends(CommandKind::of(&command), state)?;
                 self.execute_commands(line, None, vec![command], state)
             }
             ScriptStatement::Until(condition_text) => {
@@ -148,7 +148,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     }
 
     /// Lets the previous command have its effect, if a command of `next_kind` builds on it.
-    fn settle_before_command(
+    fn settle_if_next_command_depends(
         &mut self,
         next_kind: CommandKind,
         state: &mut CommandBlockState,
@@ -161,13 +161,13 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
             self.cluster.rehearsal.run_until_settled(false)?;
         }
 
-        self.flush_status_requests(state);
+        self.convert_pending_status_lines(state);
         Ok(())
     }
 
     /// Executes a command such as `write x=1`. If it needs a leader or a message that doesn't exist
     /// yet, waits for that first.
-    fn execute_typed_command(
+    fn await_prerequisites_and_execute(
         &mut self,
         line: &CommandBlockLine,
         verb: &ClusterCommandSpec,
@@ -243,7 +243,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         commands: Vec<Command>,
         state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
-        self.check_task_limits(verb, &commands)?;
+        self.require_permitted_by_task(verb, &commands)?;
 
         let had_leader = !self
             .cluster
@@ -268,7 +268,11 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     }
 
     /// Returns an error if the script belongs to a task that forbids these commands at this moment.
-    fn check_task_limits(&self, verb: Option<&str>, commands: &[Command]) -> Result<(), RehearsalError> {
+    fn require_permitted_by_task(
+        &self,
+        verb: Option<&str>,
+        commands: &[Command],
+    ) -> Result<(), RehearsalError> {
         let Some(enforcer) = &self.limit_enforcer else {
             return Ok(());
         };
@@ -308,7 +312,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         line: &CommandBlockLine,
         state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
-        self.flush_status_requests(state);
+        self.convert_pending_status_lines(state);
         let follows_command = state.unsettled.is_some();
         state.unsettled = None;
 
@@ -316,7 +320,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
             state.decider = None;
             return self.cluster.rehearsal.play_wait_command(wait);
         };
-        self.check_condition_is_possible(condition)?;
+        self.require_possible_condition(condition)?;
 
         let moment_before = self.cluster.rehearsal.current_moment();
         self.cluster.rehearsal.play_wait_command(wait)?;
@@ -335,7 +339,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     }
 
     /// Returns an error if `condition` can never be met with this number of servers.
-    fn check_condition_is_possible(&mut self, condition: &Condition) -> Result<(), RehearsalError> {
+    fn require_possible_condition(&mut self, condition: &Condition) -> Result<(), RehearsalError> {
         let rehearsal = &mut self.cluster.rehearsal;
         let server_count = rehearsal.snapshot().nodes.len() as u64;
         // A server that has asked to join exists only later.

@@ -12,7 +12,7 @@ use super::{LectureClusterState, LectureCompiler};
 use crate::rehearsal::{Rehearsal, RunSegment};
 use crate::teaching::homework::referee::TaskLimitEnforcer;
 use crate::teaching::slides::included::build_story_recipe;
-use crate::teaching::slides::markdown::{CommandBlockLine, parse_command_lines};
+use crate::teaching::slides::markdown::{CommandBlockLine, extract_numbered_commands};
 use crate::teaching::slides::{AuthorFinding, CompiledLecture, LINES_MAX, LectureCompileHost};
 
 /// A script that has been parsed, but not played.
@@ -82,7 +82,7 @@ impl ParsedCommandScript {
 
     /// Parses commands from the command line, and inserts them before those of the script.
     pub fn prepend_commands(&mut self, text: &str, host: &dyn LectureCompileHost) {
-        let mut lines = parse_command_lines(text, 1);
+        let mut lines = extract_numbered_commands(text, 1);
         for line in &mut lines {
             line.number = Self::ADDED_LINE;
         }
@@ -104,7 +104,7 @@ impl ParsedCommandScript {
     /// Errors are returned in `findings`.
     pub fn parse(text: &str, host: &dyn LectureCompileHost) -> Self {
         let mut compiler = new_script_compiler(Vec::new(), host);
-        let mut lines = parse_command_lines(text, 1);
+        let mut lines = extract_numbered_commands(text, 1);
         if let Some(first_excess_line) = lines.get(LINES_MAX) {
             let problem = format!("A script can have up to {LINES_MAX} lines");
             compiler.report_mistake(first_excess_line.number, problem);
@@ -137,11 +137,11 @@ impl ParsedCommandScript {
     }
 
     /// True if any line of `text` starts or changes a cluster, or lets time run.
-    pub fn has_cluster_command(text: &str, host: &dyn LectureCompileHost) -> bool {
+    pub fn has_non_view_command(text: &str, host: &dyn LectureCompileHost) -> bool {
         // The row `d 1 1 2` of typed logs must not count as an abbreviated command.
         const MIN_COMMAND_NAME_LEN: usize = 3;
 
-        let mut lines = parse_command_lines(text, 1);
+        let mut lines = extract_numbered_commands(text, 1);
         lines.truncate(LINES_MAX);
         lines.retain(|line| match line.text.split_once(' ') {
             Some((first_word, _)) => first_word.len() >= MIN_COMMAND_NAME_LEN,

@@ -14,7 +14,7 @@ use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag};
 use super::PARSER_OPTIONS;
 use super::divs::SpeakerNoteDivs;
 use super::html::{describe_unshown_setting, is_in_word_list};
-use super::lost_text::check_front_matter;
+use super::lost_text::find_front_matter_remarks;
 use super::marks::find_unsupported_marks;
 use super::source::MarkdownSource;
 use crate::teaching::slides::AuthorFinding;
@@ -145,7 +145,7 @@ impl<'a> SlideDeck<'a> {
 
         let source = MarkdownSource::new(body, first_line);
         let mut findings = front_matter.find_unshown_settings();
-        findings.extend(check_front_matter(&front_matter));
+        findings.extend(find_front_matter_remarks(&front_matter));
         let note_divs = SpeakerNoteDivs::scan(&source, &mut findings);
 
         // Front matter suggests a deck, so a text without a rule may have a `---` in the wrong place.
@@ -177,7 +177,7 @@ impl<'a> SlideDeck<'a> {
         if matches!(dialect, Some(MarkdownSlideDialect::Reveal) | None) {
             deck.detect_slidev_and_pandoc(&front_matter);
         }
-        deck.add_remarks_on_visible_lines(find_unsupported_marks(&source));
+        deck.add_remarks_unless_line_hidden(find_unsupported_marks(&source));
         deck
     }
 
@@ -204,7 +204,7 @@ impl<'a> SlideDeck<'a> {
     }
 
     /// Adds the remarks to the findings, except those on lines within speaker notes or settings.
-    fn add_remarks_on_visible_lines(&mut self, remarks: Vec<AuthorFinding>) {
+    fn add_remarks_unless_line_hidden(&mut self, remarks: Vec<AuthorFinding>) {
         let is_section_hidden: Vec<bool> = self
             .sections
             .iter()

@@ -44,7 +44,7 @@ impl SpeakerNoteDivs {
 
         let lines = source.prose_lines();
         let last_line_of_text = source.line_number_at(source.text.len());
-        let closing_lines = pair_fences(&lines);
+        let closing_lines = map_opening_to_closing_fences(&lines);
         let mut divs = Self::default();
 
         for (index, &(opening_line, text)) in lines.iter().enumerate() {
@@ -99,7 +99,7 @@ impl SpeakerNoteDivs {
 }
 
 /// Maps the line number of each opening fence to that of its closing fence, if it has one.
-fn pair_fences(numbered_lines: &[(usize, &str)]) -> BTreeMap<usize, usize> {
+fn map_opening_to_closing_fences(numbered_lines: &[(usize, &str)]) -> BTreeMap<usize, usize> {
     let mut unclosed_lines = Vec::new();
     let mut closing_lines = BTreeMap::new();
     for &(line_number, text) in numbered_lines {

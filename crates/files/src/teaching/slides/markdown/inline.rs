@@ -152,14 +152,14 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     /// Adds an event of the Markdown parser to the current block.
     pub(super) fn handle_event(&mut self, event: Event<'_>) {
         match event {
-            Event::Text(text) => self.write_text(&text),
+            Event::Text(text) => self.write_to_current_destination(&text),
             Event::Code(code) => self.write_code(&code),
             Event::InlineMath(formula) => self.write_formula(&formula, "$"),
             Event::DisplayMath(formula) => self.write_formula(&formula, "$$"),
             Event::InlineHtml(html) | Event::Html(html) => self.handle_html(&html),
-            Event::FootnoteReference(label) => self.write_text(&format!("[{label}]")),
+            Event::FootnoteReference(label) => self.write_to_current_destination(&format!("[{label}]")),
             Event::TaskListMarker(is_checked) => self.checkbox = Some(is_checked),
-            Event::SoftBreak if !self.keeps_line_breaks => self.write_text(" "),
+            Event::SoftBreak if !self.keeps_line_breaks => self.write_to_current_destination(" "),
 
             Event::Start(Tag::Emphasis) => self.open_style(InlineStyle::Italic),
             Event::End(TagEnd::Emphasis) => self.close_style(InlineStyle::Italic),
@@ -231,7 +231,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     }
 
     /// Sends text to its current destination: the slide, speaker notes or a picture's description.
-    pub(super) fn write_text(&mut self, text: &str) {
+    pub(super) fn write_to_current_destination(&mut self, text: &str) {
         match &mut self.off_slide {
             Some(OffSlideText::PictureDescription { text: buffer, .. } | OffSlideText::Aside(buffer)) => {
                 buffer.push_str(text);
@@ -277,7 +277,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
 
     fn write_code(&mut self, code: &str) {
         self.open_style(InlineStyle::Code);
-        self.write_text(code);
+        self.write_to_current_destination(code);
         self.close_style(InlineStyle::Code);
     }
 
@@ -300,7 +300,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
 
         // Notes and descriptions have a single line, so they get a space instead.
         if self.off_slide.is_some() {
-            self.write_text(" ");
+            self.write_to_current_destination(" ");
         }
         self.div_note.push(' ');
 
@@ -351,7 +351,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     fn handle_html(&mut self, html: &str) {
         if let Some(after_opener) = html.strip_prefix("<!--") {
             let comment = after_opener.trim_end_matches('>').trim_end_matches('-').trim();
-            self.handle_comment(comment);
+            self.convert_comment_to_speaker_note(comment);
             return;
         }
 
@@ -368,9 +368,9 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     }
 
     /// Turns the text of an HTML comment into a speaker note, unless it is for a presentation tool.
-    fn handle_comment(&mut self, comment: &str) {
+    fn convert_comment_to_speaker_note(&mut self, comment: &str) {
         // The comment separates the words around it.
-        self.write_text(" ");
+        self.write_to_current_destination(" ");
 
         if html::is_tool_directive(comment) {
             for line in comment.split(['\n', HTML_BREAK]) {
@@ -393,7 +393,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
             Some(effect) => effect,
             // A deck can define custom elements for its layout.
             None if is_closed => HtmlTagEffect::LineBreak,
-            None => return self.write_text(html),
+            None => return self.write_to_current_destination(html),
         };
 
         match effect {
@@ -401,7 +401,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
             HtmlTagEffect::Stylesheet | HtmlTagEffect::UnsupportedContent | HtmlTagEffect::SpeakerNotes
                 if !is_closed =>
             {
-                self.write_text(html);
+                self.write_to_current_destination(html);
             }
 
             HtmlTagEffect::Bold => self.apply_style_tag(InlineStyle::Bold, tag),
@@ -418,10 +418,10 @@ impl<'a, 'p> InlineParser<'a, 'p> {
             _ if tag.is_closing => {}
             HtmlTagEffect::ListItem => {
                 self.break_line();
-                self.write_text("• ");
+                self.write_to_current_destination("• ");
             }
-            HtmlTagEffect::TableCell if !self.is_at_line_start() => self.write_text(" | "),
-            HtmlTagEffect::Prefix(prefix) => self.write_text(prefix),
+            HtmlTagEffect::TableCell if !self.is_at_line_start() => self.write_to_current_destination(" | "),
+            HtmlTagEffect::Prefix(prefix) => self.write_to_current_destination(prefix),
             HtmlTagEffect::Picture => {
                 let url = tag
                     .find_attribute("src")

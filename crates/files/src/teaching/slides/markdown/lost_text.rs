@@ -28,7 +28,7 @@ const TITLE_SLIDE_SETTINGS: &str = "abstract author date institute subtitle";
 
 /// Returns remarks on front matter settings that have no effect here, and on front matter that
 /// looks more like a slide.
-pub(super) fn check_front_matter(front_matter: &FrontMatter<'_>) -> Vec<AuthorFinding> {
+pub(super) fn find_front_matter_remarks(front_matter: &FrontMatter<'_>) -> Vec<AuthorFinding> {
     const MAYBE_SLIDE_REMARK: &str = "The text between the first two `---` is read as settings, and is not shown. \
         If it is a slide, delete the first `---`";
     const LINE_BELOW_FIRST_RULE: usize = 2;
@@ -79,7 +79,10 @@ fn parse_setting_name(line: &str) -> Option<&str> {
 
 /// Returns remarks on a section that is parsed as Slidev's settings: on settings that have no
 /// effect here, and on the first line that may be text for the audience instead.
-pub(super) fn check_slidev_settings(section: &DeckSection<'_>, deck: &SlideDeck<'_>) -> Vec<AuthorFinding> {
+pub(super) fn find_slidev_settings_remarks(
+    section: &DeckSection<'_>,
+    deck: &SlideDeck<'_>,
+) -> Vec<AuthorFinding> {
     // Slidev's settings end directly at a second rule, without an empty line.
     let has_closing_rule = deck
         .sections
@@ -125,7 +128,10 @@ fn is_layout_setting(name: &str, value: &str) -> bool {
 }
 
 /// Returns a remark if the section after a `Note:` line is probably not all for the speaker.
-pub(super) fn check_notes_section(section: &DeckSection<'_>, deck: &SlideDeck<'_>) -> Option<AuthorFinding> {
+pub(super) fn find_slide_content_in_notes(
+    section: &DeckSection<'_>,
+    deck: &SlideDeck<'_>,
+) -> Option<AuthorFinding> {
     // Find the last line that the `Note:` hides. Lines in a `::: notes` div are hidden anyway.
     let numbered_lines = section.text.lines().zip(section.first_line..);
     let (_, last_line) = numbered_lines
@@ -157,7 +163,7 @@ fn has_audience_content(notes: &str, is_for_reveal: bool) -> bool {
 }
 
 /// Returns a remark for each line such as `[S1]: leader`, which Markdown hides as a link definition.
-pub(super) fn check_link_definitions(text: &str, definitions: &RefDefs<'_>) -> Vec<AuthorFinding> {
+pub(super) fn find_accidental_link_definitions(text: &str, definitions: &RefDefs<'_>) -> Vec<AuthorFinding> {
     let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();
     let mut findings = Vec::new();
 

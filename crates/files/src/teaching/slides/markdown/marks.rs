@@ -46,9 +46,9 @@ pub(super) fn find_unsupported_marks(source: &MarkdownSource<'_>) -> Vec<AuthorF
     let mut findings: Vec<AuthorFinding> = source
         .prose_lines()
         .into_iter()
-        .filter_map(|(line_number, line)| check_prose_line(line_number, line))
+        .filter_map(|(line_number, line)| find_mark_in_prose_line(line_number, line))
         .collect();
-    findings.extend(check_code_and_html(source));
+    findings.extend(find_marks_in_code_and_html(source));
 
     // One remark is enough to make the author look at a line.
     findings.sort_by_key(|finding| finding.line);
@@ -57,7 +57,7 @@ pub(super) fn find_unsupported_marks(source: &MarkdownSource<'_>) -> Vec<AuthorF
 }
 
 /// Returns the remarks on the marks in code blocks, HTML tags and comments.
-fn check_code_and_html(source: &MarkdownSource<'_>) -> Vec<AuthorFinding> {
+fn find_marks_in_code_and_html(source: &MarkdownSource<'_>) -> Vec<AuthorFinding> {
     let closed_tags = find_closed_tags(source.text);
     let mut findings = Vec::new();
     let mut is_in_code = false;
@@ -75,10 +75,10 @@ fn check_code_and_html(source: &MarkdownSource<'_>) -> Vec<AuthorFinding> {
                 }
             }
             Event::End(_) => is_in_code = false,
-            Event::Start(Tag::HtmlBlock) => findings.extend(check_html(line, event_source)),
+            Event::Start(Tag::HtmlBlock) => findings.extend(find_marks_in_html(line, event_source)),
             Event::InlineHtml(_) => {
-                findings.extend(check_html(line, event_source));
-                if let Some(remark) = check_unclosed_tag(line, event_source, &closed_tags) {
+                findings.extend(find_marks_in_html(line, event_source));
+                if let Some(remark) = find_text_misread_as_tag(line, event_source, &closed_tags) {
                     findings.push(remark);
                 }
             }
@@ -128,7 +128,7 @@ fn is_comment_start(text: &str, offset: usize) -> bool {
 }
 
 /// Returns a remark on the first mark in a line of Markdown that would insert or hide something.
-fn check_prose_line(line_number: usize, line: &str) -> Option<AuthorFinding> {
+fn find_mark_in_prose_line(line_number: usize, line: &str) -> Option<AuthorFinding> {
     // Between backticks, a mark is only an example, so remove inline code.
     let line: String = line.split('`').step_by(2).collect();
 
@@ -144,12 +144,12 @@ fn check_prose_line(line_number: usize, line: &str) -> Option<AuthorFinding> {
         return Some(exposed_content_remark(line_number, &line));
     }
 
-    check_pandoc_attributes(line_number, &line)
+    find_mark_in_pandoc_attributes(line_number, &line)
 }
 
 /// Returns a remark on the first attributes in braces that would hide or insert something, as in
 /// `## Answer {visibility="hidden"}` or `[42]{.hidden}`.
-fn check_pandoc_attributes(line_number: usize, line: &str) -> Option<AuthorFinding> {
+fn find_mark_in_pandoc_attributes(line_number: usize, line: &str) -> Option<AuthorFinding> {
     for after_brace in line.split('{').skip(1) {
         let Some((attributes, _)) = after_brace.split_once('}') else {
             continue;
@@ -190,7 +190,7 @@ fn find_hiding_code_option<'a>(info: &'a str, block_source: &'a str) -> Option<&
 }
 
 /// Returns the remarks on each tag and comment in `html`, which begins in `first_line`.
-fn check_html(first_line: usize, html: &str) -> Vec<AuthorFinding> {
+fn find_marks_in_html(first_line: usize, html: &str) -> Vec<AuthorFinding> {
     let mut findings = Vec::new();
     let mut line = first_line;
     let mut rest = html;
@@ -213,9 +213,9 @@ fn check_html(first_line: usize, html: &str) -> Vec<AuthorFinding> {
         let remark = if is_comment {
             // In `<!-->`, the terminator overlaps the opener, so `markup` is shorter than that.
             let comment = markup.strip_prefix("<!--").unwrap_or_default();
-            check_comment(line, comment.trim())
+            find_mark_in_comment(line, comment.trim())
         } else {
-            check_tag(line, markup, following_html)
+            find_mark_in_tag(line, markup, following_html)
         };
         if let Some(remark) = remark {
             findings.push(remark);
@@ -229,11 +229,11 @@ fn check_html(first_line: usize, html: &str) -> Vec<AuthorFinding> {
 
 /// Returns a remark if a comment would hide or insert something in reveal.js or Marp, as
 /// `.slide: hidden` and `_class: hidden` do.
-fn check_comment(line: usize, comment: &str) -> Option<AuthorFinding> {
+fn find_mark_in_comment(line: usize, comment: &str) -> Option<AuthorFinding> {
     let (name, value) = comment.split_once(':')?;
     match name {
         // The value has HTML attributes, so check them as those of a tag.
-        ".slide" | ".element" => check_tag(line, &format!("<div {value}"), ""),
+        ".slide" | ".element" => find_mark_in_tag(line, &format!("<div {value}"), ""),
         "class" | "_class" if has_hiding_class(value) => Some(exposed_content_remark(line, comment)),
         _ => None,
     }
@@ -242,7 +242,7 @@ fn check_comment(line: usize, comment: &str) -> Option<AuthorFinding> {
 /// Returns a remark if a tag would hide or insert something in a browser.
 ///
 /// `markup` is the tag without its `>`, e.g. `<div hidden`. `following_html` starts at that `>`.
-fn check_tag(line: usize, markup: &str, following_html: &str) -> Option<AuthorFinding> {
+fn find_mark_in_tag(line: usize, markup: &str, following_html: &str) -> Option<AuthorFinding> {
     let tag = HtmlTag::parse(markup);
     if tag.is_closing || tag.effect_on_slide() == Some(HtmlTagEffect::SpeakerNotes) {
         return None;
@@ -277,7 +277,11 @@ fn is_hidden_element(tag: &HtmlTag<'_>, markup: &str) -> bool {
 }
 
 /// Returns a remark if `markup` is parsed as a tag, but is probably text, as `<U>` in `Option<U>`.
-fn check_unclosed_tag(line: usize, markup: &str, closed_tags: &BTreeSet<String>) -> Option<AuthorFinding> {
+fn find_text_misread_as_tag(
+    line: usize,
+    markup: &str,
+    closed_tags: &BTreeSet<String>,
+) -> Option<AuthorFinding> {
     let tag = HtmlTag::parse(markup);
     let lacks_closing_tag = is_in_word_list(&tag.name, PAIRED_TAGS) && !closed_tags.contains(&tag.name);
     // An attribute value or a slash shows that the author means HTML.

@@ -9,7 +9,7 @@ use super::deck::{BlockquoteRole, DeckSection, SlideDeck};
 use super::divs::NoteDivLineRole;
 use super::inline::{HTML_BREAK, InlineParser, is_inline_event};
 use super::{
-    HiddenElementKind, MarkdownElement, ParsedChoice, ParsedMarkdown, parse_command_lines,
+    HiddenElementKind, MarkdownElement, ParsedChoice, ParsedMarkdown, extract_numbered_commands,
     sanitize_characters,
 };
 use crate::teaching::slides::AuthorFinding;
@@ -186,11 +186,11 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
             }
         }
 
-        Some(self.classify_visible_block(block, first_event, range))
+        Some(self.convert_visible_block_to_element(block, first_event, range))
     }
 
     /// Wraps a block that the audience sees in the element that decides whether it begins a slide.
-    fn classify_visible_block(
+    fn convert_visible_block_to_element(
         &mut self,
         block: TextBlock,
         first_event: &Event<'_>,
@@ -206,7 +206,9 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
             {
                 MarkdownElement::Paragraph(text)
             }
-            (_, TextBlock::List { start, items }) => self.classify_list(start, items, range),
+            (_, TextBlock::List { start, items }) => {
+                self.convert_list_to_choices_or_content(start, items, range)
+            }
             (_, block) => MarkdownElement::Content(block),
         }
     }
@@ -228,7 +230,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
     }
 
     /// Returns a list as the choices of a question if its items have that form, or else as content.
-    fn classify_list(
+    fn convert_list_to_choices_or_content(
         &mut self,
         first_number: Option<u64>,
         items: Vec<ListItem>,
@@ -283,7 +285,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
             Tag::List(first_number) if depth < DEPTH_MAX => self.read_list(first_number, depth),
             Tag::BlockQuote(_) if depth < DEPTH_MAX => self.read_quotation(depth),
             Tag::FootnoteDefinition(label) => {
-                self.inline.write_text(&format!("[{label}] "));
+                self.inline.write_to_current_destination(&format!("[{label}] "));
                 paragraph_unless_empty(self.read_rich_text())
             }
             _ => paragraph_unless_empty(self.read_rich_text()),
@@ -473,7 +475,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
         }
 
         // The Markdown parser finds tags and entities only within a paragraph, so make one.
-        let html = self.remove_div_notes(&html);
+        let html = self.move_div_lines_to_notes(&html);
         let is_code = html.trim_start().starts_with("<pre");
         let paragraph = wrap_html_in_paragraph(&html, is_code);
         let events = parse_wrapped_html(&paragraph);
@@ -496,7 +498,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
     /// returns the other lines.
     ///
     /// An HTML block ends only at an empty line, so it can reach into such a div, or out of it.
-    fn remove_div_notes(&mut self, html: &str) -> String {
+    fn move_div_lines_to_notes(&mut self, html: &str) -> String {
         let mut visible_html = String::new();
         let mut first_visible_line = None;
         let first_line = self.inline.line;
@@ -537,7 +539,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
 
         let first_line = fence_line + 1;
         MarkdownElement::Commands(
-            parse_command_lines(&content, first_line),
+            extract_numbered_commands(&content, first_line),
             find_stamp(&content, first_line),
         )
     }

@@ -187,7 +187,7 @@ impl LevelText {
 
     /// Inserts as much of the report on the last move as fits, as the first paragraph. Before the
     /// first move, inserts the level's introduction instead.
-    fn prepend_report(&mut self, step: &CourseStep, attempt: &LevelAttempt) {
+    fn prepend_move_report_or_intro(&mut self, step: &CourseStep, attempt: &LevelAttempt) {
         let report = match attempt.played_moves().last() {
             Some(&last_move) => {
                 let guarantee = attempt.setup.level.promise;
@@ -258,7 +258,7 @@ fn build_attack_text(activity: &CourseActivity, attempt: &LevelAttempt) -> Level
         (AttemptState::AwaitingMove | AttemptState::Running, None, None) => {}
     }
 
-    text.prepend_report(step, attempt);
+    text.prepend_move_report_or_intro(step, attempt);
     text
 }
 
@@ -267,12 +267,12 @@ fn build_attack_text(activity: &CourseActivity, attempt: &LevelAttempt) -> Level
 fn build_replay_text(step: &CourseStep, attempt: &LevelAttempt) -> LevelText {
     let mut text = LevelText::default();
     let Some(&last_move) = attempt.played_moves().last() else {
-        text.prepend_report(step, attempt);
+        text.prepend_move_report_or_intro(step, attempt);
         return text;
     };
 
     if attempt.state == AttemptState::Running {
-        let last_move_deviation = attempt.describe_replay_deviations().next_back().flatten();
+        let last_move_deviation = attempt.describe_deviation_per_move().next_back().flatten();
         let paragraph = match last_move_deviation {
             Some(deviation) => format!("Replaying {last_move}. {deviation}"),
             None => format!("Replaying {last_move}."),
@@ -286,7 +286,7 @@ fn build_replay_text(step: &CourseStep, attempt: &LevelAttempt) -> LevelText {
 
     // A learner who has skipped the replay must still know that a move was not the same.
     let last_deviation = (1..)
-        .zip(attempt.describe_replay_deviations())
+        .zip(attempt.describe_deviation_per_move())
         .filter_map(|(move_number, deviation)| Some((move_number, deviation?)))
         .last();
     if let Some((move_number, deviation)) = last_deviation {
@@ -296,7 +296,7 @@ fn build_replay_text(step: &CourseStep, attempt: &LevelAttempt) -> LevelText {
     // Move the report to the end. A web page shows the first paragraph as its headline, so that
     // must stay the result.
     let count_without_report = text.paragraphs.len();
-    text.prepend_report(step, attempt);
+    text.prepend_move_report_or_intro(step, attempt);
     if text.paragraphs.len() > count_without_report {
         let report = text.paragraphs.remove(0);
         text.push_paragraph(ParagraphKind::Hint, report.text);

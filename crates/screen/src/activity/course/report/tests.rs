@@ -275,7 +275,7 @@ impl PlayedMove<'_> {
         for event in events {
             assert!(self.event_matches_cluster(event), "{context}: {event:?}");
         }
-        let preventable_events = find_preventable_events(guarantee, self.after);
+        let preventable_events = find_pending_saves_and_messages(guarantee, self.after);
         for event in &preventable_events {
             assert!(self.is_really_preventable(event), "{context}: {event:?}");
         }

@@ -46,12 +46,12 @@ pub(super) fn extract_turn_events(
 
     collector.record_rejoined_servers();
     for record in records {
-        let server_effect = collector.effect_extractor.extract_effect(record);
+        let server_effect = collector.effect_extractor.track_and_extract_effect(record);
         if let Some((server, effect)) = server_effect {
             collector.record_server_effect(server, effect);
         }
     }
-    collector.record_servers_that_missed_write();
+    collector.record_write_missed_by_unreachable();
     collector.record_ended_requests();
 
     (collector.events, collector.effect_extractor)
@@ -83,7 +83,7 @@ impl TurnEventCollector<'_> {
             }),
             ServerEffect::Saved(synced_through, vote) => self.record_disk_sync(server, synced_through, vote),
             ServerEffect::Message(message, problem) => {
-                self.record_message_outcome(message, problem.map(UnreachableReason::from));
+                self.record_message_release_or_loss(message, problem.map(UnreachableReason::from));
             }
             ServerEffect::Stopped(stop, unsaved_vote) => self.record_server_stop(server, &stop, unsaved_vote),
             // A retry also gets the answer of its first attempt, so this effect can repeat.
@@ -233,7 +233,7 @@ impl TurnEventCollector<'_> {
 
     /// Records the release of a stuck message, or the loss of a message that was in flight before
     /// the move. `loss` is `None` if the message has arrived.
-    fn record_message_outcome(&mut self, id: MessageId, loss: Option<UnreachableReason>) {
+    fn record_message_release_or_loss(&mut self, id: MessageId, loss: Option<UnreachableReason>) {
         let cluster_before = self.before.cluster;
         let Some(message) = cluster_before.messages.iter().find(|message| message.id == id) else {
             return;
@@ -270,14 +270,16 @@ impl TurnEventCollector<'_> {
 
         match *stop {
             Stop::Failed { .. } => self.events.push(TurnEvent::DiskFull { server }),
-            Stop::Crash { unsynced_from } => self.record_crash(node, unsynced_from, unsaved_vote),
+            Stop::Crash { unsynced_from } => {
+                self.record_data_saved_after_crash(node, unsynced_from, unsaved_vote)
+            }
             Stop::PowerCut { lost } => self.record_power_failure(node, lost),
         }
     }
 
     /// Records that the disk has still saved the unsaved data of a crashed server. `node` is the
     /// server before the turn.
-    fn record_crash(
+    fn record_data_saved_after_crash(
         &mut self,
         node: &NodeView,
         unsynced_from: Option<LogIndex>,
@@ -346,7 +348,7 @@ impl TurnEventCollector<'_> {
     ///
     /// A leader sends no entries to a follower that has long been silent, so no lost message would
     /// show this.
-    fn record_servers_that_missed_write(&mut self) {
+    fn record_write_missed_by_unreachable(&mut self) {
         let Some((leader, entry)) = self.new_write.take() else {
             return;
         };

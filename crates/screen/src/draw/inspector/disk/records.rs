@@ -153,7 +153,7 @@ pub fn draw(input: &PaneInput<'_>, records: &DiskRecords, theme: &Theme, inner: 
             } => {
                 draw_record(input, &records.writes[write_index], record_index, theme, &mut pen);
             }
-            DiskRecordRow::SyncMark => draw_sync_mark(records, inner.width, theme, &mut pen),
+            DiskRecordRow::SyncMark => draw_sync_boundary_line(records, inner.width, theme, &mut pen),
             DiskRecordRow::TornTail(torn_tail) => draw_torn_tail(torn_tail, theme, &mut pen),
         }
     }
@@ -275,7 +275,7 @@ fn record_kind_style(record: &Says, row_style: Style, theme: &Theme) -> Style {
 }
 
 /// Draws the labelled line below the synced records. A power failure can lose everything below it.
-fn draw_sync_mark(records: &DiskRecords, columns: u16, theme: &Theme, pen: &mut Pen<'_>) {
+fn draw_sync_boundary_line(records: &DiskRecords, columns: u16, theme: &Theme, pen: &mut Pen<'_>) {
     let (label, style) = match records.bytes_at_risk() {
         0 => (
             " everything above is synced: a power failure loses nothing ".to_owned(),

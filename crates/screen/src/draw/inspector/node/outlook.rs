@@ -60,7 +60,7 @@ fn describe_servers_by_state<S: Copy + Ord>(
 
 /// Explains the status of the entry after a server's commit index. The question depends on that
 /// status, e.g. `Why is entry 4 not committed?` with `S3, its leader, has not committed it yet`.
-pub(super) fn explain_commit_status(
+pub(super) fn answer_commit_status_question(
     node: &NodeView,
     outlook: &ClusterOutlook<'_>,
     names: &ServerNames,
@@ -172,7 +172,7 @@ fn describe_replication_stage(stage: ReplicationStage) -> VerbPhrase {
 
 /// Answers whether `node` can win an election now. For a leader, answers that for the voter whose
 /// timer expires next, and returns `None` if there is no such voter.
-pub(super) fn predict_election(
+pub(super) fn answer_election_question(
     node: &NodeView,
     outlook: &ClusterOutlook<'_>,
     names: &ServerNames,

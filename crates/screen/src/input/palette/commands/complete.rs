@@ -45,7 +45,7 @@ pub(super) fn suggest_servers(scope: &CommandScope<'_>) -> Vec<Completion> {
 }
 
 /// Suggests the servers that have disk writes in progress.
-pub(super) fn suggest_writing_servers(scope: &CommandScope<'_>) -> Vec<Completion> {
+pub(super) fn suggest_servers_with_pending_writes(scope: &CommandScope<'_>) -> Vec<Completion> {
     let nodes = scope.cluster.nodes.iter();
     nodes
         .filter(|node| !node.writes.is_empty())
@@ -80,7 +80,7 @@ pub(super) fn suggest_known_routes(scope: &CommandScope<'_>) -> Vec<Completion> 
 }
 
 /// Suggests all servers except the leader, for the commands that make one of them the leader.
-pub(super) fn suggest_new_leaders(scope: &CommandScope<'_>) -> Vec<Completion> {
+pub(super) fn suggest_non_leader_servers(scope: &CommandScope<'_>) -> Vec<Completion> {
     let leader_id = scope.cluster.leaders().first().map(|leader| leader.id);
     let followers = scope
         .cluster

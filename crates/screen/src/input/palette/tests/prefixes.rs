@@ -141,7 +141,8 @@ fn no_synonym_captures_a_line_that_is_valid_without_it() {
         for (prefix, name) in list_unambiguous_prefixes(&commands) {
             let command = find_command_by_name(name, scope.machine_vtable).unwrap();
             let is_valid = |text: &&str| {
-                command.parse(text, scope).is_ok() && command.reword_line(text, scope).is_none()
+                command.parse(text, scope).is_ok()
+                    && command.canonical_line_if_different(text, scope).is_none()
             };
 
             for text in ARGUMENTS.into_iter().filter(is_valid) {

@@ -11,7 +11,11 @@ use crate::playground::{Command, Settings};
 
 impl ElectionTriggers {
     /// Returns why a server has not heard from any leader, or `None` if the trace shows no reason.
-    pub(super) fn explain_silence(&self, context: CauseContext<'_>, id: NodeId) -> Option<Silence> {
+    pub(super) fn explain_missing_heartbeats(
+        &self,
+        context: CauseContext<'_>,
+        id: NodeId,
+    ) -> Option<Silence> {
         let server = self.servers.get(&id)?;
         let node = context.memory.node(id);
         let newest_leader = context.memory.elections.newest_win().map(|win| win.candidate);

@@ -81,7 +81,7 @@ impl<'a> VoteForecaster<'a> {
 
     /// Returns the chance that the candidate starts its election at all, and can store its first
     /// entry.
-    pub(super) fn forecast_start(&self) -> Feasibility {
+    pub(super) fn forecast_election_start(&self) -> Feasibility {
         let candidate = self.candidate;
         if self.has_started {
             let can_disk_fill_up = candidate.disk.room.is_some();
@@ -159,7 +159,7 @@ impl<'a> VoteForecaster<'a> {
     fn estimate_vote_arrival(&self, voter: &NodeView) -> Result<(VoteProspect, StepEstimate), VoteProspect> {
         let candidate = self.candidate;
         if voter.id == candidate.id {
-            return self.estimate_own_vote();
+            return self.estimate_own_vote_on_disk();
         }
 
         // The vote can be on the network already.
@@ -192,7 +192,7 @@ impl<'a> VoteForecaster<'a> {
             let vote_saved = self.estimate_running_write(voter);
             return Ok((
                 VoteProspect::Saving,
-                self.add_network_step(voter, candidate, vote_saved),
+                self.add_network_delay(voter, candidate, vote_saved),
             ));
         }
 
@@ -201,7 +201,7 @@ impl<'a> VoteForecaster<'a> {
             travelling_request
         } else if can_reach_voter {
             let departure = self.estimate_request_departure();
-            departure.map(|departure| self.add_network_step(candidate, voter, departure))
+            departure.map(|departure| self.add_network_delay(candidate, voter, departure))
         } else {
             return Err(VoteProspect::Unreached);
         };
@@ -209,16 +209,16 @@ impl<'a> VoteForecaster<'a> {
     }
 
     /// Returns when the candidate's vote for itself is on disk, or else why it does not campaign.
-    fn estimate_own_vote(&self) -> Result<(VoteProspect, StepEstimate), VoteProspect> {
+    fn estimate_own_vote_on_disk(&self) -> Result<(VoteProspect, StepEstimate), VoteProspect> {
         if self.has_started {
             return Ok((VoteProspect::Saving, self.estimate_running_write(self.candidate)));
         }
-        if self.forecast_start() == Feasibility::No {
+        if self.forecast_election_start() == Feasibility::No {
             return Err(VoteProspect::Loyal);
         }
         Ok((
             VoteProspect::Willing,
-            self.add_disk_step(self.candidate, StepEstimate::NOW),
+            self.add_vote_saving_delay(self.candidate, StepEstimate::NOW),
         ))
     }
 
@@ -260,10 +260,10 @@ impl<'a> VoteForecaster<'a> {
             || self.can_rival_arrive_first(voter, self.term, request_arrival)
             || self.can_get_newer_log(voter);
         let vote_granted = request_arrival.mark_uncertain_if(can_change_mind, UncertaintyFactor::Timing);
-        let vote_saved = self.add_disk_step(voter, vote_granted);
+        let vote_saved = self.add_vote_saving_delay(voter, vote_granted);
         Ok((
             VoteProspect::Willing,
-            self.add_network_step(voter, self.candidate, vote_saved),
+            self.add_network_delay(voter, self.candidate, vote_saved),
         ))
     }
 
@@ -296,7 +296,7 @@ impl<'a> VoteForecaster<'a> {
         match &self.candidate.role {
             RoleView::Candidate { granted, .. } if granted.contains(&self.candidate.id) => None,
             RoleView::Candidate { .. } => Some(self.estimate_running_write(self.candidate)),
-            _ => Some(self.add_disk_step(self.candidate, StepEstimate::NOW)),
+            _ => Some(self.add_vote_saving_delay(self.candidate, StepEstimate::NOW)),
         }
     }
 
@@ -324,7 +324,7 @@ impl<'a> VoteForecaster<'a> {
     }
 
     /// Returns when a message arrives if it is sent at `departure`.
-    fn add_network_step(&self, from: &NodeView, to: &NodeView, departure: StepEstimate) -> StepEstimate {
+    fn add_network_delay(&self, from: &NodeView, to: &NodeView, departure: StepEstimate) -> StepEstimate {
         let link = self.outlook.cluster.link(from.id, to.id);
         let has_stragglers = link.reordering_ppm > 0 || link.straggling_ppm > 0;
 
@@ -342,7 +342,7 @@ impl<'a> VoteForecaster<'a> {
     }
 
     /// Returns when a server may act on a vote that it begins to save at `write_start`.
-    fn add_disk_step(&self, node: &NodeView, write_start: StepEstimate) -> StepEstimate {
+    fn add_vote_saving_delay(&self, node: &NodeView, write_start: StepEstimate) -> StepEstimate {
         let write_end = if self.outlook.is_rule_on(Rule::PersistVoteBeforeAnswering) {
             let latency = self.outlook.faults().disk_latency(node.id);
             write_start.add_step(latency, self.outlook.time_until_disk_idle(node))

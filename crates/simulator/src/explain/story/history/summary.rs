@@ -80,7 +80,7 @@ impl StoryHistory {
     fn rate_line_importance(&self) -> Vec<LineImportance> {
         let mut importance = vec![LineImportance::Disposable; self.lines.len()];
         for row in self.rows.all() {
-            self.rate_lines_of_row(row, &mut importance);
+            self.raise_importance_of_row_lines(row, &mut importance);
         }
         for line in self.rows.request_lines() {
             importance[line].raise_to(LineImportance::Step);
@@ -100,7 +100,7 @@ impl StoryHistory {
     }
 
     /// Raises the `importance` of the lines that change, open, decide or end a row.
-    fn rate_lines_of_row(&self, row: &StoryRow, importance: &mut [LineImportance]) {
+    fn raise_importance_of_row_lines(&self, row: &StoryRow, importance: &mut [LineImportance]) {
         for (line, _) in &row.states {
             let trailing_zeros = self.line_numbers[*line].trailing_zeros();
             importance[*line].raise_to(LineImportance::Sample(trailing_zeros));
@@ -113,7 +113,11 @@ impl StoryHistory {
         }
 
         let (last_change, _) = row.states[row.states.len() - 1];
-        for line in [row.first_line_index, row.deciding_line(usize::MAX), last_change] {
+        for line in [
+            row.first_line_index,
+            row.deciding_line_index(usize::MAX),
+            last_change,
+        ] {
             importance[line].raise_to(LineImportance::Essential);
         }
     }

@@ -75,14 +75,14 @@ impl StoryRows {
         incoming: IncomingStoryLine<'_>,
         id: ProposalId,
     ) -> usize {
-        let row_number = self.update_workload_row(incoming, |workload| workload.waiting += 1);
+        let row_number = self.update_or_begin_workload_row(incoming, |workload| workload.waiting += 1);
         self.row_by_workload_request.insert(id, row_number);
         self.latest_request_row = Some(row_number);
         row_number
     }
 
     /// Changes the counts in the open workload row, or in a new one. Returns the row's number.
-    fn update_workload_row(
+    fn update_or_begin_workload_row(
         &mut self,
         incoming: IncomingStoryLine<'_>,
         update: impl FnOnce(&mut WorkloadSummary),
@@ -119,7 +119,7 @@ impl StoryRows {
 
         let workload_row = self.row_by_workload_request.remove(id);
         if workload_row.is_some() {
-            self.update_workload_row(incoming, |workload| match answer {
+            self.update_or_begin_workload_row(incoming, |workload| match answer {
                 RequestAnswer::Done(_) => workload.done += 1,
                 RequestAnswer::Refused => workload.refused += 1,
                 RequestAnswer::Unknown => workload.unknown += 1,
@@ -144,7 +144,7 @@ impl StoryRows {
         let now = incoming.line.at;
         match (&incoming.facts.event, incoming.line.node) {
             (StoryEvent::Action(Command::Thaw(server)), _) => {
-                self.requests.resume_queued_writes(*server, now);
+                self.requests.mark_queued_writes_taken(*server, now);
             }
             (StoryEvent::Failed, Some(server)) => self.requests.mark_queued_writes_lost(server, Some(now)),
             (
@@ -161,8 +161,10 @@ impl StoryRows {
 
     /// Shows how the incoming line changed the tracked requests. A request updates its row while
     /// that is open. After that, only a new status is reported, in a new row of results.
-    pub(super) fn report_changed_requests(&mut self, incoming: IncomingStoryLine<'_>) {
-        let previous_states = self.requests.finish_line(StoryLineId(incoming.line.ordinal));
+    pub(super) fn update_rows_of_changed_requests(&mut self, incoming: IncomingStoryLine<'_>) {
+        let previous_states = self
+            .requests
+            .attribute_pending_updates_to_line(StoryLineId(incoming.line.ordinal));
         if !previous_states.is_empty() && !self.discards_history {
             self.request_lines.push(self.line_count);
         }

@@ -41,7 +41,7 @@ impl StoryRows {
         self.requests.add_copies(server, entries);
 
         if is_caught_up && self.lagging_followers.contains(&server) {
-            self.update_repair_row(incoming, server, |repair| repair.is_done = true);
+            self.update_or_begin_repair_row(incoming, server, |repair| repair.is_done = true);
             self.lagging_followers.remove(&server);
         }
         self.find_replication_row(Some(server), entries)
@@ -49,7 +49,7 @@ impl StoryRows {
 
     /// Marks a follower as lagging, and changes its open repair row, or a new one. Returns the
     /// row's number.
-    pub(super) fn update_repair_row(
+    pub(super) fn update_or_begin_repair_row(
         &mut self,
         incoming: IncomingStoryLine<'_>,
         follower: NodeId,
@@ -88,7 +88,7 @@ impl StoryRows {
         entries: &LabelledEntryRange,
     ) -> usize {
         self.requests.remove_copies(follower, entries);
-        self.update_repair_row(incoming, follower, |repair| repair.deleted = entries.clone())
+        self.update_or_begin_repair_row(incoming, follower, |repair| repair.deleted = entries.clone())
     }
 
     /// Removes the copies that an installed snapshot replaces, and notes it in the repair row.
@@ -101,7 +101,7 @@ impl StoryRows {
     ) -> usize {
         self.requests
             .remove_copies_replaced_by_snapshot(follower, snapshot_last, keeps_rest);
-        self.update_repair_row(incoming, follower, |repair| repair.has_snapshot = true)
+        self.update_or_begin_repair_row(incoming, follower, |repair| repair.has_snapshot = true)
     }
 
     /// Adds a server to the open row of servers that have taken snapshots, or to a new one.

@@ -66,7 +66,7 @@ impl TrackedRequest {
     }
 
     /// Stores `line` as the line of each step that the request took since its `previous` state.
-    fn update_step_lines(&mut self, previous: &Self, line: StoryLineId) {
+    fn assign_line_to_new_steps(&mut self, previous: &Self, line: StoryLineId) {
         if self.entry != previous.entry {
             self.lines.appended = Some(line);
             self.lines.decided = None;
@@ -124,12 +124,12 @@ impl TrackedRequests {
 
     /// Attributes all updates since the last call to `line`. Returns the updated requests as they
     /// were before that line.
-    pub(super) fn finish_line(&mut self, line: StoryLineId) -> Vec<TrackedRequest> {
+    pub(super) fn attribute_pending_updates_to_line(&mut self, line: StoryLineId) -> Vec<TrackedRequest> {
         let previous_states: Vec<TrackedRequest> =
             std::mem::take(&mut self.previous_states).into_values().collect();
         for previous in &previous_states {
             if let Some((request, _)) = self.by_id.get_mut(&previous.id) {
-                request.update_step_lines(previous, line);
+                request.assign_line_to_new_steps(previous, line);
             }
         }
         previous_states
@@ -239,7 +239,7 @@ impl TrackedRequests {
     }
 
     /// Records that a thawed server takes the writes that were queued while it was frozen.
-    pub(super) fn resume_queued_writes(&mut self, server: NodeId, now: VirtualTime) {
+    pub(super) fn mark_queued_writes_taken(&mut self, server: NodeId, now: VirtualTime) {
         let queued_ids: Vec<ProposalId> = self
             .unappended_writes_at(server)
             .filter(|write| write.taken_at.is_none())

@@ -34,13 +34,13 @@ impl StoryRows {
     /// and their outcomes are the last to go.
     pub(in crate::explain::story) fn omit_old_rows(&mut self, row_limit: usize) {
         for spare_outcomes in [true, false] {
-            self.merge_surplus_rows(row_limit, spare_outcomes);
+            self.merge_surplus_rows_into_placeholders(row_limit, spare_outcomes);
         }
     }
 
     /// Merges runs of adjacent closed rows into placeholders, oldest first, while there are more
     /// than `row_limit` rows. If `spare_outcomes` is true, commands and their outcomes stay.
-    fn merge_surplus_rows(&mut self, row_limit: usize, spare_outcomes: bool) {
+    fn merge_surplus_rows_into_placeholders(&mut self, row_limit: usize, spare_outcomes: bool) {
         let first_open_index = self.closed_count - self.removed_count;
         let mut surplus = self.rows.len().saturating_sub(row_limit);
         let mut last_command_index = 0;

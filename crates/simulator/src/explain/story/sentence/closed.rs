@@ -3,7 +3,9 @@
 //! A word such as "pending" or "yet" is about the present. In a closed row it would contradict a
 //! later row, so a closed row says only what has happened.
 
-use super::request::{combine_variants, describe_request_command, list_request_names};
+use super::request::{
+    build_result_sentence_variants, describe_request_command, name_requests_as_sentence_subject,
+};
 use super::{
     SentenceTone, StyledSentence, describe_workload, entry_part, format_servers_with_verb, plain_part,
     styled_part, to_plain_sentences,
@@ -43,7 +45,7 @@ impl StoryRow {
                 }
             }
             RowContent::Results(requests) if requests[0].status() == RequestStatus::Doomed => {
-                let subjects = list_request_names(requests);
+                let subjects = name_requests_as_sentence_subject(requests);
                 Some(append_failure(&subjects, " ", "can no longer be committed"))
             }
             RowContent::Entries(entries) if entries.committed + entries.lost == 0 => {
@@ -103,5 +105,5 @@ fn describe_unfinished_elections(election: &ElectionSummary, names: &ServerNames
 /// Ends each of the `beginnings` with `separator` and with `failure`, styled as a bad result.
 fn append_failure(beginnings: &[StyledSentence], separator: &str, failure: &str) -> Vec<StyledSentence> {
     let result = styled_part(failure, SentenceTone::Bad);
-    combine_variants(beginnings, separator, &result, &[String::new()])
+    build_result_sentence_variants(beginnings, separator, &result, &[String::new()])
 }

@@ -115,7 +115,7 @@ fn format_copies_suffix(request: &TrackedRequest, copies: CopyCount) -> String {
 
 /// Returns the texts that can follow a request's status, longest first, e.g. `, 3 copies`. The last
 /// one is usually empty, so that a narrow view can leave the detail out.
-fn format_status_details(request: &TrackedRequest, row: &StoryRow) -> Vec<String> {
+fn format_status_detail_variants(request: &TrackedRequest, row: &StoryRow) -> Vec<String> {
     let status = request.status();
     let copies = count_copies(request, row);
 
@@ -192,7 +192,7 @@ fn format_pending_details(request: &TrackedRequest, copies: CopyCount, copies_su
 
 /// Builds a sentence for each pair of a beginning and a detail, e.g. `x=4 at S3` + `: ` +
 /// `committed` + `, 3 copies`. The result matters most, so it is in all of them.
-pub(super) fn combine_variants(
+pub(super) fn build_result_sentence_variants(
     beginnings: &[StyledSentence],
     separator: &str,
     result: &SentencePart,
@@ -270,7 +270,7 @@ pub(super) fn describe_request(request: &TrackedRequest, row: &StoryRow) -> Vec<
         && !session_number.is_empty()
     {
         let result = styled_part(session_number, SentenceTone::Good);
-        return combine_variants(&commands, ": ", &result, &[String::new()]);
+        return build_result_sentence_variants(&commands, ": ", &result, &[String::new()]);
     }
 
     let result = match (&request.content, request.status()) {
@@ -278,12 +278,17 @@ pub(super) fn describe_request(request: &TrackedRequest, row: &StoryRow) -> Vec<
         (RequestContent::Transfer(_), RequestStatus::Done) => styled_part("started", SentenceTone::Good),
         (_, status) => format_read_result(request).unwrap_or_else(|| status.styled_label()),
     };
-    combine_variants(&commands, ": ", &result, &format_status_details(request, row))
+    build_result_sentence_variants(
+        &commands,
+        ": ",
+        &result,
+        &format_status_detail_variants(request, row),
+    )
 }
 
 /// Names one or more requests as the subject of a sentence, longest first, e.g. `x=1, x=2 and x=3`
 /// and `x=1 … x=3`.
-pub(super) fn list_request_names(requests: &[TrackedRequest]) -> Vec<StyledSentence> {
+pub(super) fn name_requests_as_sentence_subject(requests: &[TrackedRequest]) -> Vec<StyledSentence> {
     let count = requests.len();
     let first = &requests[0];
     let last = &requests[count - 1];
@@ -310,7 +315,10 @@ pub(super) fn list_request_names(requests: &[TrackedRequest]) -> Vec<StyledSente
 
 /// Describes the common status of one or more requests without their commands, longest first, e.g.
 /// `x=1 and x=2 are committed, 3 copies`.
-pub(super) fn describe_results(requests: &[TrackedRequest], row: &StoryRow) -> Vec<StyledSentence> {
+pub(super) fn describe_shared_request_status(
+    requests: &[TrackedRequest],
+    row: &StoryRow,
+) -> Vec<StyledSentence> {
     let count = requests.len();
     let last = &requests[count - 1];
     if let Some(read_result) = format_read_result(last) {
@@ -318,14 +326,14 @@ pub(super) fn describe_results(requests: &[TrackedRequest], row: &StoryRow) -> V
     }
 
     // Show a detail only if it is true of every request.
-    let mut common_details = format_status_details(last, row);
+    let mut common_details = format_status_detail_variants(last, row);
     for request in &requests[..count - 1] {
-        let details = format_status_details(request, row);
+        let details = format_status_detail_variants(request, row);
         common_details.retain(|detail| details.contains(detail));
     }
     common_details.push(String::new());
 
-    let subjects = list_request_names(requests);
+    let subjects = name_requests_as_sentence_subject(requests);
     let predicate = last.status().styled_label_with_verb(count);
-    combine_variants(&subjects, " ", &predicate, &common_details)
+    build_result_sentence_variants(&subjects, " ", &predicate, &common_details)
 }

@@ -99,7 +99,7 @@ impl ProgramStepUnderReview<'_> {
         let is_higher_term = sender_term > old_term;
         let is_same_term = sender_term == old_term && term == old_term;
         let is_from_leader_of_term = is_same_term && matches!(envelope.message, Message::AppendEntries(_));
-        if is_higher_term && term < sender_term && !self.may_ignore(envelope, facts) {
+        if is_higher_term && term < sender_term && !self.may_ignore_higher_term(envelope, facts) {
             let sentence = format!("{id} stays in term {term}, but {from}'s {name} has term {sender_term}");
             findings.add(StepRule::AdoptHigherTerm, sentence);
         } else if is_higher_term && term == sender_term && role != RoleName::Follower {
@@ -116,7 +116,7 @@ impl ProgramStepUnderReview<'_> {
     ///
     /// It may ignore candidates while it has a leader (§6). A response can come too late: many
     /// servers cancel a request when their term or role changes.
-    fn may_ignore(&self, envelope: &Envelope, facts: &ServerObservedFacts) -> bool {
+    fn may_ignore_higher_term(&self, envelope: &Envelope, facts: &ServerObservedFacts) -> bool {
         if self.is_postponed() {
             return true;
         }

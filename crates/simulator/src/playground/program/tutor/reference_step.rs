@@ -46,7 +46,7 @@ pub(super) struct ReferenceStep {
 
 /// Lets our algorithm take the step. Returns `None` if our algorithm can't reach the program's state, or if
 /// the log is long. The rules of Figure 2 are still checked then.
-pub(super) fn take_same_step(
+pub(super) fn run_reference_algorithm_step(
     step: &ProgramStepUnderReview<'_>,
     facts: &ServerObservedFacts,
 ) -> Option<ReferenceStep> {
@@ -230,7 +230,7 @@ impl ReferenceStep {
                 AllowedDeviation::NoResponse,
                 format!("{id} does not respond now. Our algorithm does"),
             )
-        } else if lacks_hint(step) {
+        } else if refuses_without_conflict_hint(step) {
             (
                 AllowedDeviation::NoHint,
                 format!(
@@ -330,7 +330,7 @@ fn lacks_immediate_response(step: &ProgramStepUnderReview<'_>) -> bool {
 }
 
 /// True if the program refuses entries without the optional hint.
-fn lacks_hint(step: &ProgramStepUnderReview<'_>) -> bool {
+fn refuses_without_conflict_hint(step: &ProgramStepUnderReview<'_>) -> bool {
     step.responses().any(|response| {
         matches!(
             response.message.rpc,

@@ -24,7 +24,7 @@ impl<M: Inspect + Default> World<M> {
     /// Checks that a resolved command can be executed now.
     #[expect(clippy::too_many_lines, reason = "one arm for each command")]
     pub(super) fn check(&self, command: &Command) -> Result<(), CommandError> {
-        self.check_for_programs(command)?;
+        self.check_programs_support_command(command)?;
         match command {
             Command::Propose { to: None, command } => {
                 check_command_text::<M>(command)?;
@@ -129,7 +129,7 @@ impl<M: Inspect + Default> World<M> {
             | Command::Mend { from, to }
             | Command::CutOneWay { from, to }
             | Command::MendOneWay { from, to } => self.check_link(*from, *to),
-            Command::Link { from, to, settings } => self.check_links(*from, *to, settings),
+            Command::Link { from, to, settings } => self.check_link_settings(*from, *to, settings),
             Command::Disk { node, .. } => node.iter().try_for_each(|id| self.check_exists(*id)),
             Command::Drift { node, ppm } => {
                 self.check_exists(*node)?;
@@ -310,7 +310,7 @@ impl<M: Inspect + Default> World<M> {
         ensure(from != to, CommandError::SelfLink(from))
     }
 
-    fn check_links(
+    fn check_link_settings(
         &self,
         from: Option<NodeId>,
         to: Option<NodeId>,

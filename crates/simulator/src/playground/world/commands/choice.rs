@@ -27,6 +27,6 @@ impl<M: Inspect + Default> World<M> {
         if let Some(slot) = self.server(id).next_gossip {
             self.queue.remove(&slot);
         }
-        self.gossip(id);
+        self.run_gossip_round(id);
     }
 }

@@ -61,7 +61,12 @@ impl<M: Inspect + Default> World<M> {
 
     /// Changes the settings of links. `None` at an end means every node. `None` at both ends changes the
     /// world's default, and removes the settings of all single links.
-    pub(super) fn set_links(&mut self, from: Option<NodeId>, to: Option<NodeId>, settings: LinkSettings) {
+    pub(super) fn set_link_settings(
+        &mut self,
+        from: Option<NodeId>,
+        to: Option<NodeId>,
+        settings: LinkSettings,
+    ) {
         if from.is_none() && to.is_none() {
             self.settings.link = settings;
             self.network

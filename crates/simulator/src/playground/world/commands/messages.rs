@@ -14,7 +14,7 @@ use crate::playground::world::{EventQueueSlot, FrozenNodeEvent, World};
 impl<M: Inspect + Default> World<M> {
     pub(super) fn drop_message(&mut self, id: MessageId) {
         self.cancel_delivery(id);
-        self.lose(id, Loss::ByHand);
+        self.lose_message(id, Loss::ByHand);
     }
 
     pub(super) fn hold(&mut self, id: MessageId) {
@@ -24,7 +24,7 @@ impl<M: Inspect + Default> World<M> {
         self.record_handling(id, Handling::Held);
     }
 
-    pub(super) fn release(&mut self, id: MessageId) {
+    pub(super) fn release_held_message(&mut self, id: MessageId) {
         let now = self.now;
         let message = self.in_flight(id);
         let held_since = message.held.take().expect("`check` requires a held message");
@@ -33,7 +33,7 @@ impl<M: Inspect + Default> World<M> {
         self.record_handling(id, Handling::Released { due });
 
         if self.is_on_blocked_link(id) {
-            self.lose(id, Loss::Cut);
+            self.lose_message(id, Loss::Cut);
         } else {
             self.schedule_delivery(id, due);
         }
@@ -48,13 +48,13 @@ impl<M: Inspect + Default> World<M> {
         self.record_handling(id, Handling::Delivered);
 
         if self.is_on_blocked_link(id) {
-            self.lose(id, Loss::Cut);
+            self.lose_message(id, Loss::Cut);
         } else {
-            self.deliver(id);
+            self.deliver_message(id);
         }
     }
 
-    pub(super) fn duplicate(&mut self, id: MessageId) {
+    pub(super) fn duplicate_message(&mut self, id: MessageId) {
         let original = self.in_flight(id).clone();
         let copy = self.network.duplicate(&original);
         self.record_handling(id, Handling::Duplicated { copy });

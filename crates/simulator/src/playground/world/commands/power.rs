@@ -42,7 +42,7 @@ impl SimulatedServerState {
 
 impl<M: Inspect + Default> World<M> {
     pub(super) fn crash(&mut self, id: NodeId) {
-        self.stop(id, |unsynced_from| Stop::Crash { unsynced_from });
+        self.stop_node(id, |unsynced_from| Stop::Crash { unsynced_from });
     }
 
     /// Makes a node's disk fail, or repairs it.
@@ -60,9 +60,9 @@ impl<M: Inspect + Default> World<M> {
             self.end_process(id);
         }
 
-        let last_before = self.last_on_disk(id);
+        let last_before = self.last_recoverable_index(id);
         self.lose_unsynced_writes(id, effect);
-        let last_after = self.last_on_disk(id);
+        let last_after = self.last_recoverable_index(id);
         let lost = (last_after < last_before).then(|| (last_after.next(), last_before));
         self.record(TraceEvent::Stopped {
             node: id,
@@ -127,7 +127,7 @@ impl<M: Inspect + Default> World<M> {
     /// Stops a node. The outcome of its pending client requests is unknown.
     ///
     /// `describe_stop` gets the first entry that a power failure would lose.
-    pub(in crate::playground::world) fn stop(
+    pub(in crate::playground::world) fn stop_node(
         &mut self,
         id: NodeId,
         describe_stop: impl FnOnce(Option<LogIndex>) -> Stop,
@@ -165,13 +165,13 @@ impl<M: Inspect + Default> World<M> {
 
         for event in backlog {
             match event {
-                FrozenNodeEvent::Delivery(message) => self.lose(message, Loss::ReceiverDown),
+                FrozenNodeEvent::Delivery(message) => self.lose_message(message, Loss::ReceiverDown),
                 FrozenNodeEvent::Proposal(proposal, _) => open_proposals.push(proposal),
                 FrozenNodeEvent::Timer(_) | FrozenNodeEvent::Sync(_) | FrozenNodeEvent::Snapshot(_) => {}
             }
         }
         for proposal in open_proposals {
-            self.answer(id, proposal, ClientAnswer::Unknown);
+            self.check_and_record_answer(id, proposal, ClientAnswer::Unknown);
         }
     }
 
@@ -208,7 +208,7 @@ impl<M: Inspect + Default> World<M> {
                     self.deliver_input(id, HostInput::Request(proposal, ClientRequest::Propose(command)));
                 }
                 // The disk failed during an earlier request.
-                Condition::Down => self.answer(id, proposal, ClientAnswer::Unknown),
+                Condition::Down => self.check_and_record_answer(id, proposal, ClientAnswer::Unknown),
             }
         }
     }

@@ -21,13 +21,18 @@ impl<M: Inspect + Default> World<M> {
         id
     }
 
-    pub(super) fn propose_in(&mut self, to: NodeId, place: (SessionId, SerialNumber), command: Bytes) {
+    pub(super) fn propose_in_session(
+        &mut self,
+        to: NodeId,
+        place: (SessionId, SerialNumber),
+        command: Bytes,
+    ) {
         let id = self.new_proposal_id();
         if let Some(calls) = &mut self.calls {
             calls.record_in_session(id, (self.now, to), place, command.clone());
         }
         self.checks.on_command_sent(id, &command);
-        let session_command = self.clients.record_session_command(id, place, command);
+        let session_command = self.clients.create_session_command(id, place, command);
         self.deliver_input(
             to,
             HostInput::Request(id, ClientRequest::ProposeIn(session_command)),
@@ -35,14 +40,14 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Sends the latest command again, with the same serial number if it was in a session.
-    pub(super) fn retry(&mut self, to: NodeId) {
+    pub(super) fn retry_last_proposal(&mut self, to: NodeId) {
         let last = self
             .clients
             .last
             .clone()
             .expect("`check` requires an earlier command");
         match last.place {
-            Some(place) => self.propose_in(to, place, last.command),
+            Some(place) => self.propose_in_session(to, place, last.command),
             None => self.propose(to, last.command, true),
         }
     }
@@ -66,7 +71,12 @@ impl<M: Inspect + Default> World<M> {
         self.deliver_input(to, HostInput::Request(id, ClientRequest::Propose(command)));
     }
 
-    pub(in crate::playground::world) fn read(&mut self, at: NodeId, query: String, way: ReadWay) {
+    pub(in crate::playground::world) fn send_read_request(
+        &mut self,
+        at: NodeId,
+        query: String,
+        way: ReadWay,
+    ) {
         let id = self.new_proposal_id();
         let query = Bytes::from(query);
         self.checks.on_read_sent(id);

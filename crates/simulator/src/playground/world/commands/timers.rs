@@ -18,7 +18,7 @@ impl<M: Inspect + Default> World<M> {
     ///
     /// The change also applies to the timers that begin at this very moment. So what is set at the beginning
     /// of a run counts from its beginning. A duration that a save states is kept.
-    pub(super) fn change_timing(&mut self, change: impl FnOnce(&mut Self)) {
+    pub(super) fn change_timing_and_restart_new_timers(&mut self, change: impl FnOnce(&mut Self)) {
         let just_started = self.timers_started_now();
         change(self);
         for (id, timer) in just_started {
@@ -55,7 +55,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Makes election timers expire together, right now. If they expired later, a message could restart one
     /// of them in between.
-    pub(super) fn tie_timers(&mut self, ids: &[NodeId]) {
+    pub(super) fn fire_election_timers_together(&mut self, ids: &[NodeId]) {
         for (id, slot) in self.election_timers(ids) {
             self.queue.remove(&slot);
 
@@ -70,7 +70,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Restarts all election timers, with durations evenly spaced from the shortest timeout to the longest.
-    pub(super) fn spread_timers(&mut self) {
+    pub(super) fn spread_election_timeouts(&mut self) {
         let timers = self.election_timers(&[]);
         let span = self.settings.election_timeout;
         // There is one gap fewer than timers, but at least one, to avoid a division by zero.

@@ -78,15 +78,15 @@ impl StateDifference {
             .count();
 
         [
-            shorten(one, common_prefix_length),
-            shorten(other, common_prefix_length),
+            shorten_around_difference(one, common_prefix_length),
+            shorten_around_difference(other, common_prefix_length),
         ]
     }
 }
 
 /// Shortens a long text to its beginning, which has the name, and the part around the character at
 /// `difference_at`.
-fn shorten(text: &str, difference_at: usize) -> String {
+fn shorten_around_difference(text: &str, difference_at: usize) -> String {
     let length = text.chars().count();
     if length == 0 {
         return "nothing".to_owned();

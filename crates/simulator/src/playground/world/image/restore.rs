@@ -24,7 +24,7 @@ use super::super::{
     EventQueueSlot, FrozenNodeEvent, PendingSnapshot, RunningTimer, ScheduledEvent, SimulatedServerState,
     World,
 };
-use super::validate::{check_snapshot, check_timer, check_writes};
+use super::validate::{check_pending_snapshot, check_pending_writes, check_timer};
 use super::{
     BacklogImage, ImageError, ImagePendingEffects, MessageImage, NodeImage, ProcessImage, TimerImage,
     WorldImage,
@@ -37,7 +37,7 @@ pub fn restore_world<M: Inspect + Default>(
     host: HostKind,
     data_dir: Option<PathBuf>,
 ) -> Result<World<M>, ImageError> {
-    World::restore_as(vtable, image, host, data_dir)
+    World::restore_with_vtable(vtable, image, host, data_dir)
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -48,11 +48,11 @@ impl<M: Inspect + Default> World<M> {
     /// Describes the problem if the image is invalid. The data directory is then unchanged.
     #[inline(never)]
     pub fn restore(image: WorldImage, host: HostKind, data_dir: Option<PathBuf>) -> Result<Self, ImageError> {
-        Self::restore_as(MachineVtable::key_value(), image, host, data_dir)
+        Self::restore_with_vtable(MachineVtable::key_value(), image, host, data_dir)
     }
 
     #[inline(never)]
-    pub(crate) fn restore_as(
+    pub(crate) fn restore_with_vtable(
         vtable: &'static MachineVtable,
         image: WorldImage,
         host: HostKind,
@@ -63,7 +63,7 @@ impl<M: Inspect + Default> World<M> {
         if let Some(path) = data_dir {
             let folder = DataDir::lasting(vtable, path);
             data_dir::check_vacant(&folder).map_err(WorldError::from)?;
-            world.write_disks(&folder)?;
+            world.begin_mirroring_disks(&folder)?;
         }
         Ok(world)
     }
@@ -130,7 +130,7 @@ impl<M: Inspect + Default> World<M> {
             machine_vtable: self.machine_vtable,
         };
         data_dir::check_vacant(&folder)?;
-        self.write_disks(&folder)
+        self.begin_mirroring_disks(&folder)
     }
 
     /// Takes over the data directory of another world, and mirrors this world's disks there. If
@@ -140,7 +140,7 @@ impl<M: Inspect + Default> World<M> {
         let folder = previous.data_dir.take();
         drop(previous);
         if let Some(folder) = folder
-            && let Err(error) = self.write_disks(&folder)
+            && let Err(error) = self.begin_mirroring_disks(&folder)
         {
             self.mirror_errors.push(error.to_string());
         }
@@ -148,7 +148,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Writes all disks to the data directory. The description of the cluster is removed first and
     /// written last, so that an incomplete folder is never used as a cluster.
-    fn write_disks(&mut self, folder: &DataDir) -> Result<(), WorldError> {
+    fn begin_mirroring_disks(&mut self, folder: &DataDir) -> Result<(), WorldError> {
         data_dir::mark_incomplete(folder)?;
 
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
@@ -337,8 +337,8 @@ impl<M: Inspect + Default> World<M> {
         })?;
 
         let backlog = frozen.as_deref().unwrap_or_default();
-        check_writes(id, state, &writes, backlog)?;
-        check_snapshot(id, node.taking(), snapshot_due, backlog)?;
+        check_pending_writes(id, state, &writes, backlog)?;
+        check_pending_snapshot(id, node.taking(), snapshot_due, backlog)?;
         self.checks.on_restored::<M>(id, state);
         self.reference_machine
             .catch_up_with_node(&state.persistent, state.volatile.applied);

@@ -325,7 +325,7 @@ fn ensure(condition: bool, problem: &'static str) -> Result<(), ImageError> {
 }
 
 /// Checks that a node's saved writes agree with its Raft state and, if it is frozen, with its backlog.
-pub(super) fn check_writes(
+pub(super) fn check_pending_writes(
     node: NodeId,
     state: &raft_consensus::State,
     writes: &[WriteImage],
@@ -364,7 +364,7 @@ pub(super) fn check_writes(
 
 /// Checks that the snapshot that a node is taking completes exactly once: at a scheduled time, or
 /// when the node is thawed.
-pub(super) fn check_snapshot(
+pub(super) fn check_pending_snapshot(
     node: NodeId,
     taking: Option<LogIndex>,
     due: Option<(VirtualTime, u64)>,

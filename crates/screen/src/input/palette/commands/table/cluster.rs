@@ -4,7 +4,8 @@ use raft_play_files::__private::language::{parse_rule_or_part, require_argument}
 
 use super::super::complete::{
     STORY_SUFFIX, suggest_broken_rules, suggest_compaction_settings, suggest_known_routes,
-    suggest_new_leaders, suggest_on_and_off, suggest_rule_stories, suggest_rules_to_break, suggest_servers,
+    suggest_non_leader_servers, suggest_on_and_off, suggest_rule_stories, suggest_rules_to_break,
+    suggest_servers,
 };
 use super::super::{PaletteCommand, cluster_command, intent_command};
 use crate::state::intent::PaletteIntent;
@@ -15,7 +16,7 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
         cluster_command("election-timeout"),
         cluster_command("heartbeat"),
         cluster_command("batch"),
-        cluster_command("transfer").with_completions(suggest_new_leaders),
+        cluster_command("transfer").with_completions(suggest_non_leader_servers),
         cluster_command("lease").with_completions(suggest_on_and_off),
         cluster_command("uncommitted-limit"),
         cluster_command("snapshot").with_completions(suggest_servers),

@@ -19,7 +19,7 @@ const MAX_SERVERS: u32 = 25;
 pub(super) fn commands() -> Vec<PaletteCommand> {
     let mut commands = file_commands();
     commands.extend(teaching_commands());
-    commands.extend(program_commands());
+    commands.extend(screenshot_help_and_quit_commands());
     commands
 }
 
@@ -210,7 +210,7 @@ fn parse_quiz_seed(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, St
 }
 
 /// Returns the commands that take a screenshot, show the help and quit.
-fn program_commands() -> Vec<PaletteCommand> {
+fn screenshot_help_and_quit_commands() -> Vec<PaletteCommand> {
     vec![
         action_command(
             "export",

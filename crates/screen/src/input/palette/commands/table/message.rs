@@ -2,7 +2,7 @@
 
 use raft_play_files::__private::language::reject_arguments;
 
-use super::super::complete::{suggest_on_and_off, suggest_servers, suggest_writing_servers};
+use super::super::complete::{suggest_on_and_off, suggest_servers, suggest_servers_with_pending_writes};
 use super::super::message::{
     suggest_all_messages, suggest_held_messages, suggest_messages_on_the_wire, suggest_undelivered_messages,
 };
@@ -23,7 +23,7 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
         cluster_command("deliver").with_completions(suggest_undelivered_messages),
         cluster_command("duplicate").with_completions(suggest_all_messages),
         cluster_command("manual").with_completions(suggest_on_and_off),
-        cluster_command("finish-write").with_completions(suggest_writing_servers),
+        cluster_command("finish-write").with_completions(suggest_servers_with_pending_writes),
         cluster_command("finish-snapshot").with_completions(suggest_servers),
         cluster_command("gossip-now").with_completions(suggest_servers),
     ]

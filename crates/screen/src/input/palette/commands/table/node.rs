@@ -2,7 +2,7 @@
 
 use raft_play_files::__private::language::reject_arguments;
 
-use super::super::complete::{suggest_new_leaders, suggest_servers};
+use super::super::complete::{suggest_non_leader_servers, suggest_servers};
 use super::super::{PaletteCommand, action_command, cluster_command};
 use crate::cluster::story::Step;
 use crate::state::action::Action;
@@ -40,7 +40,7 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
         cluster_command("restart").with_completions(suggest_servers),
         cluster_command("thaw").with_completions(suggest_servers),
         cluster_command("fire-timer").with_completions(suggest_servers),
-        cluster_command("elect").with_completions(suggest_new_leaders),
+        cluster_command("elect").with_completions(suggest_non_leader_servers),
         cluster_command("tie-timers"),
         cluster_command("spread-timers"),
         cluster_command("disk"),
