@@ -184,7 +184,7 @@ impl RunStartSpec {
 
         let do_text = std::mem::take(&mut self.do_lines).join("\n");
         slides::with_compile_host(save_store, "", |host| {
-            plain_script.prepend_commands(&do_text, host)
+            plain_script.prepend_commands(&do_text, host);
         })
     }
 

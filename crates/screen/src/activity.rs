@@ -171,7 +171,7 @@ impl UserActivity {
             Self::Task(task) => task.advance_notes_and_regrade(cx, wall_time),
             Self::Lecture(lecture) => lecture.update(cx, wall_time),
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
-                course.refresh_step_and_panel(cx)
+                course.refresh_step_and_panel(cx);
             }
         }
     }

@@ -298,7 +298,7 @@ impl Raft {
         let role = self.state.role.name();
         let now = self.batch.now;
         let mut ignore = |reason| {
-            Self::report_ignored_message(from, MessageKind::InstallSnapshotResponse, reason, observer)
+            Self::report_ignored_message(from, MessageKind::InstallSnapshotResponse, reason, observer);
         };
         let Role::Leader(leader) = &mut self.state.role else {
             return ignore(IgnoreReason::WrongRole { role });

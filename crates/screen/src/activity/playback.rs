@@ -284,7 +284,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
         match self.next_position() {
             Some(next) if next.scene != self.position.scene || is_disturbed => {
-                self.restore_position(cx, next)?
+                self.restore_position(cx, next)?;
             }
             Some(next) => self.show_position(cx, next),
             // There is no next slide, but the last one is not on the screen.

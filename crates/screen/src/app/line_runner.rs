@@ -247,7 +247,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         let prerequisite = CommandPrerequisite::for_message_in_flight(
             verb,
             &line.arguments,
-            &self.command_scope().to_parse_context(),
+            &self.command_scope().parse_context(),
         );
         if let Some(prerequisite) = prerequisite {
             self.wait_for_prerequisite(prerequisite);

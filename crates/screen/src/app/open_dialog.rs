@@ -121,7 +121,7 @@ impl<W: Playable> App<W> {
         let filter_text = dialog.filter.value().trim();
         match dialog.rows.get(dialog.chosen) {
             Some(row) if row.is_lecture() => {
-                self.open_or_show_error(Opening::Lecture(row.name.clone(), (1, 1)))
+                self.open_or_show_error(Opening::Lecture(row.name.clone(), (1, 1)));
             }
             Some(row) => self.open_or_show_error(Opening::Name(row.name.clone())),
             // If no row matches, the typed text can be a path.

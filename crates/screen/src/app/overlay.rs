@@ -211,7 +211,7 @@ impl<W: Playable> App<W> {
 
         match (overlay, input) {
             (Overlay::Help(page), OverlayInput::MoveSelection(step)) => {
-                prompt::choose(page, help_page_count, step)
+                prompt::choose(page, help_page_count, step);
             }
 
             (Overlay::Palette(palette), OverlayInput::MoveSelection(step)) => {
@@ -261,7 +261,7 @@ impl<W: Playable> App<W> {
 
             (Overlay::Partition(_), OverlayInput::Confirm) => self.confirm_partition(),
             (Overlay::Partition(_), OverlayInput::ClickServer(id)) => {
-                self.move_server_into_partition_group(id)
+                self.move_server_into_partition_group(id);
             }
 
             (Overlay::Link { .. }, OverlayInput::ClickServer(id)) => self.confirm_link_prompt(id),

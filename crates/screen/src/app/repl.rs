@@ -308,7 +308,7 @@ impl<'a, W: Playable> Repl<'a, W> {
             && let PaletteIntent::Action(Action::Do(request)) = &parsed.intent
             && let Some(server) = scope.cluster.nodes.iter().find(|node| node.is_up())
             && let Some(suggested_line) =
-                format_redirected_request(request, server.id, &scope.to_parse_context())
+                format_redirected_request(request, server.id, &scope.parse_context())
         {
             let problem = error.problem.trim_end_matches('.');
             let server_name = scope.names.of(server.id);
@@ -334,7 +334,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         let old_leader = scope.cluster.leaders().get(1)?.id;
         Some(format!(
             "That went to the newest leader. `write {} {command}` asks {}",
-            scope.to_parse_context().format_node_argument(old_leader),
+            scope.parse_context().format_node_argument(old_leader),
             scope.names.of(old_leader)
         ))
     }
@@ -493,7 +493,7 @@ impl<'a, W: Playable> Repl<'a, W> {
             PrintedPane::Story => story::print_whole_story(&app.scene(), out),
             PrintedPane::Tab(tab) => panes::print_inspector_tab(*tab, &app.frame_input(), out),
             PrintedPane::Note if panes::format_current_note(&app.frame_input()).is_empty() => {
-                out.push_text("No note is shown")
+                out.push_text("No note is shown");
             }
             PrintedPane::Note => self.printed.print_note(&app.frame_input(), out),
             PrintedPane::Help(search) => {

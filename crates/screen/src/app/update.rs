@@ -208,7 +208,7 @@ impl<W: Playable> App<W> {
             Action::Choose(step) => self.handle_overlay_input(OverlayInput::MoveSelection(step)),
             Action::Complete => self.complete_palette_line(),
             Action::Edit(request) => {
-                self.handle_overlay_input(OverlayInput::EditLine(LineEdit::Key(request)))
+                self.handle_overlay_input(OverlayInput::EditLine(LineEdit::Key(request)));
             }
             Action::Paste(text) => self.handle_overlay_input(OverlayInput::EditLine(LineEdit::Paste(&text))),
             Action::MoveIntoGroup(id) => self.move_server_into_partition_group(id),

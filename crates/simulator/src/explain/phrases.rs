@@ -7,7 +7,7 @@ use raft_consensus::types::LogIndex;
 /// Returns the form of a noun, a verb or a pronoun that agrees with `count`, e.g. `is` or `are`.
 pub fn choose_form<'a, N>(count: N, singular: &'a str, plural: &'a str) -> &'a str
 where
-    N: PartialEq + From<u8>,
+    N: Copy + PartialEq + From<u8>,
 {
     if count == N::from(1) { singular } else { plural }
 }

@@ -137,7 +137,7 @@ impl Serialize for EntryFile {
                 }
                 Payload::Configuration(configuration) => fields.members = Some((&**configuration).into()),
                 Payload::OpenSession { timeout } => {
-                    fields.open_session = Some(Seconds::from_duration(*timeout))
+                    fields.open_session = Some(Seconds::from_duration(*timeout));
                 }
                 Payload::CloseSession(session) => fields.close_session = Some(*session),
                 Payload::SessionCommand(command) => fields.guarded = Some(command.into()),

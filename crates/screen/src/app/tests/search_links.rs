@@ -107,7 +107,7 @@ fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
                 .find(|(words, _)| words.contains(&word))
                 .expect(word);
             let Ok(WaitCommand::Until(parsed)) =
-                WaitCommand::parse_until(condition, &app.command_scope().to_parse_context())
+                WaitCommand::parse_until(condition, &app.command_scope().parse_context())
             else {
                 panic!("{word}: {condition}");
             };

@@ -179,7 +179,7 @@ impl PaletteCommand {
             CommandParser::Action(parse) => parse(arguments, scope).map(PaletteIntent::Action),
             CommandParser::Intent(parse) => parse(arguments, scope),
             CommandParser::Cluster(spec) => {
-                let parsed = spec.parse_and_normalize(arguments, &scope.to_parse_context())?;
+                let parsed = spec.parse_and_normalize(arguments, &scope.parse_context())?;
 
                 // Rewording can yield arguments for the screen: `heal everything` is `heal all`.
                 if let Some(reworded_line) = &parsed.reworded
@@ -202,7 +202,7 @@ impl PaletteCommand {
     ) -> Option<String> {
         match self.parser {
             CommandParser::Cluster(spec) => {
-                spec.parse_and_normalize(arguments, &scope.to_parse_context())
+                spec.parse_and_normalize(arguments, &scope.parse_context())
                     .ok()?
                     .reworded
             }

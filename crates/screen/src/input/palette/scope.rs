@@ -29,7 +29,7 @@ impl<'a> CommandScope<'a> {
     /// Returns the context for parsing cluster commands.
     ///
     /// It has no disk overrides. Only `heal all` needs them, and the application executes that.
-    pub(crate) const fn to_parse_context(&self) -> ParseContext<'a> {
+    pub(crate) const fn parse_context(&self) -> ParseContext<'a> {
         static NO_DISK_OVERRIDES: DiskOverrides = DiskOverrides::new();
         ParseContext {
             cluster: self.cluster,
@@ -42,12 +42,12 @@ impl<'a> CommandScope<'a> {
 
     /// Parses an existing server: `3`, `S3`, `node 3`, `leader` or its custom name.
     pub(super) fn parse_server(&self, text: &str) -> Result<NodeId, String> {
-        self.to_parse_context().parse_node_leniently(text)
+        self.parse_context().parse_node_leniently(text)
     }
 
     /// Formats a server as the argument of a command: its custom name, or else its number, e.g. `3`.
     pub(super) fn format_server_argument(&self, id: NodeId) -> String {
-        self.to_parse_context().format_node_argument(id)
+        self.parse_context().format_node_argument(id)
     }
 }
 

@@ -119,7 +119,7 @@ impl<M: Inspect + Default> World<M> {
             }
             Command::Retry { to } => self.retry_last_proposal(to.expect("the command is resolved")),
             Command::Read { at, query, way } => {
-                self.send_read_request(at.expect("the command is resolved"), query, way)
+                self.send_read_request(at.expect("the command is resolved"), query, way);
             }
             Command::Crash(id) => self.crash(id),
             Command::CutPower(id) => self.cut_power(id, PowerLossEffect::LosingEverything),
@@ -162,7 +162,7 @@ impl<M: Inspect + Default> World<M> {
             Command::ElectionTimeout { min_ms, max_ms } => self.set_election_timeout(min_ms, max_ms),
             Command::Heartbeat { every_ms } => {
                 self.change_timing_and_restart_new_timers(|world| {
-                    world.settings.heartbeat = milliseconds(every_ms)
+                    world.settings.heartbeat = milliseconds(every_ms);
                 });
             }
             Command::Batch { entries } => self.change_limits(|limits| {

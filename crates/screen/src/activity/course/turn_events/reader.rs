@@ -271,7 +271,7 @@ impl TurnEventCollector<'_> {
         match *stop {
             Stop::Failed { .. } => self.events.push(TurnEvent::DiskFull { server }),
             Stop::Crash { unsynced_from } => {
-                self.record_data_saved_after_crash(node, unsynced_from, unsaved_vote)
+                self.record_data_saved_after_crash(node, unsynced_from, unsaved_vote);
             }
             Stop::PowerCut { lost } => self.record_power_failure(node, lost),
         }

@@ -60,7 +60,7 @@ fn runs_unambiguous_guesses_and_rejects_all_others() {
         // Files must parse each cluster command as the screen does.
         let parse_as_file = |line| {
             let (verb, arguments) = parse_verb_and_arguments(line, scope.machine_vtable).ok()?;
-            verb.parse(&arguments, &scope.to_parse_context()).ok()
+            verb.parse(&arguments, &scope.parse_context()).ok()
         };
         if parse_as_file(expected).is_some_and(|commands| Some(commands) != parse_as_file(guess)) {
             failures.push(format!("{row}: a file reads {:?}", parse_as_file(guess)));
@@ -167,7 +167,7 @@ fn each_verb_has_an_example_in_canonical_form() {
         let (example_verb, arguments) =
             parse_verb_and_arguments(verb.example, MachineVtable::key_value()).unwrap();
         let parsed =
-            example_verb.parse_and_normalize(&arguments, &cluster.app.command_scope().to_parse_context());
+            example_verb.parse_and_normalize(&arguments, &cluster.app.command_scope().parse_context());
         assert_eq!(
             (example_verb.name, parsed.map(|parsed| parsed.reworded)),
             (verb.name, Ok(None))

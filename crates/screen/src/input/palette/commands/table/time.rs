@@ -84,7 +84,7 @@ fn navigation_commands() -> Vec<PaletteCommand> {
             "until CONDITION",
             "let time run until a condition is met",
             |text, scope| {
-                WaitCommand::parse_until(require_argument(text)?, &scope.to_parse_context())
+                WaitCommand::parse_until(require_argument(text)?, &scope.parse_context())
                     .map(PaletteIntent::Wait)
             },
         )
