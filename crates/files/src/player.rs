@@ -119,8 +119,8 @@ impl CommandPlayer {
         Self::with_wait_timeout(goal, now)
     }
 
-    /// Creates a player for an `until` or `wait` line. See [`until_condition`](Self::until_condition) for the other
-    /// arguments.
+    /// Creates a player for an `until` or `wait` line. See
+    /// [`until_condition`](Self::until_condition) for the other arguments.
     pub fn for_wait_command(
         wait: &WaitCommand,
         latest_leader: Option<(Term, NodeId)>,

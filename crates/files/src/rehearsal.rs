@@ -169,7 +169,8 @@ impl<M: Inspect + Default> Rehearsal<M> {
         self.resolve_allowed_script_lines(lines, |_, _, _| true)
     }
 
-    /// Like [`resolve_script_lines`](Self::resolve_script_lines), but drops the lines that `is_allowed` rejects.
+    /// Like [`resolve_script_lines`](Self::resolve_script_lines), but drops the lines that
+    /// `is_allowed` rejects.
     ///
     /// `is_allowed` gets a line, its commands, and the number of commands resolved before it. It is
     /// not called for the lines after the last typed one.

@@ -471,7 +471,8 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         (self.is_placed.get(index) == Some(&false)).then(|| self.known[index].step)
     }
 
-    /// Undoes a selection. For an answered operation, this reverses each step of [`Self::place_answered_operation`].
+    /// Undoes a selection. For an answered operation, this reverses each step of
+    /// [`Self::place_answered_operation`].
     fn undo_selection(&mut self, selected: LastOperation, before: SearchState<M::State>) {
         let (step, certainty) = step_and_certainty(&self.known, &self.classes, selected);
         self.model.took_back(step, certainty);

@@ -358,8 +358,8 @@ impl Raft {
     }
 
     /// Ends a catch-up round if the learner has all its entries (thesis §4.2.1). A learner that is
-    /// fast enough becomes a voter if `is_auto_promote_on` is on. `matched_before` and `matched` are its match
-    /// index before and after the current response.
+    /// fast enough becomes a voter if `is_auto_promote_on` is on. `matched_before` and `matched`
+    /// are its match index before and after the current response.
     pub(crate) fn advance_catch_up(
         &mut self,
         learner: NodeId,

@@ -281,7 +281,8 @@ pub(crate) fn parse_node_id(text: &str) -> Option<NodeId> {
 
 /// Parses a one-word reference to a server: `2`, `S2`, `n2`, `node2`, `server-2` or `#2`.
 ///
-/// Custom names are not recognized, so prefer [`ParseContext::parse_node_leniently`] if a cluster is available.
+/// Custom names are not recognized, so prefer [`ParseContext::parse_node_leniently`] if a cluster
+/// is available.
 pub fn parse_server_word(word: &str) -> Option<NodeId> {
     const PREFIXES: [&str; 9] = ["", "#", "s", "n", "node", "server", "member", "peer", "replica"];
 

@@ -77,7 +77,8 @@ impl PlaybackGoal {
         }
     }
 
-    /// Makes the next [`update_and_check_reached`](Self::update_and_check_reached) evaluate the condition again.
+    /// Makes the next [`update_and_check_reached`](Self::update_and_check_reached) evaluate the
+    /// condition again.
     pub(super) fn request_recheck(&mut self) {
         if let Self::Condition(awaited) = self {
             awaited.is_checked = false;

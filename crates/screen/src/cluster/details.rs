@@ -76,7 +76,7 @@ pub(crate) fn view_without_contents<W: Playable>(world: &mut W) -> ClusterView {
     view.unwrap_or_else(|| world.snapshot())
 }
 
-/// Returns the story lines since the last call. If the cluster has no [`ClusterDetails`], each line
+/// Returns the story lines since the last call. If the cluster has no `ClusterDetails`, each line
 /// gets default [`LineFacts`].
 pub fn drain_narrated_lines<W: Playable>(world: &mut W) -> Vec<NarratedLine> {
     if let Some(details) = as_cluster_details(world) {

@@ -98,7 +98,7 @@ pub struct Session<W: Playable> {
     search: Option<NextStoryLineSearch>,
     /// The commands that are planned, and the point at which time stops.
     goal: Option<CommandPlayer>,
-    /// See [`guided`](Self::guided).
+    /// See [`run_with_guide`](Self::run_with_guide).
     guide: Option<Guide>,
     /// True if an event has met the condition of that guide's note.
     is_note_over: bool,

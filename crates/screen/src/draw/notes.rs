@@ -96,7 +96,8 @@ pub fn draw_current_note(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffe
 
 /// Writes a line of a note, and consumes one of `key_flags` for each character except spaces.
 ///
-/// Wrapping only changes whitespace, so the flags from [`strip_backticks_and_flag_keys`] still match in order.
+/// Wrapping only changes whitespace, so the flags from [`strip_backticks_and_flag_keys`] still
+/// match in order.
 fn write_with_highlighted_keys(
     line: &str,
     key_flags: &mut impl Iterator<Item = bool>,

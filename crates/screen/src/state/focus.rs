@@ -65,8 +65,8 @@ impl PaneInput<'_> {
         ring_from_sender.skip(group.len() / 2).copied().collect()
     }
 
-    /// Returns the [focused server](Self::focused_server_if_group_is_crowded) of each crowded group. Empty if no server
-    /// sends requests, because then no link is in use.
+    /// Returns the [focused server](Self::focused_server_if_group_is_crowded) of each crowded
+    /// group. Empty if no server sends requests, because then no link is in use.
     pub(crate) fn focused_servers(&self) -> Vec<NodeId> {
         let cluster = self.snapshot;
         let sends_requests = |node| ServerStatus::from_node(node, cluster).is_leader_or_candidate();

@@ -1,8 +1,8 @@
 //! The main thread of a server.
 //!
-//! Each round of `Engine::run_main_loop` passes a batch of inputs to the node, and then executes the node's effects:
-//! messages, timers, answers and a write. `peers` handles the messages of other servers, and `requests`
-//! handles those of clients.
+//! Each round of `Engine::run_main_loop` passes a batch of inputs to the node, and then executes
+//! the node's effects: messages, timers, answers and a write. `peers` handles the messages of other
+//! servers, and `requests` handles those of clients.
 
 pub(crate) mod peers;
 mod requests;

@@ -5,7 +5,7 @@
 //!
 //! 1. A message leaves a server only when its term and its cluster ID are durable. So a voter that
 //!    has sent both is never [blank](is_blank) again. Each server [stores](super::addresses) these voters.
-//! 2. A server drops a blank message from such a voter, and answers with a [notice].
+//! 2. A server drops a blank message from such a voter, and answers with a [notice](build_lost_folder_notice).
 //! 3. A server that gets a notice stops, if it is blank. So a stray notice can't stop a healthy server.
 //!    It stores an [alarm](super::alarm) first, because no peer may be there to object to its next start.
 //! 4. A leader's first message would end the blank state. So a blank server
@@ -74,7 +74,8 @@ pub(crate) fn is_notice(envelope: &Envelope) -> bool {
 
 /// Lets a server in term 0 ask its peers whether it has taken part before.
 ///
-/// The question is a gossip push. An ordinary reply, instead of a [notice], means no.
+/// The question is a gossip push. An ordinary reply, instead of a
+/// [notice](build_lost_folder_notice), means no.
 pub(crate) struct LostFolderInquiry {
     /// The peers that have not replied yet.
     unanswered: BTreeSet<NodeId>,

@@ -294,8 +294,8 @@ impl<D: Disk> Wal<D> {
         Self::open_with_scope(disk, identity, options, ScanScope::Everything)
     }
 
-    /// Like [`open`](Self::open), but leaves the entries on the disk. [`entries_from`](Self::entries_from)
-    /// reads them.
+    /// Like [`open`](Self::open), but leaves the entries on the disk.
+    /// [`open_entries_reader`](Self::open_entries_reader) reads them.
     pub(crate) fn open_without_entries(
         disk: D,
         identity: Identity,

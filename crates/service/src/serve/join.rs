@@ -107,8 +107,8 @@ struct JournalAddresses {
     addresses: Vec<(NodeId, Address)>,
 }
 
-/// Parses a JSON response. The outer error is temporary, so [`retry`] repeats the request. The inner error
-/// is final: a repeated request would get the same one.
+/// Parses a JSON response. The outer error is temporary, so [`retry_until_timeout`] repeats the
+/// request. The inner error is final: a repeated request would get the same one.
 fn parse_json_or_classify_error<T: DeserializeOwned>(
     response: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
 ) -> Result<Result<T, String>, String> {

@@ -93,8 +93,8 @@ impl<'a> Wording<'a> {
         }
     }
 
-    /// Like [`describe_membership_change`](Self::describe_membership_change), for the log entry at `position`. Looks up the configuration
-    /// that the entry has replaced.
+    /// Like [`describe_membership_change`](Self::describe_membership_change), for the log entry at
+    /// `position`. Looks up the configuration that the entry has replaced.
     pub(super) fn describe_membership_change_at(
         self,
         position: LogPosition,

@@ -167,8 +167,9 @@ impl FaultProfile {
         }
     }
 
-    /// Draws a profile with ordinary actions. `has_rivals` prepares it for `with_stale_leader_actions`: it gets fast links
-    /// and disks, and leases more often. A value that is repeated in a list is drawn more often.
+    /// Draws a profile with ordinary actions. `has_rivals` prepares it for
+    /// `with_stale_leader_actions`: it gets fast links and disks, and leases more often. A value
+    /// that is repeated in a list is drawn more often.
     fn generate_usual(random: &mut Random, nodes: Option<u64>, rules: RuleSet, has_rivals: bool) -> Self {
         let nodes = nodes.unwrap_or_else(|| random.one_of(&[1, 2, 3, 3, 3, 4, 5, 5, 5, 5, 7]));
         let actions = choose_actions(random);

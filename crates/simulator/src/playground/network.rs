@@ -121,8 +121,9 @@ impl SimulatedNetwork {
         self.send(now, outbound.get(), random, default_settings, reachability)
     }
 
-    /// Like [`send_outbound`](Self::send_outbound), but without the `Outbound` proof that the message may leave. Programs need
-    /// this, because only the world knows when their writes are durable.
+    /// Like [`send_outbound`](Self::send_outbound), but without the `Outbound` proof that the
+    /// message may leave. Programs need this, because only the world knows when their writes are
+    /// durable.
     pub(super) fn send(
         &mut self,
         now: VirtualTime,

@@ -144,7 +144,8 @@ impl RunCommandFormatter {
         ))
     }
 
-    /// Like [`format_line`](Self::format_line), but names the receiver of a write: `write x=1  # at server 2`.
+    /// Like [`format_line`](Self::format_line), but names the receiver of a write: `write x=1  # at
+    /// server 2`.
     pub(crate) fn format_line_with_receiver(&self, commands: &[&Command]) -> String {
         match commands {
             [Command::Propose { to: Some(to), .. }] => {

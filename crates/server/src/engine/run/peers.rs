@@ -133,7 +133,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             .sanitize_or_reject_message(message.get_mut(), receiver, self.now)
     }
 
-    /// Like [`screen_and_deliver_peer_message`](Self::screen_and_deliver_peer_message), but only reports a refusal, because there is no link to close.
+    /// Like [`screen_and_deliver_peer_message`](Self::screen_and_deliver_peer_message), but only
+    /// reports a refusal, because there is no link to close.
     pub(super) fn receive_without_link(
         &mut self,
         senders_cluster: ClusterId,
@@ -197,8 +198,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Fails if the message proves that this server has lost its folder.
     ///
-    /// Otherwise returns the message, unless it is a [notice](lost_folder::notice) or must wait for the end
-    /// of the inquiry.
+    /// Otherwise returns the message, unless it is a
+    /// [notice](lost_folder::build_lost_folder_notice) or must wait for the end of the inquiry.
     fn screen_for_loss_of_own_folder(
         &mut self,
         senders_cluster: ClusterId,

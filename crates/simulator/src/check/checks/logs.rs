@@ -42,8 +42,9 @@ impl Checker {
         self.server(node).append_to_write(append);
     }
 
-    /// Checks and returns what a write removes or replaces. [`check_and_record_appended_entries`](Self::check_and_record_appended_entries) checks its new
-    /// entries.
+    /// Checks and returns what a write removes or replaces.
+    /// [`check_and_record_appended_entries`](Self::check_and_record_appended_entries) checks its
+    /// new entries.
     pub(in crate::check) fn check_write_removals(
         &mut self,
         node: NodeId,

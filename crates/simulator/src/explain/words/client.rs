@@ -95,8 +95,9 @@ fn describe_unknown_outcome(server: ServerName<'_>, is_down: bool) -> LineDraft 
 
 /// Describes a refusal, or the confirmation that a transfer has begun: `S1 answers: refused`.
 ///
-/// [`describe_client_answer`] has no line for these answers. The Story needs one, because the answer can leave
-/// long after the server's decision, or when a deadline passes without any other event.
+/// [`describe_client_answer`] has no line for these answers. The Story needs one, because the
+/// answer can leave long after the server's decision, or when a deadline passes without any other
+/// event.
 pub(crate) fn describe_refusal_or_transfer_answer(
     server: ServerName<'_>,
     answer: &ClientAnswer,

@@ -190,8 +190,8 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
         })
     }
 
-    /// Like [`new_if_opted_in`](Self::new_if_opted_in), but starts from a node's snapshot through `applied`. Also returns `None` if
-    /// the snapshot can't be restored.
+    /// Like [`new_if_opted_in`](Self::new_if_opted_in), but starts from a node's snapshot through
+    /// `applied`. Also returns `None` if the snapshot can't be restored.
     pub(super) fn from_snapshot(applied: LogIndex, data: &Bytes) -> Option<Self> {
         let examiner = Self::new_if_opted_in()?;
         let (_, state) = snapshot::decode(data).ok()?;

@@ -17,8 +17,8 @@ use crate::explain::story::row_content::{
 use crate::playground::names::ServerNames;
 
 impl StoryRow {
-    /// Like [`sentences`](Self::sentences), for a list of rows that is redrawn as time passes. A
-    /// closed row drops words such as "pending", which a later row could contradict.
+    /// Like [`sentence_variants`](Self::sentence_variants), for a list of rows that is redrawn as
+    /// time passes. A closed row drops words such as "pending", which a later row could contradict.
     pub fn sentence_variants_for_list(&self, line_count: usize) -> Vec<StyledSentence> {
         // A row that has not begun is shown as it will end.
         let has_begun = self.first_line_index < line_count;
