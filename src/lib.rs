@@ -95,7 +95,7 @@ pub use raft_simulator::{fuzz, playground};
 #[doc(hidden)]
 pub use released::ui;
 
-/// Items for the program and its tests. This module is no API: it can change in any release.
+/// Items for the program and its tests. They are not public API and can change in any release.
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod __private {

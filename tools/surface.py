@@ -6,7 +6,7 @@ Usage: surface.py list FOLDER
 
 FOLDER has rustdoc's JSON for each crate. ADDITIONS lists the new items.
 Unlike cargo-semver-checks, this follows re-exports to other crates, and compares types and all
-implemented traits. Items whose names begin with `__private` are no API, so they do not count.
+implemented traits. Items whose names begin with `__private` are not public API, so they do not count.
 A struct may get a new name, if a type alias keeps the released one.
 
 The list has a line for each public path, with its kind and a digest of its type or signature:
@@ -399,9 +399,9 @@ def lost_traits(release: Release, today: Surface) -> Iterator[str]:
 def unmarked_private_modules(today: Surface) -> Iterator[str]:
     for item, _ in today.items_of_kind("module"):
         own = today.json(item)
-        is_marked = "doc(hidden)" in json.dumps(own["attrs"]) and "no API" in (own["docs"] or "")
+        is_marked = "doc(hidden)" in json.dumps(own["attrs"]) and "not public API" in (own["docs"] or "")
         if (own["name"] or "").startswith(PRIVATE) and not is_marked:
-            yield f"{item.crate}::{own['name']} must be #[doc(hidden)], and its comment must say that it is no API"
+            yield f"{item.crate}::{own['name']} must be #[doc(hidden)], and its comment must say: not public API"
 
 
 def released_items(release: Release, today: Surface) -> set[Item]:

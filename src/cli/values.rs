@@ -11,7 +11,7 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::parse_rule_or_part;
 use raft_play_files::save::script::check_student;
 use raft_play_files::save::seconds;
-use raft_play_files::without::parse_whole_rule;
+use raft_play_files::without::rule_named;
 use raft_play_files::{homework, save};
 use raft_simulator::check::Property;
 use raft_simulator::playground::NODES_MAX;
@@ -140,7 +140,7 @@ type ParseValueFn<T> = fn(&str) -> Result<T, String>;
 pub(super) fn whole_rule_parser() -> ShellCompletionParser<ParseValueFn<Rule>> {
     ShellCompletionParser {
         names: list_rule_names,
-        parser: parse_whole_rule,
+        parser: rule_named,
     }
 }
 

@@ -21,7 +21,7 @@ impl Store for Term {{ type Error = u16; }}
 impl From<u8> for Term {{ fn from(_: u8) -> Self {{ todo!() }} }}
 {DISPLAY} {FROM_STR} {FROM} {INTO} {INTERNAL}
 """
-PRIVATE = "/// This is no API.\n#[doc(hidden)] pub mod __private { pub struct Row { pub term: crate::Term } }"
+PRIVATE = "/// This is not public API.\n#[doc(hidden)] pub mod __private { pub struct Row { pub term: crate::Term } }"
 
 
 @functools.cache
@@ -120,7 +120,7 @@ class SurfaceTest(unittest.TestCase):
         self.assert_passes(RELEASE + PRIVATE)
         self.assert_passes(RELEASE, "", RELEASE + PRIVATE)
         self.assert_fault("must be #[doc(hidden)]", RELEASE + PRIVATE.replace("#[doc(hidden)]", ""))
-        self.assert_fault("must be #[doc(hidden)]", RELEASE + PRIVATE.replace("no API", "ours"))
+        self.assert_fault("must be #[doc(hidden)]", RELEASE + PRIVATE.replace("not public API", "ours"))
 
     def test_a_private_method_is_no_api(self):
         self.assert_passes(RELEASE + "impl Term { pub fn __private_next(&self) {} }")

@@ -138,13 +138,13 @@ impl Log {
         self.runs.drop_through(self.__private_last_evicted());
     }
 
-    /// Returns the last entry that is only in the store, or the base. This is no API.
+    /// Returns the last entry that is only in the store, or the base. This is not public API.
     #[doc(hidden)]
     pub fn __private_last_evicted(&self) -> LogIndex {
         self.evicted.last_index().unwrap_or(self.base.index)
     }
 
-    /// Returns the weight of the entries that are not evicted, in bytes. This is no API.
+    /// Returns the weight of the entries that are not evicted, in bytes. This is not public API.
     #[doc(hidden)]
     pub fn __private_weight_in_memory(&self) -> u64 {
         self.runs.weight() + self.tail_weight

@@ -1,4 +1,4 @@
-//! Items for the command line of raft-play. This is not public API: it can change in any release.
+//! Items for the command line of raft-play. They are not public API and can change in any release.
 
 /// The Go lab of MIT 6.5840, on virtual time.
 pub mod golab {

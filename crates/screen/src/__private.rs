@@ -1,4 +1,4 @@
-//! Items for the other crates of raft-play. This is not a public API: any release can change it.
+//! Items for the other crates of raft-play. They are not public API and can change in any release.
 
 /// Functions that read lessons in the same way as the screen does.
 pub mod lesson {

@@ -1,4 +1,4 @@
-//! Items for the other crates of raft-play. This module is no API: it can change in any release.
+//! Items for the other crates of raft-play. They are not public API and can change in any release.
 
 pub use crate::identity::recovery::found_beyond;
 pub use crate::machine::applying::{advance_time, apply_command};

@@ -115,7 +115,7 @@ pub trait StateMachine: Send + 'static {
     fn release_snapshot(&mut self) {}
 
     /// True if leaders must write the time even without sessions. This and the next two methods connect a
-    /// [`Typed`] to the cluster's time. They are no API.
+    /// [`Typed`] to the cluster's time. They are not public API.
     #[doc(hidden)]
     fn __private_uses_time() -> bool
     where
@@ -132,7 +132,7 @@ pub trait StateMachine: Send + 'static {
     #[doc(hidden)]
     fn __private_advance_time(&mut self, _index: LogIndex, _time: ClusterTime) {}
 
-    /// Tells a [`Typed`] that a real server runs it. This is no API.
+    /// Tells a [`Typed`] that a real server runs it. This is not public API.
     #[doc(hidden)]
     fn __private_host(&mut self) {}
 }

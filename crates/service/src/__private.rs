@@ -1,4 +1,4 @@
-//! Items for the command line of raft-play. This module is no API: it can change in any release.
+//! Items for the command line of raft-play. They are not public API and can change in any release.
 
 /// Requests to the servers of a cluster.
 #[cfg(feature = "serve")]

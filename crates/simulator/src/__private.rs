@@ -1,4 +1,4 @@
-//! Items for the other crates of raft-play. This module is no API: it can change in any release.
+//! Items for the other crates of raft-play. They are not public API and can change in any release.
 
 pub use crate::fuzz::brink::find_last_good_state_with_rules;
 pub use crate::fuzz::coverage::examined_in;

@@ -11,7 +11,7 @@ use crate::state::Role;
 use crate::types::{Entries, LogIndex};
 
 impl Raft {
-    /// Evicts entries up to `through`, which must be applied and durable. This is no API.
+    /// Evicts entries up to `through`, which must be applied and durable. This is not public API.
     #[doc(hidden)]
     pub fn __private_evict(&mut self, through: LogIndex) {
         let volatile = &self.state.volatile;
@@ -24,7 +24,7 @@ impl Raft {
     }
 
     /// Returns the indices of the evicted entries that the host must read back, for the state machine or
-    /// for a follower. Also evicts the loaded entries that are no longer needed. This is no API.
+    /// for a follower. Also evicts the loaded entries that are no longer needed. This is not public API.
     #[doc(hidden)]
     pub fn __private_missing_entries(&mut self) -> Vec<LogIndex> {
         let log = &self.state.persistent.log;
@@ -53,7 +53,7 @@ impl Raft {
     }
 
     /// Accepts evicted entries that the host has read back. Returns false if they do not match the log.
-    /// This is no API.
+    /// This is not public API.
     #[doc(hidden)]
     pub fn __private_load(&mut self, entries: &Entries) -> bool {
         self.state.persistent.log.load_evicted_entries(entries)

@@ -60,7 +60,7 @@ impl FullLogThrottle {
 }
 
 impl Raft {
-    /// Sets how much room the log has, and so which further entries this server acknowledges. This is no API.
+    /// Sets how much room the log has, and so which further entries this server acknowledges. This is not public API.
     #[doc(hidden)]
     pub fn __private_throttle(&mut self, room: LogRoom) {
         let last = self.state.persistent.log.last_index();

@@ -4,7 +4,7 @@ use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Switch};
 
 use super::arguments::{ParseContext, parse_count, require_argument};
-use super::rule::{parse_rule_or_part, parse_whole_rule};
+use super::rule::{parse_rule_or_part, rule_named};
 
 /// Parses arguments that may end in `via` and a server, e.g. `3 via 2`. The command is then sent to
 /// that server instead of the leader. `parse_arguments` parses the text before `via`.
@@ -125,7 +125,7 @@ pub fn parse_switch(text: &str) -> Result<Switch, String> {
 
 /// Parses the rule to break, e.g. `one-vote-per-term`. Fails if the rule is already broken.
 pub(super) fn parse_break_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let rule = parse_whole_rule(text)?;
+    let rule = rule_named(text)?;
     if context.cluster.settings.rules.keeps(rule) {
         Ok(Command::Break(rule))
     } else {

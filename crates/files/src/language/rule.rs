@@ -28,7 +28,7 @@ const SYNONYMS: [(Rule, &str); 4] = [
 /// # Errors
 ///
 /// Fails if the name is unknown, or if it names only a part of a rule.
-pub fn parse_whole_rule(text: &str) -> Result<Rule, String> {
+pub fn rule_named(text: &str) -> Result<Rule, String> {
     match parse_rule_or_part(text)? {
         AnyRule::Whole(rule) => Ok(rule),
         part @ AnyRule::Part(_) => Err(format!(
@@ -37,7 +37,7 @@ pub fn parse_whole_rule(text: &str) -> Result<Rule, String> {
     }
 }
 
-/// Like [`parse_whole_rule`], but also accepts a part of a rule.
+/// Like [`rule_named`], but also accepts a part of a rule.
 ///
 /// # Errors
 ///

@@ -131,15 +131,15 @@ impl<'de> Deserialize<'de> for Milliseconds {
 
 /// A list with a maximum length.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct List<T, const MAX_LEN: usize>(pub(crate) Vec<T>);
+pub struct List<T, const MOST: usize>(pub(crate) Vec<T>);
 
-impl<T, const MAX_LEN: usize> Default for List<T, MAX_LEN> {
+impl<T, const MOST: usize> Default for List<T, MOST> {
     fn default() -> Self {
         Self(Vec::new())
     }
 }
 
-impl<T, const MAX_LEN: usize> Deref for List<T, MAX_LEN> {
+impl<T, const MOST: usize> Deref for List<T, MOST> {
     type Target = [T];
 
     fn deref(&self) -> &[T] {
@@ -147,19 +147,19 @@ impl<T, const MAX_LEN: usize> Deref for List<T, MAX_LEN> {
     }
 }
 
-impl<T, const MAX_LEN: usize> std::ops::DerefMut for List<T, MAX_LEN> {
+impl<T, const MOST: usize> std::ops::DerefMut for List<T, MOST> {
     fn deref_mut(&mut self) -> &mut [T] {
         &mut self.0
     }
 }
 
-impl<T, const MAX_LEN: usize> FromIterator<T> for List<T, MAX_LEN> {
+impl<T, const MOST: usize> FromIterator<T> for List<T, MOST> {
     fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
         Self(items.into_iter().collect())
     }
 }
 
-impl<T, const MAX_LEN: usize> IntoIterator for List<T, MAX_LEN> {
+impl<T, const MOST: usize> IntoIterator for List<T, MOST> {
     type Item = T;
     type IntoIter = std::vec::IntoIter<T>;
 
@@ -168,24 +168,24 @@ impl<T, const MAX_LEN: usize> IntoIterator for List<T, MAX_LEN> {
     }
 }
 
-impl<T, const MAX_LEN: usize> List<T, MAX_LEN> {
+impl<T, const MOST: usize> List<T, MOST> {
     /// Returns an error if the list is too long to be deserialized again.
     pub(crate) fn check_length(&self) -> Result<(), String> {
-        if self.0.len() > MAX_LEN {
-            return Err(format_list_too_long_error(MAX_LEN));
+        if self.0.len() > MOST {
+            return Err(format_list_too_long_error(MOST));
         }
         Ok(())
     }
 }
 
-impl<T: Serialize, const MAX_LEN: usize> Serialize for List<T, MAX_LEN> {
+impl<T: Serialize, const MOST: usize> Serialize for List<T, MOST> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.check_length().map_err(S::Error::custom)?;
         self.0.serialize(serializer)
     }
 }
 
-impl<'de, T: Deserialize<'de>, const MAX_LEN: usize> Deserialize<'de> for List<T, MAX_LEN> {
+impl<'de, T: Deserialize<'de>, const MOST: usize> Deserialize<'de> for List<T, MOST> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_seq(ListVisitor(PhantomData))
     }
@@ -195,20 +195,20 @@ fn format_list_too_long_error(max_len: usize) -> String {
     format!("this list can have at most {max_len}")
 }
 
-struct ListVisitor<T, const MAX_LEN: usize>(PhantomData<T>);
+struct ListVisitor<T, const MOST: usize>(PhantomData<T>);
 
-impl<'de, T: Deserialize<'de>, const MAX_LEN: usize> Visitor<'de> for ListVisitor<T, MAX_LEN> {
-    type Value = List<T, MAX_LEN>;
+impl<'de, T: Deserialize<'de>, const MOST: usize> Visitor<'de> for ListVisitor<T, MOST> {
+    type Value = List<T, MOST>;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "a list of at most {MAX_LEN}")
+        write!(formatter, "a list of at most {MOST}")
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut sequence: A) -> Result<Self::Value, A::Error> {
         let mut items = Vec::new();
         while let Some(item) = sequence.next_element()? {
-            if items.len() == MAX_LEN {
-                return Err(A::Error::custom(format_list_too_long_error(MAX_LEN)));
+            if items.len() == MOST {
+                return Err(A::Error::custom(format_list_too_long_error(MOST)));
             }
             items.push(item);
         }
@@ -218,12 +218,12 @@ impl<'de, T: Deserialize<'de>, const MAX_LEN: usize> Visitor<'de> for ListVisito
 
 /// A map with unique keys and a maximum length.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct BoundedMap<const MAX_LEN: usize>(pub(crate) BTreeMap<String, String>);
+pub(crate) struct BoundedMap<const MOST: usize>(pub(crate) BTreeMap<String, String>);
 
-impl<const MAX_LEN: usize> Serialize for BoundedMap<MAX_LEN> {
+impl<const MOST: usize> Serialize for BoundedMap<MOST> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.0.len() > MAX_LEN {
-            return Err(S::Error::custom(format_too_many_keys_error(MAX_LEN)));
+        if self.0.len() > MOST {
+            return Err(S::Error::custom(format_too_many_keys_error(MOST)));
         }
         self.0.serialize(serializer)
     }
@@ -233,26 +233,26 @@ fn format_too_many_keys_error(max_len: usize) -> String {
     format!("there can be at most {max_len} keys")
 }
 
-impl<'de, const MAX_LEN: usize> Deserialize<'de> for BoundedMap<MAX_LEN> {
+impl<'de, const MOST: usize> Deserialize<'de> for BoundedMap<MOST> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(BoundedMapVisitor::<MAX_LEN>)
+        deserializer.deserialize_map(BoundedMapVisitor::<MOST>)
     }
 }
 
-struct BoundedMapVisitor<const MAX_LEN: usize>;
+struct BoundedMapVisitor<const MOST: usize>;
 
-impl<'de, const MAX_LEN: usize> Visitor<'de> for BoundedMapVisitor<MAX_LEN> {
-    type Value = BoundedMap<MAX_LEN>;
+impl<'de, const MOST: usize> Visitor<'de> for BoundedMapVisitor<MOST> {
+    type Value = BoundedMap<MOST>;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "at most {MAX_LEN} keys and values: {{\"x\": \"1\"}}")
+        write!(formatter, "at most {MOST} keys and values: {{\"x\": \"1\"}}")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<BoundedMap<MAX_LEN>, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<BoundedMap<MOST>, A::Error> {
         let mut entries = BTreeMap::new();
         while let Some((key, value)) = map.next_entry::<String, String>()? {
-            if entries.len() == MAX_LEN {
-                return Err(A::Error::custom(format_too_many_keys_error(MAX_LEN)));
+            if entries.len() == MOST {
+                return Err(A::Error::custom(format_too_many_keys_error(MOST)));
             }
             if entries.contains_key(&key) {
                 let key = brief(&key);

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use self::any::rule_broken_by;
 use crate::included;
 use crate::language::WaitCommand;
-pub use crate::language::parse_whole_rule;
+pub use crate::language::rule_named;
 use crate::lesson::{Condition, Step};
 use crate::player::PlayableCluster as _;
 use crate::rehearsal::Rehearsal;

@@ -98,7 +98,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.machine.expect_here_mut().machine_mut().__private_host();
     }
 
-    /// Returns the entry at which the state machine has panicked, if it has. This is no API.
+    /// Returns the entry at which the state machine has panicked, if it has. This is not public API.
     #[cfg(feature = "simulation")]
     #[doc(hidden)]
     pub fn __private_panicked_at(&mut self) -> Option<LogIndex> {

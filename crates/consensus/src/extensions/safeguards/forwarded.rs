@@ -9,7 +9,7 @@ use crate::types::{NodeId, ProposalRefusal};
 const LINK_BYTES_PER_SECOND: u64 = 1 << 20;
 
 impl Raft {
-    /// Refuses new forwarded requests, until it is called with `None`. This is no API.
+    /// Refuses new forwarded requests, until it is called with `None`. This is not public API.
     ///
     /// The host can't answer them itself, because it does not know if a copy was accepted before.
     #[doc(hidden)]

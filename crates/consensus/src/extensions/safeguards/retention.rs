@@ -14,7 +14,7 @@ use crate::types::{LogIndex, Round};
 const RETAINED_WEIGHT_MAX: u64 = 32 << 20;
 
 impl Raft {
-    /// Keeps up to `weight` bytes of entries behind a snapshot, for followers that answer. This is no API.
+    /// Keeps up to `weight` bytes of entries behind a snapshot, for followers that answer. This is not public API.
     #[doc(hidden)]
     pub fn __private_keep_for_followers(&mut self, weight: u64) {
         if let Some(safeguards) = &mut self.safeguards {
@@ -22,7 +22,7 @@ impl Raft {
         }
     }
 
-    /// Sets whether disk space is short. This is no API.
+    /// Sets whether disk space is short. This is not public API.
     ///
     /// If it is, only a few entries stay behind a snapshot, and only for a follower that needs them. A single
     /// entry can keep a whole log file from being deleted.

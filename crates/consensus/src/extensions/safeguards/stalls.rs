@@ -75,7 +75,7 @@ impl Raft {
     }
 
     /// True if this leader's disk has stored nothing for `time`, and another voter is ahead of it. This is
-    /// no API.
+    /// not public API.
     #[doc(hidden)]
     pub fn __private_is_disk_stalled(&self, now: LocalTime, time: Duration) -> bool {
         let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
@@ -94,7 +94,7 @@ impl Raft {
     }
 
     /// True if this leader can commit nothing, because too many voters have stored nothing for an election
-    /// timeout. This is no API.
+    /// timeout. This is not public API.
     #[doc(hidden)]
     pub fn __private_lacks_storing_majority(&self, now: LocalTime) -> bool {
         let Some(safeguards) = &self.safeguards else {
