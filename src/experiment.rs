@@ -273,7 +273,7 @@ impl Experiment {
             problem,
         };
 
-        let rehearsal = Rehearsal::from_save(start).map_err(|error| to_save_error(error.to_string()))?;
+        let rehearsal = Rehearsal::of(start).map_err(|error| to_save_error(error.to_string()))?;
         rehearsal
             .with_server_names(case.labels().names().clone())
             .resolve_script_lines(schedule)

@@ -105,7 +105,7 @@ fn each_state_machine_checks_its_own_typed_proposals() {
     let error = script("write x=1").resolve(custom()).unwrap_err();
     assert!(error.problem.contains("`x=1` is no command"), "{error}");
 
-    let key_value = Rehearsal::from_save(&new_run().save).unwrap();
+    let key_value = Rehearsal::of(&new_run().save).unwrap();
     script("write x=1").resolve(key_value).unwrap();
 }
 

@@ -171,9 +171,7 @@ fn in_a_task(case: &Case, _: &Path) -> VirtualTime {
     );
     let task = Task::parse(&text, "task").unwrap();
     let written = WrittenScript::parse(&format!("(commands: {})", case.timed())).unwrap();
-    let script: Script = written
-        .resolve(Rehearsal::from_save(&task.start).unwrap())
-        .unwrap();
+    let script: Script = written.resolve(Rehearsal::of(&task.start).unwrap()).unwrap();
 
     let grade = grade(&task, &script).unwrap();
     assert_eq!(grade.faults, [""; 0]);

@@ -20,7 +20,7 @@ use crate::rehearsal::Rehearsal;
 
 impl Rehearsal {
     /// Starts a rehearsal from a save's cluster, with the save's scheduled commands.
-    pub fn from_save(save: &Save) -> Result<Self, ImageError> {
+    pub fn of(save: &Save) -> Result<Self, ImageError> {
         let world = World::restore(save.image.clone(), HostKind::Inline, None)?;
         Ok(Self::new(world, &save.then))
     }

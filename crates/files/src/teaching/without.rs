@@ -374,7 +374,7 @@ impl Story {
 
 impl CounterexampleRecorder {
     fn new(start: &Save) -> Result<Self, String> {
-        let mut rehearsal = Rehearsal::from_save(start).map_err(|error| error.to_string())?;
+        let mut rehearsal = Rehearsal::of(start).map_err(|error| error.to_string())?;
         rehearsal.world_mut().keep_no_records();
         Ok(Self {
             rehearsal,

@@ -200,7 +200,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         let is_question = text.ends_with('?');
         let advice = "Try `help commands` or `help WORDS`";
         let line = palette::canonicalize_line(&text, &self.command_scope(), advice)
-            .map_err(|problem| to_line_error(explain_unknown_command(&text, problem)))?;
+            .map_err(|problem| to_line_error(advise_if_key_or_question(&text, problem)))?;
 
         // In free text, such as a note, `#` begins no comment.
         if palette::has_free_text_argument(&line) {
@@ -516,7 +516,7 @@ fn validate_and_extract_command(raw_line: &str) -> Result<String, String> {
 
 /// Returns the error for a line that names no command. If the line is the name of a key or a
 /// question, the error gives advice for that. Otherwise it is `parse_error`.
-fn explain_unknown_command(text: &str, parse_error: String) -> String {
+fn advise_if_key_or_question(text: &str, parse_error: String) -> String {
     if let Some(command) = find_command_for_key(text)
         && !palette::needs_full_screen(command)
     {

@@ -198,7 +198,8 @@ pub fn mark_run_as_failed<W: Playable>(app: &mut App<W>) {
     app.session.has_failed = true;
 }
 
-/// Like [`App::mirror_to_temporary`], for any state machine.
+/// Mirrors the servers' disks to a temporary folder. Like [`App::mirror_to_temporary`], but for any
+/// state machine.
 pub fn mirror_to_temporary<M: Inspect + Default>(
     app: &mut App<NarratedWorld<M>>,
     folder: PathBuf,

@@ -85,7 +85,7 @@ impl LectureHandout {
         } else {
             render_cluster_svg(frame, &slide)
         };
-        let link = self.format_slide_link(slide_address);
+        let link = self.format_how_to_open_slide(slide_address);
         let played_suffix = if slide_address.is_played {
             ", afterwards"
         } else {
@@ -101,7 +101,7 @@ impl LectureHandout {
     }
 
     /// Returns HTML that tells the reader how to open a slide: a hyperlink, or a command line.
-    fn format_slide_link(&self, slide_address: SlideAddress) -> String {
+    fn format_how_to_open_slide(&self, slide_address: SlideAddress) -> String {
         match &self.link_base {
             SlideLinkBase::Page(base_url) => {
                 let url = format!("{base_url}&from={slide_address}");

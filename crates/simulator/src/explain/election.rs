@@ -43,7 +43,7 @@ pub struct ElectionAttempt {
 pub struct VoteExchange {
     /// The voter's decision, once the request has arrived.
     pub reply: Option<VoterDecision>,
-    phase: VotePhase,
+    phase: VoteExchangeStage,
     phase_started_at: VirtualTime,
     /// The number of copies of the current message on the network, which can duplicate messages.
     copies_in_flight: u32,
@@ -68,7 +68,7 @@ pub enum VoterDecision {
 
 /// The steps of a vote exchange, in their order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-enum VotePhase {
+enum VoteExchangeStage {
     #[default]
     CandidateSaves,
     RequestInFlight,
@@ -130,7 +130,7 @@ impl ElectionAttempt {
         for voter in &tally.granted {
             let exchange = self.exchanges.entry(*voter).or_default();
             exchange.reply = Some(VoterDecision::Granted);
-            exchange.phase = VotePhase::Counted;
+            exchange.phase = VoteExchangeStage::Counted;
         }
     }
 }
@@ -151,10 +151,10 @@ impl VoteExchange {
     }
 
     fn is_counted_vote(&self) -> bool {
-        self.phase == VotePhase::Counted && self.reply == Some(VoterDecision::Granted)
+        self.phase == VoteExchangeStage::Counted && self.reply == Some(VoterDecision::Granted)
     }
 
-    fn enter_phase(&mut self, phase: VotePhase, now: VirtualTime) {
+    fn enter_phase(&mut self, phase: VoteExchangeStage, now: VirtualTime) {
         self.phase = phase;
         self.phase_started_at = now;
         self.copies_in_flight = 0;
@@ -236,15 +236,18 @@ impl ElectionTracker {
     }
 
     /// Returns the exchange that a message belongs to, and the phase in which the message travels.
-    fn find_exchange_of_message(&mut self, envelope: &Envelope) -> Option<(&mut VoteExchange, VotePhase)> {
+    fn find_exchange_of_message(
+        &mut self,
+        envelope: &Envelope,
+    ) -> Option<(&mut VoteExchange, VoteExchangeStage)> {
         let (phase, is_pre_vote) = match envelope.message {
-            Message::RequestVote(_) => (VotePhase::RequestInFlight, false),
-            Message::RequestPreVote(_) => (VotePhase::RequestInFlight, true),
-            Message::RequestVoteResponse(_) => (VotePhase::AnswerInFlight, false),
-            Message::RequestPreVoteResponse(_) => (VotePhase::AnswerInFlight, true),
+            Message::RequestVote(_) => (VoteExchangeStage::RequestInFlight, false),
+            Message::RequestPreVote(_) => (VoteExchangeStage::RequestInFlight, true),
+            Message::RequestVoteResponse(_) => (VoteExchangeStage::AnswerInFlight, false),
+            Message::RequestPreVoteResponse(_) => (VoteExchangeStage::AnswerInFlight, true),
             _ => return None,
         };
-        let (candidate, voter) = if phase == VotePhase::RequestInFlight {
+        let (candidate, voter) = if phase == VoteExchangeStage::RequestInFlight {
             (envelope.from, envelope.to)
         } else {
             (envelope.to, envelope.from)
@@ -394,7 +397,7 @@ impl ElectionTracker {
             if exchange.reply == Some(VoterDecision::Granted) {
                 exchange.reply = None;
             }
-            exchange.enter_phase(VotePhase::Counted, now);
+            exchange.enter_phase(VoteExchangeStage::Counted, now);
         }
     }
 
@@ -417,11 +420,11 @@ impl ElectionTracker {
 
     /// Records a voter's first decision about a request. Decisions about duplicates are ignored.
     fn track_voter_decision(&mut self, request: &Envelope, decision: VoterDecision, now: VirtualTime) {
-        if let Some((exchange, VotePhase::RequestInFlight)) = self.find_exchange_of_message(request)
-            && exchange.phase < VotePhase::VoterSaves
+        if let Some((exchange, VoteExchangeStage::RequestInFlight)) = self.find_exchange_of_message(request)
+            && exchange.phase < VoteExchangeStage::VoterSaves
         {
             exchange.reply = Some(decision);
-            exchange.enter_phase(VotePhase::VoterSaves, now);
+            exchange.enter_phase(VoteExchangeStage::VoterSaves, now);
         }
     }
 }

@@ -17,7 +17,7 @@ fn to_server_names(names: [&str; 3]) -> ServerNames {
 /// Creates a cluster of three servers. It parses lines as commands from a file.
 fn new_cluster(names: ServerNames) -> Rehearsal {
     let save = save::parse("(nodes: 3)", "new").unwrap();
-    Rehearsal::from_save(&save).unwrap().with_server_names(names)
+    Rehearsal::of(&save).unwrap().with_server_names(names)
 }
 
 fn parse_with_default_names(line: &str) -> Vec<Command> {

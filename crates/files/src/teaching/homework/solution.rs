@@ -290,8 +290,7 @@ impl Solution {
         lines: &[TimedStoredCommand],
         should_continue: &mut dyn FnMut(VirtualTime) -> bool,
     ) -> Result<Grade, ImageError> {
-        let rehearsal =
-            Rehearsal::from_save(&task.start)?.with_server_names(task.variant.labels.names().clone());
+        let rehearsal = Rehearsal::of(&task.start)?.with_server_names(task.variant.labels.names().clone());
         let (commands, faults) = match resolve_allowed_commands(task, rehearsal, lines) {
             Ok(commands_and_faults) => commands_and_faults,
             Err(error) => (Vec::new(), vec![error.to_string()]),

@@ -36,7 +36,7 @@ pub(super) fn prove_unreachable(
         .servers
         .iter()
         .zip(&start.disks)
-        .map(|(server, disk)| possible_logs_after_crash(&server.log, &disk.log, &prefix_lengths))
+        .map(|(server, disk)| possible_logs_now_or_after_crash(&server.log, &disk.log, &prefix_lengths))
         .collect();
     let mut senders = start.senders.clone();
     let mut future_leader_logs = BTreeSet::new();
@@ -111,7 +111,7 @@ fn are_proof_assumptions_met(start: &SearchStartState, goal: ElectionSearchGoal)
 
 /// Returns the logs that a server can have now or after a crash: the one in memory, the one on
 /// disk, and the prefixes of both that an interrupted write can leave behind.
-fn possible_logs_after_crash(
+fn possible_logs_now_or_after_crash(
     memory_log: &Log,
     disk_log: &Log,
     prefix_lengths: &BTreeSet<u64>,

@@ -43,8 +43,7 @@ fn rehearse_scheduled_commands(scene: &Save, scene_text: &str) -> Result<Vec<Aut
     let scheduled: Vec<TimedStoredCommand> =
         scene.then.iter().cloned().map(TimedStoredCommand::from).collect();
 
-    let mut findings =
-        rehearse_script_for_findings(Rehearsal::from_save(&scene_without_schedule)?, &scheduled);
+    let mut findings = rehearse_script_for_findings(Rehearsal::of(&scene_without_schedule)?, &scheduled);
     for finding in &mut findings {
         finding.line = find_line(scene_text, SaveProblemLocation::Field("then"));
     }
@@ -79,10 +78,10 @@ fn rehearse_scene_notes(
         (0..scene.notes.len()).filter(|index| !has_lecture_notes || scene.notes[*index].lecture.is_some());
 
     let mut findings = Vec::new();
-    let mut rehearsal = Rehearsal::from_save(scene)?;
+    let mut rehearsal = Rehearsal::of(scene)?;
     for (note_index, note) in played_indexes.zip(notes_of(&scene.notes)) {
         if note.again {
-            rehearsal = Rehearsal::from_save(scene)?.with_event_budget(rehearsal.remaining_event_budget());
+            rehearsal = Rehearsal::of(scene)?.with_event_budget(rehearsal.remaining_event_budget());
         }
         let Err(problem) = rehearse_note(&mut rehearsal, &note) else {
             continue;

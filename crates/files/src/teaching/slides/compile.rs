@@ -63,7 +63,7 @@ impl LectureClusterState {
         let mut save = run.save;
         let labels = run.labels;
         let server_names = labels.clone().unwrap_or_default().names;
-        let rehearsal = Rehearsal::from_save(&save).map_err(|error| error.to_string())?;
+        let rehearsal = Rehearsal::of(&save).map_err(|error| error.to_string())?;
 
         // The slides contain the scheduled commands and the notes, so keep only the cluster.
         save.then = Vec::new();

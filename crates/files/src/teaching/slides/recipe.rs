@@ -93,7 +93,7 @@ impl RunRecipe {
         if !save.then.is_empty() {
             return None;
         }
-        let cluster = Rehearsal::from_save(save).ok()?.snapshot();
+        let cluster = Rehearsal::of(save).ok()?.snapshot();
 
         // Try `nodes` first. It can't express labels.
         let mut origins = Vec::new();

@@ -241,7 +241,7 @@ fn choose_start_recipe(
 /// Starts a rehearsal of the recipe's cluster, with the names of its servers.
 fn start_rehearsal(recipe: &RunRecipe) -> Result<Rehearsal, String> {
     let run = recipe.build_cluster()?;
-    let rehearsal = Rehearsal::from_save(&run.save).map_err(|error| error.to_string())?;
+    let rehearsal = Rehearsal::of(&run.save).map_err(|error| error.to_string())?;
     let server_names = run.labels.unwrap_or_default().names;
     Ok(rehearsal.with_server_names(server_names))
 }

@@ -171,7 +171,8 @@ impl LevelSetup {
             return Some("Your write has only just left, so it is too early to retry.".to_owned());
         }
 
-        // Without a leader, every write fails. The learner may show that at a failed candidate.
+        // Allow a write to a candidate that has failed, so that the learner can demonstrate that
+        // every write fails without a leader.
         let leaderless_majority =
             harm::find_majority_with_failed_election(&last_turn.cluster, &last_turn.journal)
                 .unwrap_or_default();
@@ -332,7 +333,7 @@ impl<'s> LevelSimulation<'s> {
     fn command_for_move(&self, level_move: LevelMove, previous_turn: &LevelTurn) -> Command {
         let LevelMove { tool, server } = level_move;
         if tool == Tool::Write && self.setup.level.promise == RaftGuarantee::Once {
-            return next_session_write(server, &previous_turn.requests);
+            return next_or_retried_session_write(server, &previous_turn.requests);
         }
 
         // Look at the requests, not the logs: a value that all logs have lost must not be reused.
@@ -427,7 +428,7 @@ impl<'s> LevelSimulation<'s> {
 
 /// Returns the next write of the client's session, e.g. `append x b` with serial number 1. The
 /// client repeats a write until it has an answer.
-fn next_session_write(server: NodeId, requests: &[ClientBar]) -> Command {
+fn next_or_retried_session_write(server: NodeId, requests: &[ClientBar]) -> Command {
     let answered_serials = requests
         .iter()
         .filter(|request| matches!(request.end, BarEnd::Answered { .. }))

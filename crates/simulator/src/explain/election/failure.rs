@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use raft_consensus::types::{Envelope, Message, NodeId, VirtualTime};
 use raft_consensus::{Quiet, Rule, VoteRefusal};
 
-use super::{ElectionAttempt, VoteDelay, VoteExchange, VotePhase, VoterDecision};
+use super::{ElectionAttempt, VoteDelay, VoteExchange, VoteExchangeStage, VoterDecision};
 use crate::explain::cause::{ElectionFailure, ElectionFailureKind, StoryLineId};
 use crate::explain::faults::reach::find_decisive_obstacle;
 use crate::explain::faults::{FaultHistory, FaultKind, InjectedFault, USUAL_ROUND_TRIP};
@@ -138,7 +138,7 @@ impl ElectionAttempt {
             Some(VoterDecision::Granted) | None => None,
         };
         let refusal = refusal_kind.map(|kind| VoteObstacle::new(kind, None));
-        if exchange.phase == VotePhase::Counted {
+        if exchange.phase == VoteExchangeStage::Counted {
             return refusal;
         }
 
@@ -181,15 +181,15 @@ impl ElectionAttempt {
     fn find_fault_blocking_exchange<'a>(
         &self,
         voter: NodeId,
-        phase: VotePhase,
+        phase: VoteExchangeStage,
         faults: &'a FaultHistory,
     ) -> Option<&'a InjectedFault> {
         let mut request_blockers = faults.blocking_faults(self.candidate, voter);
         let mut answer_blockers = faults.blocking_faults(voter, self.candidate);
         match phase {
-            VotePhase::CandidateSaves => request_blockers.next().or_else(|| answer_blockers.next()),
-            VotePhase::RequestInFlight | VotePhase::VoterSaves => answer_blockers.next(),
-            VotePhase::AnswerInFlight | VotePhase::Counted => None,
+            VoteExchangeStage::CandidateSaves => request_blockers.next().or_else(|| answer_blockers.next()),
+            VoteExchangeStage::RequestInFlight | VoteExchangeStage::VoterSaves => answer_blockers.next(),
+            VoteExchangeStage::AnswerInFlight | VoteExchangeStage::Counted => None,
         }
     }
 
@@ -245,10 +245,12 @@ impl ElectionAttempt {
             Some(VoterDecision::Refused(VoteRefusal::StaleTerm { .. }))
         );
         let saving_server = match exchange.phase {
-            VotePhase::CandidateSaves => self.candidate,
-            VotePhase::VoterSaves if is_voter_in_later_term => return None,
-            VotePhase::VoterSaves => voter,
-            VotePhase::RequestInFlight | VotePhase::AnswerInFlight | VotePhase::Counted => return None,
+            VoteExchangeStage::CandidateSaves => self.candidate,
+            VoteExchangeStage::VoterSaves if is_voter_in_later_term => return None,
+            VoteExchangeStage::VoterSaves => voter,
+            VoteExchangeStage::RequestInFlight
+            | VoteExchangeStage::AnswerInFlight
+            | VoteExchangeStage::Counted => return None,
         };
 
         let write_end = memory.node(saving_server).slow_write_end;
