@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::language::parse_rule_or_part;
-use raft_play_files::__private::{all_stories, rule_broken_by, story_of};
+use raft_play_files::__private::{all_stories, rule_of, story_of};
 use raft_play_files::save::{BYTES_MAX, Overwrite};
 use raft_simulator::__private::MachineVtable;
 use serde_json::json;
@@ -65,7 +65,7 @@ pub(super) fn run_without_command(args: &WithoutArgs, out: &mut impl Write) -> R
             shelf.write_run(path, &scene, Overwrite::Replace)?;
         }
 
-        let rule = rule_broken_by(story);
+        let rule = rule_of(story);
         let harm = story.harm.words();
         if args.format == Some(Format::Json) {
             let report = json!({"rule": rule.word(), "harm": harm, "actions": story.actions()});

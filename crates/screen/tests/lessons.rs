@@ -14,7 +14,7 @@ use std::path::Path;
 
 use raft_consensus::Rule;
 use raft_play_files::__private::slides::CompiledLecture;
-use raft_play_files::__private::{all_stories, rule_broken_by};
+use raft_play_files::__private::{all_stories, rule_of};
 use raft_play_files::save::{Overwrite, SavedRun, Shelf};
 use raft_play_files::without::Story;
 use raft_play_screen::__private::lesson::{find_overflowing_slides, read_file};
@@ -298,7 +298,7 @@ fn the_manuals_split_vote_ties_and_each_slide_shows_its_number() {
 fn all_scenes_and_stories_play_and_fit() {
     let stories = all_stories()
         .into_iter()
-        .map(|story| format!("without {}", rule_broken_by(&story)));
+        .map(|story| format!("without {}", rule_of(&story)));
     for line in stories.chain(presentable_scenes().map(|name| format!("open {name}"))) {
         let lecture = compile_lesson(&format!("```raft\n{line}\n```"));
         assert_eq!(

@@ -1,7 +1,7 @@
 //! The stories of `without`, and a rule that the user breaks by hand.
 
 use raft_consensus::Rule;
-use raft_play_files::__private::{all_stories, rule_broken_by};
+use raft_play_files::__private::{all_stories, rule_of};
 use raft_play_files::without::{Harm, Story};
 use raft_play_screen::state::course::ParagraphKind;
 use raft_play_screen::state::opening::Opening;
@@ -60,7 +60,7 @@ fn each_story_shows_one_harm_and_the_rule_changes_its_answer() {
     let mut screens = Vec::new();
     for story in all_stories() {
         let mut learner = Learner::new(folder.path());
-        learner.send_command(&format!("without {}", rule_broken_by(&story)));
+        learner.send_command(&format!("without {}", rule_of(&story)));
         let mut answers = Vec::new();
         let mut harms = 0;
 
@@ -108,7 +108,7 @@ fn each_story_shows_one_harm_and_the_rule_changes_its_answer() {
 fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
     let folder = tempfile::tempdir().unwrap();
     for story in all_stories() {
-        let rule = rule_broken_by(&story);
+        let rule = rule_of(&story);
         let mut learner = Learner::from_opening(
             folder.path(),
             Opening::Run(Box::new(story.scene().unwrap())),

@@ -17,7 +17,7 @@ use raft_consensus::types::{NodeId, VirtualTime};
 use raft_simulator::playground::{Command, MessageId, Moment, TimedCommand};
 use serde::{Deserialize, Serialize};
 
-use self::any::rule_broken_by;
+use self::any::rule_of;
 use crate::included;
 use crate::language::WaitCommand;
 pub use crate::language::rule_named;
@@ -206,7 +206,7 @@ impl Story {
     pub fn notes(&self) -> Vec<String> {
         let start = self.start.as_deref().unwrap_or("S1 leads, and x is 1.");
         let mut notes = vec![
-            format!("Not kept: {}.", rule_broken_by(self).sentence()),
+            format!("Not kept: {}.", rule_of(self).sentence()),
             start.to_owned(),
         ];
 
@@ -236,7 +236,7 @@ impl Story {
         let mut start = self.build_start_with_broken_rule()?;
         let recording = self.record_actions(&start)?;
 
-        start.title = Some(format!("Without {}", rule_broken_by(self)));
+        start.title = Some(format!("Without {}", rule_of(self)));
         start.notes = self.build_timed_notes_with_hint(&recording.note_ends);
         start.then = recording.commands;
 
@@ -332,7 +332,7 @@ impl Story {
         let mut setup = self.setup.clone();
         if self.part.is_some() {
             let rules = &mut start.image.settings.rules;
-            *rules = rule_broken_by(self).removed_from(*rules);
+            *rules = rule_of(self).removed_from(*rules);
         } else {
             setup.push(Command::Break(self.rule));
         }

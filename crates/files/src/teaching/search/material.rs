@@ -13,7 +13,7 @@ use crate::teaching::course::level::CourseLevel;
 use crate::teaching::course::{Chapter, Course, CourseStep, runs};
 use crate::teaching::slides::{INCLUDED_LESSONS, extract_slide_transcripts};
 use crate::teaching::without::Story;
-use crate::teaching::without::any::rule_broken_by;
+use crate::teaching::without::any::rule_of;
 
 /// The first words of instructions to a speaker or a learner. Such sentences answer no question.
 const INSTRUCTION_WORDS: [&str; 16] = [
@@ -247,7 +247,7 @@ fn build_course_level_article(chapter: &Chapter) -> SearchArticle {
 
 /// Builds the article that states the rule of `story`, and the harm of breaking it.
 fn build_rule_article(story: &Story) -> SearchArticle {
-    let rule = rule_broken_by(story);
+    let rule = rule_of(story);
     let harm = story.harm.words();
     let text = format!(
         "{} ({}). Without this rule: {harm}.",

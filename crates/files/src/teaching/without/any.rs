@@ -6,7 +6,7 @@ use super::Story;
 use crate::save::Save;
 
 /// Returns the rule, or the part of a rule, that `story` switches off.
-pub fn rule_broken_by(story: &Story) -> AnyRule {
+pub fn rule_of(story: &Story) -> AnyRule {
     match story.part {
         Some(part) => AnyRule::Part(part),
         None => AnyRule::Whole(story.rule),
@@ -17,7 +17,7 @@ pub fn rule_broken_by(story: &Story) -> AnyRule {
 pub fn story_of(rule: AnyRule) -> Story {
     let story = Story::all_in_file_order()
         .iter()
-        .find(|story| rule_broken_by(story) == rule);
+        .find(|story| rule_of(story) == rule);
     story.expect("a test finds a story for each rule").clone()
 }
 
@@ -43,7 +43,7 @@ pub fn identify_story_rule(save: &Save) -> Option<AnyRule> {
         let has_same_notes = saved_notes.take(story_notes.len()).eq(&story_notes);
 
         if has_same_notes && story.scene().is_ok_and(|scene| scene.save == *save) {
-            return Some(rule_broken_by(story));
+            return Some(rule_of(story));
         }
     }
     None

@@ -3,7 +3,7 @@
 
 use raft_simulator::playground::Command;
 
-use super::any::rule_broken_by;
+use super::any::rule_of;
 use super::{Harm, Story};
 use crate::lesson::Condition;
 use crate::teaching::course::{Chapter, Choice, Course, CourseStep, Start, parse_glossary};
@@ -85,7 +85,7 @@ pub fn story_as_course(story: &Story) -> Result<Course, String> {
     let mut steps = vec![CourseStep {
         text: format!(
             "This rule is off: {}.\n{cluster_description}",
-            rule_broken_by(story).sentence()
+            rule_of(story).sentence()
         ),
         ..CourseStep::default()
     }];
@@ -103,7 +103,7 @@ pub fn story_as_course(story: &Story) -> Result<Course, String> {
 
     let chapter = Chapter {
         name: String::new(),
-        title: format!("Without {}", rule_broken_by(story)),
+        title: format!("Without {}", rule_of(story)),
         rule: String::new(),
         start,
         steps,
@@ -180,7 +180,7 @@ impl Story {
         CourseStep {
             text: format!(
                 "Suppose the same happens with the rule: {}. {}",
-                rule_broken_by(self).sentence(),
+                rule_of(self).sentence(),
                 self.harm.prediction_question()
             ),
             choices: self.build_choices(outcome),

@@ -3,7 +3,7 @@
 use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::language::LEADER;
 use raft_play_files::__private::slides::{find_included_lecture_title, lecture_names};
-use raft_play_files::__private::{all_stories, rule_broken_by};
+use raft_play_files::__private::{all_stories, rule_of};
 use raft_simulator::playground::Condition;
 
 use super::Completion;
@@ -140,7 +140,7 @@ pub(super) fn suggest_rules_to_break(scope: &CommandScope<'_>) -> Vec<Completion
     let mut story_links = Vec::new();
 
     for story in all_stories() {
-        let rule = rule_broken_by(&story);
+        let rule = rule_of(&story);
         let can_break = matches!(rule, AnyRule::Whole(rule) if scope.cluster.settings.rules.keeps(rule));
         if can_break {
             breakable_rules.push(Completion {
@@ -162,7 +162,7 @@ pub(super) fn suggest_rules_to_break(scope: &CommandScope<'_>) -> Vec<Completion
 pub(super) fn suggest_rule_stories(_: &CommandScope<'_>) -> Vec<Completion> {
     all_stories()
         .into_iter()
-        .map(|story| Completion::new(rule_broken_by(&story).to_string(), story.harm.words()))
+        .map(|story| Completion::new(rule_of(&story).to_string(), story.harm.words()))
         .collect()
 }
 
