@@ -801,9 +801,9 @@ fn figure_2_reaches_the_extensions_only_through_their_hooks() {
     };
     let called: Vec<&str> = inside("figure2").flat_map(calls).collect();
     assert!(
-        hidden.contains(&"serve_reads")
-            && called.contains(&"after_commit")
-            && called.contains(&"ignore_message")
+        hidden.contains(&"serve_confirmed_reads")
+            && called.contains(&"on_commit_index_advanced")
+            && called.contains(&"report_ignored_message")
     );
 
     let direct = called.into_iter().filter(|name| hidden.contains(name));
