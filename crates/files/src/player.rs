@@ -63,7 +63,7 @@ pub enum PlayerStopReason {
     Refused(TimedCommand, CommandError),
 }
 
-/// What the player must do next.
+/// The player's next action.
 enum NextPlayerStep {
     ExecuteEvent,
     ExecuteCommand,

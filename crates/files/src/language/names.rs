@@ -24,7 +24,7 @@ pub struct ServerNameResolver<'a> {
     source: CommandSource,
 }
 
-/// Where a command comes from. This decides which forms of a custom name override default names.
+/// The source of a command. It decides which forms of a custom name override default names.
 ///
 /// Suppose that the servers are named `0` to `4`. In released files, `1` is the second server and
 /// `S1` is the first. On the screen it is the reverse, because the second server is shown as `S1`.

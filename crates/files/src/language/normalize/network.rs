@@ -53,7 +53,7 @@ pub(super) fn normalize_partition_groups(
         ));
     }
 
-    // A final `rest` or `others` stands for all servers that are in no other group.
+    // A final `rest` or `others` means all servers that are in no other group.
     let mut groups = split_into_groups(&words)?;
     let ends_with_rest = groups
         .last()

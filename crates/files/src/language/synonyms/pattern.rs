@@ -89,7 +89,7 @@ impl CommandSynonym {
         }
     }
 
-    /// Returns the name of the command that the synonym stands for, or `None` if it is unclear.
+    /// Returns the name of the synonym's command, or `None` if it is unclear.
     pub fn command_name(&self) -> Option<&'static str> {
         match self.target {
             SynonymTarget::Line(template) => template.split(' ').next(),
@@ -180,7 +180,7 @@ fn matches_part(part: &str, words: &[&str]) -> bool {
     }
 }
 
-/// True if the words are the kind of argument that a placeholder stands for, e.g. `node 2` for
+/// True if the words are the kind of argument that a placeholder accepts, e.g. `node 2` for
 /// `SERVER`.
 fn matches_placeholder(placeholder: &str, words: &[&str]) -> bool {
     let is_in_list = |list: &str, word: &str| list.split(' ').any(|name| is_same_name(name, word));

@@ -22,7 +22,7 @@ struct IndexedEntryToken<'a> {
     ambiguity: EntryTokenAmbiguity,
 }
 
-/// What else a word that looks like an indexed entry can mean.
+/// Other meanings of a word that looks like an indexed entry.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum EntryTokenAmbiguity {
     /// `2:t3` has no other meaning.

@@ -10,7 +10,7 @@ use super::{ENTRIES_MAX, LogNotationAmbiguity, TypedLogsError};
 /// A log with at least this many entries rarely counts up by chance.
 const SUSPICIOUS_LENGTH: usize = 3;
 
-/// What the indices of a table say about its logs.
+/// The facts about the logs that follow from a table's indices.
 #[derive(Default)]
 pub(super) struct LogTableIndexHeader {
     /// The number of entries before the first column.
@@ -37,7 +37,7 @@ enum IndexRowTitle {
     Letter,
 }
 
-/// What a [`CountingRow`] is taken for. The user is warned about the two uncertain readings.
+/// The interpretation of a [`CountingRow`]. The user is warned about the two uncertain readings.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum IndexRowInterpretation {
     Indices,
@@ -46,7 +46,7 @@ enum IndexRowInterpretation {
     Log,
 }
 
-/// Removes the row of indices, e.g. `index: 4 5 6`, if there is one above or below the logs.
+/// Removes any row of indices above or below the logs, e.g. `index: 4 5 6`.
 pub(super) fn remove_index_row(
     rows: &mut Vec<String>,
     is_pasted: bool,

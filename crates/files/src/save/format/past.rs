@@ -162,7 +162,7 @@ impl BranchFile {
 }
 
 impl StartFile {
-    /// Converts the starting point of a run. `None` stands for the start of the task being solved.
+    /// Converts the starting point of a run. `None` means the start of the task being solved.
     fn from_start(start: Option<&Begun>, vtable: &MachineVtable) -> Result<Self, SaveError> {
         Ok(match start {
             None => Self::Task,
