@@ -7,6 +7,7 @@
 use crate::common::{random, server, watch};
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use raft_consensus::durable::Inbound;
 use raft_consensus::types::{ClientRequest, Configuration, Envelope, MembershipChange, NodeId, ProposalId};
@@ -250,17 +251,18 @@ fn run(
     Ok(cluster)
 }
 
-/// Returns the number of seeds. Set `RAFT_PLAY_SEEDS=100000` for a long run.
+/// Returns the number of seeds. For a long run, set `RAFT_PLAY_SEEDS=100000` and pass
+/// `--include-ignored`.
 fn seeds() -> u64 {
     let wanted = std::env::var("RAFT_PLAY_SEEDS").ok();
     wanted.map_or(400, |text| text.parse().expect("RAFT_PLAY_SEEDS is a number"))
 }
 
-/// Runs all seeds with all rules. No property may be violated. Returns how often each kind of event
+/// Runs `seeds` with all rules. No property may be violated. Returns how often each kind of event
 /// occurred.
-fn sound_runs(logs: Logs) -> BTreeMap<&'static str, u64> {
+fn sound_runs(seeds: Range<u64>, logs: Logs) -> BTreeMap<&'static str, u64> {
     let mut tally = BTreeMap::<_, u64>::new();
-    for seed in 0..seeds() {
+    for seed in seeds {
         let cluster = run(seed, 2_000, RuleSet::sound(), Property::ALL, logs)
             .unwrap_or_else(|violation| panic!("seed {seed}: {violation}"));
         for (what, count) in cluster.tally {
@@ -271,8 +273,21 @@ fn sound_runs(logs: Logs) -> BTreeMap<&'static str, u64> {
 }
 
 #[test]
+fn a_few_seeds_break_no_property() {
+    let tally = sound_runs(0..30, Logs::Whole);
+    assert!(tally["applied"] > 0, "{tally:?}");
+}
+
+#[test]
+fn a_few_seeds_break_no_property_with_compacted_logs() {
+    let tally = sound_runs(0..30, Logs::Compacted);
+    assert!(tally["compactions"] > 0, "{tally:?}");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn no_seed_breaks_a_property() {
-    let tally = sound_runs(Logs::Whole);
+    let tally = sound_runs(0..seeds(), Logs::Whole);
     // Make sure that the runs contain enough events to find errors.
     assert!(tally["applied"] > 20_000, "{tally:?}");
     assert!(tally["truncations"] > 200, "{tally:?}");
@@ -280,8 +295,9 @@ fn no_seed_breaks_a_property() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn no_seed_breaks_a_property_where_logs_are_compacted() {
-    let tally = sound_runs(Logs::Compacted);
+    let tally = sound_runs(0..seeds(), Logs::Compacted);
     assert!(tally["applied"] > 8_000, "{tally:?}");
     assert!(tally["compactions"] > 1_500, "{tally:?}");
     assert!(tally["installs"] > 80, "{tally:?}");
@@ -318,6 +334,7 @@ fn is_noticed(rule: Rule, sign: u64, harm: u64) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn commit_own_term_only_is_noticed() {
     is_noticed(Rule::CommitOwnTermOnly, 5_000, 5_000);
 }

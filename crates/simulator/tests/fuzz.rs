@@ -3,6 +3,8 @@
 //!
 //! These tests only run a few seconds. `CONTRIBUTING.md` describes long runs.
 
+use std::ops::RangeInclusive;
+
 use raft_consensus::__private::with_plain_figure_2;
 use raft_consensus::{Rule, RuleSet};
 use raft_server::machine::KeyValue;
@@ -11,12 +13,22 @@ use raft_simulator::fuzz::{
     Broken, Options, Plan, Run, budget, differs, is_of_its_kind, notice, run, shrink,
 };
 
-#[test]
-fn no_promise_is_broken_where_every_rule_is_kept() {
-    for seed in 1..=40 {
+fn assert_runs_with_all_rules_pass(seeds: RangeInclusive<u64>) {
+    for seed in seeds {
         let run = run::<KeyValue>(seed, &Options::default());
         assert_eq!(run.failure, None, "raft-play fuzz --seed {seed}");
     }
+}
+
+#[test]
+fn a_few_runs_with_all_rules_pass() {
+    assert_runs_with_all_rules_pass(1..=8);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn no_promise_is_broken_where_every_rule_is_kept() {
+    assert_runs_with_all_rules_pass(1..=40);
 }
 
 #[test]
@@ -88,6 +100,7 @@ fn seeds_until_found(rule: Rule, first: u64) -> Option<u64> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_broken_rule_is_noticed() {
     for &rule in Rule::ALL.iter().filter(|rule| budget(**rule) <= 100) {
         let seeds = seeds_until_found(rule, 1);

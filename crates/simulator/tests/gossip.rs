@@ -4,6 +4,7 @@
 use crate::common::lab;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -216,9 +217,8 @@ fn busy(world: &mut Lab, seed: u64, steps: u64) {
     assert_eq!(world.violations(), []);
 }
 
-#[test]
-fn threads_and_inline_give_the_same_trace() {
-    for seed in 0..8 {
+fn assert_hosts_give_the_same_trace(seeds: Range<u64>) {
+    for seed in seeds {
         let mut hashes = [HostKind::Inline, HostKind::Threads].map(|host| {
             let mut world = lab_on(host, 4, seed, Settings::default());
             busy(&mut world, seed, 60);
@@ -230,8 +230,18 @@ fn threads_and_inline_give_the_same_trace() {
 }
 
 #[test]
-fn a_loaded_cluster_gossips_on_as_if_it_had_never_been_saved() {
-    for seed in 0..20 {
+fn threads_and_inline_give_the_same_trace_for_one_seed() {
+    assert_hosts_give_the_same_trace(0..1);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn threads_and_inline_give_the_same_trace() {
+    assert_hosts_give_the_same_trace(0..8);
+}
+
+fn assert_loading_does_not_change_gossip(seeds: Range<u64>) {
+    for seed in seeds {
         let mut world = lab(4, seed);
         busy(&mut world, seed, 40);
         let mut loaded = loaded(&mut world);
@@ -240,6 +250,17 @@ fn a_loaded_cluster_gossips_on_as_if_it_had_never_been_saved() {
         assert_eq!(loaded.trace_hash(), world.trace_hash(), "seed {seed}");
         assert_eq!(loaded.image().unwrap(), world.image().unwrap());
     }
+}
+
+#[test]
+fn loading_does_not_change_gossip_in_a_few_runs() {
+    assert_loading_does_not_change_gossip(0..2);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_loaded_cluster_gossips_on_as_if_it_had_never_been_saved() {
+    assert_loading_does_not_change_gossip(0..20);
 }
 
 /// Returns a server with this ID in this cluster.

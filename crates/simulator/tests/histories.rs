@@ -1,6 +1,8 @@
 //! Client histories under faults. If all rules are kept, they are linearizable. If a rule for reads
 //! or sessions is broken, the history alone shows it.
 
+use std::ops::Range;
+
 use crate::common::{choices, lab};
 
 use choices::Choices;
@@ -111,10 +113,10 @@ fn verdict(history: &History) -> Verdict {
     judge(history, Limits::default()).verdict()
 }
 
-#[test]
-fn what_clients_see_under_faults_is_linearizable() {
+/// Returns the numbers of operations with and without an answer.
+fn assert_histories_are_linearizable(seeds: Range<u64>) -> (usize, usize) {
     let (mut answered, mut unknown) = (0, 0);
-    for seed in 0..120 {
+    for seed in seeds {
         for is_leased in [false, true] {
             let history = seen(seed, SetUp { is_leased, ..SOUND }).expect("kept from the beginning");
             assert_eq!(
@@ -131,6 +133,19 @@ fn what_clients_see_under_faults_is_linearizable() {
             (answered, unknown) = (answered + count, unknown + history.operations.len() - count);
         }
     }
+    (answered, unknown)
+}
+
+#[test]
+fn a_few_histories_under_faults_are_linearizable() {
+    let (answered, _) = assert_histories_are_linearizable(0..20);
+    assert!(answered > 0, "no operation was answered");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn what_clients_see_under_faults_is_linearizable() {
+    let (answered, unknown) = assert_histories_are_linearizable(0..120);
     assert!(answered > 1_500, "{answered} operations answered");
     assert!(unknown > 300, "{unknown} unknown");
 }

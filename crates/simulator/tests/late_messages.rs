@@ -2,7 +2,7 @@
 //!
 //! The first test delivers messages from the whole past of a cluster again. The cluster has
 //! membership changes, leadership transfers, reads, leases and power failures. No property may be
-//! violated. The second test sends messages that no correct server would send, with extreme
+//! violated. The other tests send messages that no correct server would send, with extreme
 //! numbers. The receiver must not panic, and its term and commit index must not decrease.
 
 mod hostile;
@@ -10,11 +10,13 @@ mod hostile;
 use crate::common::cluster;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use cluster::Cluster;
 use raft_consensus::{RoleName, RuleSet};
 
-/// Returns the number of seeds. Set `RAFT_PLAY_SEEDS=100000` for a long run.
+/// Returns the number of seeds. For a long run, set `RAFT_PLAY_SEEDS=100000` and pass
+/// `--include-ignored`.
 fn seeds() -> u64 {
     let wanted = std::env::var("RAFT_PLAY_SEEDS").ok();
     wanted.map_or(250, |text| text.parse().expect("RAFT_PLAY_SEEDS is a number"))
@@ -61,10 +63,11 @@ fn messages_from_any_moment_of_the_past_do_no_harm() {
 
 /// Raft doesn't tolerate servers that lie, so the cluster can lose its guarantees. Only the
 /// receiver itself is checked.
-#[test]
-fn whatever_a_peer_says_a_server_neither_panics_nor_goes_back() {
+///
+/// Returns how often a server in each role was checked.
+fn assert_servers_survive_invalid_messages(seeds: Range<u64>) -> BTreeMap<&'static str, u64> {
     let mut seen = BTreeMap::<_, u64>::new();
-    for seed in 0..seeds() {
+    for seed in seeds {
         let mut cluster = Cluster::of(seed, RuleSet::sound());
         for _ in 0..12 {
             for _ in 0..60 {
@@ -76,6 +79,22 @@ fn whatever_a_peer_says_a_server_neither_panics_nor_goes_back() {
             }
         }
     }
+    seen
+}
+
+#[test]
+fn servers_of_a_few_clusters_survive_invalid_messages() {
+    let seen = assert_servers_survive_invalid_messages(0..15);
+    assert!(
+        seen.contains_key("leader") && seen.contains_key("follower"),
+        "{seen:?}"
+    );
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn whatever_a_peer_says_a_server_neither_panics_nor_goes_back() {
+    let seen = assert_servers_survive_invalid_messages(0..seeds());
     assert!(
         seen.values().all(|&count| count > 100) && seen.len() == 4,
         "{seen:?}"

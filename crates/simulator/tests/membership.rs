@@ -4,6 +4,7 @@
 use crate::common::{choices, lab};
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use choices::Choices;
 use lab::{Lab, act, cast, id, ids, lab, lab_with, linked, loaded, lossy, propose, run, settled};
@@ -69,10 +70,11 @@ fn fractions(text: &str) -> Vec<(u64, u64)> {
 
 /// The story never reports that a lost election was won, and no fraction is greater than 1. This
 /// includes joint configurations.
-#[test]
-fn the_story_counts_votes_and_copies_right() {
+///
+/// Returns the numbers of lost elections, and of elections won in a joint configuration.
+fn assert_story_counts_are_right(seeds: Range<u64>) -> (u32, u32) {
     let (mut lost_elections, mut joint_elections) = (0, 0);
-    for seed in 0..300 {
+    for seed in seeds {
         let mut world = troubled_world(seed, None);
         let mut narrator = Narrator::new(KeyValue::describe);
         let mut lost = BTreeSet::new();
@@ -96,17 +98,40 @@ fn the_story_counts_votes_and_copies_right() {
             assert!(!lost.iter().any(is_lost), "seed {seed}: {}", line.long);
         }
     }
+    (lost_elections, joint_elections)
+}
+
+#[test]
+fn the_story_of_a_few_runs_counts_votes_and_copies_right() {
+    let (lost_elections, _) = assert_story_counts_are_right(0..20);
+    assert!(lost_elections > 0, "no election was lost");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn the_story_counts_votes_and_copies_right() {
+    let (lost_elections, joint_elections) = assert_story_counts_are_right(0..300);
     assert!(
         lost_elections > 100 && joint_elections > 20,
         "{lost_elections} lost, {joint_elections} joint"
     );
 }
 
-#[test]
-fn changes_under_faults_break_no_promise() {
-    for seed in 0..400 {
+fn assert_changes_violate_no_property(seeds: Range<u64>) {
+    for seed in seeds {
         assert_eq!(troubled(seed, None), None, "seed {seed}");
     }
+}
+
+#[test]
+fn changes_violate_no_property_in_a_few_runs() {
+    assert_changes_violate_no_property(0..40);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn changes_under_faults_break_no_promise() {
+    assert_changes_violate_no_property(0..400);
 }
 
 /// The effects of a wrong majority: a server commits or is elected too early, or waits for servers
@@ -247,9 +272,8 @@ fn a_removed_server_does_not_disrupt_a_cluster_that_checks_its_quorum() {
     assert_eq!(world.snapshot().node(leader).unwrap().term, term);
 }
 
-#[test]
-fn a_save_in_the_middle_of_changes_goes_on_as_if_nothing_had_been() {
-    for seed in 0..60 {
+fn assert_saves_during_changes_continue_exactly(seeds: Range<u64>) {
+    for seed in seeds {
         let mut choices = Choices(seed);
         let mut world = lab(2 + choices.below(3), seed);
         for _ in 0..12 {
@@ -263,4 +287,15 @@ fn a_save_in_the_middle_of_changes_goes_on_as_if_nothing_had_been() {
         }
         assert_eq!(world.trace_hash(), again.trace_hash(), "seed {seed}");
     }
+}
+
+#[test]
+fn a_few_saves_during_changes_continue_exactly() {
+    assert_saves_during_changes_continue_exactly(0..6);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_save_in_the_middle_of_changes_goes_on_as_if_nothing_had_been() {
+    assert_saves_during_changes_continue_exactly(0..60);
 }

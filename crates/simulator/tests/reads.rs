@@ -2,6 +2,8 @@
 //! the read started. If a rule for reads is broken, some read does. The simulator's
 //! own tests cover the rules for leases, which need another leader at the right moment.
 
+use std::ops::Range;
+
 use choices::Choices;
 use lab::{Lab, act, cast, isolate, lab, lab_with, linked, loaded, lossy, propose, read, run, settled, told};
 use raft_consensus::types::MessageKind;
@@ -80,9 +82,8 @@ fn troubled(seed: u64, promises: Promises, broken: Option<Rule>) -> Option<Viola
     None
 }
 
-#[test]
-fn reads_under_faults_miss_nothing() {
-    for seed in 0..300 {
+fn assert_reads_miss_nothing(seeds: Range<u64>) {
+    for seed in seeds {
         assert_eq!(troubled(seed, Promises::None, None), None, "seed {seed}");
         assert_eq!(
             troubled(seed, Promises::Leases, None),
@@ -95,6 +96,17 @@ fn reads_under_faults_miss_nothing() {
             "seed {seed}, without promises"
         );
     }
+}
+
+#[test]
+fn reads_miss_nothing_in_a_few_runs() {
+    assert_reads_miss_nothing(0..20);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn reads_under_faults_miss_nothing() {
+    assert_reads_miss_nothing(0..300);
 }
 
 /// Runs seeds until the broken rule violates the property of reads.
@@ -163,9 +175,8 @@ fn a_leader_without_a_majority_serves_no_read() {
     assert_eq!(read_results(&mut world), [""; 0]);
 }
 
-#[test]
-fn reads_that_come_together_share_a_round_and_a_save_keeps_them() {
-    for seed in 0..40 {
+fn assert_saves_keep_pending_reads(seeds: Range<u64>) {
+    for seed in seeds {
         let mut choices = Choices(seed);
         let mut world = lab(3, seed);
         act(&mut world, Command::Lease(Switch::On));
@@ -178,6 +189,17 @@ fn reads_that_come_together_share_a_round_and_a_save_keeps_them() {
         run(&mut again, 1_000);
         assert_eq!(world.trace_hash(), again.trace_hash(), "seed {seed}");
     }
+}
+
+#[test]
+fn a_few_saves_keep_pending_reads() {
+    assert_saves_keep_pending_reads(0..8);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn reads_that_come_together_share_a_round_and_a_save_keeps_them() {
+    assert_saves_keep_pending_reads(0..40);
 }
 
 /// A ReadIndex read needs one message to each follower and its response, but no disk write.

@@ -1,6 +1,7 @@
 //! Request forwarding: any server accepts client requests, and all answers are correct.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::time::Duration;
 
 use choices::Choices;
@@ -259,10 +260,10 @@ fn troubled(seed: u64) -> (Lab, BTreeMap<ProposalId, (String, ClientAnswer)>) {
     (world, answers)
 }
 
-#[test]
-fn what_clients_are_told_is_true_under_faults() {
+/// Returns the numbers of proposals that are done, unknown and refused.
+fn assert_answers_match_the_log(seeds: Range<u64>) -> (u32, u32, u32) {
     let mut passed = (0, 0, 0);
-    for seed in 0..150 {
+    for seed in seeds {
         let (mut world, answers) = troubled(seed);
         let cluster = world.snapshot();
         let log = &cluster.nodes[0].log;
@@ -302,20 +303,32 @@ fn what_clients_are_told_is_true_under_faults() {
             }
         }
     }
-    let (done, unknown, refused) = passed;
+    passed
+}
+
+#[test]
+fn answers_match_the_log_in_a_few_runs() {
+    let (done, _, refused) = assert_answers_match_the_log(0..15);
+    assert!(done > 0 && refused > 0, "{done} done, {refused} refused");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn what_clients_are_told_is_true_under_faults() {
+    let (done, unknown, refused) = assert_answers_match_the_log(0..150);
     assert!(
         done > 500 && unknown > 500 && refused > 500,
         "{done} done, {unknown} unknown, {refused} refused: the test reaches too little"
     );
 }
 
-#[test]
-fn a_run_goes_on_from_a_save_while_requests_are_on_their_way() {
+/// Saves once for each of `event_counts`, that many events after the requests.
+fn assert_saves_keep_forwarded_requests(event_counts: impl Iterator<Item = u32>) {
     let link = LinkSettings {
         duplication_ppm: 300_000,
         ..LinkSettings::default()
     };
-    for cut in 0..40 {
+    for cut in event_counts {
         let mut world = settled_with(3, 5, rerouting(link));
         let asked = follower(&world);
         act(&mut world, propose(asked, "x=1"));
@@ -330,8 +343,20 @@ fn a_run_goes_on_from_a_save_while_requests_are_on_their_way() {
     }
 }
 
+#[test]
+fn a_few_saves_keep_forwarded_requests() {
+    assert_saves_keep_forwarded_requests((0..40).step_by(5));
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_run_goes_on_from_a_save_while_requests_are_on_their_way() {
+    assert_saves_keep_forwarded_requests(0..40);
+}
+
 /// How long callers wait. The shortest election timeout of the cluster is 150 ms.
 mod waits {
+    use std::ops::Range;
     use std::time::Duration;
 
     use raft_consensus::types::{NodeId, ProposalId, SessionId, VirtualTime};
@@ -602,11 +627,10 @@ mod waits {
     }
 
     /// Runs random faults and membership changes under load. After the faults end, every caller
-    /// must get an answer soon.
-    #[test]
-    fn no_caller_waits_long_after_the_faults_end() {
+    /// must get an answer soon. Returns the longest wait.
+    fn assert_callers_get_answers_soon(seeds: Range<u64>) -> Duration {
         let mut longest = Duration::ZERO;
-        for seed in 0..150 {
+        for seed in seeds {
             let mut choices = Choices(seed);
             let nodes = 3 + choices.below(3);
             let mut world = lab_with(nodes, seed, rerouting(LinkSettings::default()));
@@ -645,6 +669,18 @@ mod waits {
             longest <= ELECTION_TIMEOUT * 4 + ROUNDING,
             "a caller waited {longest:?} after the faults had ended"
         );
+        longest
+    }
+
+    #[test]
+    fn no_caller_waits_long_in_a_few_runs() {
+        assert_callers_get_answers_soon(0..15);
+    }
+
+    #[test]
+    #[ignore = "slow; ./check runs it"]
+    fn no_caller_waits_long_after_the_faults_end() {
+        let longest = assert_callers_get_answers_soon(0..150);
         assert!(longest > ELECTION_TIMEOUT, "no caller waited");
     }
 }

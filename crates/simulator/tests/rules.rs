@@ -109,9 +109,8 @@ fn falls(seed: u64, rules: RuleSet) -> Option<Property> {
     (0..3_000).find_map(|_| Some(cluster.step().err()?.property))
 }
 
-#[test]
-fn every_rule_is_missed_when_it_is_broken_and_only_then() {
-    for &rule in Rule::ALL {
+fn assert_rules_are_needed(rules: &[Rule]) {
+    for &rule in rules {
         let broken = RuleSet::sound().without(rule);
         match proof(rule) {
             Proof::Falls(expected) => {
@@ -131,6 +130,21 @@ fn every_rule_is_missed_when_it_is_broken_and_only_then() {
             }
         }
     }
+}
+
+#[test]
+fn one_rule_for_each_kind_of_proof_is_needed() {
+    assert_rules_are_needed(&[
+        Rule::OneVotePerTerm,
+        Rule::SessionSerialCheck,
+        Rule::StepDownOnHigherTerm,
+    ]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn every_rule_is_missed_when_it_is_broken_and_only_then() {
+    assert_rules_are_needed(Rule::ALL);
 }
 
 /// The label of a rule says if breaking it endangers safety or only liveness. The tests must

@@ -2,6 +2,7 @@
 //! each command takes effect only once.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use choices::Choices;
 use lab::{Lab, act, cast, compact, lab_with, linked, loaded, lossy, run, settled_with};
@@ -213,10 +214,10 @@ fn troubled(seed: u64, broken: Option<Rule>) -> Result<ClusterView, Violation> {
     Ok(world.snapshot())
 }
 
-#[test]
-fn each_command_of_a_session_takes_effect_once_under_faults() {
+/// Returns the number of effects on all servers.
+fn assert_commands_take_effect_once(seeds: Range<u64>) -> u32 {
     let mut effects = 0;
-    for seed in 0..150 {
+    for seed in seeds {
         let cluster = troubled(seed, None).unwrap_or_else(|violation| panic!("seed {seed}: {violation}"));
         for node in &cluster.nodes {
             for (key, value) in &node.contents {
@@ -225,6 +226,19 @@ fn each_command_of_a_session_takes_effect_once_under_faults() {
             }
         }
     }
+    effects
+}
+
+#[test]
+fn each_command_takes_effect_once_in_a_few_runs() {
+    let effects = assert_commands_take_effect_once(0..12);
+    assert!(effects > 0, "no command took effect");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn each_command_of_a_session_takes_effect_once_under_faults() {
+    let effects = assert_commands_take_effect_once(0..150);
     assert!(effects > 2_000, "{effects} effects: the test reaches too little");
 }
 

@@ -1,10 +1,11 @@
 //! State machines of users: a correct one whose snapshots have no fixed order, and two with typical
 //! mistakes.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::hash::{BuildHasher, RandomState};
 use std::io::Read;
 use std::marker::PhantomData;
+use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
@@ -20,6 +21,11 @@ const WORDS: [&str; 3] = ["ann", "bob", "eve"];
 
 /// Different after each command.
 static NEXT: AtomicUsize = AtomicUsize::new(0);
+
+thread_local! {
+    /// Seed for the order of the next snapshot. Each test has its own thread, so its orders are repeatable.
+    static SHUFFLE_SEED: Cell<u64> = const { Cell::new(0) };
+}
 
 trait Variant: Send + 'static {
     /// Each snapshot has another order of words, like that of a `HashMap`.
@@ -99,9 +105,9 @@ impl<V: Variant> StateMachine for Words<V> {
             .map(|(word, count)| format!("{word} {count}"))
             .collect();
         if V::SHUFFLES && !lines.is_empty() {
-            let random = RandomState::new().hash_one(0);
-            let count = lines.len() as u64;
-            lines.rotate_left(usize::try_from(random % count).unwrap());
+            let seed = SHUFFLE_SEED.replace(SHUFFLE_SEED.get() + 1);
+            let offset = Random::new(seed, 0).below(lines.len() as u64);
+            lines.rotate_left(usize::try_from(offset).unwrap());
         }
         lines.insert(0, format!("{total} {}", self.hidden));
         self.snapshots.keep(index, lines.join("\n"))
@@ -162,12 +168,22 @@ fn first_failure<V: Variant>() -> Run {
         .expect("the mistake is found")
 }
 
-#[test]
-fn equal_states_may_have_different_snapshots() {
-    for seed in 1..=30 {
+fn assert_shuffled_snapshots_are_accepted(seeds: RangeInclusive<u64>) {
+    for seed in seeds {
         let run = run::<Words<Shuffles>>(seed, &Options::default());
         assert_eq!(run.failure, None, "seed {seed}");
     }
+}
+
+#[test]
+fn shuffled_snapshots_are_accepted_in_a_few_runs() {
+    assert_shuffled_snapshots_are_accepted(1..=4);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn equal_states_may_have_different_snapshots() {
+    assert_shuffled_snapshots_are_accepted(1..=30);
 }
 
 #[test]
@@ -178,6 +194,7 @@ fn a_difference_that_only_snapshots_show_is_found() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_forgotten_part_of_the_state_is_named_and_the_failure_keeps_its_commands() {
     let run = first_failure::<ForgetsTotal>();
     let failure = run.failure.as_ref().expect("a failure");

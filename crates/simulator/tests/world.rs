@@ -1,5 +1,7 @@
 //! Tests of whole simulated clusters: elections, replication, recovery and determinism.
 
+use std::ops::Range;
+
 use crate::common::lab;
 
 use lab::{Lab, act, id, isolate, lab, lab_on, lab_with, loaded, run};
@@ -236,9 +238,8 @@ fn stormy_run_on(seed: u64, hosts: &[HostKind]) -> (Vec<Record>, u128) {
     (world.drain_records(), world.trace_hash())
 }
 
-#[test]
-fn threads_and_inline_give_the_same_trace() {
-    for seed in 0..220 {
+fn assert_hosts_give_the_same_trace(seeds: Range<u64>) {
+    for seed in seeds {
         let (inline, inline_hash) = stormy_run(seed, HostKind::Inline);
         let (threads, threads_hash) = stormy_run(seed, HostKind::Threads);
         assert!(!inline.is_empty());
@@ -248,8 +249,18 @@ fn threads_and_inline_give_the_same_trace() {
 }
 
 #[test]
-fn nodes_that_move_from_threads_and_back_give_the_same_trace() {
-    for seed in 0..100 {
+fn threads_and_inline_give_the_same_trace_for_a_few_seeds() {
+    assert_hosts_give_the_same_trace(0..15);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn threads_and_inline_give_the_same_trace() {
+    assert_hosts_give_the_same_trace(0..220);
+}
+
+fn assert_changing_hosts_keeps_the_trace(seeds: Range<u64>) {
+    for seed in seeds {
         let staying = stormy_run(seed, HostKind::Inline);
         let moving = stormy_run_on(seed, &[HostKind::Threads, HostKind::Inline]);
         assert_eq!(staying, moving, "seed {seed}");
@@ -257,16 +268,36 @@ fn nodes_that_move_from_threads_and_back_give_the_same_trace() {
 }
 
 #[test]
-fn storms_break_no_promise() {
-    for seed in 1_000..1_600 {
+fn changing_hosts_keeps_the_trace_for_a_few_seeds() {
+    assert_changing_hosts_keeps_the_trace(0..8);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn nodes_that_move_from_threads_and_back_give_the_same_trace() {
+    assert_changing_hosts_keeps_the_trace(0..100);
+}
+
+fn assert_faults_violate_no_property(seeds: Range<u64>) {
+    for seed in seeds {
         stormy_run(seed, HostKind::Inline);
     }
 }
 
-/// Saving and loading during random faults doesn't change what happens afterwards.
 #[test]
-fn an_image_goes_on_exactly() {
-    for seed in 0..150 {
+fn faults_violate_no_property_in_a_few_runs() {
+    assert_faults_violate_no_property(1_000..1_100);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn storms_break_no_promise() {
+    assert_faults_violate_no_property(1_000..1_600);
+}
+
+/// Saving and loading during random faults doesn't change what happens afterwards.
+fn assert_images_continue_exactly(seeds: Range<u64>) {
+    for seed in seeds {
         let mut choices = Choices(seed ^ 0xabcd);
         let nodes = 1 + choices.below(5);
         let mut straight = lab_with(nodes, seed, faulty(seed));
@@ -295,6 +326,17 @@ fn an_image_goes_on_exactly() {
     }
 }
 
+#[test]
+fn a_few_images_continue_exactly() {
+    assert_images_continue_exactly(0..15);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn an_image_goes_on_exactly() {
+    assert_images_continue_exactly(0..150);
+}
+
 /// Events that waited for a frozen server are due immediately when it continues. A save at this
 /// moment must contain them.
 #[test]
@@ -317,12 +359,13 @@ fn an_image_of_a_node_that_has_just_thawed_goes_on_exactly() {
 
 /// Cuts the power at every event of an election with a proposal. Afterwards each server must still
 /// have everything that it has confirmed: its votes, its term, and acknowledged entries.
-#[test]
-fn a_vote_once_sent_survives_any_power_cut() {
+///
+/// Returns the number of power cuts.
+fn assert_votes_survive_power_cuts(seeds: Range<u64>) -> u32 {
     use raft_consensus::types::{AppendEntriesResponse, Message, RequestVoteResponse};
     use raft_simulator::playground::TraceEvent;
     let mut points = 0;
-    for seed in 0..4 {
+    for seed in seeds {
         let mut live = lab(3, seed);
         let mut sent = Vec::new();
         for _ in 0..120 {
@@ -373,6 +416,19 @@ fn a_vote_once_sent_survives_any_power_cut() {
             }
         }
     }
+    points
+}
+
+#[test]
+fn votes_survive_any_power_cut_in_one_run() {
+    let points = assert_votes_survive_power_cuts(0..1);
+    assert_eq!(points, 120 * 3);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_vote_once_sent_survives_any_power_cut() {
+    let points = assert_votes_survive_power_cuts(0..4);
     assert_eq!(points, 4 * 120 * 3);
 }
 

@@ -36,11 +36,10 @@ fn is_printable(text: &str) -> bool {
     !text.chars().any(is_invisible)
 }
 
-proptest! {
-    #[test]
-    fn every_line_fits_explains_itself_and_is_printable(
+fn assert_lines_fit_and_are_explained_and_printable(cases: u32) {
+    proptest!(ProptestConfig::with_cases(cases), |(
         events in proptest::collection::vec(any_trace_event(), 1..60),
-    ) {
+    )| {
         for line in narrate_events(events) {
             prop_assert!(max_display_width(&line.short) <= SHORT_WIDTH, "{}", line.short);
             prop_assert!(max_display_width(&line.long) <= LONG_WIDTH, "{}", line.long);
@@ -50,5 +49,16 @@ proptest! {
                 prop_assert!(is_printable(text), "{text:?}");
             }
         }
-    }
+    });
+}
+
+#[test]
+fn lines_of_a_few_traces_fit_and_are_explained_and_printable() {
+    assert_lines_fit_and_are_explained_and_printable(32);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn every_line_fits_explains_itself_and_is_printable() {
+    assert_lines_fit_and_are_explained_and_printable(256);
 }

@@ -1,5 +1,7 @@
 //! With custom server names, no text has a default name such as `S1`, and user input is unchanged.
 
+use std::ops::RangeInclusive;
+
 use raft_consensus::types::SessionId;
 use raft_consensus::{ReadWay, Rule};
 
@@ -184,10 +186,10 @@ fn collect_all_texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     texts
 }
 
-#[test]
-fn lines_rows_and_diagrams_use_custom_names() {
+/// Checks a run with a double vote, and one run for each seed. Returns all their texts.
+fn assert_runs_use_custom_names(seeds: RangeInclusive<u64>) -> Vec<String> {
     let mut texts = collect_all_texts_of_run(1, double_vote_commands());
-    for seed in 1..=4 {
+    for seed in seeds {
         texts.extend(collect_all_texts_of_run(
             seed,
             commands_about_two_servers(node(seed), node(seed + 1), SessionId::new(seed + 1)),
@@ -197,6 +199,19 @@ fn lines_rows_and_diagrams_use_custom_names() {
     for text in &texts {
         assert_uses_custom_names(text);
     }
+    texts
+}
+
+#[test]
+fn two_runs_use_custom_names() {
+    let texts = assert_runs_use_custom_names(1..=1);
+    assert!(texts.iter().any(|text| text.contains(">node4</text>")));
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn lines_rows_and_diagrams_use_custom_names() {
+    let texts = assert_runs_use_custom_names(1..=4);
     for expected in [
         "You write owner=S1 at node",
         "Violated: ",
