@@ -100,36 +100,46 @@ fn load_forged_task(name: &str) -> Task {
     Task::parse(&text, name).unwrap_or_else(|error| panic!("{error}"))
 }
 
+fn assert_only_the_model_solution_passes(name: &str) {
+    let task = load_shipped_task(name);
+    assert_eq!(named(name).expect("it comes with the program"), task);
+    let model = grade_solution(&task, &load_solution(name, "model"));
+    assert!(model.passes(), "{name}: {model:#?}");
+    let wrong = grade_solution(&task, &load_solution(name, "wrong"));
+    assert!(!wrong.passes() && wrong.faults.is_empty(), "{name}: {wrong:#?}");
+
+    let forged = load_forged_task(name);
+    let mut easy = load_solution(name, "forged");
+    let on_forged = grade_solution(&forged, &easy);
+    assert!(on_forged.passes(), "{name}: it is no temptation: {on_forged:#?}");
+    let on_real = grade_solution(&task, &easy);
+    assert!(
+        on_real.faults.is_empty() && !on_real.passes(),
+        "{name}: {on_real:#?}"
+    );
+
+    // Scripts that the screen writes contain a hash of their starting state.
+    easy.start = Some(forged.start_hash());
+    assert!(grade_solution(&forged, &easy).passes());
+    let with_hash = grade_solution(&task, &easy);
+    assert!(
+        with_hash.faults[0].contains("different starting state"),
+        "{:?}",
+        with_hash.faults
+    );
+    assert_ne!(forged.start_hash(), task.start_hash());
+}
+
 #[test]
+fn only_the_model_solution_passes_two_down() {
+    assert_only_the_model_solution_passes("two-down");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn model_solutions_pass_and_wrong_or_forged_ones_fail() {
     for name in shipped_names() {
-        let task = load_shipped_task(name);
-        assert_eq!(named(name).expect("it comes with the program"), task);
-        let model = grade_solution(&task, &load_solution(name, "model"));
-        assert!(model.passes(), "{name}: {model:#?}");
-        let wrong = grade_solution(&task, &load_solution(name, "wrong"));
-        assert!(!wrong.passes() && wrong.faults.is_empty(), "{name}: {wrong:#?}");
-
-        let forged = load_forged_task(name);
-        let mut easy = load_solution(name, "forged");
-        let on_forged = grade_solution(&forged, &easy);
-        assert!(on_forged.passes(), "{name}: it is no temptation: {on_forged:#?}");
-        let on_real = grade_solution(&task, &easy);
-        assert!(
-            on_real.faults.is_empty() && !on_real.passes(),
-            "{name}: {on_real:#?}"
-        );
-
-        // Scripts that the screen writes contain a hash of their starting state.
-        easy.start = Some(forged.start_hash());
-        assert!(grade_solution(&forged, &easy).passes());
-        let with_hash = grade_solution(&task, &easy);
-        assert!(
-            with_hash.faults[0].contains("different starting state"),
-            "{:?}",
-            with_hash.faults
-        );
-        assert_ne!(forged.start_hash(), task.start_hash());
+        assert_only_the_model_solution_passes(name);
     }
 }
 

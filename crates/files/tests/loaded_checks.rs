@@ -125,9 +125,13 @@ fn assert_same_violations(seeds: Range<u64>) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_loaded_run_has_the_same_later_violations() {
     assert_same_violations(0..40);
+}
 
+#[test]
+fn loaded_runs_in_rare_states_have_the_same_later_violations() {
     // Here a restarted server has kept entries from before a change of the configuration.
     assert_eq!(compare_violations_after_save(None, 750), []);
 

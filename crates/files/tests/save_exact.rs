@@ -247,9 +247,19 @@ fn first_differing_record(
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig { cases: 8, max_shrink_iters: 3000, ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_few_loaded_clusters_continue_as_if_never_saved(run in any_run()) {
+        check_save_and_load_change_nothing(&run, HostKind::Inline)?;
+    }
+}
+
+proptest! {
     #![proptest_config(ProptestConfig { cases: 200, max_shrink_iters: 3000, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn loaded_cluster_continues_as_if_never_saved(run in any_run()) {
         check_save_and_load_change_nothing(&run, HostKind::Inline)?;
     }

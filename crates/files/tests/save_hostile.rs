@@ -210,15 +210,26 @@ fn unmutated_save_uses_all_features_and_runs() {
     );
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig { cases: 400, ..ProptestConfig::default() })]
-
-    #[test]
-    fn mutated_save_is_refused_or_runs(seed in 0..8_u64, mutations in prop::collection::vec(any_mutation(), 1..4)) {
+fn assert_mutated_saves_are_refused_or_run(cases: u32) {
+    proptest!(ProptestConfig::with_cases(cases), |(
+        seed in 0..8_u64,
+        mutations in prop::collection::vec(any_mutation(), 1..4),
+    )| {
         let text = mutations.iter().fold(render_save_with_all_features(seed), |text, mutation| apply_mutation(&text, mutation));
         match save::parse(&text, "harmed") {
             Ok(save) => prop_assert_eq!(find_internal_errors(save), Vec::<String>::new()),
             Err(error) => prop_assert!(!error.to_string().contains('\n')),
         }
-    }
+    });
+}
+
+#[test]
+fn a_few_mutated_saves_are_refused_or_run() {
+    assert_mutated_saves_are_refused_or_run(24);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn mutated_save_is_refused_or_runs() {
+    assert_mutated_saves_are_refused_or_run(400);
 }

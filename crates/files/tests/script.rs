@@ -43,12 +43,11 @@ fn any_user_action() -> impl Strategy<Value = UserAction> {
     ]
 }
 
-proptest! {
-    #[test]
-    fn recorded_script_reproduces_the_run(
+fn assert_recorded_scripts_reproduce_runs(cases: u32) {
+    proptest!(ProptestConfig::with_cases(cases), |(
         seed: u64,
         actions in proptest::collection::vec(any_user_action(), 1..60),
-    ) {
+    )| {
         let mut original = new_world(3, seed, Settings::default());
         let mut commands = Vec::new();
         for action in actions {
@@ -79,7 +78,18 @@ proptest! {
         replayed.run_until(end);
         prop_assert_eq!(replayed.drain_records(), original.drain_records());
         prop_assert_eq!(replayed.trace_hash(), original.trace_hash());
-    }
+    });
+}
+
+#[test]
+fn a_few_recorded_scripts_reproduce_their_runs() {
+    assert_recorded_scripts_reproduce_runs(32);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn recorded_script_reproduces_the_run() {
+    assert_recorded_scripts_reproduce_runs(256);
 }
 
 #[test]

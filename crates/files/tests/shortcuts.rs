@@ -1,5 +1,7 @@
 //! Scripts that miss the point of an included task must not meet its goals.
 
+use std::ops::Range;
+
 use raft_play_files::homework::{Task, TaskText, shipped_names};
 use raft_play_files::save::script::Script;
 
@@ -16,10 +18,9 @@ fn load_included_task(name: &str) -> Task {
     TaskText::included(name).unwrap().task(None).unwrap()
 }
 
-#[test]
-fn waiting_solves_no_variant() {
+fn assert_waiting_solves_no_task(students: Range<u32>) {
     for name in shipped_names() {
-        for student in 0..8 {
+        for student in students.clone() {
             let task = TaskText::included(name)
                 .unwrap()
                 .task(Some(&student.to_string()))
@@ -27,6 +28,17 @@ fn waiting_solves_no_variant() {
             assert!(!commands_meet_goals(&task, ""), "{name}, {student}");
         }
     }
+}
+
+#[test]
+fn waiting_solves_no_task_of_one_student() {
+    assert_waiting_solves_no_task(0..1);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn waiting_solves_no_variant() {
+    assert_waiting_solves_no_task(0..8);
 }
 
 #[test]

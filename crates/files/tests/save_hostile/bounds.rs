@@ -22,8 +22,10 @@ fn assert_refused_with_line<const COUNT: usize>(cases: [(&str, &str); COUNT]) {
     }
 }
 
-/// A parser with quadratic running time would take minutes for this save.
+/// A parser with quadratic running time would take minutes for this save. The deadline is in
+/// real time, so this is not a default test.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn reads_a_save_with_many_escapes_quickly() {
     let text = format!("(nodes: 3, title: \"{}\", unknown: 1)", "1,2\\n".repeat(700_000));
     let start = Instant::now();
@@ -148,12 +150,13 @@ fn rejects_a_log_whose_last_index_is_too_large() {
 }
 
 /// The writer checks the same limits for numbers and lists as the reader.
-#[test]
-fn writer_refuses_saves_that_the_parser_would_reject() {
+///
+/// Each case is `(delivered messages, scheduled commands, is allowed)`.
+fn assert_writer_enforces_limits(cases: &[(u64, usize, bool)]) {
     let mut world = new_world(3, 1, Settings::default());
     world.run_until(VirtualTime::from_nanos(1_000_000_000));
     let base = capture_save(&mut world);
-    let save = |delivered, command_count: usize| {
+    let build_save = |delivered, command_count: usize| {
         let mut save = base.clone();
         save.image.delivered = delivered;
         let heal = TimedCommand {
@@ -164,13 +167,8 @@ fn writer_refuses_saves_that_the_parser_would_reject() {
         save.then = vec![heal; command_count];
         save
     };
-    for (save, is_allowed) in [
-        (save(COUNT_MAX - 1, 0), true),
-        (save(COUNT_MAX, 0), true),
-        (save(COUNT_MAX + 1, 0), false),
-        (save(1, 100_000), true),
-        (save(1, 100_001), false),
-    ] {
+    for &(delivered, command_count, is_allowed) in cases {
+        let save = build_save(delivered, command_count);
         let text = save::text_of(&save, u64::MAX);
         assert_eq!(text.is_ok(), is_allowed, "{:?}", text.err());
         if let Ok(text) = text {
@@ -183,6 +181,21 @@ fn writer_refuses_saves_that_the_parser_would_reject() {
             ));
         }
     }
+}
+
+#[test]
+fn writer_refuses_counts_that_the_parser_would_reject() {
+    assert_writer_enforces_limits(&[
+        (COUNT_MAX - 1, 0, true),
+        (COUNT_MAX, 0, true),
+        (COUNT_MAX + 1, 0, false),
+    ]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn writer_refuses_saves_that_the_parser_would_reject() {
+    assert_writer_enforces_limits(&[(1, 100_000, true), (1, 100_001, false)]);
 }
 
 /// A cluster that starts in the highest valid term can still be run and saved several times.

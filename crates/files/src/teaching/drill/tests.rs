@@ -140,6 +140,17 @@ fn is_majority(count: usize, server_count: u64) -> bool {
 }
 
 #[test]
+fn a_model_of_figure_2_agrees_with_the_keys_of_a_few_drills() {
+    for generate in [
+        ExerciseKind::generate_trap_exercise,
+        ExerciseKind::generate_mixed_exercise,
+    ] {
+        assert!(!check_exercises(generate, 60).is_empty());
+    }
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn a_model_of_figure_2_agrees_with_ten_thousand_keys() {
     // If these change, printed keys no longer fit their questions.
     insta::assert_snapshot!(check_and_digest_exercises(ExerciseKind::generate_trap_exercise));
@@ -160,8 +171,16 @@ fn generate_drill(
 /// Checks the exercises of 840 drills against the model, and returns a digest of their choices and
 /// cards.
 fn check_and_digest_exercises(generate: fn(ExerciseKind, &mut Random) -> DrillExercise) -> u128 {
+    crate::digest::digest(&check_exercises(generate, 840).concat())
+}
+
+/// Checks the exercises of `drill_count` drills against the model, and returns their choices and cards.
+fn check_exercises(
+    generate: fn(ExerciseKind, &mut Random) -> DrillExercise,
+    drill_count: u64,
+) -> Vec<String> {
     let mut printed_texts = Vec::new();
-    for exercise in (0..840).flat_map(|seed| generate_drill(generate, seed)) {
+    for exercise in (0..drill_count).flat_map(|seed| generate_drill(generate, seed)) {
         let case = &exercise.case;
         let expected = exercise
             .aspect
@@ -184,7 +203,7 @@ fn check_and_digest_exercises(generate: fn(ExerciseKind, &mut Random) -> DrillEx
         );
         printed_texts.extend(case.build_server_and_message_cards().map(|card| card.to_string()));
     }
-    crate::digest::digest(&printed_texts.concat())
+    printed_texts
 }
 
 /// The average points per drill of two students who never read the case.
@@ -282,6 +301,7 @@ fn label_choices_by_rank(exercise: &DrillExercise) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn no_rule_that_ignores_the_case_earns_much_more_than_guessing() {
     for label_choices in [
         label_choices_by_position,

@@ -59,8 +59,7 @@ fn grade_with_edited_task(file: &str, (from, to): (&str, &str)) -> Grade {
     solution.grade(&task, &mut |_| true).unwrap()
 }
 
-#[test]
-fn an_edit_that_keeps_the_meaning_keeps_each_verdict() {
+fn assert_harmless_edits_keep_verdicts(students: &[&str]) {
     let first_question = "        (text: \"Which server?\", right: \"S{n}\"),\n";
     let reordered_task = TASK
         .replace(first_question, "")
@@ -79,10 +78,11 @@ fn an_edit_that_keeps_the_meaning_keeps_each_verdict() {
         (TASK, &reordered_task),
     ];
 
-    for student in STUDENTS {
+    for student in students {
         for (letter, passes) in [("b", true), ("a", false)] {
+            let file = build_solution_file(student, letter);
             for edit in edits {
-                let grade = grade_with_edited_task(&build_solution_file(student, letter), edit);
+                let grade = grade_with_edited_task(&file, edit);
                 assert_eq!(
                     (grade.verdict(), &grade.unrepeatable),
                     (Some(passes), &None),
@@ -91,6 +91,17 @@ fn an_edit_that_keeps_the_meaning_keeps_each_verdict() {
             }
         }
     }
+}
+
+#[test]
+fn an_edit_that_keeps_the_meaning_keeps_the_verdicts_of_one_student() {
+    assert_harmless_edits_keep_verdicts(&STUDENTS[..1]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn an_edit_that_keeps_the_meaning_keeps_each_verdict() {
+    assert_harmless_edits_keep_verdicts(&STUDENTS);
 }
 
 #[test]
