@@ -1,6 +1,7 @@
 //! Compares the optimized search with a search that tries everything.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use super::depth_first::{DepthFirstOutcome, DepthFirstSearch, SearchPruningMode};
 use super::history::{Action, Answer, History, Operation};
@@ -181,10 +182,11 @@ fn a_correct_history_has_no_contradiction_in_any_window() {
 
 /// With correct and wrong answers, the result must be the same as after trying everything. The
 /// returned numbers of answers must be correct too.
-#[test]
-fn the_search_agrees_with_trying_everything() {
+///
+/// Returns the numbers of histories with and without an order.
+fn assert_search_agrees_with_trying_everything(seeds: Range<u64>) -> (u32, u32) {
     let (mut with_order, mut without_order) = (0, 0);
-    for seed in 0..1_200 {
+    for seed in seeds {
         let checked_history = history(seed, 40);
         let checked_history = if seed % 3 == 0 {
             checked_history
@@ -227,6 +229,22 @@ fn the_search_agrees_with_trying_everything() {
             assert_ne!(has_order(rank + 1), Some(true), "seed {seed}");
         }
     }
+    (with_order, without_order)
+}
+
+#[test]
+fn the_search_agrees_with_trying_everything_for_a_few_histories() {
+    let (with_order, without_order) = assert_search_agrees_with_trying_everything(0..100);
+    assert!(
+        with_order > 0 && without_order > 0,
+        "{with_order} histories with an order, {without_order} without"
+    );
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn the_search_agrees_with_trying_everything() {
+    let (with_order, without_order) = assert_search_agrees_with_trying_everything(0..1_200);
     assert!(
         with_order > 300 && without_order > 300,
         "{with_order} histories with an order, {without_order} without"
@@ -288,42 +306,54 @@ fn possible_initial_values(history: &History) -> BTreeSet<Option<String>> {
 }
 
 /// A stretch from the middle of a long history must contradict itself with every initial value.
-#[test]
-fn a_stretch_from_the_middle_contradicts_itself() {
-    let mut checked = 0;
-    for seed in (0..400).filter(|seed| seed % 4 == 3) {
-        let checked_history = with_wrong_answer(history(seed, 250), seed);
-        let report = judge(&checked_history, Limits::default());
-        let Some(failure) = report.failures.first() else {
-            continue;
-        };
-        let stretch = shorten(&checked_history, failure);
-        if stretch.begin.is_none() {
-            continue;
-        }
-        let operation_at = |at: &usize, is_known| (&checked_history.operations[*at], is_known);
-        let kept = stretch.kept.iter().map(|at| operation_at(at, true));
-        let loose = stretch.loose.iter().map(|at| operation_at(at, false));
-        let operations: Vec<_> = kept.chain(loose).collect();
-        for value in possible_initial_values(&checked_history) {
-            let start = History {
-                unwritten: value.clone(),
-                ..History::default()
-            };
-            let (mut key, calls) =
-                SingleKeyModel::new(&start, "x", &operations, InitialValueKnowledge::FromHistory);
-            let initial = key.initial();
-            assert_ne!(
-                try_everything(&mut key, initial, &calls),
-                Some(true),
-                "seed {seed}, {value:?}"
-            );
-        }
-        assert!(
-            svg(&checked_history, &stretch).contains("may have been anything"),
-            "seed {seed}"
-        );
-        checked += 1;
+///
+/// Returns false if the history of `seed` has no such stretch.
+fn check_stretch_from_the_middle(seed: u64) -> bool {
+    let checked_history = with_wrong_answer(history(seed, 250), seed);
+    let report = judge(&checked_history, Limits::default());
+    let Some(failure) = report.failures.first() else {
+        return false;
+    };
+    let stretch = shorten(&checked_history, failure);
+    if stretch.begin.is_none() {
+        return false;
     }
+    let operation_at = |at: &usize, is_known| (&checked_history.operations[*at], is_known);
+    let kept = stretch.kept.iter().map(|at| operation_at(at, true));
+    let loose = stretch.loose.iter().map(|at| operation_at(at, false));
+    let operations: Vec<_> = kept.chain(loose).collect();
+    for value in possible_initial_values(&checked_history) {
+        let start = History {
+            unwritten: value.clone(),
+            ..History::default()
+        };
+        let (mut key, calls) =
+            SingleKeyModel::new(&start, "x", &operations, InitialValueKnowledge::FromHistory);
+        let initial = key.initial();
+        assert_ne!(
+            try_everything(&mut key, initial, &calls),
+            Some(true),
+            "seed {seed}, {value:?}"
+        );
+    }
+    assert!(
+        svg(&checked_history, &stretch).contains("may have been anything"),
+        "seed {seed}"
+    );
+    true
+}
+
+#[test]
+fn the_first_stretch_from_the_middle_contradicts_itself() {
+    assert!((3..400).step_by(4).any(check_stretch_from_the_middle));
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_stretch_from_the_middle_contradicts_itself() {
+    let checked = (3..400)
+        .step_by(4)
+        .filter(|seed| check_stretch_from_the_middle(*seed))
+        .count();
     assert!(checked > 10, "{checked} stretches");
 }

@@ -197,16 +197,28 @@ fn expected(history: &History) -> Verdict {
     }
 }
 
+fn assert_verdicts_with_several_keys_match_brute_force(cases: u32) {
+    proptest!(ProptestConfig::with_cases(cases), |(history in history(3, 8))| {
+        prop_assert_eq!(verdict(&history), expected(&history));
+    });
+}
+
+#[test]
+fn a_few_verdicts_with_several_keys_match_brute_force() {
+    assert_verdicts_with_several_keys_match_brute_force(500);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn so_it_does_with_several_keys() {
+    assert_verdicts_with_several_keys_match_brute_force(3_000);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(3_000))]
 
     #[test]
     fn it_finds_what_trying_every_order_finds(history in history(1, 6)) {
-        prop_assert_eq!(verdict(&history), expected(&history));
-    }
-
-    #[test]
-    fn so_it_does_with_several_keys(history in history(3, 8)) {
         prop_assert_eq!(verdict(&history), expected(&history));
     }
 
