@@ -121,7 +121,7 @@ fn assert_mistakes_are_found(step: usize) {
 
 #[test]
 fn one_run_of_its_stage_finds_some_mistakes() {
-    assert_mistakes_are_found(8);
+    assert_mistakes_are_found(32);
 }
 
 #[test]
