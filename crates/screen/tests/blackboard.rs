@@ -79,6 +79,7 @@ fn examples_of_public_lectures_play_with_their_numbers() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_kind_of_decision_has_its_marks() {
     let folder = tempfile::tempdir().unwrap();
     let mut boards = Vec::new();
@@ -234,10 +235,9 @@ fn figure_2_command_restarts_the_run_without_extensions() {
     type_command(&mut learner, "figure-2 off");
     step_until_headline(&mut learner, "A lowers").assert_shows(&["nextIndex for B to 2"]);
 
-    learner
-        .send_command("nodes 3")
-        .send_command("figure-2")
-        .run_frames(80);
+    // `nodes 3` would draw a random seed, and some seeds elect no leader in time.
+    learner.app.open(Opening::New(Some(3), Some(1))).unwrap();
+    learner.send_command("figure-2").run_frames(80);
     let cluster = learner.app.scene().snapshot;
     assert!(cluster.leaders().len() == 1 && cluster.nodes.iter().all(|node| node.log.is_empty()));
 }

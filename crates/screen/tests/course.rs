@@ -282,6 +282,7 @@ fn the_first_lesson_takes_about_fifteen_minutes_and_no_step_plays_long() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_lessons_fit_and_use_only_introduced_words() {
     let course = Course::included();
     let mut introduced = BTreeSet::new();
@@ -310,6 +311,7 @@ fn the_lessons_fit_and_use_only_introduced_words() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_question_gives_its_rule_and_marks_the_entries_that_will_decide() {
     let course = Course::included();
     let bracketed_entries = |learner: &Learner| {
@@ -398,6 +400,7 @@ fn the_second_lesson_is_optional_and_a_finished_lesson_stays_finished() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_level_is_won_with_keys_and_builds_only_on_the_core() {
     let course = Course::included();
     let folder = tempfile::tempdir().unwrap();

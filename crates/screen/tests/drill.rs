@@ -7,40 +7,58 @@ use raft_play_files::__private::{plan_with_latest_generator, to_drill_plan};
 
 use crate::learner::Learner;
 
+/// Answers all questions correctly except the one at index `missed`, and asserts that its kind
+/// comes again. Returns the screen after the wrong answer.
+fn play_drill_with_one_mistake(learner: &mut Learner, seed: u64, missed: usize) -> String {
+    let mut screen_after_mistake = String::new();
+    let plan = to_drill_plan(plan_with_latest_generator(seed), &[]);
+    learner.send_command(&format!("quiz {plan}"));
+    let items = plan.items(12);
+    for (place, item) in items.iter().enumerate() {
+        let exercise = drill_exercise_of_item(item).unwrap();
+        assert!(!learner.screen_words().contains("Figure 2"));
+
+        let chosen = (item.right + usize::from(place == missed)) % item.choices.len();
+        learner.press(&(chosen + 1).to_string());
+        learner.assert_shows(&[exercise.choices[chosen].mistake.unwrap_or(exercise.lesson)]);
+        for step in &exercise.steps {
+            learner.assert_shows(&[step.question, &step.finding]);
+        }
+        if place == missed {
+            screen_after_mistake = learner.screen();
+        }
+        learner.press("Enter");
+    }
+
+    let repeated_item = &to_drill_plan(
+        plan.next(),
+        &[drill_exercise_of_item(&items[missed]).unwrap().kind],
+    )
+    .items(1)[0];
+    learner
+        .assert_shows(&["Question 1 of 1", &repeated_item.text])
+        .press(&(repeated_item.right + 1).to_string());
+    learner.assert_shows(&["raft-play lab"]).press("x");
+    screen_after_mistake
+}
+
 #[test]
+fn one_drill_shows_its_steps_and_repeats_the_missed_kind() {
+    let folder = tempfile::tempdir().unwrap();
+    play_drill_with_one_mistake(&mut Learner::new(folder.path()), 1, 4);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn each_answer_shows_all_its_steps_and_a_missed_kind_comes_again() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     let mut screens = Vec::new();
     for (seed, missed) in [(1, 4), (2, 11), (3, 0), (4, 8)] {
-        let plan = to_drill_plan(plan_with_latest_generator(seed), &[]);
-        learner.send_command(&format!("quiz {plan}"));
-        let items = plan.items(12);
-        for (place, item) in items.iter().enumerate() {
-            let exercise = drill_exercise_of_item(item).unwrap();
-            assert!(!learner.screen_words().contains("Figure 2"));
-
-            let chosen = (item.right + usize::from(place == missed)) % item.choices.len();
-            learner.press(&(chosen + 1).to_string());
-            learner.assert_shows(&[exercise.choices[chosen].mistake.unwrap_or(exercise.lesson)]);
-            for step in &exercise.steps {
-                learner.assert_shows(&[step.question, &step.finding]);
-            }
-            if place == missed && seed < 3 {
-                screens.push(learner.screen());
-            }
-            learner.press("Enter");
+        let screen = play_drill_with_one_mistake(&mut learner, seed, missed);
+        if seed < 3 {
+            screens.push(screen);
         }
-
-        let repeated_item = &to_drill_plan(
-            plan.next(),
-            &[drill_exercise_of_item(&items[missed]).unwrap().kind],
-        )
-        .items(1)[0];
-        learner
-            .assert_shows(&["Question 1 of 1", &repeated_item.text])
-            .press(&(repeated_item.right + 1).to_string());
-        learner.assert_shows(&["raft-play lab"]).press("x");
     }
     insta::assert_snapshot!(screens.join("\n\n"));
 }
@@ -99,10 +117,9 @@ fn why_on_a_message_walks_through_figure_2() {
     ]);
 }
 
-#[test]
-fn each_name_of_the_paper_is_explained_before_a_question_uses_it() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut learner = Learner::new(folder.path());
+/// Plays a quiz, and asserts that it explains each name such as `prevLogIndex` before it uses that
+/// name. Returns the explained names.
+fn assert_names_are_explained_first(learner: &mut Learner, seed: &str) -> BTreeSet<String> {
     let find_camel_case_names = |text: &str| -> BTreeSet<String> {
         let is_camel_case =
             |word: &&str| word.chars().skip(1).any(char::is_uppercase) && word.contains(char::is_lowercase);
@@ -112,6 +129,44 @@ fn each_name_of_the_paper_is_explained_before_a_question_uses_it() {
             .collect()
     };
 
+    let mut explained = BTreeSet::new();
+    learner.send_command(&format!("quiz {seed}"));
+    for _ in 0..learner.panel().chapter.1 {
+        let panel = serde_json::to_value(learner.panel()).unwrap();
+        for row in panel["drill"]["names"].as_array().into_iter().flatten() {
+            let [names, meaning] = [0, 1].map(|place| row[place].as_str().unwrap());
+            learner.assert_shows(&[&format!("{names} {meaning}")]);
+            explained.extend(find_camel_case_names(names));
+        }
+
+        let used = find_camel_case_names(
+            &(learner.screen_words() + " " + &learner.press("1").watch_step().screen_words()),
+        );
+        assert!(
+            used.is_subset(&explained),
+            "{seed}: {used:?}\n{}",
+            learner.screen()
+        );
+        let number = learner.panel().chapter.0;
+        while learner.panel().chapter.0 == number && number < learner.panel().chapter.1 {
+            learner.press("Enter").watch_step();
+        }
+    }
+    explained
+}
+
+#[test]
+fn one_drill_explains_its_names_before_it_uses_them() {
+    let folder = tempfile::tempdir().unwrap();
+    let explained = assert_names_are_explained_first(&mut Learner::new(folder.path()), "g4-1-server");
+    assert!(!explained.is_empty());
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn each_name_of_the_paper_is_explained_before_a_question_uses_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
     let mut all_explained = BTreeSet::new();
     for seed in [
         "g4-1-server",
@@ -122,30 +177,7 @@ fn each_name_of_the_paper_is_explained_before_a_question_uses_it() {
         "g4-5",
         "g4-6",
     ] {
-        let mut explained = BTreeSet::new();
-        learner.send_command(&format!("quiz {seed}"));
-        for _ in 0..learner.panel().chapter.1 {
-            let panel = serde_json::to_value(learner.panel()).unwrap();
-            for row in panel["drill"]["names"].as_array().into_iter().flatten() {
-                let [names, meaning] = [0, 1].map(|place| row[place].as_str().unwrap());
-                learner.assert_shows(&[&format!("{names} {meaning}")]);
-                explained.extend(find_camel_case_names(names));
-            }
-
-            let used = find_camel_case_names(
-                &(learner.screen_words() + " " + &learner.press("1").watch_step().screen_words()),
-            );
-            assert!(
-                used.is_subset(&explained),
-                "{seed}: {used:?}\n{}",
-                learner.screen()
-            );
-            let number = learner.panel().chapter.0;
-            while learner.panel().chapter.0 == number && number < learner.panel().chapter.1 {
-                learner.press("Enter").watch_step();
-            }
-        }
-        all_explained.extend(explained);
+        all_explained.extend(assert_names_are_explained_first(&mut learner, seed));
     }
     assert_eq!(all_explained.len(), 13, "{all_explained:?}");
 }

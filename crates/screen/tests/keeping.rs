@@ -376,7 +376,32 @@ fn continued_work_replaces_its_earlier_autosave() {
     );
 }
 
+/// Starts an activity with the command `first`, opens a scene, and asserts that `undo` returns.
+fn assert_undo_returns_to_activity(first: &str) {
+    let home = Home::default();
+    let mut user = home.start_user();
+    user.send_command(first).send_command("crash 2").press("Esc");
+    let before = user.screen();
+    let hash = user.trace_hash();
+    user.send_command("open figure-7")
+        .send_command("undo")
+        .wait_for_autosave(9)
+        .press("Esc");
+    assert_eq!((user.screen(), user.trace_hash()), (before, hash), "{first}");
+    assert_ne!(
+        user.send_command("undo").trace_hash(),
+        hash,
+        "the next one undoes the command"
+    );
+}
+
 #[test]
+fn undo_returns_to_a_lecture() {
+    assert_undo_returns_to_activity("lecture election");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn undo_returns_to_each_activity() {
     for first in [
         "nodes 3",
@@ -385,21 +410,7 @@ fn undo_returns_to_each_activity() {
         "learn 2.2",
         "quiz 3",
     ] {
-        let home = Home::default();
-        let mut user = home.start_user();
-        user.send_command(first).send_command("crash 2").press("Esc");
-        let before = user.screen();
-        let hash = user.trace_hash();
-        user.send_command("open figure-7")
-            .send_command("undo")
-            .wait_for_autosave(9)
-            .press("Esc");
-        assert_eq!((user.screen(), user.trace_hash()), (before, hash), "{first}");
-        assert_ne!(
-            user.send_command("undo").trace_hash(),
-            hash,
-            "the next one undoes the command"
-        );
+        assert_undo_returns_to_activity(first);
     }
 }
 

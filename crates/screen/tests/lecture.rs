@@ -294,15 +294,25 @@ fn the_speaker_sees_that_the_next_slide_is_optional() {
     assert!(next.lines().last().unwrap().contains("Optional"), "{next}");
 }
 
+fn assert_lecture_needs_only_a_clicker(lecture: &str) {
+    let patient = play_lecture(lecture, true);
+    let impatient = play_lecture(lecture, false);
+    assert_eq!(
+        patient, impatient,
+        "{lecture}: the run must not depend on the lecturer"
+    );
+}
+
 #[test]
+fn the_shortest_lecture_needs_only_a_clicker() {
+    assert_lecture_needs_only_a_clicker("15-minutes");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn every_lecture_needs_only_a_clicker() {
     for lecture in shipped_names() {
-        let patient = play_lecture(lecture, true);
-        let impatient = play_lecture(lecture, false);
-        assert_eq!(
-            patient, impatient,
-            "{lecture}: the run must not depend on the lecturer"
-        );
+        assert_lecture_needs_only_a_clicker(lecture);
     }
 }
 
@@ -326,20 +336,30 @@ pub fn presentable_scenes() -> impl Iterator<Item = &'static str> {
     })
 }
 
+fn assert_scene_needs_only_a_clicker(scene: &str) {
+    let notes = save::shipped(scene).unwrap().unwrap().notes;
+    let has_slides = notes.iter().any(|note| note.lecture.is_some());
+
+    // An audience reads 50 characters at a glance. The right choice's letter adds 3 more.
+    for LectureState { text, .. } in play_lecture(scene, false) {
+        let length = text.lines().next().unwrap().chars().count();
+        assert!(
+            !has_slides || length <= 53,
+            "{scene}: shorten the first line of `{text}`"
+        );
+    }
+}
+
 #[test]
+fn the_election_scene_needs_only_a_clicker() {
+    assert_scene_needs_only_a_clicker("election");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn every_presentable_scene_needs_only_a_clicker() {
     for scene in presentable_scenes() {
-        let notes = save::shipped(scene).unwrap().unwrap().notes;
-        let has_slides = notes.iter().any(|note| note.lecture.is_some());
-
-        // An audience reads 50 characters at a glance. The right choice's letter adds 3 more.
-        for LectureState { text, .. } in play_lecture(scene, false) {
-            let length = text.lines().next().unwrap().chars().count();
-            assert!(
-                !has_slides || length <= 53,
-                "{scene}: shorten the first line of `{text}`"
-            );
-        }
+        assert_scene_needs_only_a_clicker(scene);
     }
 }
 

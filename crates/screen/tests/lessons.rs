@@ -294,34 +294,56 @@ fn the_manuals_split_vote_ties_and_each_slide_shows_its_number() {
     );
 }
 
+/// Compiles a lesson whose only command is `line`, e.g. `open election`.
+fn assert_line_plays_and_fits(line: &str) {
+    let lecture = compile_lesson(&format!("```raft\n{line}\n```"));
+    assert_eq!(
+        (&lecture.findings, find_overflowing_slides(&lecture)),
+        (&Vec::new(), Vec::new()),
+        "{line}"
+    );
+}
+
 #[test]
+fn a_scene_and_a_story_play_and_fit() {
+    assert_line_plays_and_fits("open election");
+    assert_line_plays_and_fits("without up-to-date-check");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn all_scenes_and_stories_play_and_fit() {
     let stories = all_stories()
         .into_iter()
         .map(|story| format!("without {}", rule_of(&story)));
     for line in stories.chain(presentable_scenes().map(|name| format!("open {name}"))) {
-        let lecture = compile_lesson(&format!("```raft\n{line}\n```"));
-        assert_eq!(
-            (&lecture.findings, find_overflowing_slides(&lecture)),
-            (&Vec::new(), Vec::new()),
-            "{line}"
-        );
+        assert_line_plays_and_fits(&line);
     }
 }
 
 /// The rehearsal must stop at the same events as the player. Otherwise the commands typed in a
 /// scene would have a different meaning.
-#[test]
-fn a_scene_has_the_same_slides_in_a_lesson_and_in_a_lecture() {
+fn assert_same_slides_in_lesson_and_lecture(name: &str) {
     let folder = tempfile::tempdir().unwrap();
+    let mut lecturer = present_lecture(folder.path(), name);
+    let mut teacher = present_lesson(folder.path(), format!("```raft\nopen {name}\n```"));
+    assert_eq!(
+        collect_slides(&mut teacher, false),
+        collect_slides(&mut lecturer, false),
+        "{name}"
+    );
+}
+
+#[test]
+fn the_election_scene_has_the_same_slides_in_a_lesson() {
+    assert_same_slides_in_lesson_and_lecture("election");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_scene_has_the_same_slides_in_a_lesson_and_in_a_lecture() {
     for name in presentable_scenes() {
-        let mut lecturer = present_lecture(folder.path(), name);
-        let mut teacher = present_lesson(folder.path(), format!("```raft\nopen {name}\n```"));
-        assert_eq!(
-            collect_slides(&mut teacher, false),
-            collect_slides(&mut lecturer, false),
-            "{name}"
-        );
+        assert_same_slides_in_lesson_and_lecture(name);
     }
 }
 

@@ -239,6 +239,7 @@ fn the_first_hint_gives_the_idea_and_the_introduction_and_the_second_a_move() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_hint_to_undo_names_the_move_that_spoiled_the_attack() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
@@ -266,6 +267,7 @@ fn a_hint_to_undo_names_the_move_that_spoiled_the_attack() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn an_undo_hint_counts_only_the_remaining_moves() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());

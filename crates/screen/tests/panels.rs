@@ -85,6 +85,7 @@ fn a_hidden_answer_hides_values_and_requests() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_panel_follows_the_goals_and_the_answers() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());

@@ -177,6 +177,7 @@ fn nothing_is_answered_during_a_task_or_an_open_question() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_wrong_answer_in_the_quiz_leads_to_the_run_that_refutes_it() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
@@ -234,6 +235,7 @@ fn the_list_of_rules_opens_a_story_and_all_answers_fit_on_the_screen() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_question_of_a_quiz_fits_with_its_answer() {
     let folder = tempfile::tempdir().unwrap();
     for seed in ["g2-1", "g2-2-hard", "g2-3-hard-without"] {

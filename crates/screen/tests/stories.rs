@@ -1,5 +1,7 @@
 //! The stories of `without`, and a rule that the user breaks by hand.
 
+use std::path::Path;
+
 use raft_consensus::Rule;
 use raft_play_files::__private::{all_stories, rule_of};
 use raft_play_files::without::{Harm, Story};
@@ -54,50 +56,65 @@ fn derive_answer(harm: Harm, learner: &Learner) -> String {
     choice.to_owned()
 }
 
+/// Plays a story, and asserts that it shows one harm, and that the rule changes its answer. Returns
+/// the last screens if the story is about `CommitOwnTermOnly`, and no screens otherwise.
+fn assert_story_shows_one_harm(folder: &Path, story: &Story) -> Vec<String> {
+    let mut screens = Vec::new();
+    let mut learner = Learner::new(folder);
+    learner.send_command(&format!("without {}", rule_of(story)));
+    let mut answers = Vec::new();
+    let mut harms = 0;
+
+    while let Some(panel) = learner.app.scene().view.course.clone() {
+        for paragraph in &panel.paragraphs {
+            learner.assert_shows(&[&paragraph.text]);
+            harms += usize::from(paragraph.kind == ParagraphKind::Harm);
+        }
+        if story.rule == Rule::CommitOwnTermOnly && panel.step.0 > story.actions() {
+            screens.push(learner.screen());
+        }
+        if panel.choices.is_empty() {
+            learner.press("Enter").watch_step();
+            continue;
+        }
+
+        let answer = derive_answer(story.harm, learner.press("1").watch_step());
+        learner.assert_shows(&[&format!(": {answer}.")]);
+        let is_safe = !answers.is_empty() || story.harm == Harm::NoProgress;
+        let is_reported = !learner.app.scene().snapshot.broken.is_empty();
+        // The checker reports a leader that counts learners, although its harm is only a stall.
+        let may_differ = story.rule == Rule::LearnersDoNotCount && answers.is_empty();
+        assert!(is_safe != is_reported || may_differ, "{}", learner.screen());
+        if matches!(story.rule, Rule::SessionSerialCheck | Rule::SessionsInSnapshot) {
+            assert!(
+                !learner.screen_words().contains("no answer"),
+                "{}",
+                learner.screen()
+            );
+        }
+        answers.push(answer);
+    }
+    assert!(
+        harms == 1 && answers.len() == 2 && answers[0] != answers[1],
+        "{}",
+        story.rule
+    );
+    screens
+}
+
 #[test]
+fn the_first_story_shows_one_harm_and_the_rule_changes_its_answer() {
+    let folder = tempfile::tempdir().unwrap();
+    assert_story_shows_one_harm(folder.path(), &all_stories()[0]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn each_story_shows_one_harm_and_the_rule_changes_its_answer() {
     let folder = tempfile::tempdir().unwrap();
     let mut screens = Vec::new();
     for story in all_stories() {
-        let mut learner = Learner::new(folder.path());
-        learner.send_command(&format!("without {}", rule_of(&story)));
-        let mut answers = Vec::new();
-        let mut harms = 0;
-
-        while let Some(panel) = learner.app.scene().view.course.clone() {
-            for paragraph in &panel.paragraphs {
-                learner.assert_shows(&[&paragraph.text]);
-                harms += usize::from(paragraph.kind == ParagraphKind::Harm);
-            }
-            if story.rule == Rule::CommitOwnTermOnly && panel.step.0 > story.actions() {
-                screens.push(learner.screen());
-            }
-            if panel.choices.is_empty() {
-                learner.press("Enter").watch_step();
-                continue;
-            }
-
-            let answer = derive_answer(story.harm, learner.press("1").watch_step());
-            learner.assert_shows(&[&format!(": {answer}.")]);
-            let is_safe = !answers.is_empty() || story.harm == Harm::NoProgress;
-            let is_reported = !learner.app.scene().snapshot.broken.is_empty();
-            // The checker reports a leader that counts learners, although its harm is only a stall.
-            let may_differ = story.rule == Rule::LearnersDoNotCount && answers.is_empty();
-            assert!(is_safe != is_reported || may_differ, "{}", learner.screen());
-            if matches!(story.rule, Rule::SessionSerialCheck | Rule::SessionsInSnapshot) {
-                assert!(
-                    !learner.screen_words().contains("no answer"),
-                    "{}",
-                    learner.screen()
-                );
-            }
-            answers.push(answer);
-        }
-        assert!(
-            harms == 1 && answers.len() == 2 && answers[0] != answers[1],
-            "{}",
-            story.rule
-        );
+        screens.extend(assert_story_shows_one_harm(folder.path(), &story));
     }
     assert!(!folder.path().join("state/course.ron").exists());
     insta::assert_snapshot!(screens.join("\n\n"));

@@ -560,26 +560,20 @@ fn luminance(colour: &str) -> f64 {
 
 /// Text must be readable from the last row of a lecture hall. Its contrast must reach the ratio
 /// that the guidelines require.
-#[test]
-fn every_character_has_enough_contrast() {
+fn assert_enough_contrast(views: &[View], clusters: &[(&str, ClusterView)]) {
     let min_ratios = [
         (ThemeName::Dark, 4.0),
         (ThemeName::Light, 4.0),
         (ThemeName::HighContrast, 5.0),
     ];
     for (theme, min_ratio) in min_ratios {
-        let mut views: Vec<View> = sample_overlays()
-            .into_iter()
-            .map(|(_, overlay)| view_with_overlay(overlay))
-            .collect();
-        views.extend([fixture::paused_view(), fixture::view_with_violation()]);
         for view in views {
-            for (name, cluster) in sample_clusters() {
+            for (name, cluster) in clusters {
                 let view = View {
                     theme,
                     ..view.clone()
                 };
-                let buffer = render_screen(&cluster, &fixture::minority_leader_story(), &view, (120, 34));
+                let buffer = render_screen(cluster, &fixture::minority_leader_story(), &view, (120, 34));
 
                 // Spaces and half blocks only show a background.
                 let text_cells = buffer
@@ -598,6 +592,23 @@ fn every_character_has_enough_contrast() {
             }
         }
     }
+}
+
+#[test]
+fn the_common_screens_have_enough_contrast() {
+    let views = [fixture::paused_view(), fixture::view_with_violation()];
+    assert_enough_contrast(&views, &sample_clusters()[..4]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn every_character_has_enough_contrast() {
+    let mut views: Vec<View> = sample_overlays()
+        .into_iter()
+        .map(|(_, overlay)| view_with_overlay(overlay))
+        .collect();
+    views.extend([fixture::paused_view(), fixture::view_with_violation()]);
+    assert_enough_contrast(&views, &sample_clusters());
 }
 
 fn any_view() -> impl Strategy<Value = View> {
@@ -644,6 +655,7 @@ proptest! {
     /// Drawing and mouse handling never panic, whatever the size, the state and the view are.
     /// Disabled features are never drawn.
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn every_screen_can_be_drawn(
         width in 1_u16..250,
         height in 1_u16..80,

@@ -351,10 +351,14 @@ pub fn drawn_seed() -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::clock::Clock;
 
+    /// An optimised build can load the file before the watcher is first asked.
+    #[cfg(debug_assertions)]
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn loading_a_large_save_can_be_stopped() {
+        use crate::cluster::clock::Clock;
+
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("large.ron");
         let shipped = save::shipped("figure-8").unwrap().unwrap();

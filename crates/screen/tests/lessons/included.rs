@@ -22,11 +22,10 @@ fn time_next_slide(teacher: &mut Learner) -> Duration {
     duration
 }
 
-#[test]
-fn no_slide_plays_for_more_than_fifteen_seconds() {
+fn assert_slides_play_for_at_most_fifteen_seconds(names: impl IntoIterator<Item = &'static str>) {
     let folder = tempfile::tempdir().unwrap();
     let mut too_long = Vec::new();
-    for name in lecture_names() {
+    for name in names {
         let mut teacher = present_lecture(folder.path(), name);
         while teacher.app.next_turn() != Some(NextTurn::End) {
             let slide = teacher.app.position();
@@ -37,6 +36,17 @@ fn no_slide_plays_for_more_than_fifteen_seconds() {
         }
     }
     assert_eq!(too_long, []);
+}
+
+#[test]
+fn no_slide_of_a_short_lecture_plays_for_too_long() {
+    assert_slides_play_for_at_most_fifteen_seconds(["log-repair"]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn no_slide_plays_for_more_than_fifteen_seconds() {
+    assert_slides_play_for_at_most_fifteen_seconds(lecture_names());
 }
 
 #[test]
@@ -64,6 +74,7 @@ fn a_student_gets_the_story_only_after_the_answer() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_term_is_explained_before_a_picture_shows_it() {
     let folder = tempfile::tempdir().unwrap();
     for name in ["raft-basics", "raft-in-practice"] {
@@ -100,21 +111,31 @@ fn both_long_lectures_fit_and_have_short_slides_with_notes() {
     }
 }
 
-#[test]
-fn no_lecture_reveals_a_loss_before_asking_about_it() {
+fn assert_no_loss_is_revealed_early(name: &str) {
     let folder = tempfile::tempdir().unwrap();
-    for name in lecture_names() {
-        let mut teacher = present_lecture(folder.path(), name);
-        while teacher.app.next_turn() != Some(NextTurn::End) {
-            let before = teacher.screen_words();
-            go_to_next_slide(&mut teacher, false);
+    let mut teacher = present_lecture(folder.path(), name);
+    while teacher.app.next_turn() != Some(NextTurn::End) {
+        let before = teacher.screen_words();
+        go_to_next_slide(&mut teacher, false);
 
-            if teacher.app.scene().view.notes.ask() {
-                let both = before + &teacher.screen_words();
-                assert!(!both.contains("will be lost)"), "{name}: {both}");
-                assert!(!teacher.screen_words().contains(" ≠ "), "{name}: {both}");
-            }
+        if teacher.app.scene().view.notes.ask() {
+            let both = before + &teacher.screen_words();
+            assert!(!both.contains("will be lost)"), "{name}: {both}");
+            assert!(!teacher.screen_words().contains(" ≠ "), "{name}: {both}");
         }
+    }
+}
+
+#[test]
+fn a_short_lecture_reveals_no_loss_before_asking_about_it() {
+    assert_no_loss_is_revealed_early("log-repair");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn no_lecture_reveals_a_loss_before_asking_about_it() {
+    for name in lecture_names() {
+        assert_no_loss_is_revealed_early(name);
     }
 }
 

@@ -198,36 +198,46 @@ fn a_student_can_choose_an_answer_and_sees_the_verdict() {
     assert!(teacher.press("b").app.scene().view.overlay.is_some());
 }
 
-#[test]
-fn each_slide_has_a_link() {
+fn assert_each_slide_has_a_link(opening: &Opening) {
     let folder = tempfile::tempdir().unwrap();
+    let mut first = Learner::from_opening(folder.path(), opening.clone(), None);
+    while first.app.next_turn() != Some(NextTurn::End) {
+        let slide = go_to_next_slide(&mut first, false);
+        let address = first.app.position();
+        let (_, from) = address.iter().find(|(name, _)| *name == "from").unwrap();
+
+        let mut second = Learner::from_opening(folder.path(), opening.clone(), None);
+        show_place(
+            &mut second.app,
+            SlideAddress::in_link(&format!("#x&from={from}")).unwrap(),
+        )
+        .unwrap();
+        assert_eq!(
+            (current_slide(&second), second.app.position()),
+            (slide, address.clone()),
+            "{from}"
+        );
+    }
+    assert!(
+        show_place(&mut first.app, SlideAddress::unplayed((9, 1)))
+            .unwrap_err()
+            .contains("no scene 9")
+    );
+}
+
+#[test]
+fn the_slides_of_a_shared_lesson_have_links() {
+    assert_each_slide_has_a_link(&Opening::Code(pack_lesson(THURSDAY).unwrap()));
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn each_slide_has_a_link() {
     let lecture = || Opening::Lecture("election,figure-8".to_owned(), (1, 1));
     let code = |lesson| Opening::Code(pack_lesson(lesson).unwrap());
 
     for opening in [code(DECK), code(THURSDAY), lecture()] {
-        let mut first = Learner::from_opening(folder.path(), opening.clone(), None);
-        while first.app.next_turn() != Some(NextTurn::End) {
-            let slide = go_to_next_slide(&mut first, false);
-            let address = first.app.position();
-            let (_, from) = address.iter().find(|(name, _)| *name == "from").unwrap();
-
-            let mut second = Learner::from_opening(folder.path(), opening.clone(), None);
-            show_place(
-                &mut second.app,
-                SlideAddress::in_link(&format!("#x&from={from}")).unwrap(),
-            )
-            .unwrap();
-            assert_eq!(
-                (current_slide(&second), second.app.position()),
-                (slide, address.clone()),
-                "{from}"
-            );
-        }
-        assert!(
-            show_place(&mut first.app, SlideAddress::unplayed((9, 1)))
-                .unwrap_err()
-                .contains("no scene 9")
-        );
+        assert_each_slide_has_a_link(&opening);
     }
 }
 

@@ -201,9 +201,9 @@ fn relevant_faults(is_sufficient: &[bool]) -> FaultSet {
         .fold(0, |all, subset| all | subset)
 }
 
-/// Plays one case per seed, and asserts that the right faults are blamed for each stuck write. At
-/// least 70 % of the stuck writes must be judged.
-fn assert_decisive_faults_are_blamed(seeds: Range<u64>) {
+/// Plays one case per seed, and asserts that the right faults are blamed for each stuck write.
+/// Returns the number of judged writes, and the number of all stuck writes.
+fn judge_stuck_writes(seeds: Range<u64>) -> (usize, usize) {
     let mut stuck = 0;
     let mut judged = 0;
     let mut wrong = Vec::new();
@@ -235,6 +235,12 @@ fn assert_decisive_faults_are_blamed(seeds: Range<u64>) {
 
     println!("{stuck} stuck writes, {judged} judged, {} wrong", wrong.len());
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
+    (judged, stuck)
+}
+
+/// Like [`judge_stuck_writes`], but at least 70 % of the stuck writes must be judged.
+fn assert_decisive_faults_are_blamed(seeds: Range<u64>) {
+    let (judged, stuck) = judge_stuck_writes(seeds);
     assert!(
         judged > 0 && 10 * judged >= 7 * stuck,
         "only {judged} of {stuck} can be judged"
@@ -243,6 +249,13 @@ fn assert_decisive_faults_are_blamed(seeds: Range<u64>) {
 
 #[test]
 fn the_blamed_faults_are_the_decisive_ones() {
+    let (judged, stuck) = judge_stuck_writes(0..12);
+    assert!(judged > 0, "none of {stuck} can be judged");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn the_decisive_faults_of_sixty_runs_are_blamed() {
     assert_decisive_faults_are_blamed(0..60);
 }
 

@@ -22,19 +22,23 @@ fn start_tied_election(nodes: u64, setup: &[&str], candidates: &[u64]) -> Keyboa
     keyboard
 }
 
-/// Plays several tied elections, and calls `check` after every 3 ms.
-fn for_each_frame(mut check: impl FnMut(&mut Keyboard)) {
-    let ties: [(u64, &[&str], &[u64]); 8] = [
-        (4, &[], &[1, 2]),
-        (4, &[], &[1, 2, 3]),
-        (5, &[], &[1, 3]),
-        (5, &["prevote on"], &[1, 3, 4]),
-        (7, &[], &[1, 3, 6]),
-        (7, &["partition 1,2,3"], &[1, 2, 6]),
-        (9, &[], &[1, 5]),
-        (9, &["loss 10%"], &[1, 4, 7]),
-    ];
-    for (nodes, setup, candidates) in ties {
+/// A tied election: the number of servers, the commands before it, and its candidates.
+type Tie = (u64, &'static [&'static str], &'static [u64]);
+
+const TIES: [Tie; 8] = [
+    (4, &[], &[1, 2]),
+    (4, &[], &[1, 2, 3]),
+    (5, &[], &[1, 3]),
+    (5, &["prevote on"], &[1, 3, 4]),
+    (7, &[], &[1, 3, 6]),
+    (7, &["partition 1,2,3"], &[1, 2, 6]),
+    (9, &[], &[1, 5]),
+    (9, &["loss 10%"], &[1, 4, 7]),
+];
+
+/// Plays the tied elections, and calls `check` after every 3 ms.
+fn for_each_frame(ties: &[Tie], mut check: impl FnMut(&mut Keyboard)) {
+    for &(nodes, setup, candidates) in ties {
         let mut keyboard = start_tied_election(nodes, setup, candidates);
         for _ in 0..12 {
             run_without_toasts(&mut keyboard, &["wait 3ms"]);
@@ -51,11 +55,12 @@ fn parse_server_numbers(text: &str) -> BTreeSet<u64> {
         .collect()
 }
 
-#[test]
-fn candidates_list_their_voters_and_voters_name_their_candidate() {
+/// Asserts that each card shows its server's vote or voters. Returns how often a candidate had
+/// several votes, and how often a follower had voted for another server.
+fn assert_cards_show_votes(ties: &[Tie]) -> (usize, usize) {
     let mut lists = 0;
     let mut votes = 0;
-    for_each_frame(|keyboard| {
+    for_each_frame(ties, |keyboard| {
         let buffer = render_buffer(keyboard, (200, 50));
         for node in &keyboard.app.scene().snapshot.nodes {
             let expected: BTreeSet<u64> = match &node.role {
@@ -80,6 +85,19 @@ fn candidates_list_their_voters_and_voters_name_their_candidate() {
             );
         }
     });
+    (lists, votes)
+}
+
+#[test]
+fn the_cards_of_one_election_show_its_votes() {
+    let (lists, votes) = assert_cards_show_votes(&TIES[2..3]);
+    assert!(lists + votes > 0);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn candidates_list_their_voters_and_voters_name_their_candidate() {
+    let (lists, votes) = assert_cards_show_votes(&TIES);
     assert!(lists > 20 && votes > 20, "{lists} {votes}");
 }
 
@@ -95,7 +113,7 @@ fn links_with_vote_messages(cluster: &ClusterView) -> BTreeSet<(NodeId, NodeId)>
 #[test]
 fn a_link_of_an_election_has_at_most_one_label() {
     let mut shared_links = 0;
-    for_each_frame(|keyboard| {
+    for_each_frame(&TIES, |keyboard| {
         let input = keyboard.app.scene();
         let groups = input.visible_or_drafted_partition_groups();
         let yielding: BTreeSet<_> = groups

@@ -24,22 +24,33 @@ fn render_header(keyboard: &mut Keyboard, width: u16) -> String {
         .to_owned()
 }
 
+fn assert_header_names_fault_until_healed(command: &str, words: &str) {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    run_without_toasts(&mut keyboard, &[command]);
+    for width in [80, 120] {
+        let header = render_header(&mut keyboard, width);
+        assert!(header.contains(words), "{header}");
+        assert!(
+            render_screen(&mut keyboard, width, 24).contains(":heal all"),
+            "{command}"
+        );
+    }
+
+    run_without_toasts(&mut keyboard, &["heal all"]);
+    assert!(!render_header(&mut keyboard, 120).contains(words), "{command}");
+}
+
 #[test]
+fn the_header_names_message_loss_until_it_is_healed() {
+    let (command, words) = FAULTS[0];
+    assert_header_names_fault_until_healed(command, words);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn the_header_names_each_fault_and_the_command_that_ends_it() {
     for (command, words) in FAULTS {
-        let mut keyboard = Keyboard::with_leader(5, 42);
-        run_without_toasts(&mut keyboard, &[command]);
-        for width in [80, 120] {
-            let header = render_header(&mut keyboard, width);
-            assert!(header.contains(words), "{header}");
-            assert!(
-                render_screen(&mut keyboard, width, 24).contains(":heal all"),
-                "{command}"
-            );
-        }
-
-        run_without_toasts(&mut keyboard, &["heal all"]);
-        assert!(!render_header(&mut keyboard, 120).contains(words), "{command}");
+        assert_header_names_fault_until_healed(command, words);
     }
 }
 

@@ -20,7 +20,18 @@ fn palette_candidates(keyboard: &Keyboard) -> Vec<String> {
     palette.candidates.iter().map(|row| row.words.clone()).collect()
 }
 
+fn assert_help_answers(subject: &str, answer: &str) {
+    let screen = render_help_for(subject);
+    assert!(screen.contains(answer), "{subject}\n{screen}");
+}
+
 #[test]
+fn help_for_a_synonym_shows_its_command() {
+    assert_help_answers("revive", ":restart N");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn help_answers_for_a_command_a_synonym_a_key_and_a_topic() {
     for (subject, answer) in [
         ("partition", "example: partition 1,2|3,4,5"),
@@ -38,19 +49,27 @@ fn help_answers_for_a_command_a_synonym_a_key_and_a_topic() {
         ("commands", ":previous-mark"),
         ("zzz", "Nothing mentions “zzz”"),
     ] {
-        let screen = render_help_for(subject);
-        assert!(screen.contains(answer), "{subject}\n{screen}");
+        assert_help_answers(subject, answer);
     }
 }
 
+fn assert_command_is_first_result(keyboard: &Keyboard, name: &str) {
+    let results = palette::search_help(name, &[], &keyboard.app.command_scope());
+    let [syntax, _] = palette::find_syntax_and_example(name).unwrap();
+    assert_eq!(results[0].title, format!(":{syntax}"));
+}
+
 #[test]
+fn the_search_finds_crash_first_by_its_name() {
+    assert_command_is_first_result(&Keyboard::new(5, 1), "crash");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn the_search_finds_each_command_first_by_its_name() {
     let keyboard = Keyboard::new(5, 1);
     for [usage, ..] in palette::reference().flat_map(|(_, rows)| rows) {
-        let name = usage.split(' ').next().unwrap();
-        let results = palette::search_help(name, &[], &keyboard.app.command_scope());
-        let [syntax, _] = palette::find_syntax_and_example(name).unwrap();
-        assert_eq!(results[0].title, format!(":{syntax}"));
+        assert_command_is_first_result(&keyboard, usage.split(' ').next().unwrap());
     }
 }
 

@@ -103,9 +103,8 @@ const VERDICT_CASES: [(&[&str], &str, &str, &str); 7] = [
     (&["freeze 2", "wait 100ms"], "S2", "frozen", " waiting)"),
 ];
 
-#[test]
-fn a_verdict_appears_outside_its_card_in_italics_and_parentheses() {
-    for (lines, title, words, verdict) in VERDICT_CASES {
+fn assert_verdicts_are_outside_cards(cases: &[(&[&str], &str, &str, &str)]) {
+    for &(lines, title, words, verdict) in cases {
         let mut keyboard = play_without_notes(lines);
         for (is_ascii, theme) in [(false, ThemeName::Dark), (true, ThemeName::Mono)] {
             keyboard.app.view.ascii = is_ascii;
@@ -132,6 +131,17 @@ fn a_verdict_appears_outside_its_card_in_italics_and_parentheses() {
             );
         }
     }
+}
+
+#[test]
+fn the_verdict_on_a_stale_leader_appears_outside_its_card() {
+    assert_verdicts_are_outside_cards(&VERDICT_CASES[..1]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_verdict_appears_outside_its_card_in_italics_and_parentheses() {
+    assert_verdicts_are_outside_cards(&VERDICT_CASES);
 }
 
 #[test]
@@ -189,7 +199,59 @@ fn parse_copy_counts(text: &str) -> Vec<usize> {
     numbers.collect()
 }
 
+/// Runs the commands, and checks the counts of the last entry's copies until it is committed.
+/// Returns the cases seen: the number of voter sets, and whether the leader knows of fewer copies.
+fn assert_copy_counts_agree(lines: &[&str]) -> BTreeSet<(usize, bool)> {
+    let mut covered_cases = BTreeSet::new();
+    let mut keyboard = play_without_notes(lines);
+    for _ in 0..8 {
+        // A follower's configuration can differ from its leader's.
+        for selected in ["node 5", "node 4"] {
+            run_without_toasts(&mut keyboard, &[selected]);
+            let screen = render_screen(&mut keyboard, 200, 50);
+            let cluster = keyboard.app.scene().snapshot;
+            let leader = cluster.node(NodeId::new(5)).unwrap();
+            let last = leader.log.last_index();
+            let node = cluster
+                .node(keyboard.app.view.selected(cluster).unwrap())
+                .unwrap();
+            if leader.commit.next() != last || node.log.last_index() != last {
+                continue;
+            }
+
+            let expected = count_durable_copies(leader, last, cluster);
+            let labels: &[&str] = if expected.len() == 2 {
+                &["│ old: ", "│ new: "]
+            } else {
+                &["'s copies"]
+            };
+            let cells = labels.iter().map(|label| {
+                let (_, row) = screen.split_once(label).expect(&screen);
+                parse_copy_counts(row.split('│').next().unwrap()).pop().unwrap()
+            });
+            assert_eq!(cells.collect::<Vec<_>>(), expected, "{screen}");
+
+            let mut panes = screen.lines().filter_map(|line| line.split('│').nth(1));
+            let remark = panes
+                .find(|pane| pane.contains(" has ") && pane.contains(" cop"))
+                .expect(&screen);
+            let (_, fact) = remark.split_once(" has ").unwrap();
+            let fact = fact.split(", but").next().unwrap().split(", and").next().unwrap();
+            assert_eq!(parse_copy_counts(fact), expected, "{screen}");
+            covered_cases.insert((expected.len(), remark.contains(", but S5 knows of")));
+        }
+        run_without_toasts(&mut keyboard, &["wait 4ms"]);
+    }
+    covered_cases
+}
+
 #[test]
+fn the_copies_of_a_plain_write_are_counted_alike() {
+    assert!(!assert_copy_counts_agree(&["x=1"]).is_empty());
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn the_remark_and_the_row_below_the_logs_count_the_same_copies() {
     let runs: [&[&str]; 5] = [
         &["x=1"],
@@ -209,45 +271,7 @@ fn the_remark_and_the_row_below_the_logs_count_the_same_copies() {
     ];
     let mut covered_cases = BTreeSet::new();
     for lines in runs {
-        let mut keyboard = play_without_notes(lines);
-        for _ in 0..8 {
-            // A follower's configuration can differ from its leader's.
-            for selected in ["node 5", "node 4"] {
-                run_without_toasts(&mut keyboard, &[selected]);
-                let screen = render_screen(&mut keyboard, 200, 50);
-                let cluster = keyboard.app.scene().snapshot;
-                let leader = cluster.node(NodeId::new(5)).unwrap();
-                let last = leader.log.last_index();
-                let node = cluster
-                    .node(keyboard.app.view.selected(cluster).unwrap())
-                    .unwrap();
-                if leader.commit.next() != last || node.log.last_index() != last {
-                    continue;
-                }
-
-                let expected = count_durable_copies(leader, last, cluster);
-                let labels: &[&str] = if expected.len() == 2 {
-                    &["│ old: ", "│ new: "]
-                } else {
-                    &["'s copies"]
-                };
-                let cells = labels.iter().map(|label| {
-                    let (_, row) = screen.split_once(label).expect(&screen);
-                    parse_copy_counts(row.split('│').next().unwrap()).pop().unwrap()
-                });
-                assert_eq!(cells.collect::<Vec<_>>(), expected, "{screen}");
-
-                let mut panes = screen.lines().filter_map(|line| line.split('│').nth(1));
-                let remark = panes
-                    .find(|pane| pane.contains(" has ") && pane.contains(" cop"))
-                    .expect(&screen);
-                let (_, fact) = remark.split_once(" has ").unwrap();
-                let fact = fact.split(", but").next().unwrap().split(", and").next().unwrap();
-                assert_eq!(parse_copy_counts(fact), expected, "{screen}");
-                covered_cases.insert((expected.len(), remark.contains(", but S5 knows of")));
-            }
-            run_without_toasts(&mut keyboard, &["wait 4ms"]);
-        }
+        covered_cases.extend(assert_copy_counts_agree(lines));
     }
     assert_eq!(
         covered_cases.len(),

@@ -6,6 +6,7 @@ use super::{play_script, render_screen, story_row_texts};
 use crate::state::action::Action;
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_beginning_of_a_long_run_is_still_explained() {
     let mut keyboard = play_script("crash 5; wait 1s; workload 50; wait 110s");
     let story = keyboard.app.scene().story;

@@ -19,16 +19,26 @@ fn has_default_name(text: &str) -> bool {
     ["S1", "S2", "S3"].iter().any(|name| text.contains(name))
 }
 
+fn assert_name_finds_bob(name: &str) {
+    let mut keyboard = start_with_alice_bob_carol();
+    keyboard.type_command(&format!("crash {name}"));
+    assert_eq!(
+        recorded_commands(&keyboard),
+        [Command::Crash(NodeId::new(2))],
+        "{name}"
+    );
+}
+
 #[test]
+fn a_command_finds_a_server_by_its_name_in_lower_case() {
+    assert_name_finds_bob("bob");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn a_command_finds_a_server_by_each_of_its_names() {
     for name in ["Bob", "bob", "Bo", "2", "S2"] {
-        let mut keyboard = start_with_alice_bob_carol();
-        keyboard.type_command(&format!("crash {name}"));
-        assert_eq!(
-            recorded_commands(&keyboard),
-            [Command::Crash(NodeId::new(2))],
-            "{name}"
-        );
+        assert_name_finds_bob(name);
     }
 }
 

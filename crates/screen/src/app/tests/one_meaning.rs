@@ -89,7 +89,23 @@ fn a_stuck_write_blames_the_faults_that_it_needs_and_no_others() {
     );
 }
 
+/// Runs a script such as `crash 5; wait 1s`, and asserts that "Why?" names each cause.
+fn assert_explanation_names_causes(script: &str, causes: &[&str]) {
+    let lines: Vec<&str> = script.split("; ").collect();
+    let chain = format_explanation(play_commands(&lines).press("Enter"));
+    assert!(causes.iter().all(|cause| chain.contains(cause)), "{chain}");
+}
+
 #[test]
+fn a_disrupted_leader_is_traced_to_the_isolation_and_the_healing() {
+    assert_explanation_names_causes(
+        "isolate 1; wait 1s; heal; wait 500ms",
+        &["You cut S1 off", "You heal"],
+    );
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn an_outcome_names_the_faults_that_led_to_it() {
     let stale_read = "x=1; wait 200ms; break read-index-quorum; partition 4,5|1,2,3; elect 3; wait 500ms; \
         write 3 x=2; wait 300ms; read 5 x; wait 200ms";
@@ -116,9 +132,7 @@ fn an_outcome_names_the_faults_that_led_to_it() {
             &["You crash S1", "You crash S2", "S4's disk", "S5 commits"],
         ),
     ] {
-        let lines: Vec<&str> = lines.split("; ").collect();
-        let chain = format_explanation(play_commands(&lines).press("Enter"));
-        assert!(causes.iter().all(|cause| chain.contains(cause)), "{chain}");
+        assert_explanation_names_causes(lines, causes);
     }
 }
 
@@ -177,8 +191,9 @@ fn the_headline_reports_repeated_elections_and_stuck_writes() {
     }
 }
 
-#[test]
-fn no_line_quotes_a_rule_that_is_off_as_if_it_held() {
+/// Breaks each rule in a run of its own, and asserts that each line that quotes the rule says that
+/// it is off. Returns the number of these lines.
+fn assert_broken_rules_are_quoted_as_off(rules: &[Rule]) -> usize {
     let lines = [
         "x=1",
         "wait 100ms",
@@ -191,7 +206,7 @@ fn no_line_quotes_a_rule_that_is_off_as_if_it_held() {
         "wait 300ms",
     ];
     let mut quoted = 0;
-    for &rule in Rule::ALL {
+    for &rule in rules {
         let mut keyboard = play_commands(&[]);
         keyboard.app.update(Action::Do(Command::Break(rule)));
         let broken_at = keyboard.app.scene().story.len();
@@ -207,6 +222,19 @@ fn no_line_quotes_a_rule_that_is_off_as_if_it_held() {
             }
         }
     }
+    quoted
+}
+
+#[test]
+fn reads_and_votes_say_that_their_rule_is_off() {
+    let quoted = assert_broken_rules_are_quoted_as_off(&[Rule::ReadIndexQuorum, Rule::UpToDateCheck]);
+    assert!(quoted > 0);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn no_line_quotes_a_rule_that_is_off_as_if_it_held() {
+    let quoted = assert_broken_rules_are_quoted_as_off(Rule::ALL);
     assert!(quoted > 20, "{quoted}");
 }
 

@@ -309,9 +309,8 @@ fn play_step(keyboard: &mut Keyboard, step: &str) {
     }
 }
 
-#[test]
-fn each_recipe_shows_its_result() {
-    for (topic, steps) in RECIPES {
+fn assert_recipes_show_their_results(recipes: &[(&str, &[&str])]) {
+    for (topic, steps) in recipes {
         println!("{topic}");
         let mut keyboard = Keyboard::new(5, 42);
         for step in ["1s"].iter().chain(*steps) {
@@ -319,6 +318,17 @@ fn each_recipe_shows_its_result() {
         }
         assert_story_has_no_terse_notation(&keyboard);
     }
+}
+
+#[test]
+fn the_first_recipe_shows_its_result() {
+    assert_recipes_show_their_results(&RECIPES[..1]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn each_recipe_shows_its_result() {
+    assert_recipes_show_their_results(RECIPES);
 }
 
 #[test]
@@ -341,18 +351,29 @@ fn the_recipes_have_each_topic_key_and_command_of_the_guide() {
     }
 }
 
+/// Follows the notes of an included scene, and checks the screen and the Story after each step.
+fn assert_scene_has_no_terse_notation(name: &str) {
+    let mut keyboard = Keyboard::open_by_name(name);
+    for note in keyboard.app.view.notes.steps.clone() {
+        for input in note.shown(false).split('`').skip(1).step_by(2) {
+            play_step(&mut keyboard, input);
+        }
+        keyboard.app.view.overlay = None;
+        play_step(&mut keyboard, "400ms");
+        assert_story_has_no_terse_notation(&keyboard);
+    }
+}
+
 #[test]
+fn a_short_scene_shows_no_terse_notation() {
+    assert_scene_has_no_terse_notation("one-node");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn no_scene_shows_terse_notation_while_its_notes_are_followed() {
     for name in shipped_names() {
-        let mut keyboard = Keyboard::open_by_name(name);
-        for note in keyboard.app.view.notes.steps.clone() {
-            for input in note.shown(false).split('`').skip(1).step_by(2) {
-                play_step(&mut keyboard, input);
-            }
-            keyboard.app.view.overlay = None;
-            play_step(&mut keyboard, "400ms");
-            assert_story_has_no_terse_notation(&keyboard);
-        }
+        assert_scene_has_no_terse_notation(name);
     }
 }
 

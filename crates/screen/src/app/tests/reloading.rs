@@ -53,6 +53,7 @@ fn the_next_value_after_the_tour_is_a_new_one() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_same_keys_give_the_same_story_with_a_save_in_the_middle() {
     let keys = [
         "n",

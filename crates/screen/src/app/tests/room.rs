@@ -45,49 +45,69 @@ fn typed_logs_are_the_largest_pane_and_an_empty_story_has_none() {
     }
 }
 
-#[test]
-fn the_logs_never_move_and_the_other_panes_only_when_the_user_begins() {
-    for size in SIZES {
-        let mut keyboard = Keyboard::open_by_name("figure-7");
-        let logs = resize_and_lay_out(&mut keyboard, size).logs;
-        let panes = |layout: Layout| {
-            // On a low screen, the headline of a step takes a row.
-            let place = |pane: Rect| {
-                if size.1 < 30 {
-                    Rect::new(pane.x, 0, pane.width, 0)
-                } else {
-                    pane
-                }
-            };
-            (layout.cluster.map(place), layout.story.map(place), layout.logs)
+fn assert_panes_stay_in_place(size: (u16, u16)) {
+    let mut keyboard = Keyboard::open_by_name("figure-7");
+    let logs = resize_and_lay_out(&mut keyboard, size).logs;
+    let panes = |layout: Layout| {
+        // On a low screen, the headline of a step takes a row.
+        let place = |pane: Rect| {
+            if size.1 < 30 {
+                Rect::new(pane.x, 0, pane.width, 0)
+            } else {
+                pane
+            }
         };
+        (layout.cluster.map(place), layout.story.map(place), layout.logs)
+    };
 
-        let begun = panes(resize_and_lay_out(keyboard.press("Space").wait(100), size));
-        assert!(begun.1.is_some() && begun.2 == logs, "{begun:?}");
-        for key in ["Space"; 6].into_iter().chain(["↓"; 12]).chain(["↑"; 60]) {
-            keyboard.press(key).wait(700);
-            assert_eq!(
-                panes(resize_and_lay_out(&mut keyboard, size)),
-                begun,
-                "{size:?}, {key}"
-            );
-        }
+    let begun = panes(resize_and_lay_out(keyboard.press("Space").wait(100), size));
+    assert!(begun.1.is_some() && begun.2 == logs, "{begun:?}");
+    for key in ["Space"; 6].into_iter().chain(["↓"; 12]).chain(["↑"; 60]) {
+        keyboard.press(key).wait(700);
+        assert_eq!(
+            panes(resize_and_lay_out(&mut keyboard, size)),
+            begun,
+            "{size:?}, {key}"
+        );
     }
 }
 
 #[test]
+fn the_panes_of_a_small_window_stay_in_place() {
+    assert_panes_stay_in_place((80, 24));
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn the_logs_never_move_and_the_other_panes_only_when_the_user_begins() {
+    for size in SIZES {
+        assert_panes_stay_in_place(size);
+    }
+}
+
+fn assert_cells_of_figure_7_stay_in_place(width: u16, height: u16) {
+    let mut keyboard = Keyboard::open_by_name("figure-7");
+    let mut place_of_tenth = |line| {
+        run_and_clear_toast(&mut keyboard, &[line]);
+        let screen = render_screen(&mut keyboard, width, height);
+        let titles = screen.lines().find(|line| line.contains(" term commit "));
+        titles.unwrap().find(" 10 ").expect(&screen)
+    };
+
+    let first = place_of_tenth("pause");
+    assert!((0..20).all(|_| place_of_tenth("wait 20ms") == first), "{width}");
+}
+
+#[test]
+fn the_cells_of_a_small_window_stay_in_place() {
+    assert_cells_of_figure_7_stay_in_place(80, 24);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn no_cell_moves_while_figure_7_is_repaired() {
     for (width, height) in SIZES {
-        let mut keyboard = Keyboard::open_by_name("figure-7");
-        let mut place_of_tenth = |line| {
-            run_and_clear_toast(&mut keyboard, &[line]);
-            let screen = render_screen(&mut keyboard, width, height);
-            let titles = screen.lines().find(|line| line.contains(" term commit "));
-            titles.unwrap().find(" 10 ").expect(&screen)
-        };
-
-        let first = place_of_tenth("pause");
-        assert!((0..20).all(|_| place_of_tenth("wait 20ms") == first), "{width}");
+        assert_cells_of_figure_7_stay_in_place(width, height);
     }
 }
 
@@ -109,6 +129,7 @@ fn typed_entries_are_not_folded_while_they_fit() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_large_window_has_larger_cards_and_cells() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     run_and_clear_toast(&mut keyboard, &["x=1", "wait 1s"]);
@@ -190,23 +211,33 @@ fn an_open_window_hides_the_panes_beside_it() {
     }
 }
 
+fn assert_rules_show_their_full_texts(width: u16, height: u16) {
+    let mut keyboard = Keyboard::open_by_name("five-nodes");
+    keyboard.press("b");
+    for place in 0..Rule::ALL.len() {
+        let screen = render_screen(keyboard.press("↓"), width, height).replace(['"', '│'], " ");
+        let Some(Overlay::Palette(palette)) = &keyboard.app.view.overlay else {
+            panic!("{screen}");
+        };
+        let rule = &palette.candidates[place];
+        let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(
+            words.contains(&format!("{} {}", rule.words, rule.explanation)),
+            "{screen}"
+        );
+    }
+}
+
 #[test]
+fn a_small_window_shows_the_full_text_of_each_rule() {
+    assert_rules_show_their_full_texts(60, 20);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn the_list_of_rules_shows_their_full_texts() {
     for (width, height) in [(60, 20), (80, 24), (200, 50)] {
-        let mut keyboard = Keyboard::open_by_name("five-nodes");
-        keyboard.press("b");
-        for place in 0..Rule::ALL.len() {
-            let screen = render_screen(keyboard.press("↓"), width, height).replace(['"', '│'], " ");
-            let Some(Overlay::Palette(palette)) = &keyboard.app.view.overlay else {
-                panic!("{screen}");
-            };
-            let rule = &palette.candidates[place];
-            let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
-            assert!(
-                words.contains(&format!("{} {}", rule.words, rule.explanation)),
-                "{screen}"
-            );
-        }
+        assert_rules_show_their_full_texts(width, height);
     }
 }
 

@@ -162,6 +162,7 @@ fn undo_returns_from_a_series_of_results() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn undo_returns_from_a_result_after_the_commands_given_there() {
     for question in ["Minority leader", "split brain"] {
         let mut keyboard = Keyboard::with_leader(3, 1);
@@ -219,26 +220,38 @@ fn undo_returns_through_each_changed_result() {
     }
 }
 
+/// Searches once for each element of `keys`, presses those keys, and then quits.
+fn assert_farewell_names_save_from_before_search(keys: &[&str]) {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    let hash = keyboard.press("c").app.scene().snapshot.trace_hash;
+    for (question, keys) in ["split brain", "Minority leader"].iter().zip(keys) {
+        paste(keyboard.press("?"), question);
+        keyboard.press(keys);
+    }
+
+    let farewell = keyboard.app.leave().unwrap();
+    let (_, name) = farewell
+        .split_once("before the search: raft-play --load ")
+        .unwrap();
+    keyboard.app.update(Action::open(name.lines().next().unwrap()));
+    assert_eq!(keyboard.app.scene().snapshot.trace_hash, hash, "{farewell}");
+}
+
 #[test]
+fn quitting_in_an_unchanged_result_names_the_earlier_save() {
+    assert_farewell_names_save_from_before_search(&["Enter"]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn quitting_in_a_result_names_the_save_from_before_the_search() {
     for keys in [&["Enter"][..], &["Enter n"], &["Enter n", "Enter n"]] {
-        let mut keyboard = Keyboard::with_leader(3, 1);
-        let hash = keyboard.press("c").app.scene().snapshot.trace_hash;
-        for (question, keys) in ["split brain", "Minority leader"].iter().zip(keys) {
-            paste(keyboard.press("?"), question);
-            keyboard.press(keys);
-        }
-
-        let farewell = keyboard.app.leave().unwrap();
-        let (_, name) = farewell
-            .split_once("before the search: raft-play --load ")
-            .unwrap();
-        keyboard.app.update(Action::open(name.lines().next().unwrap()));
-        assert_eq!(keyboard.app.scene().snapshot.trace_hash, hash, "{farewell}");
+        assert_farewell_names_save_from_before_search(keys);
     }
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn quitting_in_a_result_names_the_slide_from_before_the_search() {
     let mut keyboard = Keyboard::from_opening(Opening::Lecture("raft-basics".to_owned(), (10, 1)));
     paste(keyboard.press("?"), "ReadIndex");
@@ -250,6 +263,7 @@ fn quitting_in_a_result_names_the_slide_from_before_the_search() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_course_has_the_search_with_its_own_keys() {
     for (place, moves) in [("core-log.follower", "Esc"), ("majority", "p"), ("majority", "3")] {
         let mut keyboard = Keyboard::from_opening(Opening::Course(Some(place.to_owned())));

@@ -68,6 +68,7 @@ const SLIDE_CONDITIONS: [(&[&str], &str); 26] = [
 const ENTRIES_WITH_BROKEN_RULE: [&str; 3] = ["lease", "power failure", "stale read"];
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
     let mut wrong = Vec::new();
     for (name, _) in INCLUDED_LESSONS {

@@ -299,6 +299,7 @@ fn shown_comparison(keyboard: &Keyboard) -> &crate::cluster::compare::Comparison
 
 /// Compares two branches that differ in one crash. The session itself must not change.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn two_branches_are_compared_side_by_side() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     keyboard.press("Esc Esc n Space").wait(6_000).press("Space");
@@ -442,6 +443,7 @@ fn stopping_a_comparison_leaves_the_session_unchanged() {
 
 /// With such short heartbeat intervals, a single virtual millisecond takes too long for one frame.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_frame_does_not_wait_for_a_busy_cluster() {
     let save = raft_play_files::save::parse("(nodes: 5, settings: (heartbeat_ms: 0.001))", "busy").unwrap();
     let world = raft_simulator::playground::World::restore(

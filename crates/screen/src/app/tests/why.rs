@@ -12,6 +12,7 @@ use crate::state::action::Action;
 use crate::testing::Keyboard;
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_kind_of_outcome_is_traced_to_its_command() {
     let runs: &[&[&str]] = &[
         &[],

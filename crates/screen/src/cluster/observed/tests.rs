@@ -20,6 +20,8 @@ use crate::store::observed::ObservedDesk;
 /// Longer than anything takes that does not hang.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
+const RECORDING_ATTEMPTS: usize = 3;
+
 /// Polls a server's journal until the page after this position arrives.
 fn read_journal_page(client: &Client, after: u64) -> JournalPage {
     let mut page = pin!(client.journal(after));
@@ -35,6 +37,14 @@ fn read_journal_page(client: &Client, after: u64) -> JournalPage {
 
 /// Records a cluster in this process that gets a value, and then another leader.
 fn record_leader_change() -> Vec<Observation> {
+    (0..RECORDING_ATTEMPTS)
+        .find_map(|_| try_record_leader_change())
+        .expect("a leader commits a value, and transfers its leadership")
+}
+
+/// Returns `None` if the write or the transfer fails. The servers run in real time, so on a busy
+/// machine an election can interrupt either.
+fn try_record_leader_change() -> Option<Vec<Observation>> {
     let cluster = Cluster::local(3, KeyValue::default).unwrap();
     cluster.wait_for_leader();
     let clients: Vec<Client> = cluster
@@ -57,16 +67,13 @@ fn record_leader_change() -> Vec<Observation> {
 
     // Write a value, and wait until all servers know another leader.
     let leader = cluster.wait_for_leader();
-    leader.propose_command("x=1").wait().unwrap();
-    leader.step_down().wait().unwrap();
+    leader.propose_command("x=1").wait().ok()?;
+    leader.step_down().wait().ok()?;
     let old_leader = leader.id();
     let has_new_leader =
         |status: &raft_server::Status| status.leader.is_some_and(|leader| leader != old_leader);
     for client in &clients {
-        client
-            .watch()
-            .wait_for(has_new_leader, TIMEOUT)
-            .expect("another leader");
+        client.watch().wait_for(has_new_leader, TIMEOUT)?;
     }
 
     // Read the steps that the servers have taken meanwhile.
@@ -88,7 +95,7 @@ fn record_leader_change() -> Vec<Observation> {
         })
         .collect();
     observations.sort_by_key(|observation| observation.at);
-    observations
+    Some(observations)
 }
 
 /// Runs a recording to its end, and returns the story and the violated properties.

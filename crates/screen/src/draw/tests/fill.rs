@@ -90,7 +90,23 @@ fn each_included_scene_fills_only_committed_entries() {
     assert!(checked_count > 500, "{checked_count}");
 }
 
+fn assert_explanation_fills_only_committed_entries(lines: &[&str]) {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    for line in lines {
+        keyboard.app.update(Action::Words((*line).to_owned()));
+    }
+    for key in ["End", "Enter", "↑", "↑", "↑", "↑"] {
+        assert!(assert_only_committed_entries_are_filled(keyboard.press(key), &lines.join(" / ")) > 0);
+    }
+}
+
 #[test]
+fn the_explanation_of_a_write_fills_only_committed_entries() {
+    assert_explanation_fills_only_committed_entries(&["x=1", "wait 200ms"]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn each_step_of_an_explanation_fills_only_committed_entries() {
     let runs: [&[&str]; 4] = [
         &["x=1", "wait 200ms"],
@@ -107,12 +123,6 @@ fn each_step_of_an_explanation_fills_only_committed_entries() {
         &["logs 1 1 4 c2 / 1 1 2 2 c2 / 1 c1", "elect 1", "wait 200ms"],
     ];
     for lines in runs {
-        let mut keyboard = Keyboard::with_leader(5, 42);
-        for line in lines {
-            keyboard.app.update(Action::Words((*line).to_owned()));
-        }
-        for key in ["End", "Enter", "↑", "↑", "↑", "↑"] {
-            assert!(assert_only_committed_entries_are_filled(keyboard.press(key), &lines.join(" / ")) > 0);
-        }
+        assert_explanation_fills_only_committed_entries(lines);
     }
 }

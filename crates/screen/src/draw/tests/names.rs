@@ -139,6 +139,7 @@ fn every_view_uses_custom_names() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn events_and_comparisons_use_custom_names() {
     let mut keyboard = open_named_cluster(&FIVE_NAMES);
     run_commands(

@@ -350,6 +350,7 @@ fn assert_random_runs_read_back(seeds: Range<u64>) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn random_runs_are_read_back() {
     assert_random_runs_read_back(0..8);
 }

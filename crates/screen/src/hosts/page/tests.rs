@@ -242,14 +242,13 @@ struct HardCaseCounts {
 }
 
 /// Compares what is drawn with the entries that any server ever knew to be committed. Every event of
-/// many random runs is compared.
-#[test]
-fn exactly_the_committed_entries_are_drawn_as_committed() {
+/// one random run per seed is compared.
+fn assert_random_runs_draw_commits_correctly(seeds: std::ops::Range<u64>) -> HardCaseCounts {
     let mut runner = TestRunner::deterministic();
     let timed_commands = proptest::collection::vec((1..300_u64, any_command()), 30);
     let mut hard_cases = HardCaseCounts::default();
 
-    for seed in 0..24 {
+    for seed in seeds {
         let options = WorldOptions {
             nodes: 5,
             seed,
@@ -286,6 +285,18 @@ fn exactly_the_committed_entries_are_drawn_as_committed() {
         assert!(world.violations().is_empty(), "seed {seed}");
     }
 
+    hard_cases
+}
+
+#[test]
+fn a_few_runs_draw_exactly_the_committed_entries_as_committed() {
+    assert_random_runs_draw_commits_correctly(0..4);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn exactly_the_committed_entries_are_drawn_as_committed() {
+    let hard_cases = assert_random_runs_draw_commits_correctly(0..24);
     assert!(
         hard_cases.forgotten_commits > 0,
         "some committed entries are known to no running server"

@@ -331,10 +331,10 @@ fn has_conflicting_commits(cluster: &ClusterView) -> bool {
     })
 }
 
-#[test]
-fn a_level_is_won_exactly_when_the_words_of_its_goal_hold() {
+/// Plays one attack per level and seed, and asserts that it wins exactly when the goal holds.
+fn assert_wins_match_stated_goals(seed_count: u64) {
     for (chapter, setup) in load_all_levels() {
-        for seed in 0..60 {
+        for seed in 0..seed_count {
             // Each attempt starts like the solution, so that many come near the goal.
             let mut random = Random::new(seed, 3);
             let mut solution_prefix = setup.solution.iter().take((seed % 4) as usize).copied();
@@ -363,6 +363,18 @@ fn a_level_is_won_exactly_when_the_words_of_its_goal_hold() {
 }
 
 #[test]
+fn a_few_attacks_win_exactly_when_the_stated_goal_holds() {
+    assert_wins_match_stated_goals(4);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_level_is_won_exactly_when_the_words_of_its_goal_hold() {
+    assert_wins_match_stated_goals(60);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn a_hint_keeps_moves_that_do_not_spoil_the_attack() {
     let levels = load_all_levels();
     for (name, keys, expected_undo_count) in [

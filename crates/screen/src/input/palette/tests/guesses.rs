@@ -177,6 +177,7 @@ fn each_verb_has_an_example_in_canonical_form() {
 
 proptest! {
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn no_line_panics(line in "(crash|partition|cut|latency|heal|add|set|disconnect|drift)[ (]([ ,;.()\\[\"→>|#=%-]|é|[0-9]|n|s|a |to |and |node |followers ){0,12}") {
         with_scope(|scope| drop(parse_intent(&line, scope)));
     }
