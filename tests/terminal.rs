@@ -16,9 +16,6 @@ use person::Person;
 
 use crate::common::program::{program, run};
 
-/// Number of window resizes while the user presses keys.
-const ROUNDS: u16 = 60;
-
 /// Starts a cluster, and pauses it at a fixed time after its first election.
 fn paused_with_leader(nodes: u64, seed: u64) -> Person {
     let mut person = Person::starts(&[
@@ -286,6 +283,7 @@ fn enter_explains_the_entry_or_server_under_the_cursor() {
 
 /// Solves a task on the screen and writes a script. `raft-play grade` accepts it.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn homework_solved_on_the_screen_passes_grading() {
     let mut person = Person::starts(&["--task", "lost-value"]);
     person.sees("PAUSED").sees("A client sends x=lost");
@@ -390,7 +388,7 @@ fn manual_mode_elects_a_leader_while_time_stands_still() {
 #[test]
 fn save_reopens_by_name_and_as_last() {
     let mut person = paused_with_leader(3, 1);
-    person.types("n").sees("x=1").types("n").sees("x=2");
+    person.types("n").sees("You write x=1").types("n").sees("x=2");
     person.types("s").sees("Save as");
     person.types("mine\r").sees("Saved as");
     assert!(person.folder().join("mine.ron").is_file());
@@ -470,11 +468,7 @@ fn killed_lecture_keeps_the_proposed_value() {
     person
         .sees("asks for votes in term 8")
         .types(":propose 1 x=mine\r");
-    let begun = std::time::Instant::now();
-    while !person.last_save().exists() {
-        assert!(begun.elapsed().as_secs() < 30, "{}", person.screen());
-        std::thread::sleep(std::time::Duration::from_millis(50));
-    }
+    person.waits_for_automatic_save("x=mine");
     person.signals("KILL");
     person.starts_again(&["--load", "last"]).sees("x=mine");
 }
@@ -541,8 +535,9 @@ fn a_program_that_panics() {
 }
 
 /// While time is paused, the program uses no CPU time.
-#[test]
 #[cfg(target_os = "linux")]
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn paused_program_uses_no_cpu_time() {
     let mut person = Person::starts(&["--nodes", "5", "--seed", "42", "--paused"]);
     person.sees("PAUSED");
@@ -619,10 +614,20 @@ fn a_locale_without_utf8_gets_ascii() {
 
 /// Keys that are pressed while the window is resized must not be lost.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn keys_pressed_during_a_resize_are_not_lost() {
+    assert_resizes_lose_no_key(60);
+}
+
+#[test]
+fn a_few_resizes_lose_no_key() {
+    assert_resizes_lose_no_key(2);
+}
+
+fn assert_resizes_lose_no_key(round_count: u16) {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
     person.sees("PAUSED");
-    for round in 0..ROUNDS {
+    for round in 0..round_count {
         for state in ["RUNNING", "PAUSED"] {
             person.resizes(100 + round % 7, 30);
             person.resizes(90 + round % 5, 28);

@@ -96,6 +96,7 @@ fn a_task_permits_the_verbs_of_the_screen() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn check_names_each_mistake_of_each_kind_of_file() {
     let long = "word ".repeat(70);
     let scene = format!(
@@ -196,6 +197,7 @@ fn slides_become_pictures_and_a_page_with_links() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn export_writes_a_playable_source_and_never_overwrites_edits() {
     let folder = tempfile::tempdir().unwrap();
     let hint = run(&folder, "export log-repair").error;

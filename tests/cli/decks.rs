@@ -42,6 +42,7 @@ fn assert_remarks(decks: &[(impl AsRef<str>, usize)]) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn div_with_notes_is_hidden_and_slide_numbers_stay() {
     for notes in [
         "::: {.notes}\nsecret\n:::\n",
@@ -56,18 +57,7 @@ fn div_with_notes_is_hidden_and_slide_numbers_stay() {
         // A deck has rules, but Pandoc also cuts at headings.
         for (before, end) in [("", "\n---\n"), ("```raft\nelect 1\n```\n", "\n---\n"), ("", "")] {
             let deck = format!("## One\n\nfirst\n\n{before}{notes}after\n\nlater\n{end}\n## Two\n\nlast\n");
-            let seen = read_as_student(&deck);
-            assert!(
-                !seen.contains("secret") && !seen.contains(":::"),
-                "{deck}\n{seen}"
-            );
-            for word in ["first", "after", "later", "last"] {
-                assert!(seen.contains(word), "{deck}\n{seen}");
-            }
-
-            // With another class, the div is shown as in 0.1.7.
-            let shown = deck.replace("notes", "other").replace("content-hidden", "other");
-            assert_eq!(list_numbers(&deck), list_numbers(&shown), "{deck}");
+            assert_notes_are_hidden(&deck);
         }
     }
 
@@ -77,6 +67,29 @@ fn div_with_notes_is_hidden_and_slide_numbers_stay() {
         "{report}"
     );
     assert!(report.contains("Everything plays"), "{report}");
+}
+
+#[test]
+fn simple_div_with_notes_is_hidden() {
+    assert_notes_are_hidden(
+        "## One\n\nfirst\n\n::: {.notes}\nsecret\n:::\nafter\n\nlater\n\n---\n\n## Two\n\nlast\n",
+    );
+}
+
+/// The notes of the deck say `secret`. Its slides say `first`, `after`, `later` and `last`.
+fn assert_notes_are_hidden(deck: &str) {
+    let seen = read_as_student(deck);
+    assert!(
+        !seen.contains("secret") && !seen.contains(":::"),
+        "{deck}\n{seen}"
+    );
+    for word in ["first", "after", "later", "last"] {
+        assert!(seen.contains(word), "{deck}\n{seen}");
+    }
+
+    // With another class, the div is shown as in 0.1.7.
+    let shown = deck.replace("notes", "other").replace("content-hidden", "other");
+    assert_eq!(list_numbers(deck), list_numbers(&shown), "{deck}");
 }
 
 #[test]

@@ -82,6 +82,7 @@ fn initial_commands_act_like_settings_of_the_start() {
 
 /// More randomness in the timeouts helps (§9.3), until the timeouts themselves take longer.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn election_timeouts_need_randomness() {
     let medians = medians("election-timeout", 25);
     let of = |name: &str| medians.iter().find(|(case, _)| case == name).expect("a case").1;

@@ -134,22 +134,31 @@ fn unclear_answer_is_neither_passed_nor_zero() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn excel_table_grows_linearly_and_escapes_answers() {
+    assert_excel_table_is_short_and_escaped(200);
+}
+
+#[test]
+fn excel_table_of_a_small_class_escapes_answers() {
+    assert_excel_table_is_short_and_escaped(20);
+}
+
+/// All students hand in the same solution. A row names only three of the other students.
+fn assert_excel_table_is_short_and_escaped(student_count: usize) {
     let solution = r#"(answers: ["4/9", "=grün"], until: 0.1, commands: [(at: 0, do: Crash(1))])"#;
-    let files: Vec<_> = (0..200)
+    let files: Vec<_> = (0..student_count)
         .map(|student| (format!("class/{student:03}.ron"), solution))
         .collect();
     let table = run(folder_with(&files), "grade two-down class --format excel").out;
     assert!(
-        table.starts_with("\u{feff}file,") && table.len() < 200 * 300,
+        table.starts_with("\u{feff}file,") && table.len() < student_count * 300,
         "{}",
         table.len()
     );
-    assert_eq!(
-        table.matches("and 196 more,,'4/9,'=grün,").count(),
-        200,
-        "{table}"
-    );
+
+    let cells = format!("and {} more,,'4/9,'=grün,", student_count - 4);
+    assert_eq!(table.matches(&cells).count(), student_count, "{table}");
 }
 
 #[test]

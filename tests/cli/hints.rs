@@ -17,9 +17,9 @@ fn words_of(line: &str) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn wrong_command_line_gets_a_suggestion_that_works() {
-    let folder = folder_with(&[("lecture1.ron", "(nodes: 3)")]);
-    for (guess, line) in [
+    assert_suggestions_work(&[
         ("--drop-rate 0.1", "--do 'loss 10%'"),
         (
             "run --packet-loss=0.07 --latency 50ms",
@@ -44,7 +44,21 @@ fn wrong_command_line_gets_a_suggestion_that_works() {
         ("--nodes 3 run --for 2", "run --nodes 3 --for 2s"),
         ("-e 'x=1; crash 2'", "--do x=1 --do 'crash 2'"),
         ("list", "--repl --paused --do open --do quit"),
-    ] {
+    ]);
+}
+
+#[test]
+fn guessed_option_and_subcommand_get_suggestions_that_work() {
+    assert_suggestions_work(&[
+        ("start -nodes 3 --sed 4", "--nodes 3 --seed 4"),
+        ("load lecture1", "--load lecture1"),
+    ]);
+}
+
+/// Each case has the wrong arguments and the suggested ones.
+fn assert_suggestions_work(cases: &[(&str, &str)]) {
+    let folder = folder_with(&[("lecture1.ron", "(nodes: 3)")]);
+    for &(guess, line) in cases {
         let refused = piped(&folder, &words_of(guess), "");
         let (_, hint) = refused
             .error
@@ -55,6 +69,10 @@ fn wrong_command_line_gets_a_suggestion_that_works() {
 
         if !["run", "--repl"].contains(&words[0]) {
             words.push("--repl");
+        }
+        // The prompt would draw a seed, and `crash leader` needs a seed that elects a leader in time.
+        if line.contains("crash leader") {
+            words.extend(["--seed", "42"]);
         }
         let ran = piped(&folder, &words, "");
         assert_eq!(ran.code, 0, "{line}: {}", ran.error);

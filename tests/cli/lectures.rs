@@ -59,38 +59,48 @@ fn mark_answers(home: &TempDir) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_homework_goes_from_its_slide_to_a_filled_gradebook() {
     for lecture in LECTURES {
         let commands = homework_commands(lecture);
         assert_eq!(commands.len(), 3);
 
         for command in commands {
-            let home = folder_with(&[("export.csv", GRADEBOOK)]);
-            submit_solution(&home, &command, "Student One", 101);
-            submit_solution(&home, &command, "Student Two", 102);
-
-            let grade = [
-                "grade",
-                command[0],
-                "class",
-                "--gradebook",
-                "export.csv",
-                "--answers",
-                "answers.csv",
-            ];
-            piped(&home, &grade, "");
-            mark_answers(&home);
-            let import = piped(&home, &grade, "").out;
-
-            // The first answer is the only work of these students, and gets its point.
-            let grades = import.lines().skip(1).map(|row| row.split(',').nth(3).unwrap());
-            let grades: Vec<f64> = grades.map(|grade| grade.parse().expect(&import)).collect();
-            assert!(
-                grades.len() == 2 && grades.iter().all(|grade| *grade > 0.0),
-                "{import}"
-            );
+            assert_homework_fills_the_gradebook(&command);
         }
     }
+}
+
+#[test]
+fn one_task_goes_from_its_slide_to_a_filled_gradebook() {
+    assert_homework_fills_the_gradebook(&homework_commands(LECTURES[0])[0]);
+}
+
+fn assert_homework_fills_the_gradebook(command: &[&str]) {
+    let home = folder_with(&[("export.csv", GRADEBOOK)]);
+    submit_solution(&home, command, "Student One", 101);
+    submit_solution(&home, command, "Student Two", 102);
+
+    let grade = [
+        "grade",
+        command[0],
+        "class",
+        "--gradebook",
+        "export.csv",
+        "--answers",
+        "answers.csv",
+    ];
+    piped(&home, &grade, "");
+    mark_answers(&home);
+    let import = piped(&home, &grade, "").out;
+
+    // The first answer is the only work of these students, and gets its point.
+    let grades = import.lines().skip(1).map(|row| row.split(',').nth(3).unwrap());
+    let grades: Vec<f64> = grades.map(|grade| grade.parse().expect(&import)).collect();
+    assert!(
+        grades.len() == 2 && grades.iter().all(|grade| *grade > 0.0),
+        "{import}"
+    );
 }
 
 #[test]

@@ -34,21 +34,41 @@ fn distant_path(name: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn distant_save_hides_no_included_lecture_or_task() {
     let home = home_with(&["raft-basics", "15-minutes", "lost-value"], &[]);
+    assert_same_start_as_without_saves(
+        &home,
+        &[
+            ("--repl --lecture raft-basics", ""),
+            ("--repl raft-basics", ""),
+            ("--repl 15-minutes", ""),
+            ("run lost-value --for 0s", ""),
+            ("run --load lost-value --for 0s", ""),
+            ("--repl --seed 1", "open raft-basics"),
+            ("--repl --seed 1", "open 15-minutes"),
+            ("--repl --seed 1", "open lost-value"),
+        ],
+    );
+
+    let task = run_in(&home, "run lost-value --for 0s", "");
+    assert!(task.error.contains(&distant_path("lost-value")), "{}", task.error);
+    let asked = run_in(&home, "possible lost-value", "");
+    assert!(asked.out.contains("cluster of 2 servers"), "{}", asked.error);
+}
+
+#[test]
+fn distant_save_does_not_hide_the_task_lost_value() {
+    let home = home_with(&["lost-value"], &[]);
+    assert_same_start_as_without_saves(&home, &[("run lost-value --for 0s", "")]);
+}
+
+/// Each case has the arguments and the standard input.
+fn assert_same_start_as_without_saves(home: &TempDir, cases: &[(&str, &str)]) {
     let other_home = home_with(&[], &[]);
 
-    for (command, input) in [
-        ("--repl --lecture raft-basics", ""),
-        ("--repl raft-basics", ""),
-        ("--repl 15-minutes", ""),
-        ("run lost-value --for 0s", ""),
-        ("run --load lost-value --for 0s", ""),
-        ("--repl --seed 1", "open raft-basics"),
-        ("--repl --seed 1", "open 15-minutes"),
-        ("--repl --seed 1", "open lost-value"),
-    ] {
-        let ran = run_in(&home, command, input);
+    for &(command, input) in cases {
+        let ran = run_in(home, command, input);
         let expected = run_in(&other_home, command, input);
         assert_eq!(
             (ran.code, expected.code),
@@ -66,11 +86,6 @@ fn distant_save_hides_no_included_lecture_or_task() {
             ran.out
         );
     }
-
-    let task = run_in(&home, "run lost-value --for 0s", "");
-    assert!(task.error.contains(&distant_path("lost-value")), "{}", task.error);
-    let asked = run_in(&home, "possible lost-value", "");
-    assert!(asked.out.contains("cluster of 2 servers"), "{}", asked.error);
 }
 
 #[test]

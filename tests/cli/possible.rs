@@ -92,13 +92,24 @@ fn an_impossible_start_runs_with_a_warning() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn quiz_answer_key_agrees_with_the_possible_command() {
+    assert_answer_key_agrees(&[], 10);
+}
+
+#[test]
+fn answer_key_of_a_short_quiz_agrees_with_the_possible_command() {
+    assert_answer_key_agrees(&["--questions", "2"], 2);
+}
+
+fn assert_answer_key_agrees(options: &[&str], question_count: usize) {
     let folder = tempfile::tempdir().unwrap();
     let arguments = ["quiz", "--seed", "7", "--sheet", "exam.html", "--page", "a\"<b"];
+    let arguments = [&arguments[..], options].concat();
     assert_eq!(run_with_arguments(folder.path(), &arguments).0, Some(0));
     let [exam, key] =
         ["exam.html", "exam-key.html"].map(|name| fs::read_to_string(folder.path().join(name)).unwrap());
-    assert_eq!(exam.matches("<table>").count(), 10);
+    assert_eq!(exam.matches("<table>").count(), question_count);
     assert!(!exam.contains("Never.") && !exam.contains("seed") && !key.contains("a\"<b"));
     for section in key.split("<section>").skip(1) {
         let command = section

@@ -15,8 +15,9 @@ fn given(arguments: &[&str], lines: &str) -> Ran {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn paused_prompt_produces_the_same_run_as_a_script() {
-    for lines in [
+    assert_prompt_and_script_agree(&[
         "write x=1; crash leader",
         "nodes 3; write x=1; write x=2; read x",
         "seed 7; elect 1; elect 2",
@@ -27,7 +28,16 @@ fn paused_prompt_produces_the_same_run_as_a_script() {
         "workload 20; loss 10%; transfer 1; freeze 2",
         "open figure-7; write x=1; crash 3",
         "logs 1 1 2 / 1 / 1 3; seed 42; elect 3; write x=1",
-    ] {
+    ]);
+}
+
+#[test]
+fn paused_prompt_writes_and_crashes_as_a_script_does() {
+    assert_prompt_and_script_agree(&["write x=1; crash leader"]);
+}
+
+fn assert_prompt_and_script_agree(scripts: &[&str]) {
+    for lines in scripts {
         let folder = folder_with(&[("lines.txt", lines.replace(';', "\n"))]);
         let seed: &[&str] = if lines.starts_with("seed") || lines.starts_with("open") {
             &[]
@@ -53,8 +63,9 @@ fn paused_prompt_produces_the_same_run_as_a_script() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn an_answer_waits_for_all_effects_of_its_command() {
-    for lines in [
+    assert_nothing_changes_after_the_answer(&[
         "x=1",
         "crash leader",
         "freeze leader",
@@ -65,7 +76,23 @@ fn an_answer_waits_for_all_effects_of_its_command() {
         "join",
         "transfer 2",
         "isolate 1; heal",
-    ] {
+    ]);
+
+    assert!(
+        given(&START, "x=1; status json").status()["time_s"]
+            .as_f64()
+            .unwrap()
+            < 1.0
+    );
+}
+
+#[test]
+fn an_answer_waits_for_a_commit_and_an_election() {
+    assert_nothing_changes_after_the_answer(&["x=1", "crash leader"]);
+}
+
+fn assert_nothing_changes_after_the_answer(scripts: &[&str]) {
+    for lines in scripts {
         let ran = given(&START, &format!("{lines}; status json; wait 3s; status json"));
         let objects = ran
             .out
@@ -74,13 +101,6 @@ fn an_answer_waits_for_all_effects_of_its_command() {
         let nodes: Vec<_> = objects.map(|status| status["nodes"].clone()).collect();
         assert_eq!(nodes[0], nodes[1], "{lines}");
     }
-
-    assert!(
-        given(&START, "x=1; status json").status()["time_s"]
-            .as_f64()
-            .unwrap()
-            < 1.0
-    );
 }
 
 #[test]

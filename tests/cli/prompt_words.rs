@@ -59,7 +59,17 @@ fn a_step_says_which_messages_are_sent_and_lost() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn nothing_is_announced_twice_and_times_never_go_back() {
+    assert_random_sessions_print_in_order(12);
+}
+
+#[test]
+fn one_random_session_prints_each_command_once_and_in_order() {
+    assert_random_sessions_print_in_order(1);
+}
+
+fn assert_random_sessions_print_in_order(session_count: usize) {
     let commands = [
         "write x=1",
         "read x",
@@ -82,7 +92,7 @@ fn nothing_is_announced_twice_and_times_never_go_back() {
     ];
     let mut random = fastrand::Rng::with_seed(130);
 
-    for _ in 0..12 {
+    for _ in 0..session_count {
         let mut lines = vec!["pause"];
         let mut is_down = [false; 2];
         while lines.len() < 30 {
@@ -199,7 +209,25 @@ fn request_without_a_leader_suggests_addressing_a_server() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_help_lists_exactly_the_commands_that_work_here() {
+    let usages: Vec<String> = raft_play_screen::input::palette::reference()
+        .flat_map(|(_, commands)| commands)
+        .map(|[usage, ..]| usage)
+        .collect();
+    let names: Vec<&str> = usages
+        .iter()
+        .map(|usage| usage.split(' ').next().unwrap())
+        .collect();
+    assert_listed_unless_screen_is_needed(&names);
+}
+
+#[test]
+fn the_help_lists_crash_but_not_quiz() {
+    assert_listed_unless_screen_is_needed(&["crash", "quiz"]);
+}
+
+fn assert_listed_unless_screen_is_needed(names: &[&str]) {
     let listed = given("", "help commands").out;
     let is_listed = |name: &str| {
         listed
@@ -207,19 +235,17 @@ fn the_help_lists_exactly_the_commands_that_work_here() {
             .any(|line| line.split_whitespace().next() == Some(name))
     };
 
-    for (_, commands) in raft_play_screen::input::palette::reference() {
-        for [usage, ..] in commands {
-            let name = usage.split(' ').next().unwrap();
-            let [_, example] = raft_play_screen::__private::syntax_of(name).unwrap();
-            let needs_screen = given("--paused", example).out.contains("needs the full screen");
-            assert_ne!(is_listed(name), needs_screen, "{example}");
-        }
+    for &name in names {
+        let [_, example] = raft_play_screen::__private::syntax_of(name).unwrap();
+        let needs_screen = given("--paused", example).out.contains("needs the full screen");
+        assert_ne!(is_listed(name), needs_screen, "{example}");
     }
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn help_search_finds_topics_and_reports_unknown_words() {
-    for (words, found) in [
+    assert_help_finds(&[
         ("naive-swap", "open naive-swap"),
         ("2 nodes", "a majority needs both"),
         ("liveness", "makes progress while"),
@@ -227,7 +253,16 @@ fn help_search_finds_topics_and_reports_unknown_words() {
         ("What is a witness node?", "Nothing mentions “witness”."),
         ("quiz", "It needs the full screen"),
         ("elction", "Searched for “election” instead of “elction”."),
-    ] {
+    ]);
+}
+
+#[test]
+fn help_search_finds_a_scene() {
+    assert_help_finds(&[("naive-swap", "open naive-swap")]);
+}
+
+fn assert_help_finds(cases: &[(&str, &str)]) {
+    for &(words, found) in cases {
         assert_says(&given("", &format!("help {words}")).out, &[found]);
     }
 }

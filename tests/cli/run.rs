@@ -3,6 +3,7 @@
 use std::fs;
 #[cfg(unix)]
 use std::io::Write as _;
+use std::ops::RangeInclusive;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -93,9 +94,19 @@ fn grade_summary_counts_goals_and_answers() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_same_seed_prints_the_same_text_on_both_hosts() {
+    assert_hosts_print_the_same_text(1..=6);
+}
+
+#[test]
+fn one_seed_prints_the_same_text_on_both_hosts() {
+    assert_hosts_print_the_same_text(1..=1);
+}
+
+fn assert_hosts_print_the_same_text(seeds: RangeInclusive<u64>) {
     let folder = folder_with(&[("homework.ron", HOMEWORK)]);
-    for seed in 1..=6 {
+    for seed in seeds {
         let line = format!("run --seed {seed} --for 8s --commands homework.ron --all");
         let first = raft_play_in(folder.path(), &line);
         assert_eq!(first.code, Some(0), "{first:?}");
@@ -498,6 +509,7 @@ fn raft_play_reading(folder: &Path, arguments: &str, text: &[u8]) -> Ended {
 /// All commands that read files accept byte order marks, Windows line endings, `-` and pipes.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn file_inputs_accept_byte_order_marks_crlf_and_pipes() {
     const SAVE: &str = "(\n  title: \"Three\",\n  nodes: 3,\n)\n";
     const TASK: &str = "(\n  title: \"t\",\n  start: (nodes: 3),\n  goals: [\"a leader\"],\n)\n";
@@ -505,9 +517,7 @@ fn file_inputs_accept_byte_order_marks_crlf_and_pipes() {
     const JSON: &str =
         "{\"history\": 1, \"operations\": [\n{\"client\": 1, \"at\": 1, \"do\": {\"Get\": \"x\"}}\n]}\n";
     const JEPSEN: &str = "0 :invoke :read nil\n0 :ok :read nil\n";
-    let folder = folder_with(&[("script.ron", "(commands: [])")]);
-    let path = folder.path();
-    for (arguments, text) in [
+    assert_inputs_are_accepted(&[
         ("run FILE --for 1s --format json", SAVE),
         ("run --for 1s --format json --commands FILE", HOMEWORK),
         ("grade FILE script.ron", TASK),
@@ -516,7 +526,21 @@ fn file_inputs_accept_byte_order_marks_crlf_and_pipes() {
         ("check-history FILE", JSON),
         ("check-history FILE", JEPSEN),
         ("config --print --config FILE", "(\n  ascii: true,\n)\n"),
-    ] {
+    ]);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn run_accepts_a_windows_file_and_a_pipe() {
+    assert_inputs_are_accepted(&[("run FILE --for 1s --format json", "(\n  nodes: 3,\n)\n")]);
+}
+
+/// Each case has the arguments, and the text of the file that `FILE` stands for.
+#[cfg(target_os = "linux")]
+fn assert_inputs_are_accepted(cases: &[(&str, &str)]) {
+    let folder = folder_with(&[("script.ron", "(commands: [])")]);
+    let path = folder.path();
+    for &(arguments, text) in cases {
         fs::write(path.join("plain"), text).expect("written");
         let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
         fs::write(path.join("windows"), &windows).expect("written");

@@ -270,7 +270,7 @@ fn rejects_output_files_with_the_extension_of_another_format() {
         ("check-history h.ron --picture", "a.jpg", ".svg"),
         ("experiment split-votes --trials 1 --svg", "a.pdf", ".svg"),
         ("experiment split-votes --trials 1 --csv", "a.xlsx", ".csv"),
-        ("quiz --sheet", "exam.pdf", ".html"),
+        ("quiz --seed 7 --questions 2 --sheet", "exam.pdf", ".html"),
         ("grade two-down h.ron --answers", "a.xlsx", ".csv"),
     ] {
         let path = folder.path().join(file);
@@ -297,7 +297,7 @@ fn wrong_but_usable_extension_gets_only_a_warning() {
         ("run --for 1s --lamport", "a.html", ".svg"),
         ("experiment split-votes --trials 1 --svg", "a.HTM", ".svg"),
         ("experiment split-votes --trials 1 --csv", "a.xls", ".csv"),
-        ("quiz --sheet", "exam.doc", ".html"),
+        ("quiz --seed 7 --questions 2 --sheet", "exam.doc", ".html"),
     ] {
         let ran = run(&folder, &format!("{command} {file}"));
         assert_eq!(ran.code, 0, "{}", ran.error);
@@ -399,17 +399,29 @@ fn user_saves_do_not_change_included_lectures() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn damaged_past_never_panics() {
+    assert_damaged_digits_cause_no_panic(1);
+}
+
+#[test]
+fn a_few_damaged_digits_in_the_past_cause_no_panic() {
+    assert_damaged_digits_cause_no_panic(7);
+}
+
+/// Changes one digit of a saved past at a time. `step` is the distance between the tested digits.
+fn assert_damaged_digits_cause_no_panic(step: usize) {
     let folder = tempfile::tempdir().unwrap();
     let mut random = Random(1);
-    Screen::new(folder.path(), 1)
-        .does("nodes 2; 300; crash 2; bookmark a; 100; undo; crash 1; 50; undo; save mine");
+    Screen::with_nodes(folder.path(), 2, 1)
+        .does("300; crash 2; bookmark a; 100; undo; crash 1; 50; undo; save mine");
     let text = fs::read_to_string(folder.path().join("mine.ron")).unwrap();
     assert_eq!(SavedRun::parse(&text, "").unwrap().text(BYTES_MAX).unwrap(), text);
     let past = text.find("past:").unwrap();
     for (place, _) in text
         .match_indices(char::is_numeric)
         .filter(|(place, _)| *place > past)
+        .step_by(step)
     {
         let mut damaged = text.clone();
         damaged.replace_range(place..=place, random.one_of(&["0", "1", "2", "9"]));

@@ -110,6 +110,7 @@ fn an_unknown_name_in_a_goal_has_its_line() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn custom_names_that_shadow_default_names_are_ignored() {
     let start = "S0: 1 / S1: 1 / S2: 1";
     let task =
@@ -244,14 +245,25 @@ fn number_in_a_goal_is_an_index_unless_that_value_was_written() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn check_recommends_the_clear_form_of_a_condition() {
-    for form in [
+    assert_clear_form_is_recommended(&[
         "(title: \"T\", start: (nodes: 3), time: 0.01,\ngoals: [\"@\"])",
         "(title: \"T\", start: (nodes: 3), time: 0.01, goals: [\"2 leaders\"], notes: [(text: \"A\", until: \"@\")])",
         "(title: \"E\", start: (nodes: 3), measure: Time(until: \"@\"))",
         "(nodes: 3, notes: [(text: \"A\", until: \"@\")])",
         "(nodes: 3, notes: [(text: \"A\", lecture: (show: \"A\", until: \"@\"))])",
-    ] {
+    ]);
+}
+
+#[test]
+fn check_recommends_the_clear_form_in_a_note() {
+    assert_clear_form_is_recommended(&["(nodes: 3, notes: [(text: \"A\", until: \"@\")])"]);
+}
+
+/// Each form is the text of a file, with `@` in place of the condition.
+fn assert_clear_form_is_recommended(forms: &[&str]) {
+    for form in forms {
         for (condition, is_unclear) in [("entry 1 committed earlier", true), ("index 1 committed", false)] {
             let checked = run(
                 folder_with(&[("a.ron", form.replace('@', condition))]),

@@ -25,6 +25,11 @@ impl Screen {
         Self::showing(folder, Opening::New(None, Some(seed)))
     }
 
+    /// Starts a cluster of this size. The command `nodes` would draw a random seed.
+    pub fn with_nodes(folder: &Path, nodes: u64, seed: u64) -> Self {
+        Self::showing(folder, Opening::New(Some(nodes), Some(seed)))
+    }
+
     pub fn load(folder: &Path, name: &str) -> Self {
         let mut screen = Self::new(folder, 0);
         screen.0.update(Action::open(name));

@@ -128,6 +128,7 @@ fn copies_of_a_program_survive_faults() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_program_works_together_with_our_servers() {
     if lacks_python() {
         return;
@@ -139,6 +140,14 @@ fn a_program_works_together_with_our_servers() {
     }
     assert!(leaders.contains(&program), "{leaders:?}");
     assert!(leaders.iter().any(|leader| *leader != program), "{leaders:?}");
+}
+
+#[test]
+fn a_program_among_our_servers_survives_one_run_with_faults() {
+    if lacks_python() {
+        return;
+    }
+    survive(1, &[format!("2={}", solution())]);
 }
 
 /// The protocol has no PreVote, so the simulator answers it. The answer contains the program's
@@ -398,12 +407,9 @@ fn a_protocol_error_stops_the_run_with_an_explanation() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_checks_find_mistakes_in_the_algorithm() {
-    if lacks_python() {
-        return;
-    }
-    let text = read_program("raft.py");
-    let table = [
+    assert_checks_find(&[
         (
             "is_free = self.votedFor in (None, candidate)",
             "is_free = True",
@@ -419,9 +425,26 @@ fn the_checks_find_mistakes_in_the_algorithm() {
             "self.votedFor = None",
             Property::SyncedSurvives,
         ),
-    ];
+    ]);
+}
+
+#[test]
+fn the_checks_find_a_double_vote() {
+    assert_checks_find(&[(
+        "is_free = self.votedFor in (None, candidate)",
+        "is_free = True",
+        Property::VoteUnique,
+    )]);
+}
+
+/// Each mistake has a part of the solution, its replacement, and the property that it violates.
+fn assert_checks_find(mistakes: &[(&str, &str, Property)]) {
+    if lacks_python() {
+        return;
+    }
+    let text = read_program("raft.py");
     let folder = tempfile::tempdir().expect("a temporary folder");
-    for (right, wrong, expected) in table {
+    for &(right, wrong, expected) in mistakes {
         assert!(text.contains(right), "{right}");
         let program = written(folder.path(), &text.replace(right, wrong));
         let mut world = cluster(1, &[program]);
@@ -520,8 +543,8 @@ fn ctrl_c_ends_the_lab_and_its_programs() {
         return;
     }
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let text =
-        "import os\nopen('new', 'w').write(str(os.getpid()))\nos.rename('new', 'id')\nwhile True: pass\n";
+    // Several copies can start at once, so each writes its own file before it renames it.
+    let text = "import os\npid = str(os.getpid())\nopen(pid, 'w').write(pid)\nos.rename(pid, 'id')\nwhile True: pass\n";
     std::fs::write(folder.path().join("hangs.py"), text).expect("the folder can be written");
     let mut lab = Process::new(crate::common::program::program());
     lab.args(["lab", "1", "--", python(), "hangs.py"])

@@ -252,10 +252,20 @@ fn assert_never_wrong(seeds: RangeInclusive<u64>) {
     }
 }
 
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn the_tutor_accepts_entries_sent_right_after_a_snapshot() {
+    assert_entries_may_follow_a_snapshot(1..=5);
+}
+
+#[test]
+fn the_tutor_accepts_entries_after_a_snapshot_with_one_seed() {
+    assert_entries_may_follow_a_snapshot(1..=1);
+}
+
 /// A leader may send new entries right after a snapshot, without waiting for the response (§7). And a
 /// follower may learn of a new term from a snapshot, in chunks from a server of ours.
-#[test]
-fn the_tutor_accepts_entries_sent_right_after_a_snapshot() {
+fn assert_entries_may_follow_a_snapshot(seeds: RangeInclusive<u64>) {
     if lacks_python() {
         return;
     }
@@ -267,7 +277,7 @@ fn the_tutor_accepts_entries_sent_right_after_a_snapshot() {
     let next = "        self.nextIndex[server] = self.snapshot[\"lastIncludedIndex\"] + 1\n";
     std::fs::write(&path, text.replace(sent, &format!("{sent}{next}"))).expect("the folder can be written");
     for server in [None, Some(id(3))] {
-        for seed in 1..=5 {
+        for seed in seeds.clone() {
             let mut world = cluster(seed, &path, server);
             run(&mut world, 20);
             act(&mut world, Command::FireTimer(id(1)));

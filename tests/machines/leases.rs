@@ -48,6 +48,7 @@ mod screen {
     }
 
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn the_pane_marks_each_change_also_in_the_past_and_after_a_save() {
         let mut person = open("--nodes 3 --seed 42 --paused");
         person.sees("PAUSED").resizes(120, 36);

@@ -164,6 +164,7 @@ fn first_failure(mistake: Option<Mistake>, seeds: u64) -> Option<String> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_fuzzer_finds_each_mistake_about_restarts() {
     use Mistake::*;
 

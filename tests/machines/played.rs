@@ -167,8 +167,9 @@ fn a_plain_script_plays_on_a_custom_state_machine() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn fuzz_names_each_mistake_and_opens_it_on_the_screen() {
-    for (mistake, told, most) in [
+    assert_found_and_shown(&[
         ("clock", "two servers would differ: tickets[", 1),
         ("random", "two servers would differ: tickets[", 1),
         ("static", "two servers would differ: tickets[", 1),
@@ -180,7 +181,17 @@ fn fuzz_names_each_mistake_and_opens_it_on_the_screen() {
             "(Serve), the state machine panics: nobody waits (tests/",
             1,
         ),
-    ] {
+    ]);
+}
+
+#[test]
+fn fuzz_names_a_field_that_the_snapshot_lacks_and_opens_it_on_the_screen() {
+    assert_found_and_shown(&[("field", "The snapshot lacks a field", 2)]);
+}
+
+/// Each case has a mistake, a part of its report, and the maximum number of commands after shrinking.
+fn assert_found_and_shown(cases: &[(&str, &str, usize)]) {
+    for &(mistake, told, most) in cases {
         let folder = tempfile::tempdir().unwrap();
         let ran = desk(&folder, mistake, "fuzz --threads 1 --seeds 1..20");
         let small = ran
@@ -251,6 +262,7 @@ fn save_of_finding(output: &str) -> &str {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_mistake_that_occurs_in_half_of_the_runs_opens_with_its_two_states() {
     let folder = tempfile::tempdir().unwrap();
     let ran = desk(&folder, "coin", "fuzz --threads 1 --seeds 1..20 --shrink 1s");
@@ -321,6 +333,7 @@ fn fuzz_does_not_pass_without_a_command() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_screen_writes_crashes_goes_back_and_saves() {
     let mut person = on_screen("", "--nodes 3 --seed 42 --paused");
     person.sees("PAUSED").types(":wait 600ms\r").sees("leads term 1");

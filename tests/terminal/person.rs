@@ -368,6 +368,19 @@ impl Person {
         self.home.path()
     }
 
+    /// Waits until the save `last` contains this text. An earlier automatic save can lack it.
+    pub fn waits_for_automatic_save(&mut self, text: &str) {
+        let begun = Instant::now();
+        while !std::fs::read_to_string(self.last_save()).is_ok_and(|save| save.contains(text)) {
+            assert!(
+                begun.elapsed() < PATIENCE,
+                "`{text}` is never saved:\n{}",
+                self.screen()
+            );
+            self.looks(Duration::from_millis(50));
+        }
+    }
+
     /// Returns the path of the save `last`.
     pub fn last_save(&self) -> PathBuf {
         let mut folders = vec![self.folder().to_owned()];

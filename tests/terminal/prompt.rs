@@ -1,7 +1,5 @@
 //! `--repl` at a terminal, and `--do` on the screen.
 
-use std::time::{Duration, Instant};
-
 use super::person::{Person, code_after_closing_the_window};
 use crate::common::program::{ROOT, run};
 use crate::common::tools::{lacks_python, python};
@@ -51,11 +49,11 @@ fn the_editor_completes_recalls_and_clears_lines() {
 #[test]
 #[cfg(target_os = "linux")]
 fn ctrl_c_stops_a_long_wait_and_the_prompt_goes_on() {
-    let mut person = Person::starts_with(&DUMB, &["--repl", "--nodes", "25", "--paused"]);
+    let mut person = Person::starts_with(&DUMB, &["--repl", "--nodes", "25", "--seed", "42", "--paused"]);
     person.sees("raft>").types("wait 3600s\r");
     let idle = person.work_done();
     while person.work_done() < idle + 10 {
-        std::thread::sleep(Duration::from_millis(10));
+        std::thread::sleep(std::time::Duration::from_millis(10));
     }
 
     person.types("\x03").sees("Stopped at");
@@ -81,18 +79,15 @@ fn work_is_saved_while_the_prompt_is_idle() {
     let mut person = Person::starts(&START);
     person.sees("raft>").types("write x=7\r").sees("copies");
 
-    let begun = Instant::now();
-    while !person.last_save().exists() {
-        assert!(begun.elapsed() < Duration::from_secs(30));
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    person.waits_for_automatic_save("x=7");
     person.starts_again(&["last", "--repl"]).sees("1:x=7");
 }
 
 #[test]
 fn a_closed_window_saves_the_work() {
     let home = tempfile::tempdir().unwrap();
-    let code = code_after_closing_the_window(&home, &["--repl", "--do", "write x=7"], "raft>");
+    let arguments = [&START[..], &["--do", "write x=7"]].concat();
+    let code = code_after_closing_the_window(&home, &arguments, "raft>");
 
     // The editor can see the end of its input before the signal arrives.
     assert!([0, 129].contains(&code), "{code}");
@@ -216,6 +211,7 @@ fn the_history_survives_a_restart() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn figure_8_can_be_played_and_explained_message_by_message() {
     let start = [&START[..], &["--paused", "--figure-2", "--logs", "1/1/1/1/1"]].concat();
     let mut person = Person::starts_with(&DUMB, &start);

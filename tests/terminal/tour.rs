@@ -16,12 +16,15 @@ struct Reader {
 }
 
 impl Reader {
-    /// Starts the program with the command in the tour that has this heading.
-    fn starts(page: &'static str, heading: &str) -> Self {
+    /// Starts the program with the command in the tour that has this heading, and with further options.
+    fn starts(page: &'static str, heading: &str, options: &[&str]) -> Self {
         let (_, rest) = page.split_once(&format!("## {heading}\n")).expect(heading);
         let (tour, _) = rest.split_once("\n## ").expect("a section follows the tour");
         let command = marked(tour).next().expect("the tour begins with a command");
         let arguments = command.strip_prefix("raft-play ").expect("it starts the program");
+        let mut arguments: Vec<&str> = arguments.split(' ').collect();
+        arguments.extend_from_slice(options);
+
         let steps = tour.split(". **").skip(1).map(|step| {
             let (title, text) = step.split_once(".**").expect("a step has a title");
             // Text after the last step is not part of it.
@@ -29,7 +32,7 @@ impl Reader {
             (title, marked(text).collect())
         });
         Self {
-            person: Person::starts(&arguments.split(' ').collect::<Vec<_>>()),
+            person: Person::starts(&arguments),
             steps: steps.collect(),
             keys: VecDeque::new(),
         }
@@ -70,8 +73,9 @@ fn marked(text: &'static str) -> impl Iterator<Item = &'static str> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn every_step_of_the_tour_does_what_the_readme_says_and_has_its_note() {
-    let mut reader = Reader::starts(README, "Your first five minutes");
+    let mut reader = Reader::starts(README, "Your first five minutes", &[]);
 
     reader.step("Watch an election").sees("★ S5");
     reader.press("Space").sees("PAUSED").types(" ").sees("RUNNING");
@@ -111,10 +115,11 @@ fn every_step_of_the_tour_does_what_the_readme_says_and_has_its_note() {
     reader.quits();
 }
 
-/// The guide names no seed, and time runs only after `Space`. So the steps work however slowly the user types.
+/// Time runs only after `Space`, so the steps work however slowly the user types. The guide names no
+/// seed, so the test adds one.
 #[test]
 fn the_guide_breaks_a_rule_and_compares_two_runs() {
-    let mut reader = Reader::starts(GUIDE, "Break a rule, and compare two runs");
+    let mut reader = Reader::starts(GUIDE, "Break a rule, and compare two runs", &["--seed", "42"]);
 
     reader.step("Break a rule").sees("PAUSED");
     reader.press(":break one-vote-per-term");
