@@ -430,6 +430,7 @@ mod tests {
     use crate::storage::wal::Wal;
 
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn the_log_on_files_passes() {
         let options = ServerOptions::new(NodeId::new(1), Address::new("s1").unwrap());
         let open = |folder: &Path, founders: &Configuration| {

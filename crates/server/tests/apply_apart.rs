@@ -1,6 +1,5 @@
 //! Servers whose state machine runs on its own thread. A slow command only delays its own answer.
 
-use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -9,11 +8,32 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use crossbeam_channel::{Receiver, Sender, unbounded};
-use raft_consensus::types::{Address, Configuration, LogIndex, NodeId};
+use raft_consensus::types::LogIndex;
 use raft_consensus::{Compaction, ReadWay, RoleName};
 use raft_server::machine::{KeyValue, MachineSnapshot, RestoreError, SnapshotTask, Snapshots, StateMachine};
 use raft_server::node::Applying;
-use raft_server::{AskError, Begin, Cluster, LocalNetwork, Mailbox, Server, ServerFailure, ServerOptions};
+use raft_server::{AskError, Begin, Cluster, Server, ServerFailure};
+
+use crate::common::steady::{self, Network};
+
+/// The election timeout of a test, and how long the test keeps a state machine busy.
+#[derive(Clone, Copy)]
+struct Timing {
+    election_timeout: Duration,
+    busy_time: Duration,
+}
+
+/// No stall can depose the leader.
+const STEADY: Timing = Timing {
+    election_timeout: steady::ELECTION_TIMEOUT,
+    busy_time: Duration::from_millis(150),
+};
+
+/// If heartbeats were delayed, there would be another leader afterwards.
+const LONGER_THAN_AN_ELECTION: Timing = Timing {
+    election_timeout: Duration::from_secs(1),
+    busy_time: Duration::from_millis(2_500),
+};
 
 /// A key-value store that can be slow. At the command `wait` it stops until the test opens its
 /// gate.
@@ -88,51 +108,22 @@ impl StateMachine for Slow {
     }
 }
 
-/// An in-memory cluster in which servers can be disconnected and reconnected.
-struct Linked {
-    cluster: Cluster,
-    network: LocalNetwork,
-    mailboxes: BTreeMap<NodeId, (Address, Mailbox)>,
-}
-
-impl Linked {
-    fn new(servers: u64, compaction: Compaction, machine: impl Fn() -> Slow) -> Self {
-        Self::applying(Applying::Apart, servers, compaction, machine)
-    }
-
-    fn applying(
-        applying: Applying,
-        servers: u64,
-        compaction: Compaction,
-        machine: impl Fn() -> Slow,
-    ) -> Self {
-        let network = LocalNetwork::new();
-        let mut mailboxes = BTreeMap::new();
-        let cluster = Cluster::start(servers, |mut options, begin| {
-            options.applying = applying;
-            options.limits.compaction = compaction;
-            let address = options.address.clone();
-            Server::start_in_memory(&options, begin, machine(), |mailbox| {
-                network.connect(address.clone(), mailbox.clone());
-                mailboxes.insert(options.id, (address, mailbox));
-                network.clone()
-            })
-        });
-        Self {
-            cluster: cluster.unwrap(),
-            network,
-            mailboxes,
-        }
-    }
-
-    fn cut_off(&self, server: &Server) {
-        self.network.disconnect(&self.mailboxes[&server.id()].0);
-    }
-
-    fn link(&self, server: &Server) {
-        let (address, mailbox) = self.mailboxes[&server.id()].clone();
-        self.network.connect(address, mailbox);
-    }
+/// Starts an in-memory cluster, and elects a leader.
+fn start_cluster(
+    servers: u64,
+    applying: Applying,
+    compaction: Compaction,
+    timing: Timing,
+    machine: impl Fn() -> Slow,
+) -> (Cluster, Network) {
+    steady::start(servers, |mut options, begin, network| {
+        options.applying = applying;
+        options.limits.compaction = compaction;
+        options.election_timeout = timing.election_timeout;
+        Server::start_in_memory(&options, begin, machine(), |mailbox| {
+            network.connect(&options, mailbox)
+        })
+    })
 }
 
 fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
@@ -144,19 +135,31 @@ fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
 }
 
 #[test]
+fn a_server_commits_and_answers_during_a_short_command() {
+    commit_behind_a_blocked_command(STEADY);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn a_server_commits_and_answers_while_its_machine_is_at_work() {
+    commit_behind_a_blocked_command(LONGER_THAN_AN_ELECTION);
+}
+
+fn commit_behind_a_blocked_command(timing: Timing) {
     let gate = Gate::new();
-    let linked = Linked::new(3, Compaction::default(), || gate.machine(Duration::ZERO));
-    let leader = linked.cluster.wait_for_leader();
+    let machine = || gate.machine(Duration::ZERO);
+    let (cluster, _) = start_cluster(3, Applying::Apart, Compaction::default(), timing, machine);
+    let leader = cluster.wait_for_leader();
     let held_up = leader.propose_command("wait");
     let behind: Vec<_> = (0..10)
         .map(|number| leader.propose_command(format!("x={number}")))
         .collect();
     let status = || leader.status().unwrap();
-    // Longer than an election. If heartbeats were delayed, there would be another leader
-    // afterwards.
-    std::thread::sleep(Duration::from_millis(2_500));
-    wait_until("all is committed", || status().commit == status().last);
+    std::thread::sleep(timing.busy_time);
+    wait_until("all is committed", || {
+        let status = status();
+        status.open == 11 && status.commit == status.last
+    });
     let read = leader.read("x");
     wait_until("the read is counted", || status().open == 12);
     assert_eq!(status().role, RoleName::Leader);
@@ -175,10 +178,10 @@ fn a_server_commits_and_answers_while_its_machine_is_at_work() {
 fn reads_see_what_was_acknowledged_and_a_snapshot_finds_a_machine_that_is_away() {
     let gate = Gate::new();
     let compaction = Compaction::of(Some(40), None, 0);
-    let linked = Linked::new(3, compaction, || gate.machine(Duration::from_micros(300)));
-    let leader = linked.cluster.wait_for_leader();
-    let late = linked
-        .cluster
+    let machine = || gate.machine(Duration::from_micros(300));
+    let (cluster, network) = start_cluster(3, Applying::Apart, compaction, STEADY, machine);
+    let leader = cluster.wait_for_leader();
+    let late = cluster
         .servers()
         .iter()
         .find(|server| server.id() != leader.id())
@@ -192,7 +195,7 @@ fn reads_see_what_was_acknowledged_and_a_snapshot_finds_a_machine_that_is_away()
                 .collect::<Vec<_>>()
         };
         let mut tickets = burst(0, 200);
-        linked.cut_off(late);
+        network.deafen(late.id());
         tickets.extend(burst(200, 400));
         for ticket in tickets {
             ticket.wait().unwrap();
@@ -201,7 +204,7 @@ fn reads_see_what_was_acknowledged_and_a_snapshot_finds_a_machine_that_is_away()
         wait_until("the leader drops what the late one lacks", || {
             leader.status().unwrap().snapshot > reached
         });
-        linked.link(late);
+        network.heal(late.id());
         for way in [ReadWay::Log, ReadWay::Index] {
             let read = leader.read_by(way, "x399").wait().unwrap();
             assert_eq!(read.answer.len(), round + 1, "{way:?}");
@@ -215,31 +218,42 @@ fn reads_see_what_was_acknowledged_and_a_snapshot_finds_a_machine_that_is_away()
 }
 
 #[test]
+fn nobody_waits_during_a_short_restore() {
+    write_during_a_blocked_restore(STEADY);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn nobody_waits_for_a_machine_that_is_restored() {
+    write_during_a_blocked_restore(LONGER_THAN_AN_ELECTION);
+}
+
+fn write_during_a_blocked_restore(timing: Timing) {
     for applying in [Applying::Here, Applying::Apart] {
         let gate = Gate::new();
-        let linked = Linked::applying(applying, 3, Compaction::of(Some(40), None, 0), || Slow {
+        let machine = || Slow {
             stops_at_restore: true,
             ..gate.machine(Duration::ZERO)
-        });
-        let leader = linked.cluster.wait_for_leader();
-        let others = linked.cluster.servers().iter();
+        };
+        let compaction = Compaction::of(Some(40), None, 0);
+        let (cluster, network) = start_cluster(3, applying, compaction, timing, machine);
+        let leader = cluster.wait_for_leader();
+        let others = cluster.servers().iter();
         let late = others.clone().find(|server| server.id() != leader.id()).unwrap();
         let write = |numbers: std::ops::Range<u64>| {
             for number in numbers {
                 leader.propose_command(format!("x{number}=1")).wait().unwrap();
             }
         };
-        linked.cut_off(late);
+        network.deafen(late.id());
         write(0..200);
-        linked.link(late);
+        network.heal(late.id());
         wait_until("the machine is being restored", || {
             gate.restored.load(Ordering::Relaxed) > 0
         });
         let term = leader.status().unwrap().term;
-        // Longer than an election.
         let started = Instant::now();
-        while started.elapsed() < Duration::from_millis(2_500) {
+        while started.elapsed() < timing.busy_time {
             write(200..210);
             std::thread::sleep(Duration::from_millis(10));
             let status = late.status().unwrap();
@@ -264,8 +278,8 @@ fn a_machine_that_panics_takes_its_server_with_it_and_who_waits_is_told() {
     for applying in [Applying::Here, Applying::Apart] {
         let gate = Gate::new();
         let machine = || gate.machine(Duration::ZERO);
-        let linked = Linked::applying(applying, 1, Compaction::default(), machine);
-        let leader = linked.cluster.wait_for_leader();
+        let (cluster, _) = start_cluster(1, applying, Compaction::default(), STEADY, machine);
+        let leader = cluster.wait_for_leader();
         leader.propose_command("x=1").wait().unwrap();
         let told = leader.propose_command("panic").wait();
         assert!(matches!(told, Err(AskError::Stopped)), "{told:?}");
@@ -366,22 +380,19 @@ fn a_machine_that_keeps_its_state_on_disk_applies_each_command_once() {
     let restored = Arc::new(AtomicUsize::new(0));
     let mut expected = Vec::new();
     for round in 0..4 {
-        let id = NodeId::new(1);
-        let mut options = ServerOptions::new(id, Address::new("s1").unwrap());
-        options.election_timeout = Duration::from_millis(50);
-        options.heartbeat_interval = Duration::from_millis(10);
-        options.limits.compaction = Compaction::of(Some(5), None, 2);
-        let begin = match round {
-            0 => Begin::Found(Configuration::of_voters([id])),
-            _ => Begin::Continue,
-        };
         if round == 3 {
             // Delete the state. The snapshot and the log must be enough to restore it.
             std::fs::remove_file(&state).unwrap();
         }
-        let machine = OnDisk::open(state.clone(), &restored);
-        let server = Server::start(&options, begin, &log, machine, |_| LocalNetwork::new()).unwrap();
-        wait_until("it leads", || server.status().unwrap().role == RoleName::Leader);
+        let (cluster, _) = steady::start(1, |mut options, founding, network| {
+            options.limits.compaction = Compaction::of(Some(5), None, 2);
+            let begin = if round == 0 { founding } else { Begin::Continue };
+            let machine = OnDisk::open(state.clone(), &restored);
+            Server::start(&options, begin, &log, machine, |mailbox| {
+                network.connect(&options, mailbox)
+            })
+        });
+        let server = cluster.wait_for_leader();
         for number in 0..8 {
             let command = format!("{round}.{number}");
             server.propose_command(command.clone()).wait().unwrap();
@@ -391,7 +402,9 @@ fn a_machine_that_keeps_its_state_on_disk_applies_each_command_once() {
             server.status().unwrap().snapshot > LogIndex::new(round * 8)
         });
         assert_eq!(server.read("").wait().unwrap().answer, expected.join(" "));
-        server.shutdown().unwrap();
+        let watch = server.watch();
+        cluster.shutdown();
+        assert_eq!(watch.ended(), Some(Ok(())));
         assert_eq!(
             restored.load(Ordering::Relaxed),
             usize::from(round == 3),

@@ -112,8 +112,15 @@ fn flip(chosen: impl Fn(usize) -> bool) -> u64 {
 /// needed. Or it can look like an incomplete write, which is only possible in the last batches.
 /// Synced data before the last mark is never lost unnoticed.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_flipped_bit_never_loses_in_silence_what_is_marked_as_synced() {
     assert!(flip(|bit| bit % 8 == bit / 8 % 8) > 10_000);
+}
+
+/// The same for one bit of every fifth byte.
+#[test]
+fn some_flipped_bits_never_lose_in_silence_what_is_marked_as_synced() {
+    assert!(flip(|bit| bit % 8 == bit / 8 % 8 && (bit / 8).is_multiple_of(5)) > 2_000);
 }
 
 #[test]

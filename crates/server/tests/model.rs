@@ -97,6 +97,7 @@ fn is_missed(rule: Rule, cluster: Cluster, expected: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn one_election_and_one_crash_in_every_order() {
     assert_eq!(
         walk(
@@ -108,6 +109,7 @@ fn one_election_and_one_crash_in_every_order() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn one_vote_per_term_is_found() {
     is_found(
         Rule::OneVotePerTerm,
@@ -219,6 +221,7 @@ fn extra_entry() -> Cluster {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn commit_within_request_is_found() {
     is_missed(
         Rule::CommitWithinRequest,

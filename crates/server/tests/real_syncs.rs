@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use raft_server::machine::KeyValue;
 use raft_server::storage::real::RealDisk;
-use raft_server::{Cluster, Server, ServerFailure};
+use raft_server::{Server, ServerFailure};
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, TargetArch};
+
+use crate::common::steady;
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -31,7 +33,7 @@ fn alone(servers: u64, test: impl FnOnce(&Server)) {
     const IS_ALONE: &str = "RAFT_TEST_IS_ALONE";
     if std::env::var_os(IS_ALONE).is_some() {
         let folder = tempfile::tempdir().unwrap();
-        let cluster = Cluster::in_directory(servers, folder.path(), KeyValue::default).unwrap();
+        let cluster = steady::in_directory(servers, folder.path(), KeyValue::default);
         // After these, followers sync on their main threads.
         let mut writes = std::iter::repeat_with(|| cluster.wait_for_leader().propose_command("x=1").wait());
         assert!(writes.by_ref().flatten().nth(50).is_some());

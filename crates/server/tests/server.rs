@@ -7,6 +7,7 @@ mod recovery;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
+use std::path::Path;
 use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -19,6 +20,9 @@ use raft_consensus::{ChangeRefusal, ReadWay, RoleName};
 use raft_server::machine::{KeyValue, MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
 use raft_server::node::{Applying, ClientAnswer};
 use raft_server::{AskError, Begin, Changed, Cluster, LocalNetwork, Server, ServerOptions, SessionClient};
+
+use self::identity::patiently;
+use crate::common::steady::{self, Network};
 
 /// Timeout for operations that should succeed.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -38,7 +42,7 @@ fn follower(cluster: &Cluster) -> &Server {
 
 #[test]
 fn commands_are_applied_and_read_in_three_ways_at_every_server() {
-    let cluster = Cluster::local(3, KeyValue::default).unwrap();
+    let cluster = steady::local(3, KeyValue::default);
     let leader = cluster.wait_for_leader();
     let tickets: Vec<_> = (0..100)
         .map(|number| leader.propose_command(format!("x={number}")))
@@ -59,7 +63,7 @@ fn commands_are_applied_and_read_in_three_ways_at_every_server() {
 
 #[test]
 fn a_stream_has_every_command_answered_in_order() {
-    let cluster = Cluster::local(3, KeyValue::default).unwrap();
+    let cluster = steady::local(3, KeyValue::default);
     let mut stream = cluster.wait_for_leader().stream();
     let first = stream.propose("x=0");
     let batch = (1..1000).map(|number| format!("x={number}").into()).collect();
@@ -76,7 +80,7 @@ fn a_stream_has_every_command_answered_in_order() {
 
 #[test]
 fn a_command_of_a_session_is_applied_once() {
-    let cluster = Cluster::local(3, KeyValue::default).unwrap();
+    let cluster = steady::local(3, KeyValue::default);
     let leader = cluster.wait_for_leader();
     let session = leader.open_session(Duration::from_secs(60)).wait().unwrap();
     let guarded = SessionCommand {
@@ -93,7 +97,7 @@ fn a_command_of_a_session_is_applied_once() {
 
 #[test]
 fn servers_join_lead_and_leave() {
-    let cluster = Cluster::local(3, KeyValue::default).unwrap();
+    let cluster = steady::local(3, KeyValue::default);
     let leader = cluster.wait_for_leader();
     // A leader must commit an entry of its term before it can change the membership (thesis §4.1).
     leader.propose_command("x=1").wait().unwrap();
@@ -115,7 +119,7 @@ fn servers_join_lead_and_leave() {
 /// has succeeded.
 #[test]
 fn a_repeated_membership_change_succeeds() {
-    let cluster = Cluster::local(4, KeyValue::default).unwrap();
+    let cluster = steady::local(4, KeyValue::default);
     let leader = cluster.wait_for_leader();
     let (first, second) = {
         let others = cluster.servers().iter().map(|server| server.id());
@@ -134,14 +138,14 @@ fn a_repeated_membership_change_succeeds() {
         MembershipChange::Remove(first),
         replace,
     ] {
-        let changed = identity::patiently(|| leader.reconfigure(change.clone()).wait());
+        let changed = patiently(|| leader.reconfigure(change.clone()).wait());
         assert!(
             matches!(changed, Changed::Committed { .. }),
             "{change:?}: {changed:?}"
         );
         for server in &asked {
             // A follower knows the change only after the leader's next message.
-            let again = identity::patiently(|| server.reconfigure(change.clone()).wait());
+            let again = patiently(|| server.reconfigure(change.clone()).wait());
             assert_eq!(again, Changed::Before, "{change:?} at {}", server.id());
         }
     }
@@ -211,7 +215,7 @@ fn invalid_options_are_refused() {
 /// Removes a follower and then the leader while clients send requests to them.
 #[test]
 fn callers_of_a_removed_server_get_an_answer() {
-    let cluster = Cluster::local(5, KeyValue::default).unwrap();
+    let cluster = steady::local(5, KeyValue::default);
     let leader = cluster.wait_for_leader();
     leader.propose_command("x=1").wait().unwrap();
     for removed in [follower(&cluster), leader] {
@@ -238,20 +242,43 @@ fn callers_of_a_removed_server_get_an_answer() {
 }
 
 #[test]
+fn what_was_acknowledged_is_there_after_one_restart() {
+    write_and_restart(2, |directory| {
+        steady::in_directory(3, directory, KeyValue::default)
+    });
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn what_was_acknowledged_is_there_after_all_have_stopped() {
+    write_and_restart(3, |directory| {
+        Cluster::in_directory(3, directory, KeyValue::default).unwrap()
+    });
+}
+
+/// Starts a cluster `rounds` times. Each round reads all earlier writes, and adds 500.
+///
+/// The leader can change. Each write has its own key, so it does no harm if a retry applies it twice.
+fn write_and_restart(rounds: u64, start: fn(&Path) -> Cluster) {
     let directory = tempfile::tempdir().unwrap();
-    for round in 0..3 {
-        let cluster = Cluster::in_directory(3, directory.path(), KeyValue::default).unwrap();
-        let leader = cluster.wait_for_leader();
-        if round > 0 {
-            let before = leader.read("x").wait().unwrap().answer;
-            assert_eq!(before, format!("{}", round * 500 - 1));
+    for round in 0..rounds {
+        let cluster = start(directory.path());
+        for number in 0..round * 500 {
+            let read = patiently(|| cluster.wait_for_leader().read(format!("x{number}")).wait());
+            assert_eq!(read.answer, number.to_string());
         }
-        let tickets: Vec<_> = (round * 500..(round + 1) * 500)
-            .map(|number| leader.propose_command(format!("x={number}")))
-            .collect();
-        for ticket in tickets {
-            ticket.wait().unwrap();
+
+        let write = |number: u64| {
+            cluster
+                .wait_for_leader()
+                .propose_command(format!("x{number}={number}"))
+        };
+        let numbers = round * 500..(round + 1) * 500;
+        let tickets: Vec<_> = numbers.map(|number| (number, write(number))).collect();
+        for (number, ticket) in tickets {
+            if ticket.wait().is_err() {
+                patiently(|| write(number).wait());
+            }
         }
     }
 }
@@ -262,9 +289,14 @@ fn a_directory_has_one_server_at_a_time_and_who_waits_for_one_that_stops_is_told
     let cluster = Cluster::in_directory(1, directory.path(), KeyValue::default).unwrap();
     assert!(Cluster::in_directory(1, directory.path(), KeyValue::default).is_err());
     let leader = cluster.wait_for_leader();
-    leader.propose_command("x=1").wait().unwrap();
+    patiently(|| leader.propose_command("x=1").wait());
     cluster.shutdown();
-    let two = Cluster::local(2, KeyValue::default).unwrap();
+
+    // Each server has its own network, so the read can never succeed.
+    let two = Cluster::start(2, |options, begin| {
+        Server::start_in_memory(&options, begin, KeyValue::default(), |_| LocalNetwork::new())
+    });
+    let two = two.unwrap();
     let Ok([one, _]) = <[_; 2]>::try_from(two.servers().iter().collect::<Vec<_>>()) else {
         panic!("two servers");
     };
@@ -329,14 +361,13 @@ fn shut_down_behind(waiting: u64, applying: Applying) {
         reached,
         open: is_open,
     });
-    let cluster = Cluster::start(1, |mut options, begin| {
-        options.election_timeout = Duration::from_millis(10);
-        options.heartbeat_interval = Duration::from_millis(3);
+    let (cluster, _) = steady::start(1, |mut options, begin, network| {
         options.applying = applying;
         let machine = machine.take().expect("one server");
-        Server::start_in_memory(&options, begin, machine, |_| LocalNetwork::new())
+        Server::start_in_memory(&options, begin, machine, |mailbox| {
+            network.connect(&options, mailbox)
+        })
     });
-    let cluster = cluster.unwrap();
     let leader = cluster.wait_for_leader();
     let mut stream = leader.stream();
     let first = leader.propose_command("wait");
@@ -381,14 +412,24 @@ fn shut_down_behind(waiting: u64, applying: Applying) {
 }
 
 #[test]
+fn each_of_many_commands_is_answered() {
+    assert_each_command_is_answered(&steady::local(3, KeyValue::default), 5_000);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn each_of_very_many_commands_is_answered() {
-    const COMMANDS: u64 = 150_000;
     let directory = tempfile::tempdir().unwrap();
     let cluster = Cluster::in_directory(3, directory.path(), KeyValue::default).unwrap();
+    assert_each_command_is_answered(&cluster, 150_000);
+}
+
+/// Sends `commands` commands with tickets, and as many in a stream.
+fn assert_each_command_is_answered(cluster: &Cluster, commands: u64) {
     let leader = cluster.wait_for_leader();
     let mut stream = leader.stream();
     let mut tickets = Vec::new();
-    for number in 0..COMMANDS {
+    for number in 0..commands {
         tickets.push(leader.propose_command(format!("x={number}")));
         stream.propose(format!("y={number}"));
     }
@@ -398,7 +439,7 @@ fn each_of_very_many_commands_is_answered() {
         let answer = answer.unwrap_or_else(|_| panic!("command {number} is never answered"));
         assert_ne!(answer, Err(AskError::Stopped), "command {number}");
     }
-    let mut waiting: BTreeSet<_> = (0..COMMANDS).collect();
+    let mut waiting: BTreeSet<_> = (0..commands).collect();
     while let Some(next) = waiting.first() {
         let told = stream.wait(PATIENCE);
         assert!(!told.is_empty(), "command {next} of the stream is never answered");
@@ -408,32 +449,32 @@ fn each_of_very_many_commands_is_answered() {
     }
 }
 
+/// Like [`founders`], and elects S1. No server times out during a test, however slow the machine is.
+fn founders_without_timeouts(count: u64, heartbeat_interval: Duration) -> Vec<Server> {
+    let (servers, network) = founders(count, 20 * PATIENCE, heartbeat_interval);
+    network.elect_leader(&servers);
+    servers
+}
+
 /// Starts the founders of a cluster. Each one can be stopped individually.
-fn founders(count: u64, network: &LocalNetwork, election_timeout: fn(NodeId) -> Duration) -> Vec<Server> {
+fn founders(count: u64, election_timeout: Duration, heartbeat_interval: Duration) -> (Vec<Server>, Network) {
+    let mut network = Network::default();
     let ids = || (1..=count).map(NodeId::new);
     let address = |id: NodeId| Address::new(&format!("s{}", id.number())).unwrap();
     let servers = ids().map(|id| {
         let mut options = ServerOptions::new(id, address(id));
         options.peers = ids().map(|peer| (peer, address(peer))).collect();
         options.peers.retain(|(peer, _)| *peer != id);
-        options.election_timeout = election_timeout(id);
+        options.election_timeout = election_timeout;
+        options.heartbeat_interval = heartbeat_interval;
         let begin = Begin::Found(Configuration::of_voters(ids()));
         let started = Server::start_in_memory(&options, begin, KeyValue::default(), |mailbox| {
-            network.connect(address(id), mailbox);
-            network.clone()
+            network.connect(&options, mailbox)
         });
         started.unwrap()
     });
-    servers.collect()
-}
-
-/// Only S1 times out during a test, however slow the machine is.
-fn only_s1(id: NodeId) -> Duration {
-    if id.number() == 1 {
-        Duration::from_secs(3)
-    } else {
-        20 * PATIENCE
-    }
+    let servers = servers.collect();
+    (servers, network)
 }
 
 fn take_leader(servers: &mut Vec<Server>) -> Server {
@@ -453,7 +494,8 @@ fn take_leader(servers: &mut Vec<Server>) -> Server {
 #[test]
 fn a_leader_that_is_shut_down_transfers_its_leadership_first() {
     for count in [2, 3] {
-        let mut servers = founders(count, &LocalNetwork::new(), only_s1);
+        // The leader gives up on a successor that is silent for three heartbeat intervals.
+        let mut servers = founders_without_timeouts(count, Duration::from_secs(1));
         let leader = take_leader(&mut servers);
         leader.propose_command("x=1").wait().unwrap();
         let term = leader.status().unwrap().term;
@@ -466,7 +508,7 @@ fn a_leader_that_is_shut_down_transfers_its_leadership_first() {
 #[test]
 fn commands_of_a_session_client_take_effect_once_while_a_leader_stops() {
     const COMMANDS: u64 = 1_000;
-    let mut servers = founders(3, &LocalNetwork::new(), |_| Duration::from_secs(1));
+    let (mut servers, _) = founders(3, Duration::from_millis(200), Duration::from_millis(20));
     let mut client = SessionClient::new(servers.iter().map(Server::client).collect(), PATIENCE);
     let (half, is_half) = mpsc::channel();
     let append_all = move || {
@@ -496,17 +538,12 @@ fn commands_of_a_session_client_take_effect_once_while_a_leader_stops() {
 
 #[test]
 fn a_leader_without_a_reachable_voter_stops_soon() {
-    let network = LocalNetwork::new();
-    let mut servers = founders(3, &network, only_s1);
-    // The next leader has a long election timeout, and must not wait for it.
-    let first = take_leader(&mut servers);
-    first.propose_command("x=0").wait().unwrap();
-    first.shutdown().unwrap();
+    let mut servers = founders_without_timeouts(3, Duration::from_millis(20));
     let leader = take_leader(&mut servers);
     leader.propose_command("x=1").wait().unwrap();
-    for server in &servers {
-        network.disconnect(&Address::new(&format!("s{}", server.id().number())).unwrap());
-    }
+
+    // A running follower could still send a late response, and would then count as reachable.
+    drop(servers);
     let begun = Instant::now();
     leader.shutdown().unwrap();
     assert!(begun.elapsed() < 10 * PATIENCE);

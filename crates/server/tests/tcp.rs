@@ -10,6 +10,8 @@ use raft_consensus::types::{Address, ClusterId, Configuration, NodeId};
 use raft_server::machine::KeyValue;
 use raft_server::{Begin, Server, ServerOptions, Status, TcpLinks};
 
+use crate::common::ports::free_address;
+
 /// Timeout for operations that should succeed.
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -60,16 +62,30 @@ fn write(servers: &[Server], command: &str) {
     });
 }
 
+/// While another test starts a process, that process briefly keeps all sockets open. So this retries.
+fn bind(address: &str) -> TcpLinks {
+    wait_until("the port is free", || TcpLinks::bind(address).ok())
+}
+
 fn listen(count: usize) -> (Vec<TcpLinks>, Vec<SocketAddr>) {
-    let links: Vec<_> = (0..count)
-        .map(|_| TcpLinks::bind("127.0.0.1:0").unwrap())
-        .collect();
+    let links: Vec<_> = (0..count).map(|_| bind(free_address().text())).collect();
     let addresses = links.iter().map(TcpLinks::local_address).collect();
     (links, addresses)
 }
 
 #[test]
+fn a_server_that_was_down_once_gets_what_it_missed() {
+    restart_servers_in_turn(1, 100 << 10);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn a_server_that_was_down_gets_what_it_missed() {
+    restart_servers_in_turn(3, 3 << 20);
+}
+
+/// In each round, another server is down and misses a command of more than `missed_bytes`.
+fn restart_servers_in_turn(rounds: u64, missed_bytes: usize) {
     let directory = tempfile::tempdir().unwrap();
     let (links, addresses) = listen(3);
     let begin = Begin::Found(Configuration::of_voters([1, 2, 3].map(id)));
@@ -79,11 +95,11 @@ fn a_server_that_was_down_gets_what_it_missed() {
     });
     let mut servers: Vec<Server> = started.collect();
     write(&servers, "x=1");
-    for round in 0..3 {
+    for round in 0..rounds {
         let gone = servers.remove(0);
         let number = gone.id().number();
         gone.shutdown().unwrap();
-        let long = "l".repeat(3 << 20);
+        let long = "l".repeat(missed_bytes);
         write(&servers, &format!("long={long}{round}"));
         write(&servers, &format!("x={round}"));
         let unreachable = |status: &Status| status.unreachable.contains_key(&id(number));
@@ -95,7 +111,7 @@ fn a_server_that_was_down_gets_what_it_missed() {
         });
 
         let own = addresses[usize::try_from(number - 1).unwrap()];
-        let links = TcpLinks::bind(&own.to_string()).expect("the port is free again");
+        let links = bind(&own.to_string());
         let back = start(
             &options(number, &addresses),
             Begin::Continue,
@@ -180,11 +196,9 @@ fn a_server_of_another_cluster_is_refused() {
         let reason = sender.status().unwrap().unreachable.remove(&id(2))?;
         reason.contains("refused the link").then_some(reason)
     });
-    let error = receiver
-        .status()
-        .unwrap()
-        .last_link_error
-        .expect("a refused link");
+    let error = wait_until("the receiver knows why", || {
+        receiver.status().unwrap().last_link_error
+    });
     assert!(reason.contains(&error.error.to_string()), "{reason}: {error:?}");
     assert_eq!(error.host, Some(addresses[0].ip()));
 }
@@ -217,7 +231,7 @@ fn a_removed_server_loses_its_connections() {
         (!servers.iter().any(is_unreachable)).then_some(())
     });
 
-    let links = TcpLinks::bind(&addresses[3].to_string()).unwrap();
+    let links = bind(&addresses[3].to_string());
     let back = start(4, Begin::Continue, links);
     wait_until("it learns that it was removed", || {
         let reasons = back.status().unwrap().unreachable.into_values();
@@ -246,7 +260,7 @@ fn strangers_are_refused() {
     write(std::slice::from_ref(&server), "x=1");
     assert!(server.status().unwrap().link_errors >= 3);
     server.shutdown().unwrap();
-    TcpLinks::bind(&addresses[0].to_string()).expect("the port is free again");
+    drop(bind(&addresses[0].to_string()));
 }
 
 #[test]
@@ -325,17 +339,16 @@ fn only_servers_with_a_certificate_of_the_cluster_are_accepted() {
     });
     let servers: Vec<Server> = started.collect();
     write(&servers[..2], "x=1");
-    assert_eq!(servers[0].read("x").wait().unwrap().answer, "1");
+    let read = wait_until("it can read", || servers[0].read("x").wait().ok());
+    assert_eq!(read.answer, "1");
     for (server, other) in [(&servers[0], id(3)), (&servers[2], id(1))] {
         wait_until("a server knows why the link fails", || {
             let reason = server.status().unwrap().unreachable.remove(&other)?;
             (reason.contains("certificate") || reason.contains("UnknownCA")).then_some(())
         });
     }
-    let error = servers[0]
-        .status()
-        .unwrap()
-        .last_link_error
-        .expect("a refused connection");
+    let error = wait_until("a connection is refused", || {
+        servers[0].status().unwrap().last_link_error
+    });
     assert!(error.error.to_string().contains("can't be secured"), "{error:?}");
 }

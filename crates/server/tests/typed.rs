@@ -19,6 +19,8 @@ use raft_server::{Cluster, Handle, Server, SessionClient};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::common::steady;
+
 /// Adds up commands of one version.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(bound = "")]
@@ -84,7 +86,7 @@ impl Version for Careful {
 
 fn client_of(cluster: &Cluster) -> SessionClient {
     let servers = cluster.servers().iter().map(Server::client).collect();
-    SessionClient::new(servers, Duration::from_secs(10))
+    SessionClient::new(servers, Duration::from_secs(60))
 }
 
 /// A busy computer can need more than the usual time.
@@ -94,7 +96,7 @@ fn handle_of<T: Machine>(server: &Server) -> Handle<T> {
 
 /// Writes a log as 0.1.5 did, which took any bytes. Returns the index of each command.
 fn write_log(folder: &Path, commands: &[&'static str]) -> Vec<LogIndex> {
-    let cluster = Cluster::in_directory(1, folder, KeyValue::default).unwrap();
+    let cluster = steady::in_directory(1, folder, KeyValue::default);
     let leader = cluster.wait_for_leader();
     let write = |command: &&'static str| leader.propose_command(*command).wait().unwrap().index;
     commands.iter().map(write).collect()
@@ -104,7 +106,7 @@ fn total_after_restart<C: Version>(
     folder: &Path,
     machine: impl Fn() -> Typed<Sum<C>>,
 ) -> Result<u64, String> {
-    let cluster = Cluster::in_directory(1, folder, machine).unwrap();
+    let cluster = steady::in_directory(1, folder, machine);
     let total = handle_of::<Sum<C>>(&cluster.servers()[0]).read(|sum| sum.total);
     total.wait().map_err(|error| error.to_string())
 }
@@ -155,7 +157,7 @@ fn only_a_named_entry_is_skipped() {
 fn the_wait_for_a_leader_ends_if_the_servers_have_stopped() {
     let folder = tempfile::tempdir().unwrap();
     write_log(folder.path(), &["nonsense"]);
-    let cluster = Cluster::in_directory(1, folder.path(), Typed::<Sum<Old>>::default).unwrap();
+    let cluster = steady::in_directory(1, folder.path(), Typed::<Sum<Old>>::default);
     cluster.servers()[0]
         .watch()
         .wait_for(|_| false, Duration::from_secs(30));
@@ -222,7 +224,7 @@ fn the_careful_version_follows_the_manual() {
 #[expect(deprecated, reason = "the released methods must keep working")]
 fn other_bytes_are_refused_and_never_stop_a_restart() {
     let folder = tempfile::tempdir().unwrap();
-    let cluster = Cluster::in_directory(3, folder.path(), Typed::<Sum<Old>>::default).unwrap();
+    let cluster = steady::in_directory(3, folder.path(), Typed::<Sum<Old>>::default);
     let mut client = client_of(&cluster);
     assert_eq!(client.execute::<Sum<Old>>(&Old { add: 1 }).unwrap(), 1);
 
@@ -241,6 +243,6 @@ fn other_bytes_are_refused_and_never_stop_a_restart() {
     assert!(logged < long.len() as u64, "the log has {logged} bytes");
     cluster.shutdown();
 
-    let cluster = Cluster::in_directory(3, folder.path(), Typed::<Sum<Old>>::default).unwrap();
+    let cluster = steady::in_directory(3, folder.path(), Typed::<Sum<Old>>::default);
     assert_eq!(client_of(&cluster).state::<Sum<Old>>().unwrap().total, 1);
 }

@@ -32,6 +32,7 @@ mod tests {
     use std::sync::Barrier;
     use std::sync::atomic::Ordering::SeqCst;
     use std::sync::atomic::{AtomicBool, AtomicU64};
+    use std::time::Instant;
 
     use raft_consensus::ReadWay;
     use raft_consensus::types::Address;
@@ -73,7 +74,12 @@ mod tests {
         })
         .unwrap();
         let leader = cluster.wait_for_leader();
-        leader.read("x").wait().unwrap();
+        // A stall can depose S1. Only S1 times out, so it then wins the next election.
+        let begun = Instant::now();
+        while let Err(error) = leader.read("x").wait() {
+            assert!(begun.elapsed() < Duration::from_secs(60), "{error}");
+            std::thread::sleep(Duration::from_millis(20));
+        }
         network.disconnect(&Address::new("s2").unwrap());
         WILL_SLEEP.store(true, SeqCst);
         // This input begins a batch, and the read becomes a part of it.

@@ -10,8 +10,9 @@ use raft_consensus::types::{
 use raft_consensus::{ChangeRefusal, Log, Persistent};
 use raft_server::{AskError, LocalNetwork, Recovery, Server};
 
-use super::lab::{founders, free_address};
+use super::lab::founders;
 use super::*;
+use crate::common::ports::free_address;
 
 #[test]
 fn idle_leader_reports_and_replaces_a_damaged_snapshot() {
@@ -32,7 +33,7 @@ fn idle_leader_reports_and_replaces_a_damaged_snapshot() {
 #[test]
 fn new_server_refuses_a_machine_with_old_state() {
     let mut lab = Lab::with(|_| {});
-    lab.found(&[1], 1);
+    lab.found_steady_server();
     lab.write(3);
     lab.stop(1);
     fs::remove_dir_all(lab.folder(1)).unwrap();
@@ -43,62 +44,82 @@ fn new_server_refuses_a_machine_with_old_state() {
 }
 
 #[test]
-fn servers_of_two_foundings_refuse_each_other() {
-    for (is_of_earlier_release, has_own_parts) in [(false, false), (true, false), (false, true)] {
-        let mut lab = Lab::with(|_| {});
-        lab.has_own_parts = has_own_parts;
-        lab.found(&[1, 2], 3);
-        lab.found(&[3], 3);
-        lab.write(1);
-        lab.common_state();
-        lab.servers.clear();
-        if is_of_earlier_release {
-            fs::remove_file(lab.folder(3).join("founding")).unwrap();
-            fs::remove_file(lab.folder(3).join("has-founding")).unwrap();
-        }
-        for id in [1, 2] {
-            fs::remove_dir_all(lab.folder(id)).unwrap();
-            fs::remove_file(lab.folder(id).with_extension("state")).unwrap();
-        }
-        lab.found(&[1, 2], 3);
-        lab.write(2);
-        lab.start(3, Begin::Continue);
-        for id in [1, 2, 3] {
-            let refused = eventually("it refuses", || lab.status(id).last_link_error);
-            assert!(refused.error.to_string().contains("cluster"), "{refused:?}");
-        }
-        lab.servers[&3].read("").wait().unwrap_err();
-        lab.write(1);
-    }
+fn a_server_of_an_earlier_founding_is_refused() {
+    assert_foundings_refuse_each_other(false, false);
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
+fn servers_of_two_foundings_refuse_each_other() {
+    for (is_of_earlier_release, has_own_parts) in [(false, false), (true, false), (false, true)] {
+        assert_foundings_refuse_each_other(is_of_earlier_release, has_own_parts);
+    }
+}
+
+fn assert_foundings_refuse_each_other(is_of_earlier_release: bool, has_own_parts: bool) {
+    let mut lab = Lab::with(|_| {});
+    lab.has_own_parts = has_own_parts;
+    lab.found(&[1, 2], 3);
+    lab.found(&[3], 3);
+    lab.write(1);
+    lab.common_state();
+    lab.servers.clear();
+    if is_of_earlier_release {
+        fs::remove_file(lab.folder(3).join("founding")).unwrap();
+        fs::remove_file(lab.folder(3).join("has-founding")).unwrap();
+    }
+    for id in [1, 2] {
+        fs::remove_dir_all(lab.folder(id)).unwrap();
+        fs::remove_file(lab.folder(id).with_extension("state")).unwrap();
+    }
+    lab.found(&[1, 2], 3);
+    lab.write(2);
+    lab.start(3, Begin::Continue);
+    for id in [1, 2, 3] {
+        let refused = eventually("it refuses", || lab.status(id).last_link_error);
+        assert!(refused.error.to_string().contains("cluster"), "{refused:?}");
+    }
+    lab.servers[&3].read("").wait().unwrap_err();
+    lab.write(1);
+}
+
+#[test]
+fn recovered_copy_of_a_cluster_with_a_drawn_number_is_another_cluster() {
+    assert_recovered_copy_is_another_cluster(0);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn recovered_copy_is_another_cluster() {
     for number in [0, 7] {
-        let mut lab = Lab::with(|options| options.cluster = ClusterId::new(number));
-        lab.found(&[1, 2, 3], 3);
-        lab.compact();
-        lab.write(2);
-        let before = lab.common_state();
-        lab.stop(3);
-        let recovery = Recovery::open(&lab.options[&3], &lab.folder(3)).unwrap();
-        let cluster = recovery
-            .found_new_cluster(lab.machine(9), LogIndex::GENESIS)
-            .unwrap();
-        for _day in 0..2 {
-            let copy = lab.try_start(3, Begin::Continue).unwrap();
-            let read = eventually("it leads", || copy.read("").wait().ok());
-            assert_eq!(
-                (State::decode(&read.answer), copy.health().cluster),
-                (before, cluster)
-            );
-            assert!(read.applied.number() > 1 << 32);
-            eventually("it refuses the old leader", || {
-                copy.status().unwrap().last_link_error
-            });
-        }
-        assert_eq!(lab.common_state(), before);
+        assert_recovered_copy_is_another_cluster(number);
     }
+}
+
+fn assert_recovered_copy_is_another_cluster(number: u64) {
+    let mut lab = Lab::with(|options| options.cluster = ClusterId::new(number));
+    lab.found(&[1, 2, 3], 3);
+    lab.compact();
+    lab.write(2);
+    let before = lab.common_state();
+    lab.stop(3);
+    let recovery = Recovery::open(&lab.options[&3], &lab.folder(3)).unwrap();
+    let cluster = recovery
+        .found_new_cluster(lab.machine(9), LogIndex::GENESIS)
+        .unwrap();
+    for _day in 0..2 {
+        let copy = lab.try_start(3, Begin::Continue).unwrap();
+        let read = eventually("it leads", || copy.read("").wait().ok());
+        assert_eq!(
+            (State::decode(&read.answer), copy.health().cluster),
+            (before, cluster)
+        );
+        assert!(read.applied.number() > 1 << 32);
+        eventually("it refuses the old leader", || {
+            copy.status().unwrap().last_link_error
+        });
+    }
+    assert_eq!(lab.common_state(), before);
 }
 
 #[test]
@@ -117,6 +138,7 @@ fn new_addresses_in_the_options_replace_stored_ones() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn removal_of_the_running_majority_must_be_forced() {
     let mut lab = Lab::with(|options| options.election_timeout = Duration::from_secs(2));
     lab.found(&[1, 2], 3);
@@ -152,9 +174,10 @@ fn removal_of_the_running_majority_must_be_forced() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn session_lasts_its_timeout_between_two_time_entries() {
     let mut lab = Lab::with(|_| {});
-    lab.found(&[1], 1);
+    lab.found_steady_server();
     let server = &lab.servers[&1];
     server.open_session(PATIENCE).wait().unwrap();
     thread::sleep(Duration::from_millis(800));
@@ -184,7 +207,7 @@ fn failing_snapshots_are_reported_and_retried_with_pauses() {
 #[test]
 fn answers_do_not_wait_for_their_whole_batch() {
     let mut lab = Lab::with(|options| options.applying = Applying::Apart);
-    lab.found(&[1], 1);
+    lab.found_steady_server();
     lab.switches.apply_ms.store(10, SeqCst);
     let mut stream = lab.servers[&1].stream();
     stream.propose_batch(vec!["count".into(); 500]);
@@ -254,7 +277,9 @@ fn log_in_an_own_store_is_limited_in_bytes() {
 fn a_repeated_command_gets_its_own_answer_after_restarts() {
     let mut lab = Lab::with(|_| {});
     lab.found(&[1], 1);
-    let session = lab.servers[&1].open_session(PATIENCE).wait().unwrap();
+    let session = eventually("a session is open", || {
+        lab.servers[&1].open_session(PATIENCE).wait().ok()
+    });
 
     for last in [3, 5, 5] {
         for serial in 1..=last {

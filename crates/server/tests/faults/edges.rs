@@ -5,21 +5,23 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
-use raft_consensus::durable;
 use raft_consensus::durable::{GroupSync, Store};
 use raft_consensus::types::{Address, ClusterId, NodeId, Term};
+use raft_consensus::{RoleName, durable};
 use raft_server::machine::KeyValue;
 use raft_server::node::{Applying, Sent};
 use raft_server::{Cluster, LocalNetwork, Server, TcpLinks, Transport};
 
-use super::lab::free_address;
 use super::*;
+use crate::common::ports::free_address;
+use crate::common::steady;
 
 fn terms(lab: &Lab) -> Vec<Term> {
     lab.ids().into_iter().map(|id| lab.status(id).term).collect()
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn strangers_change_nothing() {
     let mut lab = Lab::with(|options| options.election_timeout = Duration::from_millis(600));
     lab.found(&[1, 2, 3], 3);
@@ -56,14 +58,11 @@ impl Transport for Bare {
 
 #[test]
 fn a_cluster_draws_its_number_with_any_transport() {
-    let network = LocalNetwork::new();
-    let cluster = Cluster::start(3, |options, begin| {
+    let (cluster, _) = steady::start(3, |options, begin, network| {
         Server::start_in_memory(&options, begin, KeyValue::default(), |mailbox| {
-            network.connect(options.address.clone(), mailbox);
-            Bare(network.clone())
+            Bare(network.connect(&options, mailbox))
         })
     });
-    let cluster = cluster.unwrap();
     let numbers = cluster.servers().iter().map(|server| {
         eventually("it has an entry", || server.read("").wait().ok());
         server.health().cluster
@@ -87,6 +86,7 @@ fn an_emptied_store_does_not_start_as_its_old_member() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn an_own_store_passes_the_suite() {
     let open = |folder: &std::path::Path, founders: &raft_consensus::types::Configuration| {
         Ok::<_, String>(store::Journal::open(folder, Begin::Found(founders.clone())))
@@ -95,6 +95,7 @@ fn an_own_store_passes_the_suite() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn slow_reads_delay_neither_heartbeats_nor_writes() {
     for applying in [Applying::Here, Applying::Apart] {
         let mut lab = Lab::with(|options| {
@@ -125,7 +126,7 @@ fn slow_reads_delay_neither_heartbeats_nor_writes() {
 #[test]
 fn clients_do_not_notice_a_transfer() {
     let directory = tempfile::tempdir().unwrap();
-    let cluster = Cluster::in_directory(5, directory.path(), KeyValue::default).unwrap();
+    let cluster = steady::in_directory(5, directory.path(), KeyValue::default);
     let write = |server: &Server| server.propose_command("append count x").wait().unwrap();
     for server in cluster.servers() {
         eventually("it knows the leader", || server.read("").wait().ok());
@@ -147,14 +148,21 @@ fn clients_do_not_notice_a_transfer() {
         };
         let clients: Vec<_> = cluster.servers().iter().map(use_server).collect();
 
+        let mut leader = cluster.wait_for_leader();
         for _ in 0..10 {
-            let old = cluster.wait_for_leader();
-            old.step_down().wait().unwrap();
-            let new = eventually("another one leads", || {
-                Some(cluster.wait_for_leader()).filter(|new| new.id() != old.id())
+            let old_term = leader.status().unwrap().term;
+            leader.step_down().wait().unwrap();
+
+            // A deposed leader keeps its role until it hears of a later term.
+            let is_new_leader = |server: &&Server| {
+                let status = server.status().unwrap();
+                status.role == RoleName::Leader && status.term > old_term
+            };
+            leader = eventually("another one leads", || {
+                cluster.servers().iter().find(is_new_leader)
             });
-            write(new);
-            write(new);
+            write(leader);
+            write(leader);
         }
         is_over.store(true, SeqCst);
         clients.into_iter().map(|client| client.join().unwrap()).sum()
@@ -250,10 +258,9 @@ impl Store for Gated {
 
 #[test]
 fn a_follower_with_a_slow_disk_answers_local_reads() {
-    let network = LocalNetwork::new();
     let home = tempfile::tempdir().unwrap();
     let store = Gated::default();
-    let cluster = Cluster::start(3, |options, begin| {
+    let (cluster, _) = steady::start(3, |options, begin, network| {
         let folder = home.path().join(options.id.to_string());
         let (_, content) = super::store::Journal::open(&folder, begin);
         Server::start_with_store(
@@ -262,13 +269,9 @@ fn a_follower_with_a_slow_disk_answers_local_reads() {
             content,
             &folder,
             KeyValue::default(),
-            |mailbox| {
-                network.connect(options.address.clone(), mailbox);
-                network.clone()
-            },
+            |mailbox| network.connect(&options, mailbox),
         )
     });
-    let cluster = cluster.unwrap();
     let servers = cluster.servers();
     for server in servers {
         eventually("it has committed", || server.propose_command("x=1").wait().ok());

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{Seek, SeekFrom, Write};
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use raft_consensus::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
+use raft_consensus::types::{ClusterId, Configuration, JoinToken, NodeId};
 use raft_server::node::Sent;
 use raft_server::{
     Begin, Client, Mailbox, Server, ServerError, ServerOptions, Status, TcpLinks, TcpTransport, Transport,
@@ -17,6 +17,8 @@ use raft_server::{
 
 use super::machine::{OnDisk, State, Switches, Trouble};
 use super::store::{Journal, Troubled};
+use crate::common::ports::free_address;
+use crate::common::steady;
 
 pub const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -34,18 +36,6 @@ pub fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
 
 pub fn founders(count: u64) -> Begin {
     Begin::Found(Configuration::of_voters((1..=count).map(NodeId::new)))
-}
-
-/// Systems hand out higher ports by themselves, so other tests can't get that of a stopped server.
-pub fn free_address() -> Address {
-    static NEXT: AtomicU64 = AtomicU64::new(0);
-    eventually("a port is free", || {
-        let port = 20_000 + (u64::from(std::process::id()) * 300 + NEXT.fetch_add(1, SeqCst)) % 9_000;
-        let address = format!("127.0.0.1:{port}");
-        std::net::TcpListener::bind(&address)
-            .ok()
-            .and(Address::new(&address))
-    })
 }
 
 /// The last field has the messages on a slow link, with the times of their arrivals.
@@ -103,6 +93,8 @@ pub struct Lab {
     pub switches: Arc<Switches>,
     /// The incarnation of the server that has started last.
     pub last_incarnation: AtomicU64,
+    /// The mailbox of the server that has started first.
+    first_mailbox: OnceLock<Mailbox>,
     template: ServerOptions,
     home: tempfile::TempDir,
 }
@@ -121,6 +113,7 @@ impl Lab {
             options: BTreeMap::new(),
             switches: Arc::default(),
             last_incarnation: AtomicU64::default(),
+            first_mailbox: OnceLock::new(),
             template,
             home: tempfile::tempdir().unwrap(),
         }
@@ -152,6 +145,7 @@ impl Lab {
         let (folder, machine) = (self.folder(id), self.machine(id));
         let connect = |mailbox: Mailbox| {
             self.last_incarnation.store(mailbox.incarnation.number(), SeqCst);
+            self.first_mailbox.get_or_init(|| mailbox.clone());
             Pausing(
                 links.open(mailbox),
                 id,
@@ -187,6 +181,13 @@ impl Lab {
             self.start(id, founders(count));
         }
         self.leader();
+    }
+
+    /// Founds a cluster of only S1, whose requests don't time out while its disk stalls.
+    pub fn found_steady_server(&mut self) {
+        self.options_of(1).election_timeout = steady::ELECTION_TIMEOUT;
+        self.start(1, founders(1));
+        steady::elect(&self.servers[&1], self.first_mailbox.get().unwrap());
     }
 
     /// Founds a second cluster, whose founders take this server for the third of them.

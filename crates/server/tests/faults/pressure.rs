@@ -12,6 +12,7 @@ use raft_server::{AskError, Server, Shortage};
 
 use super::machine::Trouble;
 use super::*;
+use crate::common::steady;
 
 const LIMIT: u64 = 1 << 20;
 static FILLING: [u8; 8 << 10] = [b'x'; 8 << 10];
@@ -201,6 +202,7 @@ fn run(seed: u64, alone: &[Trouble], mixed: usize) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn servers_keep_their_limit_and_answer() {
     run(3, &[Trouble::SlowMachine], 1);
 }
@@ -218,6 +220,7 @@ fn servers_keep_their_limit_in_many_troubles() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn writers_wait_for_a_snapshot_and_are_then_refused() {
     let mut lab = Lab::with(|options| options.memory_limit = Some(LIMIT));
     // That store can't read its entries back, so only a snapshot frees them.
@@ -240,6 +243,7 @@ fn writers_wait_for_a_snapshot_and_are_then_refused() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_full_leader_steps_down_and_then_lets_its_successor_wait() {
     let lab = limited_lab(true);
     let full = lab.leader();
@@ -264,28 +268,27 @@ fn a_full_leader_steps_down_and_then_lets_its_successor_wait() {
 fn by_default_a_server_without_snapshots_keeps_its_whole_log() {
     let command = Bytes::from(vec![b'x'; 8 << 20]);
     for is_refused in [false, true] {
-        let mut lab = Lab::with(|options| options.election_timeout = Duration::from_secs(1));
+        let lab = Lab::with(|_| {});
         lab.switches.refuses_snapshots.store(is_refused, SeqCst);
-        let mut options = lab.options_of(1).clone();
-        if !is_refused {
-            options.limits.compaction = Compaction::default();
-        }
-        let server = Server::start_in_memory(&options, lab::founders(1), lab.machine(1), |_| {
-            raft_server::LocalNetwork::new()
+        let (cluster, _) = steady::start(1, |mut options, begin, network| {
+            if !is_refused {
+                options.limits.compaction = Compaction::default();
+            }
+            Server::start_in_memory(&options, begin, lab.machine(1), |mailbox| {
+                network.connect(&options, mailbox)
+            })
         });
-        lab.servers.insert(1, server.unwrap());
 
+        let server = cluster.wait_for_leader();
         for _ in 0..30 {
-            lab.servers[&lab.leader()]
-                .propose_command(command.clone())
-                .wait()
-                .unwrap();
+            server.propose_command(command.clone()).wait().unwrap();
         }
-        assert!(lab.status(1).log_weight >= 240 << 20);
+        assert!(server.status().unwrap().log_weight >= 240 << 20);
     }
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_follower_whose_disk_hangs_still_confirms_its_leader() {
     let mut lab = Lab::with(|options| options.election_timeout = Duration::from_secs(1));
     lab.has_own_parts = true;
@@ -311,14 +314,17 @@ fn entries_leave_memory_without_a_snapshot_and_are_read_again() {
     let late = lab.leader() % 3 + 1;
     lab.stop(late);
 
-    let mut stream = lab.servers[&lab.leader()].stream();
-    for _ in 0..40 {
+    // A batch fails if the leader changes, so only acknowledged commands count.
+    let mut acknowledged = 0;
+    eventually("the commands are committed", || {
+        let mut stream = lab.servers[&lab.leader()].stream();
         stream.propose_batch(vec![Bytes::from_static(&FILLING); 8]);
-        let mut answers = 0;
-        while answers < 8 {
-            answers += stream.wait(PATIENCE).len();
-        }
-    }
+        let answers = stream.answers().iter().flatten().take(8);
+        acknowledged += answers
+            .filter(|answer| matches!(answer.end, ClientAnswer::Done { .. }))
+            .count();
+        (acknowledged >= 320).then_some(())
+    });
     let before = lab.common_state();
     assert!(before.commands * FILLING.len() as u64 > LIMIT);
 
@@ -337,6 +343,7 @@ fn entries_leave_memory_without_a_snapshot_and_are_read_again() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn followers_with_full_logs_commit_the_entry_of_a_new_leader() {
     let mut lab = limited_lab(true);
     let old = lab.leader();
@@ -356,6 +363,7 @@ fn followers_with_full_logs_commit_the_entry_of_a_new_leader() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_voter_whose_disk_hangs_does_not_count_for_the_running_majority() {
     let lab = limited_lab(true);
     let leader = lab.leader();

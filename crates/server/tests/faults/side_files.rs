@@ -122,6 +122,7 @@ fn newest_segment_reveals_a_lost_end_of_the_log() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn addresses_keeps_what_each_start_has_learned() {
     check_each_start(|lab, start| {
         // From now on, S1 finds the others only through its file.

@@ -95,6 +95,7 @@ fn with_proposals(proposals: u8) -> Bounds {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_server_that_goes_on_from_a_snapshot_executes_what_the_others_do() {
     assert_eq!(
         walk(with_session(with_proposals(1)), "a session and a snapshot"),
@@ -142,6 +143,7 @@ fn shrunk(bounds: Bounds) -> Cluster {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn snapshot_carries_configuration_is_found() {
     is_missed(
         Rule::SnapshotCarriesConfiguration,

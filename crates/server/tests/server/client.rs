@@ -6,13 +6,14 @@ use raft_consensus::types::{SerialNumber, SessionCommand};
 use raft_consensus::{ReadWay, RoleName};
 use raft_server::machine::{KeyValue, SessionRefusal};
 use raft_server::node::ClientAnswer;
-use raft_server::{AskError, Cluster, Status, Stream};
+use raft_server::{AskError, Status, Stream};
 
 use super::PATIENCE;
+use crate::common::steady;
 
 #[test]
 fn a_client_does_not_keep_its_server_running() {
-    let cluster = Cluster::local(3, KeyValue::default).unwrap();
+    let cluster = steady::local(3, KeyValue::default);
     let client = cluster.wait_for_leader().client();
     let other = client.clone();
     client.propose_command("x=1").wait().unwrap();
@@ -25,7 +26,7 @@ fn a_client_does_not_keep_its_server_running() {
 
 #[test]
 fn a_watch_waits_for_a_condition() {
-    let cluster = Cluster::local(3, KeyValue::default).unwrap();
+    let cluster = steady::local(3, KeyValue::default);
     let leader = cluster.wait_for_leader();
     let watch = leader.watch();
     assert_eq!(watch.wait_for(|_| false, Duration::from_millis(10)), None);
@@ -55,7 +56,7 @@ fn a_watch_waits_for_a_condition() {
 
 #[test]
 fn a_stream_reads_and_uses_sessions() {
-    let cluster = Cluster::local(3, KeyValue::default).unwrap();
+    let cluster = steady::local(3, KeyValue::default);
     let leader = cluster.wait_for_leader();
     let session = leader.open_session(Duration::from_secs(600)).wait().unwrap();
     let mut stream = leader.stream();

@@ -6,37 +6,57 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::types::{Address, Configuration, JoinToken, NodeId};
 use raft_server::machine::KeyValue;
-use raft_server::{AskError, Begin, Cluster, LocalNetwork, Server, ServerError, ServerOptions};
+use raft_server::{AskError, Begin, Cluster, LocalNetwork, Server, ServerError, ServerOptions, Status};
+
+use super::PATIENCE;
+use crate::common::steady::{self, Network};
 
 pub(super) fn founders(count: u64) -> Begin {
     Begin::Found(Configuration::of_voters((1..=count).map(NodeId::new)))
 }
 
-/// Starts a server that knows the addresses of S1 to S5.
+/// Returns the options of a server that knows the addresses of S1 to S5.
+fn options(number: u64) -> ServerOptions {
+    let address = |number: u64| Address::new(&format!("s{number}")).unwrap();
+    let mut options = ServerOptions::new(NodeId::new(number), address(number));
+    let others = (1..=5).filter(|other| *other != number);
+    options.peers = others.map(|other| (NodeId::new(other), address(other))).collect();
+    options
+}
+
+/// Starts a server with short timeouts. Send it requests with [`patiently`].
 pub(super) fn start(
     number: u64,
     begin: Begin,
     directory: &Path,
     network: &LocalNetwork,
 ) -> Result<Server, ServerError> {
-    let address = |number: u64| Address::new(&format!("s{number}")).unwrap();
-    let mut options = ServerOptions::new(NodeId::new(number), address(number));
-    let others = (1..=5).filter(|other| *other != number);
-    options.peers = others.map(|other| (NodeId::new(other), address(other))).collect();
-    let home = directory.join(address(number).text());
+    let mut options = options(number);
+    options.election_timeout = Duration::from_millis(200);
+    options.heartbeat_interval = Duration::from_millis(20);
+    let home = directory.join(options.address.text());
     Server::start(&options, begin, &home, KeyValue::default(), |mailbox| {
-        network.connect(address(number), mailbox);
+        network.connect(options.address.clone(), mailbox);
         network.clone()
     })
 }
 
-/// Repeats a request for up to ten seconds, because the leader can change.
+/// Starts a server that does not time out during a stall.
+fn start_steady(number: u64, begin: Begin, directory: &Path, network: &mut Network) -> Server {
+    let mut options = options(number);
+    options.election_timeout = steady::ELECTION_TIMEOUT;
+    let home = directory.join(options.address.text());
+    let connect = |mailbox| network.connect(&options, mailbox);
+    Server::start(&options, begin, &home, KeyValue::default(), connect).unwrap()
+}
+
+/// Repeats a request until it succeeds, because the leader can change. It can take effect twice.
 pub(super) fn patiently<T>(ask: impl Fn() -> Result<T, AskError>) -> T {
     let begun = Instant::now();
     loop {
         match ask() {
             Ok(answer) => return answer,
-            Err(error) => assert!(begun.elapsed() < Duration::from_secs(10), "{error}"),
+            Err(error) => assert!(begun.elapsed() < PATIENCE, "{error}"),
         }
         std::thread::sleep(Duration::from_millis(20));
     }
@@ -65,6 +85,7 @@ fn a_voter_whose_disk_was_replaced_does_not_start() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_cluster_in_a_directory_misses_a_server_that_has_vanished() {
     let directory = tempfile::tempdir().unwrap();
     let start = |servers| Cluster::in_directory(servers, directory.path(), KeyValue::default);
@@ -101,11 +122,11 @@ fn a_server_joins_and_then_continues() {
     let start = |number, begin| start(number, begin, directory.path(), &network).unwrap();
     let first = start(1, founders(1));
     patiently(|| first.propose_command("x=1").wait());
-    let id = first.add_server(JoinToken::new(7)).unwrap();
+    let id = patiently(|| first.add_server(JoinToken::new(7)));
     let joined = start(id.number(), Begin::Join);
     assert_eq!(&patiently(|| joined.read("x").wait()).answer[..], b"1");
     patiently(|| first.promote(id).wait());
-    first.propose_command("x=2").wait().unwrap();
+    patiently(|| first.propose_command("x=2").wait());
     joined.shutdown().unwrap();
     let joined = start(id.number(), Begin::Continue);
     assert_eq!(&patiently(|| joined.read("x").wait()).answer[..], b"2");
@@ -116,9 +137,11 @@ fn a_server_joins_and_then_continues() {
 /// lost data, and sends everything again.
 #[test]
 fn a_leader_reports_a_follower_that_lost_its_data() {
-    let (directory, network) = (tempfile::tempdir().unwrap(), LocalNetwork::new());
-    let start = |number, begin| start(number, begin, directory.path(), &network).unwrap();
-    let mut servers: Vec<Server> = (1..=3).map(|number| start(number, founders(3))).collect();
+    let directory = tempfile::tempdir().unwrap();
+    let mut network = Network::default();
+    let found = |number| start_steady(number, founders(3), directory.path(), &mut network);
+    let mut servers: Vec<Server> = (1..=3).map(found).collect();
+    network.elect_leader(&servers);
     for server in &servers {
         patiently(|| server.propose_command("x=1").wait());
     }
@@ -136,11 +159,11 @@ fn a_leader_reports_a_follower_that_lost_its_data() {
         .map(|entry| entry.unwrap().path());
     let copy: Vec<_> = files.map(|path| (std::fs::read(&path).unwrap(), path)).collect();
 
-    let running = start(outdated.number(), Begin::Continue);
+    let running = start_steady(outdated.number(), Begin::Continue, directory.path(), &mut network);
     let last = patiently(|| running.propose_command("x=2").wait()).index;
     leader
         .watch()
-        .wait_for(|_| peer().matched >= last, super::PATIENCE)
+        .wait_for(|_| peer().matched >= last, PATIENCE)
         .unwrap();
     drop(running);
     assert_eq!(peer().lost_data, None);
@@ -148,11 +171,13 @@ fn a_leader_reports_a_follower_that_lost_its_data() {
     for (bytes, path) in copy {
         std::fs::write(path, bytes).unwrap();
     }
-    let outdated = start(outdated.number(), Begin::Continue);
+    let outdated = start_steady(outdated.number(), Begin::Continue, directory.path(), &mut network);
     let begun = Instant::now();
     while peer().lost_data.is_none() || peer().lag > 0 {
-        assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", peer());
+        assert!(begun.elapsed() < PATIENCE, "{:?}", peer());
         std::thread::sleep(Duration::from_millis(20));
     }
-    assert_eq!(outdated.status().unwrap().last, leader.status().unwrap().last);
+    let last = leader.status().unwrap().last;
+    let has_all_entries = |status: &Status| status.last == last;
+    assert!(outdated.watch().wait_for(has_all_entries, PATIENCE).is_some());
 }

@@ -142,28 +142,39 @@ fn assert_stops(server: Server) {
 }
 
 #[test]
+fn it_stops_if_its_witness_has_followed() {
+    assert_emptied_voter_stops(0, 1);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn it_stops_whether_its_witness_has_led_or_followed() {
     for (cluster, rotation) in CLUSTERS
         .into_iter()
         .flat_map(|cluster| [(cluster, 0), (cluster, 1)])
     {
-        let three = Three::new(cluster);
-        let [behind, emptied, complete] = three.write_without_first(rotation);
-
-        let behind = three.start(behind, Begin::Continue);
-        assert_stops(three.found_again(emptied));
-        let refusal = three.refusal(emptied, Begin::Continue);
-        assert!(
-            refusal.contains(&format!("Remove {emptied} from the cluster")),
-            "{refusal}"
-        );
-
-        let complete = three.start(complete, Begin::Continue);
-        assert_eq!([read(&behind), read(&complete)], ["new", "new"]);
+        assert_emptied_voter_stops(cluster, rotation);
     }
 }
 
+fn assert_emptied_voter_stops(cluster: u64, rotation: usize) {
+    let three = Three::new(cluster);
+    let [behind, emptied, complete] = three.write_without_first(rotation);
+
+    let behind = three.start(behind, Begin::Continue);
+    assert_stops(three.found_again(emptied));
+    let refusal = three.refusal(emptied, Begin::Continue);
+    assert!(
+        refusal.contains(&format!("Remove {emptied} from the cluster")),
+        "{refusal}"
+    );
+
+    let complete = three.start(complete, Begin::Continue);
+    assert_eq!([read(&behind), read(&complete)], ["new", "new"]);
+}
+
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn its_vote_does_not_count_even_if_it_runs_on() {
     for cluster in CLUSTERS {
         let mut three = Three::new(cluster);
@@ -211,17 +222,27 @@ fn a_running_leader_does_not_fill_it_with_a_snapshot_and_reports_it() {
 }
 
 #[test]
+fn a_late_founder_of_a_cluster_with_a_drawn_number_votes() {
+    assert_late_founder_votes(0);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn a_late_founder_votes() {
     for cluster in CLUSTERS {
-        let three = Three::new(cluster);
-        let [first, second, late] = [1, 2, 3].map(NodeId::new);
-        let early = [first, second].map(|id| three.start(id, founders(3)));
-        write(&early[0], "x=1");
-        drop(early);
-
-        let _first = three.start(first, Begin::Continue);
-        assert_eq!(read(&three.start(late, founders(3))), "1");
+        assert_late_founder_votes(cluster);
     }
+}
+
+fn assert_late_founder_votes(cluster: u64) {
+    let three = Three::new(cluster);
+    let [first, second, late] = [1, 2, 3].map(NodeId::new);
+    let early = [first, second].map(|id| three.start(id, founders(3)));
+    write(&early[0], "x=1");
+    drop(early);
+
+    let _first = three.start(first, Begin::Continue);
+    assert_eq!(read(&three.start(late, founders(3))), "1");
 }
 
 #[test]
@@ -300,6 +321,7 @@ fn a_contradicted_server_starts_only_after_a_recovery() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_contradicted_server_takes_no_snapshot_from_the_leader() {
     let three = Three::new(0);
     let [complete, leader] = contradict_a_commit(&three);
@@ -323,6 +345,7 @@ fn a_contradicted_server_takes_no_snapshot_from_the_leader() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_learner_at_the_address_of_a_voter_waits_for_its_removal() {
     let three = Three::new(0);
     let [leader, lost, _other] = three.found();

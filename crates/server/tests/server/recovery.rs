@@ -12,7 +12,8 @@ fn one_server_can_continue_without_the_majority() {
     let (directory, network) = (tempfile::tempdir().unwrap(), LocalNetwork::new());
     let start = |number, begin| start(number, begin, directory.path(), &network).unwrap();
     let servers = [1, 2, 3].map(|number| start(number, founders(3)));
-    patiently(|| servers[0].propose_command("x=1").wait());
+    // A majority need not include S3. But S3 answers only after it has the entry.
+    patiently(|| servers[2].propose_command("x=1").wait());
     for server in servers {
         server.shutdown().unwrap();
     }
@@ -36,8 +37,8 @@ fn one_server_can_continue_without_the_majority() {
         .watch()
         .wait_for(leads, PATIENCE)
         .expect("it needs only its own vote");
-    assert_eq!(server.read("x").wait().unwrap().answer, "1");
-    let added = server.add_server(JoinToken::new(1)).unwrap();
+    assert_eq!(patiently(|| server.read("x").wait()).answer, "1");
+    let added = patiently(|| server.add_server(JoinToken::new(1)));
     assert_eq!(added, NodeId::new(4), "IDs of lost servers are not used again");
     let fourth = start(4, Begin::Join);
     patiently(|| server.promote(added).wait());

@@ -133,18 +133,31 @@ fn a_crash_at_any_point_with_syncs_under_way_leaves_a_prefix() {
 }
 
 #[test]
+fn a_crash_while_some_logs_with_snapshots_open_loses_nothing() {
+    crash_while_opening(7);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn a_crash_while_a_log_with_snapshots_opens_loses_nothing() {
+    crash_while_opening(1);
+}
+
+/// Crashes at every `step`th change of the writes, and then at each change while that log opens.
+fn crash_while_opening(step: usize) {
     let options = WalOptions {
         segment_bytes: 250,
         ..WalOptions::default()
     };
     let mut torn = Vec::new();
-    for left in 0.. {
+    for left in (0..).step_by(step) {
         let Some(died) = die(&writes(), options, Syncs::UnderWay, left) else {
             break;
         };
         torn.push(died);
     }
+    assert!(torn.len() > 60 / step, "only {} crashes", torn.len());
+
     for (disk, states) in torn {
         // One deletion is lost, and the end of the log is incomplete.
         let mut cut = disk.clone();

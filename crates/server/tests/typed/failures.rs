@@ -4,10 +4,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::thread;
 use std::time::Duration;
 
-use raft_server::{Cluster, Machine, Typed, TypedError};
+use raft_server::{Machine, Typed, TypedError};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::handle_of;
+use crate::common::steady;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -44,7 +45,7 @@ impl Machine for Slow {
 
 #[test]
 fn commands_go_on_while_a_snapshot_is_verified_and_a_wrong_one_is_not_stored() {
-    let cluster = Cluster::local(1, Typed::<Slow>::default).unwrap();
+    let cluster = steady::local(1, Typed::<Slow>::default);
     let server = &cluster.servers()[0];
     let slow = handle_of::<Slow>(server);
     slow.execute(()).wait().unwrap();
@@ -83,7 +84,7 @@ impl Machine for Divisions {
 #[test]
 fn a_panic_names_its_entry_which_can_then_be_skipped_without_a_trace() {
     let folder = tempfile::tempdir().unwrap();
-    let cluster = Cluster::in_directory(1, folder.path(), Typed::<Divisions>::default).unwrap();
+    let cluster = steady::in_directory(1, folder.path(), Typed::<Divisions>::default);
     let server = cluster.wait_for_leader();
     let entry = server.propose_command("(6,3)").wait().unwrap().index.next();
     let waiting = handle_of::<Divisions>(server).until(|_| None::<()>);
@@ -103,7 +104,7 @@ fn a_panic_names_its_entry_which_can_then_be_skipped_without_a_trace() {
     cluster.shutdown();
 
     let skipping = || Typed::<Divisions>::default().skipping(entry);
-    let cluster = Cluster::in_directory(1, folder.path(), skipping).unwrap();
+    let cluster = steady::in_directory(1, folder.path(), skipping);
     let count = handle_of::<Divisions>(&cluster.servers()[0]).read(|state| state.0);
     assert_eq!(count.wait().unwrap(), 1);
 }

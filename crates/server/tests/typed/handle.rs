@@ -1,7 +1,7 @@
 //! The typed handle: commands from many callers, reads with a closure, and waits.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -11,14 +11,14 @@ use std::task::{Context, Wake, Waker};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use raft_consensus::types::{Address, NodeId};
 use raft_server::{
-    Applying, AskError, Call, Cluster, Handle, LocalNetwork, Machine, Mailbox, Server, Status, Typed,
-    TypedError,
+    Applying, AskError, Begin, Call, Cluster, Handle, Machine, Server, ServerError, ServerOptions, Status,
+    Typed, TypedError,
 };
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::{Old, Sum, handle_of};
+use crate::common::steady::{self, Network};
 
 const MOMENT: Duration = Duration::from_millis(50);
 
@@ -45,39 +45,42 @@ impl Machine for Counter {
     }
 }
 
-/// A network in which a server can stop hearing the others.
-#[derive(Default)]
-struct Network {
-    links: LocalNetwork,
-    mailboxes: BTreeMap<NodeId, (Address, Mailbox)>,
-}
-
-impl Network {
-    fn deafen(&self, id: NodeId) {
-        self.links.disconnect(&self.mailboxes[&id].0);
-    }
-
-    fn heal(&self, id: NodeId) {
-        let (address, mailbox) = self.mailboxes[&id].clone();
-        self.links.connect(address, mailbox);
-    }
-}
-
-fn quick_cluster(applying: Applying) -> (Cluster, Network) {
+/// Starts three servers that elect a new leader quickly. Any stall can change the leader.
+fn quick_cluster() -> (Cluster, Network) {
     let mut network = Network::default();
     let cluster = Cluster::start(3, |mut options, begin| {
         options.election_timeout = Duration::from_millis(150);
         options.heartbeat_interval = Duration::from_millis(15);
-        options.applying = applying;
-        Server::start_in_memory(&options, begin, Typed::<Counter>::default(), |mailbox| {
-            network
-                .mailboxes
-                .insert(options.id, (options.address.clone(), mailbox));
-            network.heal(options.id);
-            network.links.clone()
-        })
+        start_counter(&options, begin, &mut network)
     });
     (cluster.unwrap(), network)
+}
+
+/// Starts three servers whose leader stays.
+fn steady_cluster(applying: Applying) -> Cluster {
+    let (cluster, _) = steady::start(3, |mut options, begin, network| {
+        options.heartbeat_interval = Duration::from_millis(15);
+        options.applying = applying;
+        start_counter(&options, begin, network)
+    });
+    cluster
+}
+
+/// Starts one server. It can answer no call until the test elects it.
+fn cluster_without_leader() -> (Cluster, Network) {
+    steady::start_without_leader(1, |options, begin, network| {
+        start_counter(&options, begin, network)
+    })
+}
+
+fn start_counter(
+    options: &ServerOptions,
+    begin: Begin,
+    network: &mut Network,
+) -> Result<Server, ServerError> {
+    Server::start_in_memory(options, begin, Typed::<Counter>::default(), |mailbox| {
+        network.connect(options, mailbox)
+    })
 }
 
 fn handles(cluster: &Cluster) -> Vec<Handle<Counter>> {
@@ -92,12 +95,13 @@ fn begin<R>(mut call: Call<R>) -> Call<R> {
 
 #[test]
 fn a_clone_for_each_command_costs_one_entry() {
-    let cluster = Cluster::local(1, Typed::<Counter>::default).unwrap();
+    let (cluster, network) = cluster_without_leader();
     let server = &cluster.servers()[0];
     let counter = handle_of::<Counter>(server);
 
     // No leader exists yet, so all of these are open at once.
     let calls: Vec<_> = (0..500).map(|_| begin(counter.clone().execute(()))).collect();
+    network.elect_leader(cluster.servers());
     let answers: BTreeSet<u64> = calls.into_iter().map(|call| call.wait().unwrap()).collect();
     assert_eq!(answers, (1..=500).collect());
 
@@ -109,7 +113,7 @@ fn a_clone_for_each_command_costs_one_entry() {
 
 #[test]
 fn each_command_takes_effect_once_while_leaders_change() {
-    let (cluster, _network) = quick_cluster(Applying::Here);
+    let (cluster, _network) = quick_cluster();
     let counters = handles(&cluster);
     let is_over = AtomicBool::new(false);
 
@@ -149,7 +153,7 @@ fn each_command_takes_effect_once_while_leaders_change() {
 
 #[test]
 fn a_command_whose_answer_is_lost_is_repeated_but_not_executed_again() {
-    let (cluster, network) = quick_cluster(Applying::Here);
+    let (cluster, network) = quick_cluster();
     let leader = handle_of::<Counter>(cluster.wait_for_leader());
     let mut counters = handles(&cluster).into_iter();
     let follower = counters
@@ -172,7 +176,7 @@ fn a_command_whose_answer_is_lost_is_repeated_but_not_executed_again() {
 #[test]
 fn a_read_sees_each_acknowledged_command_and_copies_nothing() {
     for applying in [Applying::Here, Applying::Apart] {
-        let (cluster, _network) = quick_cluster(applying);
+        let cluster = steady_cluster(applying);
         let counters = handles(&cluster);
         for round in 0..30 {
             let count = counters[round % 3].execute(()).wait().unwrap();
@@ -184,11 +188,16 @@ fn a_read_sees_each_acknowledged_command_and_copies_nothing() {
 
 #[test]
 fn a_server_that_is_cut_off_reads_nothing_and_learns_that_it_is_deposed() {
-    let (cluster, network) = quick_cluster(Applying::Here);
+    let (cluster, network) = quick_cluster();
     let counters = handles(&cluster);
     counters[0].execute(()).wait().unwrap();
-    let old = handle_of::<Counter>(cluster.wait_for_leader());
-    let term = old.until_leader().wait().unwrap();
+    let (old, term) = loop {
+        // The leader can change between these two steps.
+        let leader = handle_of::<Counter>(cluster.wait_for_leader());
+        if let Ok(term) = leader.until_leader().wait_timeout(MOMENT) {
+            break (leader, term.unwrap());
+        }
+    };
     let deposed = old.until_deposed(term);
 
     let own = old.client().id();
@@ -207,7 +216,7 @@ fn a_server_that_is_cut_off_reads_nothing_and_learns_that_it_is_deposed() {
 
 #[test]
 fn a_wait_ends_with_the_change_or_with_the_server() {
-    let (cluster, _network) = quick_cluster(Applying::Here);
+    let cluster = steady_cluster(Applying::Here);
     let counters = handles(&cluster);
     counters[1].execute(()).wait().unwrap();
 
@@ -227,7 +236,7 @@ fn a_wait_ends_with_the_change_or_with_the_server() {
 
 #[test]
 fn a_panic_of_a_closure_reaches_its_caller_and_spares_the_server() {
-    let (cluster, _network) = quick_cluster(Applying::Here);
+    let cluster = steady_cluster(Applying::Here);
     let counter = handle_of::<Counter>(&cluster.servers()[0]);
 
     let read = counter.read(|state| assert_eq!(state.count, 7));
@@ -244,7 +253,7 @@ fn a_handle_has_the_type_of_its_server() {
 
 #[test]
 fn waits_at_a_removed_server_end() {
-    let (cluster, _network) = quick_cluster(Applying::Apart);
+    let cluster = steady_cluster(Applying::Apart);
     let leader = cluster.wait_for_leader().id();
     let mut counters = handles(&cluster);
     counters.retain(|counter| counter.client().id() != leader);
@@ -281,7 +290,7 @@ fn a_waiting_caller_is_woken_only_for_its_result_and_frees_its_closure() {
         }
     }
 
-    let cluster = Cluster::local(1, Typed::<Counter>::default).unwrap();
+    let cluster = steady::local(1, Typed::<Counter>::default);
     let counter = handle_of::<Counter>(&cluster.servers()[0]);
     let term = counter.until_leader().wait().unwrap();
     let (looks, seen) = crossbeam_channel::unbounded();
@@ -314,7 +323,7 @@ fn a_waiting_caller_is_woken_only_for_its_result_and_frees_its_closure() {
 
 #[test]
 fn each_wait_has_its_own_timeout() {
-    let cluster = Cluster::local(1, Typed::<Counter>::default).unwrap();
+    let (cluster, _) = cluster_without_leader();
     let counter = handle_of::<Counter>(&cluster.servers()[0]);
     let _long = begin(counter.execute(()));
     for time in [MOMENT, MOMENT, Duration::ZERO, 3 * MOMENT] {

@@ -9,10 +9,10 @@ use raft_server::{Server, TcpCluster, TcpClusterError, Typed, TypedError};
 
 use super::handle::Counter;
 use super::handle_of;
+use crate::common::ports::free_address;
 
 fn free_addresses<const N: usize>() -> [String; N] {
-    let listeners = [(); N].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-    listeners.map(|listener| listener.local_addr().unwrap().to_string())
+    [(); N].map(|()| free_address().text().to_owned())
 }
 
 fn start(cluster: &TcpCluster, id: u64) -> Result<Server, TcpClusterError> {

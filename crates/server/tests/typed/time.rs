@@ -31,6 +31,7 @@ impl Machine for Clock {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_time_runs_without_a_session_and_survives_a_snapshot_and_a_recovery() {
     let begun = Instant::now();
     let folder = tempfile::tempdir().unwrap();

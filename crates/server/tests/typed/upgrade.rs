@@ -1,21 +1,22 @@
 //! Three processes go through a rolling upgrade that changes the type of a command.
 
 use std::io::{BufRead, BufReader, Lines, Write};
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use raft_consensus::types::{Address, Configuration, NodeId};
 use raft_server::machine::Typed;
-use raft_server::{Begin, Server, ServerOptions, TcpLinks};
+use raft_server::{Begin, Mailbox, Server, ServerOptions, TcpLinks};
 
 use super::{Careful, Careless, Old, Sum, Version, handle_of};
+use crate::common::ports::free_address;
+use crate::common::steady;
 
 /// Precedes each answer of a process, because the test harness prints, too.
 const MARK: &str = "answer: ";
 
-/// Answers one request in each line: `total`, `lead`, or a command in RON.
+/// Answers one request in each line: `total`, `elect`, `lead`, or a command in RON.
 fn serve<C: Version>(id: NodeId, begin: Begin, hosts: &[&str]) {
     let peers = (1..)
         .map(NodeId::new)
@@ -24,17 +25,26 @@ fn serve<C: Version>(id: NodeId, begin: Begin, hosts: &[&str]) {
     let links = TcpLinks::bind(own.text()).unwrap();
     let mut options = ServerOptions::new(id, own);
     options.peers = peers.collect();
-    options.election_timeout = Duration::from_millis(200);
+    options.election_timeout = steady::ELECTION_TIMEOUT;
     options.heartbeat_interval = Duration::from_millis(20);
 
     let (folder, machine) = (id.to_string(), Typed::<Sum<C>>::default());
-    let connect = |mailbox| links.open(mailbox);
+    let mut own_mailbox = None;
+    let connect = |mailbox: Mailbox| {
+        own_mailbox = Some(mailbox.clone());
+        links.open(mailbox)
+    };
     let server = Server::start(&options, begin, Path::new(&folder), machine, connect).unwrap();
+    let mailbox = own_mailbox.unwrap();
     let sum = handle_of::<Sum<C>>(&server);
 
     for line in std::io::stdin().lines() {
         let answer = match &*line.unwrap() {
             "total" => sum.read(|sum| sum.total).wait(),
+            "elect" => {
+                steady::elect(&server, &mailbox);
+                Ok(id.number())
+            }
             "lead" => Ok(lead(&server)),
             command => sum.execute(ron::from_str(command).unwrap()).wait(),
         };
@@ -48,7 +58,7 @@ fn serve<C: Version>(id: NodeId, begin: Begin, hosts: &[&str]) {
 fn lead(server: &Server) -> u64 {
     let begun = Instant::now();
     while server.status().unwrap().leader != Some(server.id()) {
-        assert!(begun.elapsed() < Duration::from_secs(30));
+        assert!(begun.elapsed() < Duration::from_secs(60));
         // It fails until this server knows the leader.
         let _ = server.transfer_leadership(server.id()).wait();
         std::thread::sleep(Duration::from_millis(50));
@@ -96,11 +106,12 @@ impl Drop for Process {
     }
 }
 
+/// The results depend on the version of the leader, so only the test may change the leader. It transfers
+/// the leadership before it kills a leader.
 #[test]
 fn each_acknowledged_write_is_there_or_the_server_says_why_it_has_stopped() {
     let folder = tempfile::tempdir().unwrap();
-    let listeners = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-    let hosts = listeners.map(|listener| listener.local_addr().unwrap().to_string());
+    let hosts = [(); 3].map(|()| free_address().text().to_owned());
     let start = |version: &str, id: u64| {
         let mut child = Command::new(std::env::current_exe().unwrap())
             .args(["--exact", "typed::upgrade::process", "--ignored", "--nocapture"])
@@ -122,6 +133,7 @@ fn each_acknowledged_write_is_there_or_the_server_says_why_it_has_stopped() {
     };
 
     let [mut first, second, mut third] = [1, 2, 3].map(|id| start("first", id));
+    first.ask("elect");
     assert_eq!(first.ask("(add:1)"), "1");
 
     // A version that can't read the log stops, and the others go on.
@@ -134,6 +146,7 @@ fn each_acknowledged_write_is_there_or_the_server_says_why_it_has_stopped() {
     assert_eq!(second.ask("(add:100)"), "111");
 
     // Until a new field is set, the upgrade can be rolled back.
+    first.ask("lead");
     drop(second);
     assert_eq!(start("old", 2).ask("total"), "111");
     let mut second = start("careful", 2);
@@ -147,9 +160,9 @@ fn each_acknowledged_write_is_there_or_the_server_says_why_it_has_stopped() {
     }
 
     // A new leader takes it. The old follower must not go on with another total.
+    second.ask("lead");
     drop(first);
     let mut first = start("careful", 1);
-    second.ask("lead");
     assert_eq!(first.ask("(add:0,tip:Some(1000))"), "1111");
     assert_stopped(third.ask("total"));
 

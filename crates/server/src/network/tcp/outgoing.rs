@@ -379,6 +379,7 @@ mod tests {
 
     /// The same happens if a cable is unplugged: the other computer acknowledges nothing more.
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn a_connection_on_which_nothing_is_acknowledged_ends() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = Address::new(&listener.local_addr().unwrap().to_string()).unwrap();
