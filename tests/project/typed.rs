@@ -8,7 +8,7 @@ use raft_play_screen::input::palette;
 use raft_play_screen::state::view::{Overlay, View};
 
 use crate::common::screen::Screen;
-use crate::common::stored::files;
+use crate::common::stored::{RELEASED, files};
 
 /// S5 leads, and its messages with a write are on their way.
 const START: &str = "300; x=1; 5";
@@ -140,19 +140,27 @@ fn each_palette_command_and_alias_works_when_typed() {
 fn the_new_commands_of_each_release_can_be_typed() {
     // The lists of the first releases also have names without their arguments.
     let is_whole = |path: &Path| {
-        ["7a663fb6", "794a0aa5", "6b9bcba0", "a705a8cf", "4b3db4ca"]
-            .iter()
-            .any(|name| path.ends_with(format!("{name}/help/palette.txt")))
+        let first_releases = ["47f7401", "5a0c5e7f", "e7408841"];
+        let is_in_release = |release: &&str| path.starts_with(Path::new(RELEASED).join(release));
+        path.ends_with("palette.txt") && !first_releases.iter().any(is_in_release)
     };
-    // The name of a lesson or a picture is relative to the current folder, which is the checkout.
+    // The name of a file is relative to the current folder, which is the checkout.
     let in_folder = |line: &str, folder: &Path| match line.split_once(' ') {
         Some((verb @ ("save" | "screenshot"), name)) => format!("{verb} {}", folder.join(name).display()),
+        Some(("open", name @ "logs.txt")) => {
+            fs::write(folder.join(name), "S1: 1 1\nS2: 1\nS3: 1\n").unwrap();
+            format!("open {}", folder.join(name).display())
+        }
         _ => line.to_owned(),
     };
 
     for file in files("help").iter().filter(|path| is_whole(path)) {
         for line in fs::read_to_string(file).unwrap().lines() {
-            let before = if line == "revive 2" { "crash 2" } else { "" };
+            let before = match line {
+                "revive 2" => "crash 2",
+                "notes 3.1" => "lecture raft-basics",
+                _ => "",
+            };
             let folder = tempfile::tempdir().unwrap();
             let mut typed = started(folder.path(), before);
             types(&mut typed, &in_folder(line, folder.path()));

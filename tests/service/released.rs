@@ -1,4 +1,4 @@
-//! The folders, backups, routes and metrics of released versions.
+//! The folders, alarms, backups, routes and metrics of released versions.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -6,6 +6,7 @@ use std::mem::discriminant;
 use std::path::Path;
 
 use super::*;
+use crate::common::program::run;
 use crate::common::stored::{files, stored, unpacked};
 
 fn request(method: &str, url: &str, headers: &Value, body: &str) -> ureq::http::Response<ureq::Body> {
@@ -130,6 +131,35 @@ fn assert_empty_founder_stops(folder: &Path, founder: &Value) {
 }
 
 #[test]
+fn alarms_stop_a_server_until_it_is_recovered() {
+    for (file, expected) in stored("alarms", "tar.gz") {
+        let folder = unpacked(file);
+        let data_dir = folder.path().join(expected["folder"].as_str().unwrap());
+        let serve = format!("serve --data-dir {}", expected["folder"].as_str().unwrap());
+        let read_alarm = || std::fs::read(data_dir.join("raft/alarm")).unwrap();
+        let stored_alarm = read_alarm();
+
+        for _ in 0..2 {
+            let refusal = run(&folder, &serve);
+            assert_eq!(refusal.code, expected["exit_code"], "{}", refusal.error);
+            let other_server = expected["names"].as_str().unwrap();
+            assert!(refusal.error.contains(other_server), "{}", refusal.error);
+            assert_eq!(read_alarm(), stored_alarm);
+        }
+
+        // A server that has lost its folder has nothing to recover.
+        if expected.get("values").is_none() {
+            continue;
+        }
+        let recovery = run(&folder, &format!("{serve} --recover --accept-data-loss"));
+        assert_eq!(recovery.code, 0, "{}", recovery.error);
+
+        let _server = Program::start(&["serve", "--data-dir", data_dir.to_str().unwrap()]);
+        assert_values(&format!("http://127.0.0.1:{}", expected["http_port"]), &expected);
+    }
+}
+
+#[test]
 fn backups_are_restored() {
     for (file, expected) in stored("backups", "backup") {
         let folder = tempfile::tempdir().unwrap();
@@ -151,7 +181,7 @@ fn tags_rise_after_a_cluster_with_a_base_is_recovered() {
     let mut folders = stored("serve-dirs", "tar.gz");
     let (file, expected) = folders.find(|(file, _)| file.contains("random-base")).unwrap();
     let folder = unpacked(file);
-    let ran = crate::common::program::run(&folder, "serve --data-dir s1 --recover --accept-data-loss");
+    let ran = run(&folder, "serve --data-dir s1 --recover --accept-data-loss");
     assert_eq!(ran.code, 0, "{}", ran.error);
 
     let path = folder.path().join("s1");

@@ -1,4 +1,4 @@
-//! Commands that a script pipes into the prompt, or passes with `--do`.
+//! Commands that a script pipes into the prompt, or passes with `--do`, and the prompt's history.
 
 use std::path::Path;
 
@@ -54,5 +54,35 @@ fn check_case(folder: &Path, case: &Value) {
         let scripted = report(folder, &texts(arguments));
         let hash = scripted["trace_hash"].as_str().unwrap();
         assert_eq!(statuses.last().unwrap()["trace_hash"], hash);
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn the_history_brings_back_its_lines_also_after_a_restart() {
+    use crate::common::stored::unpacked;
+    use crate::terminal::person::Person;
+
+    const NEW_LINE: &str = "crash 3";
+
+    for (file, expected) in stored("prompt-histories", "tar.gz") {
+        let folder = unpacked(file);
+        let environment = [("XDG_STATE_HOME", folder.path().to_str().unwrap())];
+        let mut lines = texts(&expected["lines"]);
+
+        for _ in 0..2 {
+            let mut person = Person::starts_with(&environment, &["--repl", "--seed", "42", "--paused"]);
+            person.sees("raft>");
+            for line in lines.iter().rev() {
+                person.types("\x1b[A").sees(&format!("raft> {line}"));
+            }
+
+            // Ctrl-U clears the line, and Ctrl-D quits without adding one.
+            person
+                .types(&format!("\x15{NEW_LINE}\r"))
+                .sees("You crash S3\nraft>");
+            person.types("\x04").leaves(0);
+            lines.push(NEW_LINE);
+        }
     }
 }
