@@ -4,6 +4,7 @@
 //! their own, and can't implement it for your type. `fuzz::shrink` shortens a failed run.
 
 use std::io::Read;
+use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use raft_server::machine::{
@@ -70,9 +71,9 @@ impl Workload for Counter {
     }
 }
 
-/// Runs random clusters with faults.
-fn find_mistakes() -> Result<(), String> {
-    for seed in 1..=200 {
+/// Runs one random cluster with faults for each seed.
+fn find_mistakes(seeds: RangeInclusive<u64>) -> Result<(), String> {
+    for seed in seeds {
         if let Some(failure) = fuzz::run::<Counter>(seed, &fuzz::Options::default()).failure {
             return Err(format!("seed {seed}: {}: {}", failure.broken, failure.detail));
         }
@@ -80,10 +81,8 @@ fn find_mistakes() -> Result<(), String> {
     Ok(())
 }
 
-fn main() -> Result<(), Box<dyn std::error::Error>> {
-    find_mistakes()?;
-
-    // The same by hand.
+/// Runs one cluster with a fault that we choose.
+fn crash_the_leader() -> Result<(), Box<dyn std::error::Error>> {
     let mut world = World::<Counter>::new(WorldOptions {
         nodes: 3,
         seed: 42,
@@ -101,4 +100,26 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     world.run_until(VirtualTime::from_nanos(3_000_000_000));
     assert!(world.violations().is_empty());
     Ok(())
+}
+
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    find_mistakes(1..=200)?;
+    crash_the_leader()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_counter_survives_a_few_runs() {
+        find_mistakes(1..=3).unwrap();
+        crash_the_leader().unwrap();
+    }
+
+    #[test]
+    #[ignore = "slow; ./check runs it"]
+    fn the_counter_survives_all_runs() {
+        main().unwrap();
+    }
 }

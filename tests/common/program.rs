@@ -8,10 +8,8 @@ use serde_json::Value;
 
 pub const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
-/// Returns the path of the program to test. CI and `tools/acceptance` set `RAFT_PLAY` to an installed one.
-///
-/// The program that `cargo test` builds is not the one that users get: the dependencies of the tests
-/// switch on features of its own dependencies.
+/// Returns the path of the program to test. By default, it is the one that `cargo run` starts.
+/// `tools/acceptance` sets `RAFT_PLAY` to an installed one.
 pub fn program() -> &'static str {
     static PATH: LazyLock<String> = LazyLock::new(|| {
         std::env::var("RAFT_PLAY").unwrap_or_else(|_| env!("CARGO_BIN_EXE_raft-play").to_owned())

@@ -4,8 +4,8 @@ use proptest::prelude::*;
 use raft_consensus::types::{NodeId, SerialNumber, SessionId};
 use raft_consensus::{ReadWay, Rule};
 
-use super::{Command, DiskFault, DiskSettings, LinkSettings, Load, MessageId};
-use crate::playground::Switch;
+// `strategies/src/lib.rs` includes this file too, and provides the same names.
+use super::{Command, DiskFault, DiskSettings, LinkSettings, Load, MessageId, Switch};
 
 /// Returns a strategy for the IDs of 25 nodes.
 pub fn any_node() -> impl Strategy<Value = NodeId> {
