@@ -26,6 +26,7 @@ mod common {
 /// Commands without a screen.
 #[cfg(feature = "cli")]
 mod cli {
+    mod bench;
     #[cfg(feature = "tui")]
     mod check;
     mod check_history;

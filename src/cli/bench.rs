@@ -6,10 +6,11 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
+use raft_play_bench::__private::IS_OPTIMISED;
 use raft_play_bench::bench;
 use raft_play_bench::bench::{Client, SnapshotWork, Storage, Wire, Workload};
 
-use super::values;
+use super::{print_warning, values};
 use crate::error::CliError;
 
 pub(crate) const EXAMPLES: &str = "\
@@ -155,6 +156,13 @@ impl BenchArgs {
 
 /// Runs one benchmark, or a whole series with `--table`. Prints one line of JSON for each result.
 pub(super) fn run_benchmarks(args: &BenchArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+    if !IS_OPTIMISED {
+        print_warning(
+            "This program was built without optimisation, so it is much slower than an installed one. \
+             For real figures, install it with `cargo install --locked --path .`",
+        );
+    }
+
     let workload = args.to_workload();
     if !args.table {
         measure_and_print(args, &workload, out)?;

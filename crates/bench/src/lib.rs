@@ -5,4 +5,6 @@
 //! **This crate is internal to raft-play, and not meant for outside use.** Use its module through
 //! `raft_play`.
 
+#[doc(hidden)]
+pub mod __private;
 pub mod bench;
