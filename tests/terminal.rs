@@ -358,6 +358,14 @@ fn guided_scene_steps_through_notes_and_hides_answers_until_asked() {
     person.leaves(0);
 }
 
+/// In an unoptimised build, the first search is slow. The second `e` arrives during it.
+#[test]
+fn a_double_letter_survives_a_slow_search() {
+    let mut person = Person::starts(&["--seed", "1", "--paused"]);
+    person.sees("PAUSED").types("?").sees("/ searches");
+    person.types("/see").sees("Search: see");
+}
+
 /// Elects a leader in manual mode, event by event. Then time continues.
 #[test]
 fn manual_mode_elects_a_leader_while_time_stands_still() {

@@ -444,7 +444,9 @@ impl EventLoop {
             let Some(input) = self.pop_input() else {
                 return;
             };
-            let key_event = match &input {
+            let repeatable_key = match &input {
+                // In a text such as `600`, a repeated character is intended.
+                Ok(Event::Key(key)) if key.code.as_char().is_some() && takes_text(app) => None,
                 Ok(event @ Event::Key(_)) => Some(event.clone()),
                 _ => None,
             };
@@ -453,7 +455,7 @@ impl EventLoop {
             self.handle_event(app, input);
 
             // If the user holds the key down, its repeats pile up faster than a slow action runs.
-            if let Some(key_event) = key_event
+            if let Some(key_event) = repeatable_key
                 && action_start.elapsed() >= SLOW_ACTION_THRESHOLD
             {
                 self.io.borrow_mut().drop_key_repeats(&key_event);
