@@ -615,6 +615,7 @@ fn side_products_depend_neither_on_the_screen_nor_on_the_program() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn modules_import_only_what_their_layer_allows() {
     let mut findings = Vec::new();
     for row in CRATES {
@@ -641,6 +642,7 @@ fn modules_import_only_what_their_layer_allows() {
 
 /// `crate::types::Term` would hide that `Term` comes from another crate.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn other_crates_are_imported_by_their_names() {
     let mut findings = Vec::new();
     for row in CRATES {
@@ -674,6 +676,7 @@ fn the_scanner_sees_names_from_other_crates() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn modules_use_no_forbidden_names() {
     let mut findings = Vec::new();
     for row in CRATES {
@@ -688,6 +691,7 @@ fn modules_use_no_forbidden_names() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn screen_modules_import_only_lower_layers() {
     let place = |module: &str| SCREEN.iter().position(|folder| *folder == module);
     let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
@@ -724,6 +728,7 @@ fn screen_modules_import_only_lower_layers() {
 
 /// They would work out a second account of the run.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn panes_and_levels_read_no_trace_events() {
     let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
     let screen = screen.expect("the screen has its row");
@@ -739,6 +744,7 @@ fn panes_and_levels_read_no_trace_events() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_playground_uses_threads_only_in_its_host_module() {
     let mut findings = Vec::new();
     let simulator = CRATES.iter().find(|row| row.folder == "crates/simulator");
@@ -754,6 +760,7 @@ fn the_playground_uses_threads_only_in_its_host_module() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn every_module_is_assigned_to_a_layer() {
     let mut unknown = Vec::new();
     for row in CRATES {
@@ -770,6 +777,7 @@ fn every_module_is_assigned_to_a_layer() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn no_source_file_is_named_mod_rs() {
     let mut findings = Vec::new();
     for row in CRATES {
@@ -781,6 +789,7 @@ fn no_source_file_is_named_mod_rs() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn figure_2_reaches_the_extensions_only_through_their_hooks() {
     let sources = CRATES[0].sources();
     let inside = |folder| {

@@ -24,6 +24,8 @@ const SAVES: &[&str] = &[
     include_str!("../../saves/one-node.ron"),
 ];
 
+const SNAPSHOTS: &[&str] = &["machine 4\nx 1\n", "configuration 3\nabc"];
+
 const SCRIPT: &str = r#"(version: 1, answer: "S3 wins", commands: [
     (at: 0.5, do: Propose(to: 3, command: "x=1")),
     (at: 0.6, do: Partition([[1, 2], [3]])),
@@ -144,11 +146,20 @@ fn bytes_of(texts: &[&str]) -> Vec<Vec<u8>> {
 }
 
 #[test]
+fn a_few_mutated_saves_and_snapshots_do_no_harm() {
+    drive(bodies::save_bytes, &bytes_of(SAVES), 100);
+    drive(bodies::save_round_trip, &bytes_of(SAVES), 40);
+    drive(bodies::snapshot_install, &bytes_of(SNAPSHOTS), 100);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn mutated_saves_are_rejected_or_run() {
     drive(bodies::save_bytes, &bytes_of(SAVES), 1_500);
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn mutated_saves_that_parse_survive_a_round_trip() {
     drive(bodies::save_round_trip, &bytes_of(SAVES), 400);
 }
@@ -159,10 +170,9 @@ fn mutated_logs_are_rejected_or_recovered() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn mutated_snapshots_are_rejected_or_start_a_node() {
-    let data: [&[u8]; 2] = [b"machine 4\nx 1\n", b"configuration 3\nabc"];
-    let seeds = data.map(<[u8]>::to_vec);
-    drive(bodies::snapshot_install, &seeds, 1_000);
+    drive(bodies::snapshot_install, &bytes_of(SNAPSHOTS), 1_000);
 }
 
 #[test]

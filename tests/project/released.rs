@@ -161,6 +161,7 @@ fn saves_and_scenes_open_with_their_messages() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn scripts_lead_to_the_same_violations() {
     for (file, expected) in stored("scripts", "ron").chain(stored("lab", "ron")) {
         let needs_python = folder_of(&file).ends_with("lab");
@@ -206,6 +207,7 @@ fn scripts_lead_to_the_same_violations() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn share_codes_open_the_same_run_or_warn() {
     for (file, mut expected) in stored("share-codes", "txt").chain(stored("page-links", "txt")) {
         let folder = tempfile::tempdir().unwrap();
@@ -232,6 +234,7 @@ fn share_codes_open_the_same_run_or_warn() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn solutions_keep_their_grades() {
     for (file, expected) in stored("solutions", "ron") {
         // These solutions name their task by the file that the student had.
@@ -302,6 +305,7 @@ fn tasks_and_lectures_open() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn automatic_saves_continue_with_their_answers() {
     for (file, expected) in stored("state", "tar.gz") {
         let folder = unpacked(&file);

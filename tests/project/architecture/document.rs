@@ -90,12 +90,14 @@ fn find_wrong_names(text: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_names_in_the_architecture_document_exist() {
     assert!(mentions_in(DOCUMENT).len() > 50, "the document has another form");
     assert_none(&find_wrong_names(DOCUMENT));
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_moved_or_removed_name_is_found() {
     let text = "[`App::update`](../crates/screen/src/app/keys.rs) calls `run_words`, `App::carry_out` and \
         `Command::Explode`, but [`App::press_key`](../crates/screen/src/app/keys.rs) and `Command::Crash` exist.";
@@ -107,5 +109,15 @@ fn a_moved_or_removed_name_is_found() {
             "App::carry_out does not exist",
             "Command::Explode does not exist",
         ]
+    );
+}
+
+#[test]
+fn a_name_that_has_left_its_linked_file_is_found() {
+    let text = "[`App::update`](../crates/screen/src/app/keys.rs) and \
+        [`App::press_key`](../crates/screen/src/app/keys.rs)";
+    assert_eq!(
+        find_wrong_names(text),
+        ["App::update is not in ../crates/screen/src/app/keys.rs"]
     );
 }

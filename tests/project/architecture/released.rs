@@ -80,6 +80,7 @@ fn undeprecated(source: &Source) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn current_code_does_not_use_released_modules() {
     let mut findings = Vec::new();
     for row in CRATES.iter().chain([&WEB]) {
@@ -93,6 +94,7 @@ fn current_code_does_not_use_released_modules() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn public_items_of_released_modules_are_deprecated() {
     let mut findings = Vec::new();
     for row in CRATES.iter().chain([&WEB]) {

@@ -253,6 +253,7 @@ fn example_of(usage: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_command_of_the_screen_has_an_answer_at_the_prompt() {
     for [usage, ..] in palette::reference().flat_map(|(_, rows)| rows) {
         // `hand-in` writes into the current folder, so a test with a terminal tries it.

@@ -39,7 +39,9 @@ pages! {
     fn examples_in_operations_are_current() reads "docs/OPERATIONS.md";
     fn examples_in_possible_are_current() reads "docs/POSSIBLE.md";
     fn examples_in_prompt_are_current() reads "docs/reference/prompt.md";
+    #[ignore = "slow; ./check runs it"]
     fn examples_in_replay_are_current() reads "docs/REPLAY.md";
+    #[ignore = "slow; ./check runs it"]
     fn examples_in_teaching_are_current() reads "docs/TEACHING.md";
     #[ignore = "slow; ./check runs it"]
     fn examples_in_experiments_are_current() reads "docs/EXPERIMENTS.md";

@@ -175,6 +175,7 @@ fn rows(table: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn grades_of_a_class_keep_each_format() {
     for (file, expected) in stored("grades", "zip") {
         let folder = tempfile::tempdir().unwrap();
@@ -304,6 +305,7 @@ fn handouts_grade_as_they_did() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn questions_keep_their_answers() {
     for (file, expected) in stored("possible", "json") {
         for question in each(&expected["questions"]) {

@@ -189,6 +189,7 @@ fn assert_audience_sees(screen: &mut Screen, folder: &Path, slide: &Value, hidde
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn slides_keep_their_words_and_hide_their_notes() {
     for (file, expected) in stored("slides", "md") {
         let (code, checked) = raft_play(".", &["check", &file]);
