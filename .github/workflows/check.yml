@@ -17,7 +17,9 @@ jobs:
           # tools/compatible reads the releases from the history.
           fetch-depth: 0
       # A newer compiler has new lints, and another format for the JSON of rustdoc.
-      - run: rustup toolchain install 1.95.0 --component clippy,rustfmt --target wasm32-unknown-unknown
+      - run: >-
+          rustup toolchain install 1.95.0 --component clippy,rustfmt
+          --target wasm32-unknown-unknown,x86_64-pc-windows-msvc,aarch64-apple-darwin
       - run: rustup override set 1.95.0
       - uses: Swatinem/rust-cache@v2
       - uses: actions/setup-go@v6

@@ -18,6 +18,10 @@ runs:
       shell: bash
       run: brew install nlohmann-json && echo "CPATH=$(brew --prefix)/include" >> "$GITHUB_ENV"
     - shell: bash
-      run: cargo test --locked --features serve --no-fail-fast
+      run: |
+        cargo test --locked --features serve --no-fail-fast
+        # `golab` is supported only on Linux, where .ci/run tests it.
+        tools/slow-tests crates examples src tests |
+          xargs cargo test --locked --features serve --no-fail-fast --tests -- --ignored --skip=golab --skip=go_lab
       env:
         AWS_LC_SYS_PREBUILT_NASM: 1
