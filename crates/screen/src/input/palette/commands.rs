@@ -32,8 +32,11 @@ pub(super) const NOTE: &str = "note";
 pub(super) const STATUS: &str = "status";
 
 /// The screen's commands whose argument is free text, which is never reworded or lowercased.
-const FREE_TEXT_COMMANDS: &str = "answer bookmark branch compare export filter go help lamport learn lecture \
-                                  logs note open possible quiz record save script share student until";
+const FREE_TEXT_COMMANDS: &[&str] = &[
+    "answer", "bookmark", "branch", "compare", "export", "filter", "go", "help", "lamport", "learn",
+    "lecture", "logs", "note", "open", "possible", "quiz", "record", "save", "script", "share", "student",
+    "until",
+];
 
 type ParseActionFn<T> = fn(&str, &CommandScope<'_>) -> Result<T, String>;
 type ParseScreenArgumentsFn = fn(&str) -> Option<Result<PaletteIntent, String>>;
@@ -250,7 +253,7 @@ impl PaletteCommand {
     /// True if this is one of the [`FREE_TEXT_COMMANDS`]. Not for cluster commands, whose
     /// specification has that information.
     fn takes_free_text(&self) -> bool {
-        FREE_TEXT_COMMANDS.split(' ').any(|name| name == self.name)
+        FREE_TEXT_COMMANDS.contains(&self.name)
     }
 
     const fn with_aliases(self, aliases: &'static [&'static str]) -> Self {
