@@ -471,6 +471,7 @@ fn every_exit_restores_the_terminal_and_saves_the_work() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn killed_lecture_keeps_the_proposed_value() {
     let mut person = Person::starts(&["--lecture", "figure-7"]);
     person

@@ -144,6 +144,7 @@ fn status_shows_where_the_logs_differ() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn status_names_each_changed_setting() {
     assert!(!given("", "status").out.contains("Settings"));
 

@@ -384,6 +384,7 @@ fn the_screen_writes_crashes_goes_back_and_saves() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_panic_on_the_screen_names_its_entry() {
     let mut person = on_screen("panic", "--nodes 3 --seed 42 --paused");
     person.sees("PAUSED").types(":wait 600ms\r").sees("leads term 1");

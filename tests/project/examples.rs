@@ -36,6 +36,7 @@ fn the_bank_example_keeps_its_total_balance() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_kv_example_keeps_its_data_across_a_restart() {
     let story = kv_server::story().expect("three servers can be started");
     assert_eq!(

@@ -464,6 +464,7 @@ fn saves_open_by_composed_and_decomposed_names() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn clusters_restart_twice_from_released_library_folders() {
     for (file, expected) in stored("library-dirs", "tar.gz") {
         // These have state machines of their own, in the modules of the same names.
@@ -478,7 +479,12 @@ fn clusters_restart_twice_from_released_library_folders() {
         assert!(start(2).is_err(), "other founders");
         for _ in 0..2 {
             let cluster = start(servers).unwrap();
-            let done = cluster.wait_for_leader().propose_command("x=1").wait().unwrap();
+
+            // A slow disk can depose the leader.
+            let mut attempts = (0..10).map(|_| cluster.wait_for_leader().propose_command("x=1").wait());
+            let done = attempts
+                .find_map(Result::ok)
+                .expect("a leader commits the command");
             assert!(done.index.number() > expected["last_entry_of_s1"]["index"].as_u64().unwrap());
         }
     }

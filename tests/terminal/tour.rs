@@ -118,6 +118,7 @@ fn every_step_of_the_tour_does_what_the_readme_says_and_has_its_note() {
 /// Time runs only after `Space`, so the steps work however slowly the user types. The guide names no
 /// seed, so the test adds one.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_guide_breaks_a_rule_and_compares_two_runs() {
     let mut reader = Reader::starts(GUIDE, "Break a rule, and compare two runs", &["--seed", "42"]);
 

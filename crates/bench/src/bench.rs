@@ -214,6 +214,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn threads_measure_every_command_in_every_setting() {
         let mut work = in_memory_workload(3, 64);
         work.proposals = Some(1_000);

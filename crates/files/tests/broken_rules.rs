@@ -29,6 +29,12 @@ fn new_world_with_broken_rules(seed: u64, choices: &mut Choices) -> World<KeyVal
 }
 
 #[test]
+fn a_few_worlds_with_broken_rules_can_be_loaded() {
+    assert_random_runs_can_be_loaded(0..10);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn worlds_with_broken_rules_never_panic_and_always_load() {
     assert_random_runs_can_be_loaded(0..150);
 }

@@ -158,6 +158,7 @@ fn a_repeated_membership_change_succeeds() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_server_names_the_others_whose_addresses_it_does_not_know() {
     let network = LocalNetwork::new();
     let founders = Configuration::of_voters([1, 2].map(NodeId::new));

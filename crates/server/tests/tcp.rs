@@ -243,6 +243,7 @@ fn a_removed_server_loses_its_connections() {
 
 /// Port scanners, browsers and closed connections cause no harm.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn strangers_are_refused() {
     let directory = tempfile::tempdir().unwrap();
     let (mut links, addresses) = listen(1);

@@ -113,6 +113,12 @@ fn try_runs(seeds: Range<u64>) {
 
 #[test]
 fn no_claim_is_false() {
+    try_runs(0..8);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_hundred_runs_make_no_false_claim() {
     try_runs(0..100);
 }
 

@@ -22,10 +22,11 @@ fn seeds() -> u64 {
     wanted.map_or(250, |text| text.parse().expect("RAFT_PLAY_SEEDS is a number"))
 }
 
-#[test]
-fn messages_from_any_moment_of_the_past_do_no_harm() {
-    let mut tally = BTreeMap::<_, u64>::new();
-    for seed in 0..seeds() {
+/// Plays one cluster per seed, and asserts that no property is violated. Returns how often each
+/// kind of event has occurred.
+fn assert_late_messages_do_no_harm(seed_count: u64) -> BTreeMap<&'static str, u64> {
+    let mut tally = BTreeMap::new();
+    for seed in 0..seed_count {
         let mut cluster = Cluster::of(seed, RuleSet::sound());
         for step in 0..3_000 {
             let found = cluster.step();
@@ -35,6 +36,19 @@ fn messages_from_any_moment_of_the_past_do_no_harm() {
             *tally.entry(what).or_default() += count;
         }
     }
+    tally
+}
+
+#[test]
+fn a_few_clusters_survive_late_messages() {
+    let tally = assert_late_messages_do_no_harm(15);
+    assert!(tally["late to a leader"] > 0, "{tally:?}");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn messages_from_any_moment_of_the_past_do_no_harm() {
+    let tally = assert_late_messages_do_no_harm(seeds());
     println!("{tally:?}");
     // Make sure that the runs contain enough events to find errors.
     for (what, least) in [

@@ -38,6 +38,7 @@ pages! {
     fn examples_in_install_are_current() reads "docs/INSTALL.md";
     fn examples_in_operations_are_current() reads "docs/OPERATIONS.md";
     fn examples_in_possible_are_current() reads "docs/POSSIBLE.md";
+    #[ignore = "slow; ./check runs it"]
     fn examples_in_prompt_are_current() reads "docs/reference/prompt.md";
     #[ignore = "slow; ./check runs it"]
     fn examples_in_replay_are_current() reads "docs/REPLAY.md";

@@ -9,6 +9,7 @@ use crate::common::program::piped;
 use crate::common::stored::stored;
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn piped_commands_keep_their_results_and_exit_codes() {
     for (_, expected) in stored("prompts", "json") {
         // Later cases open the saves of earlier ones.

@@ -115,6 +115,7 @@ fn numbers_of(slide: &Value) -> (usize, usize) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn lessons_keep_their_slides() {
     let assert_slide = |opening, slide: &Value| {
         let folder = tempfile::tempdir().unwrap();

@@ -217,6 +217,7 @@ fn answers_do_not_wait_for_their_whole_batch() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn failure_to_apply_stops_the_server_and_loses_nothing() {
     for applying in [Applying::Here, Applying::Apart] {
         let mut lab = Lab::with(|options| options.applying = applying);

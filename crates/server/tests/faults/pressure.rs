@@ -309,6 +309,7 @@ fn a_follower_whose_disk_hangs_still_confirms_its_leader() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn entries_leave_memory_without_a_snapshot_and_are_read_again() {
     let mut lab = limited_lab(false);
     let late = lab.leader() % 3 + 1;

@@ -87,9 +87,8 @@ impl Player {
     }
 }
 
-#[test]
-fn each_scene_can_be_played_by_its_notes_alone() {
-    for name in shipped_names() {
+fn assert_scenes_can_be_played_by_their_notes(names: impl IntoIterator<Item = &'static str>) {
+    for name in names {
         let mut player = Player::open_scene(name);
         let steps = player.keyboard.app.scene().view.notes.steps.clone();
         for (number, step) in steps.iter().enumerate() {
@@ -117,4 +116,15 @@ fn each_scene_can_be_played_by_its_notes_alone() {
         }
         assert_eq!(player.current_note_index(), steps.len() - 1, "{name}");
     }
+}
+
+#[test]
+fn the_election_can_be_played_by_its_notes_alone() {
+    assert_scenes_can_be_played_by_their_notes(["election"]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn each_scene_can_be_played_by_its_notes_alone() {
+    assert_scenes_can_be_played_by_their_notes(shipped_names());
 }

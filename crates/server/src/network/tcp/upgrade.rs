@@ -71,6 +71,7 @@ fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_servers_of_a_cluster_can_be_upgraded_one_after_the_other() {
     let directory = tempfile::tempdir().unwrap();
     let links: Vec<_> = (0..3).map(|_| TcpLinks::bind("127.0.0.1:0").unwrap()).collect();

@@ -297,14 +297,15 @@ impl PlayedMove<'_> {
     }
 }
 
-#[test]
-fn each_reported_fact_is_true_of_the_cluster() {
+/// Plays one attack per level and seed, and checks the report of each move. Returns the number of
+/// checked facts.
+fn assert_reported_facts_are_true(seed_count: u64) -> usize {
     let mut fact_count = 0;
     for chapter in &Course::included().chapters {
         let Some(setup) = &LevelSetup::from_chapter(chapter, false) else {
             continue;
         };
-        for seed in 0..40 {
+        for seed in 0..seed_count {
             // Random moves alone would seldom reach the moments that a level is about.
             let mut random = Random::new(seed, 2);
             let mut solution_prefix = setup.solution.iter().copied().take((seed % 4) as usize);
@@ -330,5 +331,17 @@ fn each_reported_fact_is_true_of_the_cluster() {
             }
         }
     }
+    fact_count
+}
+
+#[test]
+fn the_reports_of_a_few_attacks_are_true() {
+    assert!(assert_reported_facts_are_true(4) > 0);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn each_reported_fact_is_true_of_the_cluster() {
+    let fact_count = assert_reported_facts_are_true(40);
     assert!(fact_count > 1000, "{fact_count}");
 }
