@@ -1,7 +1,7 @@
 //! The program without a screen: its output and its exit codes.
 
 use std::fs;
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 use std::io::Write as _;
 use std::ops::RangeInclusive;
 use std::path::Path;
@@ -483,7 +483,7 @@ fn grade_reports_by_exit_code_text_and_json() {
 }
 
 /// Runs the program with a text on its standard input.
-#[cfg(unix)]
+#[cfg(target_os = "linux")]
 fn raft_play_reading(folder: &Path, arguments: &str, text: &[u8]) -> Ended {
     let mut child = Command::new(program())
         .args(arguments.split_whitespace())

@@ -30,6 +30,7 @@ pub fn previous_release(options: &[&str]) -> std::path::PathBuf {
 
 /// Reserves the ports that servers use by default. A test needs this if it depends on getting them,
 /// or if it starts `serve --demo`, which takes them if they are free.
+#[cfg(all(unix, any(feature = "tui", feature = "serve")))]
 #[expect(clippy::disallowed_types, reason = "tests take turns, and share no data")]
 pub fn usual_ports() -> std::sync::MutexGuard<'static, ()> {
     static PORTS: std::sync::Mutex<()> = std::sync::Mutex::new(());

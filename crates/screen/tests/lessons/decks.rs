@@ -252,16 +252,15 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
     }
     assert_eq!(save("a"), None);
 
-    let mut outside = vec![
+    #[cfg(unix)]
+    std::os::unix::fs::symlink(outer.path(), folder.join("up")).unwrap();
+    let outside = [
         "../a".to_owned(),
         "img/../../a".to_owned(),
         outer.path().join("a").display().to_string(),
+        #[cfg(unix)]
+        "up/a".to_owned(),
     ];
-    #[cfg(unix)]
-    {
-        std::os::unix::fs::symlink(outer.path(), folder.join("up")).unwrap();
-        outside.push("up/a".to_owned());
-    }
     for path in outside {
         assert_eq!(
             picture(&format!("{path}.png")),
