@@ -22,12 +22,14 @@ fn idle_leader_reports_and_replaces_a_damaged_snapshot() {
     let before = lab.common_state();
     lab.damage_snapshots();
     lab.found(&[3], 3);
+
+    // Check this first. If S3's disk stalls, a report about S3 later replaces this one.
+    eventually("the leader reports the damage", || {
+        let servers = lab.servers.values();
+        let mut failures = servers.filter_map(|server| server.health().last_snapshot_failure);
+        failures.find(|failure| failure.contains("damaged"))
+    });
     assert_eq!(lab.common_state(), before);
-    let failure = lab
-        .servers
-        .values()
-        .find_map(|server| server.health().last_snapshot_failure);
-    assert!(failure.unwrap().contains("damaged"));
 }
 
 #[test]
