@@ -73,6 +73,13 @@ fn marked(text: &'static str) -> impl Iterator<Item = &'static str> {
 }
 
 #[test]
+fn the_command_of_the_tour_starts_a_cluster_with_notes() {
+    let mut reader = Reader::starts(README, "Your first five minutes", &[]);
+    reader.step("Watch an election").sees("/5").sees("RUNNING");
+    reader.press("Space").sees("PAUSED").types("q").leaves(0);
+}
+
+#[test]
 #[ignore = "slow; ./check runs it"]
 fn every_step_of_the_tour_does_what_the_readme_says_and_has_its_note() {
     let mut reader = Reader::starts(README, "Your first five minutes", &[]);

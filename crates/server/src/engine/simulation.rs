@@ -483,7 +483,6 @@ fn two_full_servers_do_not_keep_the_leadership_between_them() {
 }
 
 #[test]
-#[ignore = "slow; ./check runs it"]
 fn a_leader_pauses_a_snapshot_that_a_follower_cannot_store_and_warns_once() {
     let mut simulation = EngineSimulation::new(1);
     simulation.catch_up().unwrap();
