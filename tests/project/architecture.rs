@@ -443,7 +443,7 @@ const CRATES: &[Crate] = &[
             may_use: &["raft_consensus", "raft_server", "raft_simulator::playground"],
             never: SCREENS,
         }],
-        top: Some(&["lib"]),
+        top: Some(&["lib", "__private"]),
     },
     Crate {
         folder: "crates/service",
