@@ -210,3 +210,12 @@ fn file_with_typed_logs_opens_everywhere() {
     );
     assert_ne!(run_in(&home, "--repl --seed 1", "open script.txt").code, 0);
 }
+
+#[test]
+fn scenes_in_the_source_folder_are_not_called_your_saves() {
+    let scene = include_str!("../../saves/election.ron");
+    let folder = folder_with(&[("saves/election.ron", scene), ("saves/mine.ron", scene)]);
+
+    let error = piped(&folder, &["run", "42"], "").error;
+    assert!(error.contains("Your saves: mine. The scenes"), "{error}");
+}

@@ -583,7 +583,10 @@ impl Shelf {
     /// similar name among them and `extra_suggestions`.
     fn build_unknown_save_error(&self, name: &str, extra_suggestions: &[&str]) -> SaveError {
         let scene_names: Vec<&str> = shipped_names().collect();
+
+        // The source folder has a file for each scene, and the error names the scenes anyway.
         let mut user_save_names = self.list_user_save_names();
+        user_save_names.retain(|name| !scene_names.contains(&name.as_str()));
 
         // `list` omits scripts and tasks, but users can open those by name too.
         let local_files = self.find_local_saves();
