@@ -535,7 +535,7 @@ fn run_accepts_a_windows_file_and_a_pipe() {
     assert_inputs_are_accepted(&[("run FILE --for 1s --format json", "(\n  nodes: 3,\n)\n")]);
 }
 
-/// Each case has the arguments, and the text of the file that `FILE` stands for.
+/// Each case has the arguments, and the content of their `FILE`.
 #[cfg(target_os = "linux")]
 fn assert_inputs_are_accepted(cases: &[(&str, &str)]) {
     let folder = folder_with(&[("script.ron", "(commands: [])")]);
