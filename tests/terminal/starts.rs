@@ -279,11 +279,11 @@ fn from_option_accepts_the_slide_numbers_that_check_prints() {
 
     for start in ["a.md", "--lecture a.md"] {
         let mut person = opens(&files, &format!("{start} --from 2.1a"));
-        person.sees("✓").sees("2.1 / 2.1").types("q").leaves(0);
+        person.sees("✓").sees("2.1 · part 2 of 2").types("q").leaves(0);
     }
     opens(&files, "a.md --from 1.2")
         .sees("Second.")
-        .sees("1.2 / 2.1")
+        .sees("1.2 · part 1 of 2")
         .types("q")
         .leaves(0);
 }

@@ -27,15 +27,18 @@ function shownOf({ messages, picture, course }) {
     return messages.filter(({ id, kind }) => !hidden.has(id) && (course || kind !== "voteDenied" || !picture.yielding.includes(id)));
 }
 
+/** As `CROWDED_GROUP_SIZE` in crates/screen/src/state/focus.rs. */
+const CROWDED_ISLAND_SIZE = 7;
+
 /**
- * False if a large island shows only the links of another server.
+ * False in a large island, unless the link belongs to its focused server.
  * @param {Stage["picture"]} picture
  * @param {number[]} ends
  */
 function isInFocus({ islands, focused }, ends) {
     const island = islands.find(({ servers }) => servers.includes(ends[0]));
-    const focus = focused.find((id) => island?.servers.includes(id));
-    return focus === undefined || ends.includes(focus);
+    const isCrowded = (island?.servers.length ?? 0) >= CROWDED_ISLAND_SIZE;
+    return !isCrowded || focused.some((id) => ends.includes(id));
 }
 
 /**
@@ -101,9 +104,18 @@ export function drawLinks(frame, stage, ways) {
         // A beginner takes the lines for cables, so they must not come and go.
         const isCable = Boolean(course) && servers.length < 4;
         const isOffered = Boolean(open?.link) || isCable || isCompared || ends.includes(frame.server ?? 0);
-        const isUsed = sender !== undefined && isInFocus(picture, ends);
-        const way = (isUsed || isAsking || cuts.length || fault || isOffered) && ways(low, high);
+        const isUsed = sender !== undefined || isAsking;
+        const isDrawn = (isUsed && isInFocus(picture, ends)) || cuts.length || fault || isOffered;
+        const way = (isUsed || isDrawn) && ways(low, high);
         if (!way) {
+            continue;
+        }
+
+        // Words avoid the ways of messages. The links of a selected server come and go, and must not move any.
+        if (ends.some((id) => isActive(picture.servers[placeOf(id)])) || isCable) {
+            room.note(way.at);
+        }
+        if (!isDrawn) {
             continue;
         }
 
@@ -111,11 +123,6 @@ export function drawLinks(frame, stage, ways) {
         const look = { stroke: isChosen ? "var(--you)" : colour, "stroke-width": vote ? 4 : 2, "stroke-dasharray": cuts.length ? "4 5" : undefined };
         layers.links.put(`link${name}`, "path", { d: way.d, fill: "none", ...look });
         layers.links.put(`grip${name}`, "path", { d: way.d, "stroke-width": unit * 1.3, "data-link": name });
-
-        // The links of a selected server come and go, and must not move any words.
-        if (ends.some((id) => isActive(picture.servers[placeOf(id)])) || isCable) {
-            room.note(way.at);
-        }
 
         const middle = way.at(0.5);
         if (cuts.length) {

@@ -65,7 +65,13 @@ export function partsOf(text) {
 /** The button of a lecture or a scene. It does what `PgDn` does next: `NextTurn` in crates/screen/src/activity/playback.rs. */
 const NEXT_TURNS = { skip: "Skip ›", answer: "Answer", note: "Next ›", scene: "Next scene ›" };
 
-const placeOf = ({ labels, lecture, title }) => `${labels.join(" / ")}${lecture === title ? "" : ` · ${lecture}`}`;
+/**
+ * Returns e.g. `7.2 · part 7 of 34`. A deck has no parts, and shows `3 / 12`.
+ * @param {{ labels: string[], parts: number[] | null }} slide
+ */
+const formatSlideNumber = ({ labels, parts }) => (parts ? `${labels[0]} · part ${parts.join(" of ")}` : labels.join(" / "));
+
+const placeOf = (slide) => `${formatSlideNumber(slide)}${slide.lecture === slide.title ? "" : ` · ${slide.lecture}`}`;
 
 /** The label of the button that goes on, or `undefined` if there is none. */
 function forward({ number, of, asks, waits, nextTurn }, isNew, runs) {
@@ -126,7 +132,7 @@ export function drawNote(element, note, { runs, now, story, here, slide, noteTur
         ];
         return [
             ...(slide?.version ? [] : [make("p", {}, ...parts, ...votes)]),
-            make("div", { class: "turns" }, make("small", {}, slide?.version ? placeOf(slide) : (slide?.labels ?? [number, of]).join("/")), ...turns.filter(Boolean)),
+            make("div", { class: "turns" }, make("small", {}, slide?.version ? placeOf(slide) : slide ? formatSlideNumber(slide) : `${number}/${of}`), ...turns.filter(Boolean)),
         ];
     });
 }

@@ -195,6 +195,8 @@ export interface Slide {
     title: string | null;
     lecture: string;
     number: [number, number];
+    labels: [string, string];
+    parts: [number, number] | null;
     version: string | null;
     cluster: "hidden" | "ifRoom" | "shown";
     isCover: boolean;

@@ -432,10 +432,8 @@ test("a tied election shows who asks, and who has voted for whom", async () => {
             assert.match((await written(page, new RegExp(`^s${id}remark`))).join(" "), new RegExp(`for S${votedFor}$`));
         }
     }
-    // Among seven servers, only the links of one are drawn.
-    const { picture, servers } = await person.stage();
-    const { id, votedFor } = servers[picture.focused[0] - 1];
+    // Among seven servers, one line alone would look as if a candidate had one voter.
     const links = await page.$$eval(".board [data-name^=link]", (all) => all.map((link) => link.dataset.name));
-    assert.deepEqual(links, [`link${[id, votedFor].sort().join("-")}`], "its line is its vote");
+    assert.deepEqual(links, []);
     await person.leaves();
 });

@@ -5,7 +5,7 @@ pub mod assignment;
 pub mod course;
 pub mod explanation;
 pub mod first_steps;
-mod focus;
+pub(crate) mod focus;
 pub(crate) mod frame;
 pub(crate) mod intent;
 pub mod message_list;

@@ -284,11 +284,11 @@ fn the_manuals_split_vote_ties_and_each_slide_shows_its_number() {
     );
     assert_eq!(teacher.screen().matches("2 of 4: S").count(), 2);
 
-    teacher.assert_shows(&["A 1.1 / 2.1", "Tie", "PgDn next"]);
+    teacher.assert_shows(&["A 1.1 · part 1 of 2", "Tie", "PgDn next"]);
     go_to_next_slide(&mut teacher, true);
     assert!(
         !teacher
-            .assert_shows(&["B 2.1 / 2.1", "End"])
+            .assert_shows(&["B 2.1 · part 2 of 2", "End"])
             .screen_words()
             .contains("PgDn next")
     );

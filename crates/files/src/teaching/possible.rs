@@ -136,8 +136,11 @@ impl Answer {
     /// Returns the answer to a question about the future of a state that Raft can't reach.
     /// `addition` is appended to the reason, so it is empty or starts with a space.
     fn for_unreachable_state(obstacle: &str, addition: &str) -> Self {
-        Self::without_run(Verdict::Unknown, format!("It has no future.{addition}"))
-            .with_preface(&format!("{UNREACHABLE} {obstacle}"))
+        Self::without_run(
+            Verdict::Unknown,
+            format!("Raft guarantees nothing about what follows such a state.{addition}"),
+        )
+        .with_preface(&format!("{UNREACHABLE} {obstacle}"))
     }
 
     /// Prepends `text` to the reason, as a part that is shown before the verdict.

@@ -19,6 +19,9 @@ use super::theme::{Theme, glyph};
 use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
 
+/// Minimum number of columns between a slide's title and its number.
+const NUMBER_GAP: u16 = 2;
+
 /// Draws the title, the slide number beside it, and the visible part of the text.
 pub(super) fn draw(slide: &ShownSlide, layout: &SlideLayout, theme: &Theme, buffer: &mut Buffer) {
     let indent_for = |line_width: u16, area: Rect| {
@@ -35,7 +38,9 @@ pub(super) fn draw(slide: &ShownSlide, layout: &SlideLayout, theme: &Theme, buff
             .write(line, theme.accent);
     }
     if layout.has_number_beside_title() && !slide.is_picture {
-        let number = format_slide_number(slide, layout);
+        let title_width = layout.title.first().map_or(0, |line| width(line));
+        let free_width = layout.title_area.width.saturating_sub(title_width + NUMBER_GAP);
+        let number = format_slide_number(slide, layout, free_width);
         Pen::new(buffer, layout.title_area, 0)
             .align_right(width(&number))
             .write(&number, theme.faint);
@@ -128,7 +133,8 @@ fn collect_footer_hints(slide: &ShownSlide, layout: &SlideLayout, is_presenting:
     }
 
     if !layout.has_number_beside_title() {
-        hints.push(format_slide_number(slide, layout));
+        // The footer also has the lecture's title and the cluster's status.
+        hints.push(format_slide_number(slide, layout, layout.text_area.width / 5));
     }
     hints
 }
@@ -139,18 +145,26 @@ pub(crate) fn format_answer_keys(slide: &ShownSlide) -> String {
     format!("a-{last_letter}")
 }
 
-/// Returns e.g. `3 / 12`, or `3 (1 of 2) / 12` if the slide's text needs several screenfuls.
-fn format_slide_number(slide: &ShownSlide, layout: &SlideLayout) -> String {
-    let ShownSlide {
-        label, last_label, ..
-    } = slide;
+/// Returns e.g. `7.2 · part 7 of 34`, or `7.2` if that is wider than `max_width`. A deck has no
+/// parts, and shows `3 / 12`. `(1 of 2)` follows the number if the text needs several screenfuls.
+fn format_slide_number(slide: &ShownSlide, layout: &SlideLayout, max_width: u16) -> String {
     let screenful_count = layout.screenful_count();
-    if screenful_count <= 1 {
-        return format!("{label} / {last_label}");
-    }
+    let number = if screenful_count > 1 {
+        let screenful_number = slide.screenful.min(screenful_count - 1) + 1;
+        format!("{} ({screenful_number} of {screenful_count})", slide.label)
+    } else {
+        slide.label.clone()
+    };
 
-    let screenful_number = slide.screenful.min(screenful_count - 1) + 1;
-    format!("{label} ({screenful_number} of {screenful_count}) / {last_label}")
+    let Some((part, last_part)) = slide.part_numbers else {
+        return format!("{number} / {}", slide.last_label);
+    };
+    let with_part = format!("{number} · part {part} of {last_part}");
+    if width(&with_part) <= max_width {
+        with_part
+    } else {
+        number
+    }
 }
 
 /// Draws a row of the slide's text in the colours of the theme.

@@ -312,6 +312,12 @@ fn join_labels(keys: &[Key]) -> String {
     labels.join(" ")
 }
 
+/// The best rank of a key that can do nothing for a moment, such as `n` during an election. It is
+/// below `s` and `u`, but above `:`, so that the bar stays still.
+const DIMMED_KEY_RANK: u8 = 4;
+/// The rank of a key that ends a fault while there is none, which is most of the time.
+const DIMMED_REPAIR_KEY_RANK: u8 = 6;
+
 /// The commands that the key bar of the main screen always shows, in this order, if they fit.
 const FIXED_BAR_COMMANDS: [&str; 10] = [
     "run",
@@ -369,12 +375,20 @@ impl KeyHintCandidate {
             return None;
         }
 
+        // A dimmed key must not take the room of one that works.
+        let ends_fault = row.has_command("restart") || row.has_command("heal");
+        let rank = match (active_bar, ends_fault) {
+            (Some(_), _) => bar.rank,
+            (None, false) => bar.rank.max(DIMMED_KEY_RANK),
+            (None, true) => bar.rank.max(DIMMED_REPAIR_KEY_RANK),
+        };
+
         let hint = new_hint(row.group, &label, bar.what);
         Some(Self {
-            rank: bar.rank,
+            rank,
             is_active: active_bar.is_some(),
             is_permanent: is_permanent_bar_hint(&hint),
-            ends_fault: row.has_command("restart") || row.has_command("heal"),
+            ends_fault,
             hint,
         })
     }
@@ -410,9 +424,9 @@ fn new_hint(group: KeyGroup, label: &str, description: &str) -> KeyHint {
     }
 }
 
-/// True if the key bar must keep this hint, because its key quits or leads to all other commands.
+/// True if the key bar must keep this hint, because its key quits or lists all other keys.
 pub(crate) fn is_permanent_bar_hint(hint: &KeyHint) -> bool {
-    const PERMANENT_COMMANDS: [&str; 3] = ["quit", "palette", "help"];
+    const PERMANENT_COMMANDS: [&str; 2] = ["quit", "help"];
 
     let mut permanent_keys = PERMANENT_COMMANDS.into_iter().filter_map(key_for);
     hint.group == KeyGroup::Rest && permanent_keys.any(|key| key == hint.keys)

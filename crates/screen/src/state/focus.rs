@@ -1,68 +1,47 @@
 //! Chooses which links and messages to draw when the picture is crowded.
 //!
-//! With many servers, a leader's links pass behind other cards, and seem to connect followers. So
-//! only the links of one server are drawn. When time is stopped at an outcome, unrelated messages
-//! are hidden.
+//! With many servers, a leader's links pass behind other cards, and seem to connect followers. One
+//! link alone would look as if the leader had one follower. So no idle link is drawn, except those
+//! of a follower that the user looks at. When time is stopped at an outcome, unrelated messages are
+//! hidden.
 
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{MessageId, MessageView, NodeView, Whereabouts};
 
-use super::view::{Host, Overlay, Pace, PaneInput};
+use super::view::{Overlay, Pace, PaneInput, Selection};
 use crate::describe::election::CandidateVote;
 use crate::describe::server::ServerStatus;
 
-/// In a group of at least this many servers, only the links of one server are drawn.
+/// In a group of at least this many servers, only the links of a focused server are drawn.
 const CROWDED_GROUP_SIZE: usize = 7;
 
-/// The size up to which the page has room for a ring.
-const RING_MAX: usize = 12;
+/// True if a group has too many servers to draw all links that are in use.
+pub(crate) fn is_crowded(group: &BTreeSet<NodeId>) -> bool {
+    group.len() >= CROWDED_GROUP_SIZE
+}
 
 impl PaneInput<'_> {
-    /// Chooses the one server of a crowded group whose links are drawn. Returns `None` if the group
-    /// is small enough to draw all links.
+    /// Returns the one server of a crowded group whose links are drawn: that of the current step,
+    /// or else the selected one. Returns `None` if there is none, or the group is not crowded.
     pub(crate) fn focused_server_if_group_is_crowded(&self, group: &BTreeSet<NodeId>) -> Option<NodeId> {
-        if group.len() < CROWDED_GROUP_SIZE {
+        if !is_crowded(group) {
             return None;
         }
 
-        // Leaders and candidates send requests. Focus on a receiver, which has only a few links.
-        let sends_requests = |id: NodeId| {
-            let node = self.snapshot.node(id);
-            node.is_some_and(|node| ServerStatus::from_node(node, self.snapshot).is_leader_or_candidate())
+        // Leaders and candidates send requests to all others. Only a receiver has few links.
+        let is_running_receiver = |node: &NodeView| {
+            node.is_up() && !ServerStatus::from_node(node, self.snapshot).is_leader_or_candidate()
         };
-        let is_up = |id: NodeId| self.snapshot.node(id).is_some_and(NodeView::is_up);
-        let first_sender = group.iter().find(|id| sends_requests(**id));
-        let sender = *first_sender.or(group.first())?;
-
-        // Cards are placed in order of ID, so a link to a neighbour passes no other card.
-        let later_servers = group.range(sender..);
-        let earlier_servers = group.range(..sender).rev();
-        let neighbours = later_servers.chain(earlier_servers).copied();
-
-        // Take the first running receiver, in this order of preference.
-        let receiver = self
-            .current_event_servers()
+        let selected_server = match self.view.selection {
+            Selection::Node(id) => Some(id),
+            Selection::Leader => None,
+        };
+        self.current_event_servers()
             .into_iter()
-            .chain(self.view.selected(self.snapshot))
-            .chain(self.servers_across_ring(group, sender))
-            .chain(neighbours)
-            .find(|id| group.contains(id) && is_up(*id) && !sends_requests(*id));
-        Some(receiver.unwrap_or(sender))
-    }
-
-    /// Returns half of the ring of servers, starting opposite `sender`. Empty if there is no ring.
-    ///
-    /// The web page draws a tight ring, in which only a link across it has room for a message.
-    fn servers_across_ring(&self, group: &BTreeSet<NodeId>, sender: NodeId) -> Vec<NodeId> {
-        let has_ring = self.view.host == Host::Page && group.len() <= RING_MAX;
-        if !has_ring {
-            return Vec::new();
-        }
-
-        let ring_from_sender = group.range(sender..).chain(group.range(..sender));
-        ring_from_sender.skip(group.len() / 2).copied().collect()
+            .chain(selected_server)
+            .find(|id| group.contains(id) && self.snapshot.node(*id).is_some_and(is_running_receiver))
     }
 
     /// Returns the [focused server](Self::focused_server_if_group_is_crowded) of each crowded

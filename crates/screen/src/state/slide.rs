@@ -59,6 +59,8 @@ pub(crate) struct ShownSlide {
     pub(crate) label: String,
     /// The label of the last slide.
     pub(crate) last_label: String,
+    /// The number of the slide's part, and that of the last part. `None` in a deck.
+    pub(crate) part_numbers: Option<(usize, usize)>,
     pub(crate) blocks: Vec<TextBlock>,
     /// The captions of earlier and later slides. The layout leaves room for them, so that the
     /// cluster does not move between slides.

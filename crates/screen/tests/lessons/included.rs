@@ -118,7 +118,7 @@ fn both_long_lectures_fit_and_have_short_slides_with_notes() {
 fn show_slide(teacher: &mut Learner, number: &str) -> String {
     teacher.send_command(&format!("notes {number}"));
     teacher.app.catch_up();
-    teacher.assert_shows(&[&format!(" {number} / ")]);
+    teacher.assert_shows(&[&format!(" {number}")]);
     current_slide(teacher).text
 }
 

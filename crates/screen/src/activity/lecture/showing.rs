@@ -80,8 +80,14 @@ impl ScenePlayback<Lecture> {
     fn build_shown_slide(&self, is_deck: bool, chosen_answer: Option<ChosenAnswer>) -> ShownSlide {
         let slides = self.all_slides(is_deck);
         let slides_in_last_part = self.scenes.last().map_or(0, |part| part.slides.len());
+        let number_part = |position: usize| self.scenes[position - 1].number_in_links(position);
+        let part_numbers = (
+            number_part(self.position.scene + 1),
+            number_part(self.scenes.len()),
+        );
 
         ShownSlide {
+            part_numbers: (!is_deck).then_some(part_numbers),
             label: self.format_slide_label(self.position.scene + 1, self.position.note + 1, is_deck),
             last_label: self.format_slide_label(self.scenes.len(), slides_in_last_part, is_deck),
             neighbour_captions: slides.collect_captions(self.position.scene),

@@ -153,13 +153,13 @@ fn a_crowded_election_shows_one_request_of_each_candidate_and_no_refusal() {
         "{answering}"
     );
 
-    // Only the votes of one server are drawn. The header has one more check mark.
+    // Each of the four followers' votes is drawn. The header has one more check mark.
     let shown = keyboard.app.scene().visible_messages();
     let votes = shown
         .iter()
         .filter(|message| message.envelope.message.result() == Some(true))
         .count();
-    assert_eq!((votes, answering.matches('✓').count()), (1, 2), "{answering}");
+    assert_eq!((votes, answering.matches('✓').count()), (4, 5), "{answering}");
 }
 
 #[test]

@@ -305,7 +305,10 @@ fn play_step(keyboard: &mut Keyboard, step: &str) {
     let picture = render_screen(keyboard, 80, 24);
     assert_no_terse_notation(&picture);
     if keyboard.app.view.overlay.is_none() {
-        assert!(picture.contains("q quit  : type  ? help"), "{picture}");
+        assert!(
+            picture.contains("q quit  ") && picture.contains("? help"),
+            "{picture}"
+        );
     }
 }
 

@@ -10,6 +10,7 @@ use super::seating::PartitionGroupLayout;
 use crate::describe::election::{self, is_campaigning};
 use crate::describe::server::ServerStatus;
 use crate::draw::theme::Theme;
+use crate::state::focus::is_crowded;
 use crate::state::view::{Host, PaneInput};
 
 /// Up to this many cut links are easy to tell apart.
@@ -29,6 +30,17 @@ impl PartitionGroupLayout {
     /// True if both ends of the link are in this group.
     pub(super) fn contains_link(&self, (from, to): UndirectedLink) -> bool {
         self.group.servers.contains(&from) && self.group.servers.contains(&to)
+    }
+
+    /// Returns a function that tells if a working link may be drawn. In a crowded group, that is
+    /// only true for the links of the focused server.
+    pub(super) fn build_focus_filter(
+        &self,
+        input: &PaneInput<'_>,
+    ) -> impl Fn(UndirectedLink) -> bool + use<> {
+        let has_room_for_all = !is_crowded(&self.group.servers);
+        let focused_server = input.focused_server_if_group_is_crowded(&self.group.servers);
+        move |(from, to)| has_room_for_all || focused_server == Some(from) || focused_server == Some(to)
     }
 }
 
@@ -82,12 +94,11 @@ pub(super) fn collect_leader_and_vote_lines(
     theme: &Theme,
 ) -> LinkLines {
     let cluster = input.snapshot;
-    let focused_server = input.focused_server_if_group_is_crowded(&island.group.servers);
+    let is_in_focus = island.build_focus_filter(input);
 
     let mut lines = LinkLines::new();
     let mut add_line = |from: NodeId, to: NodeId, style| {
-        let is_in_focus = focused_server.is_none_or(|server| server == from || server == to);
-        if island.contains_link((from, to)) && is_in_focus {
+        if island.contains_link((from, to)) && is_in_focus((from, to)) {
             lines.insert(to_undirected_link(from, to), style);
         }
     };

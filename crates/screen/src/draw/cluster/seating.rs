@@ -250,8 +250,8 @@ fn scale_by_fraction(length: u16, numerator: u16, denominator: u16) -> u16 {
     u16::try_from(rounded).unwrap_or(u16::MAX)
 }
 
-/// Places cards in a ring if they fit, or else in rows. Both go clockwise. Returns `None` if no
-/// arrangement fits.
+/// Places cards clockwise in a ring if they fit, or else in rows. Returns `None` if no arrangement
+/// fits.
 fn arrange_cards(card_count: u16, card_size: Size, area: Rect) -> Option<Vec<Rect>> {
     // Try each arrangement in a compact box first, and then in the whole area.
     let box_sizes = [compact_box_size(card_count, card_size, area), area.as_size()];
@@ -385,8 +385,8 @@ fn normalize_coordinates(values: &[f64]) -> impl Iterator<Item = u16> {
     })
 }
 
-/// Returns the positions of cards in rows. If the rows differ in length, the upper ones are
-/// shorter. Every second row runs from right to left.
+/// Returns the positions of cards in rows, in reading order. If the rows differ in length, the
+/// upper ones are shorter.
 fn positions_in_rows(card_count: u16, row_count: u16) -> Vec<RelativePosition> {
     // Spreads slots evenly from edge to edge. A lone slot is centred.
     let slot_coordinate = |slot: u16, slot_count: u16| {
@@ -402,12 +402,7 @@ fn positions_in_rows(card_count: u16, row_count: u16) -> Vec<RelativePosition> {
     let mut positions = Vec::new();
     for row in 0..row_count {
         let row_length = (card_count + row) / row_count;
-        for index in 0..row_length {
-            let column = if row.is_multiple_of(2) {
-                index
-            } else {
-                row_length - 1 - index
-            };
+        for column in 0..row_length {
             let slot = 2 * column + max_row_length - row_length;
             positions.push(RelativePosition {
                 x: slot_coordinate(slot, 2 * max_row_length - 1),

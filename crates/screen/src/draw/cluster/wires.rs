@@ -85,8 +85,10 @@ pub(super) fn draw_links_and_labels(
         // A line that passes behind a card would look like a vote of that server.
         lines.retain(|&(from, to), _| route::is_unbroken(&canvas.find_route(from, to)));
     }
+    let is_in_focus = island.build_focus_filter(input);
     for message in messages.iter().rev() {
-        if should_draw_line_for_message(input, message, is_contested, shows_working_links) {
+        let has_room = is_in_focus(undirected_link_of(message)) || input.is_message_selected(message);
+        if has_room && should_draw_line_for_message(input, message, is_contested, shows_working_links) {
             add_message_line(input, message, &mut lines, theme);
         }
     }

@@ -206,7 +206,7 @@ fn answer_for_simulated_server(
         } else {
             "Then run the cluster"
         };
-        let placeholder = format!("predict first: the note asks. {hint}");
+        let placeholder = format!("make your prediction first. {hint}");
         if let Some((_, answer)) = &mut election {
             answer.clone_from(&placeholder);
         }

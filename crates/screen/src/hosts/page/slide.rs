@@ -20,6 +20,8 @@ pub(super) struct PageSlide {
     number: (usize, usize),
     /// The numbers that links use for this slide and for the last slide.
     labels: [String; 2],
+    /// The number of this slide's part, and that of the last part. `None` in a deck.
+    parts: Option<(usize, usize)>,
     /// A hash of the slide's HTML. Pictures make the HTML large, so the page fetches it only when
     /// the hash changes. `None` for the note of a scene, which is plain text.
     version: Option<String>,
@@ -54,6 +56,7 @@ impl PageSlide {
             lecture: slide.lecture_title.clone(),
             number: slide.number,
             labels: [slide.label.clone(), slide.last_label.clone()],
+            parts: slide.part_numbers,
             version,
             cluster: match visibility {
                 ClusterVisibility::Hidden => "hidden",

@@ -87,8 +87,8 @@ fn time_rows() -> Vec<Row> {
             typed_command_action("next-row"),
             "next-row",
         )
-        .with_bar_hint(5, "↑↓", "events", is_stepping_by_events)
-        .with_bar_hint(5, "↑↓", "rows", is_stepping_by_rows),
+        .with_bar_hint(9, "↑↓", "events", is_stepping_by_events)
+        .with_bar_hint(9, "↑↓", "rows", is_stepping_by_rows),
         key_row(
             "↑ k",
             "previous row",
@@ -136,7 +136,7 @@ fn time_rows() -> Vec<Row> {
             "redo",
         ),
         key_row("-", "slower", &[Key::Char('-')], Action::Slower, "slower").with_bar_hint(
-            7,
+            10,
             "-+",
             "speed",
             always_applies,
@@ -186,7 +186,7 @@ fn selection_rows() -> Vec<Row> {
             Action::PickLeader,
             "leader",
         )
-        .with_bar_hint(7, "0-9", "select", always_applies),
+        .with_bar_hint(10, "0-9", "select", always_applies),
         key_row("Esc", "hide notes, or deselect", &[ESC], Action::Back, "")
             .with_real_server_help("Esc", "follow the leader")
             .with_bar_hint(0, "Esc", "all events", is_story_filtered)
@@ -261,7 +261,7 @@ fn server_rows() -> Vec<Row> {
             Action::OnSelected(Verb::FireTimer),
             "fire-timer",
         )
-        .with_bar_hint(4, "g", "timer", may_fire_timer),
+        .with_bar_hint(8, "g", "timer", may_fire_timer),
     ]
 }
 
@@ -465,7 +465,7 @@ fn file_and_program_rows() -> Vec<Row> {
             Action::Ask(Question::Open),
             "open",
         )
-        .with_bar_hint(3, "o", "open", always_applies),
+        .with_bar_hint(7, "o", "open", always_applies),
         key_row(
             "G",
             "show your homework task",
@@ -503,7 +503,7 @@ fn file_and_program_rows() -> Vec<Row> {
             Action::Ask(Question::Palette("")),
             "palette",
         )
-        .with_bar_hint(0, ":", "type", always_applies),
+        .with_bar_hint(5, ":", "type", always_applies),
         key_row("?", "list the keys", &[Key::Char('?')], Action::Help, "help").with_bar_hint(
             0,
             "?",

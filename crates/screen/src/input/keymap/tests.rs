@@ -175,13 +175,16 @@ fn the_bar_fits_and_keeps_what_matters_most() {
     for (width, extra_hint) in [
         (50, "n write"),
         (80, "p partition"),
-        (100, "h heal"),
+        (80, "s save"),
+        (80, "u undo"),
+        (100, ": type"),
         (100, "s save"),
+        (110, "h heal"),
         (120, "o open"),
     ] {
         let hints = format_hints(&bar(&keyboard.app.scene(), width));
         assert!(hints.join("  ").width() < usize::from(width), "{width}");
-        for expected_hint in ["Space run", extra_hint, "q quit", ": type", "? help"] {
+        for expected_hint in ["Space run", extra_hint, "q quit", "? help"] {
             assert!(hints.contains(&expected_hint.to_owned()), "{width}: {hints:?}");
         }
     }
