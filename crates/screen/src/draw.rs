@@ -263,7 +263,7 @@ fn draw_main_screen(
         notes::draw_current_note(frame, theme, area, buffer);
     }
     if let Some(area) = layout.caption {
-        notes::draw_event_or_situation_headline(input, theme, area, buffer);
+        notes::draw_event_or_situation_headline(frame, theme, area, buffer);
     }
 
     // The logs leave out what the cluster pane already shows.

@@ -27,4 +27,5 @@ pub(crate) mod outlook;
 pub(crate) mod phrases;
 pub(crate) mod story;
 mod story_events;
+mod vanishing;
 pub(crate) mod words;

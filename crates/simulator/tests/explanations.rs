@@ -84,7 +84,9 @@ fn try_run(seed: u64, court: &mut Court) {
                 "harmless rule",
                 (),
                 violation,
-                violation.rule != Some("sessions-in-snapshot"),
+                violation
+                    .rule
+                    .is_none_or(|rule| rule.word() != "sessions-in-snapshot"),
             );
         }
     }

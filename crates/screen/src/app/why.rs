@@ -103,7 +103,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Opens the chain of causes for a row of the Story, with its last step selected.
+    /// Opens the chain of causes for a row of the Story, with its deciding step selected.
     pub(super) fn explain_story_row(&mut self, row: usize) {
         // The chain must describe the current moment, not the preview of an earlier step.
         self.session.end_moment_preview();
@@ -114,7 +114,7 @@ impl<W: Playable> App<W> {
             &self.scene().outlook(),
         );
 
-        self.show_explanation_step(explanation.last_line());
+        self.show_explanation_step(explanation.deciding_line);
         self.windows.why.explanation = Some(explanation);
     }
 

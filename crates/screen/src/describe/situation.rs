@@ -7,8 +7,8 @@ use raft_consensus::types::{LogPosition, NodeId, Term};
 use raft_consensus::{ReplicationState, Rule};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
-    ClusterOutlook, LeadershipSituation, LostContactDirection, NoLeaderReason, ReachableVoters,
-    format_server_list,
+    ClusterOutlook, ElectionFailureKind, LeadershipSituation, LostContactDirection, NoLeaderReason,
+    ReachableVoters, format_server_list,
 };
 use raft_simulator::__private::phrases::choose_form;
 use raft_simulator::__private::story::{
@@ -159,6 +159,9 @@ pub(crate) fn describe_no_leader_reason(reason: NoLeaderReason, names: &ServerNa
             "{} was removed and doesn't know it, so it forces elections",
             names.of(id)
         ),
+        NoLeaderReason::Failing(failure) if failure.kind == ElectionFailureKind::Split => {
+            "Elections keep ending in a tie".to_owned()
+        }
         NoLeaderReason::Failing(failure) => format!("Elections fail: {}", failure.format_reason(names)),
     }
 }

@@ -4,25 +4,23 @@
 //! recorded causes of the lines, and never from their text.
 
 mod chain;
+mod elections;
+mod lost;
+mod pending;
+mod repairs;
 mod requests;
 mod stale;
 pub(crate) mod subject;
+mod violations;
 
 use std::time::Duration;
 
-use raft_consensus::Rule;
-use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::{
-    ClusterOutlook, ElectionFailure, ElectionFailureKind, ExplainedViolation, FaultKind, StoryEvent,
-    UnsafeStep, WaitReason, WaitReasonKind,
-};
+use raft_simulator::__private::explain::{ClusterOutlook, WaitReason, WaitReasonKind};
 use raft_simulator::__private::story::{
-    ElectionSummary, LogRepairSummary, RequestStatus, RowContent, RowEventKind, StoryRow, TrackedRequest,
-    unstyled_sentence_text,
+    RequestStatus, RowContent, RowEventKind, StoryRow, TrackedRequest, unstyled_sentence_text,
 };
-use raft_simulator::check::Property;
-use raft_simulator::playground::{Made, RoleView};
+use raft_simulator::playground::Why;
 
 use self::chain::CauseChain;
 use crate::cluster::story::Story;
@@ -44,6 +42,8 @@ pub(crate) struct RowExplanation {
     pub(crate) is_command: bool,
     /// The steps in chronological order. There is at least one.
     pub(crate) steps: Vec<CauseStep>,
+    /// The line of the step that has decided the outcome. The explanation opens on it.
+    pub(crate) deciding_line: usize,
     /// The line of the command without which the outcome would not have happened.
     pub(crate) blamed_line: Option<usize>,
     /// A sentence after the steps, which explains why something does not happen.
@@ -61,6 +61,12 @@ pub(crate) struct CauseStep {
     pub(crate) short_texts: Vec<String>,
     /// The first source of the rule behind the step, such as `§5.2`. Empty for a command.
     pub(crate) section: String,
+    /// The rule behind the step, and the values that neither `text` nor the picture shows.
+    pub(crate) why: Why,
+    /// True if `text` says more than the step's event does, so that it also is the headline.
+    pub(crate) is_headline: bool,
+    /// True if the chain makes no sense without this step, so that a small pane must keep it.
+    pub(crate) is_essential: bool,
 }
 
 impl RowExplanation {
@@ -83,16 +89,26 @@ impl RowExplanation {
         let content = row.content_after(passed_lines);
         let deciding_line = row.deciding_line_index(passed_lines);
 
-        // Collect the steps. Only elections and requests can have a verdict.
+        // Collect the steps. Only elections, violations and requests can have a verdict.
         let mut chain = CauseChain::new(story);
         let mut verdict = None;
         match content {
             RowContent::Election(election) => {
-                verdict =
-                    add_election_steps_and_get_verdict(&mut chain, row, election, passed_lines, outlook);
+                verdict = elections::add_election_steps_and_get_verdict(
+                    &mut chain,
+                    row,
+                    election,
+                    passed_lines,
+                    outlook,
+                );
             }
-            RowContent::Violation(violation) => add_violation_steps(&mut chain, violation, deciding_line),
-            RowContent::Repair(repair) => add_log_repair_steps(&mut chain, row, repair, passed_lines),
+            RowContent::Violation(violation) => {
+                verdict =
+                    violations::add_violation_steps_and_get_verdict(&mut chain, violation, deciding_line);
+            }
+            RowContent::Repair(repair) => {
+                repairs::add_log_repair_steps(&mut chain, row, repair, passed_lines)
+            }
             RowContent::Event(RowEventKind::NewServer(_), _) => explain_new_server(&mut chain, deciding_line),
             _ => match content.requests().last() {
                 Some(request) => {
@@ -110,10 +126,7 @@ impl RowExplanation {
         }
 
         let blamed = chain.blamed_line();
-        let mut steps = chain.into_steps(deciding_line);
-        if let RowContent::Violation(violation) = content {
-            cite_vote_rule_at_second_vote(&mut steps, violation, story);
-        }
+        let (steps, deciding_line) = chain.into_steps_and_deciding_line(deciding_line);
 
         Self {
             row: row_index,
@@ -121,6 +134,7 @@ impl RowExplanation {
             titles: format_row_titles_longest_first(row, passed_lines),
             is_command: matches!(row.latest_content(), RowContent::Actions(_)),
             steps,
+            deciding_line,
             blamed_line: blamed,
             verdict,
         }
@@ -129,6 +143,11 @@ impl RowExplanation {
     /// Returns the index of the step for a line of the Story, if there is one.
     pub(crate) fn step_index_of_line(&self, line: usize) -> Option<usize> {
         self.steps.iter().position(|step| step.line == line)
+    }
+
+    /// Returns the step for a line of the Story, if there is one.
+    pub(crate) fn find_step(&self, line: usize) -> Option<&CauseStep> {
+        self.steps.iter().find(|step| step.line == line)
     }
 
     /// Returns the line of the last step.
@@ -147,18 +166,6 @@ impl RowExplanation {
             "cause: {}",
             story.rows().all()[blamed_row].describe_command()
         ))
-    }
-}
-
-/// If a server has voted twice, makes that step cite the rule of one vote per term. The line of a
-/// vote cites the rule about up-to-date logs, which a second vote does not break.
-fn cite_vote_rule_at_second_vote(steps: &mut [CauseStep], violation: &ExplainedViolation, story: &Story) {
-    if matches!(violation.unsafe_step, Some(UnsafeStep::TwoVotes { .. }))
-        && let Some(line_id) = violation.line
-        && let Some(vote_line) = story.history().find_line_index(line_id)
-        && let Some(step) = steps.iter_mut().find(|step| step.line == vote_line)
-    {
-        Rule::OneVotePerTerm.section().clone_into(&mut step.section);
     }
 }
 
@@ -190,21 +197,25 @@ pub(crate) fn describe_row_problem(
         Some(request) if request.status() == RequestStatus::Pending => request,
         _ => return row.explain_problem(passed_lines),
     };
+    let with_newer_leader = |reason: Option<String>| match (reason, row.name_newer_leader()) {
+        (Some(reason), Some(newer_leader)) => Some(format!("{reason}, and {newer_leader}")),
+        (reason, newer_leader) => reason.or(newer_leader),
+    };
     if row.is_open_after(passed_lines) {
-        return describe_why_stuck(request, outlook, story.names());
+        return with_newer_leader(describe_why_stuck(request, outlook, story.names()));
     }
 
     // A closed row describes its own moment, if a later row continues its request.
     let past_wait = WaitReason::find_at_past_line(request, story.line_facts(row.first_line_index));
     let past_reason = past_wait.map(|wait| wait.kind.format_reason(story.names()));
     if subject::find_last_row_of_same_request(story, row_index, passed_lines) != row_index {
-        return past_reason;
+        return with_newer_leader(past_reason);
     }
 
     // Otherwise the request still waits, and an old reason would mislead.
     let current_reason = describe_why_stuck(request, outlook, story.names())?;
     if past_reason.as_ref() == Some(&current_reason) {
-        Some(current_reason)
+        with_newer_leader(past_reason)
     } else {
         Some(format!("now: {current_reason}"))
     }
@@ -245,269 +256,6 @@ fn format_row_titles_longest_first(row: &StoryRow, passed_lines: usize) -> Vec<S
         titles.skip(1).collect()
     } else {
         titles.collect()
-    }
-}
-
-/// Adds the steps that have led to an election, and returns the verdict on it, if there is one.
-fn add_election_steps_and_get_verdict(
-    chain: &mut CauseChain<'_>,
-    row: &StoryRow,
-    election: &ElectionSummary,
-    passed_lines: usize,
-    outlook: &ClusterOutlook<'_>,
-) -> Option<String> {
-    let story = chain.story;
-    if election.winner.is_some() {
-        let win_line = row.deciding_line_index(passed_lines);
-        chain.add_step_with_causes(win_line);
-        chain.add_ends_of_faults(win_line);
-        return describe_removed_candidate(election, story.names());
-    }
-
-    // The fault that keeps the candidate from winning matters more than the one that began the
-    // elections, so it is added first.
-    let campaign_line = find_campaign_to_explain(story, row, election, passed_lines);
-    if let Some(timeout) = story.line_facts(campaign_line).cause.timeout_reasons()
-        && !timeout.failure.is_some_and(was_decided_by_voters)
-    {
-        chain.add_cause(timeout.obstacle);
-    }
-    chain.add_step_with_causes(campaign_line);
-
-    match election.failure {
-        Some(failure) => {
-            add_election_faults_and_get_verdict(chain, election, failure, campaign_line, outlook)
-        }
-        None => predict_defeat_by_old_log(election, outlook, story.names()),
-    }
-}
-
-/// Returns the line of the campaign that best explains an election without a winner.
-fn find_campaign_to_explain(
-    story: &Story,
-    row: &StoryRow,
-    election: &ElectionSummary,
-    passed_lines: usize,
-) -> usize {
-    let is_campaign = |line: usize| matches!(story.line_facts(line).event, StoryEvent::Campaign { .. });
-    let campaigns_latest_first = || {
-        let lines = row.line_indices.iter().rev().copied();
-        lines.filter(|&line| line < passed_lines && is_campaign(line))
-    };
-
-    // The campaign after a failed one records why that one has failed.
-    let records_failure = |line: &usize| {
-        let timeout = story.line_facts(*line).cause.timeout_reasons();
-        timeout.is_some_and(|timeout| timeout.failure == election.failure)
-    };
-    campaigns_latest_first()
-        .find(records_failure)
-        .or_else(|| campaigns_latest_first().next())
-        .unwrap_or(row.first_line_index)
-}
-
-/// True if the candidate has lost to other candidates or to newer logs, and not to a fault.
-fn was_decided_by_voters(failure: ElectionFailure) -> bool {
-    matches!(
-        failure.kind,
-        ElectionFailureKind::Split | ElectionFailureKind::Taken | ElectionFailureKind::OldLog
-    )
-}
-
-/// Adds the faults behind a failed election. Returns a verdict if the steps leave something unsaid,
-/// e.g. `A timeout must be much longer than a round trip (§5.6).`
-fn add_election_faults_and_get_verdict(
-    chain: &mut CauseChain<'_>,
-    election: &ElectionSummary,
-    failure: ElectionFailure,
-    campaign_line: usize,
-    outlook: &ClusterOutlook<'_>,
-) -> Option<String> {
-    let names = chain.story.names();
-    let campaign = chain.story.line_facts(campaign_line);
-
-    if let ElectionFailureKind::TooFew { .. } = failure.kind
-        && let Some(candidate) = outlook.cluster.node(failure.candidate)
-    {
-        let reach = campaign
-            .faults
-            .find_reachable_voters(candidate.id, &outlook.effective_configuration(candidate));
-        if !reach.is_enough {
-            chain.add_causes(reach.origins);
-        }
-    }
-
-    // The campaign's step names the failure only if it has no missed heartbeats to name.
-    let step_names_failure = campaign
-        .cause
-        .timeout_reasons()
-        .is_some_and(|timeout| timeout.silence.is_none());
-    match failure.kind {
-        ElectionFailureKind::Removed => describe_removed_candidate(election, names),
-        _ if !step_names_failure => Some(format!(
-            "There is no winner, because {}.",
-            failure.format_reason(names)
-        )),
-        ElectionFailureKind::Split => {
-            let mut objection = "";
-            if let Some(equal_timeouts) = campaign.faults.find_active(&FaultKind::EqualTimeouts) {
-                chain.add_cause(equal_timeouts.origin);
-                objection = ", but here all are equal";
-            }
-            Some(format!(
-                "Raft relies on random timeouts to break such a tie (§5.2){objection}."
-            ))
-        }
-        ElectionFailureKind::ShortTimeout(_) | ElectionFailureKind::SlowNetwork => {
-            Some("A timeout must be much longer than a round trip (§5.6).".to_owned())
-        }
-        _ => None,
-    }
-}
-
-/// Returns e.g. `S4 was removed and doesn't know it, so …` if a removed server forced the election.
-fn describe_removed_candidate(election: &ElectionSummary, names: &ServerNames) -> Option<String> {
-    let name = names.of(election.outsider?);
-    Some(format!(
-        "{name} was removed and doesn't know it, so it keeps forcing elections. CheckQuorum would stop that."
-    ))
-}
-
-/// Returns e.g. `S2 can't win, because …` if the only candidate of a running election has a log
-/// that is too old.
-fn predict_defeat_by_old_log(
-    election: &ElectionSummary,
-    outlook: &ClusterOutlook<'_>,
-    names: &ServerNames,
-) -> Option<String> {
-    if election.candidates.len() != 1 {
-        return None;
-    }
-    let (&id, &term) = election.candidates.first_key_value()?;
-    let candidate = outlook.cluster.node(id)?;
-
-    let still_campaigns = candidate.term == term && matches!(candidate.role, RoleView::Candidate { .. });
-    if !still_campaigns || !outlook.is_log_too_old_to_win(candidate) {
-        return None;
-    }
-    Some(format!(
-        "{} can't win, because too many voters have a more up-to-date log (§5.4.1).",
-        names.of(id)
-    ))
-}
-
-/// Adds the violation of a guarantee, the unsafe step behind it, and its causes.
-fn add_violation_steps(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, violation_line: usize) {
-    // The title already names the guarantee, so the step only gives the detail.
-    if violation.detail.is_empty() {
-        chain.add_step(violation_line);
-    } else {
-        chain.add_step_with_text(violation_line, violation.detail.clone());
-    }
-
-    add_unsafe_step(chain, violation);
-    chain.add_causes_of_line(violation_line);
-
-    if violation.property == Some(Property::ReadsSeeAcknowledged) {
-        stale::add_stale_read_steps(chain, violation_line);
-    }
-    if let Some(UnsafeStep::OldLog { candidate, .. }) = violation.unsafe_step {
-        add_missed_write(chain, candidate, violation_line);
-    }
-}
-
-/// Adds the step that has made a violation possible, e.g. a second vote.
-fn add_unsafe_step(chain: &mut CauseChain<'_>, violation: &ExplainedViolation) {
-    let story = chain.story;
-    let Some(line_id) = violation.line else {
-        return;
-    };
-
-    // Several lines can share an ID: a violation has the ID of the next event.
-    let line = match violation.unsafe_step {
-        Some(UnsafeStep::Other(_)) => story.history().line_indices_with_id(line_id).next(),
-        _ => story.history().find_line_index(line_id),
-    };
-    let Some(line) = line else {
-        return;
-    };
-
-    match &violation.unsafe_step {
-        Some(unsafe_step) => chain.add_step_with_text(line, unsafe_step.describe_step(story.names())),
-        None => chain.add_step(line),
-    }
-}
-
-/// Adds the latest committed write that `server` lacks, and the fault that has kept it from that
-/// server. Adds nothing if there is no such fault.
-fn add_missed_write(chain: &mut CauseChain<'_>, server: NodeId, before_line: usize) {
-    let story = chain.story;
-    let missed_write = story
-        .history()
-        .recent_requests(before_line)
-        .find(|request| request.is_committed() && !request.holders.contains(&server));
-
-    if let Some(write) = missed_write
-        && let Some(leader) = write.server()
-        && let Some(append_line) = chain.find_line(write.lines.appended)
-        && let Some(fault) = story
-            .line_facts(append_line)
-            .faults
-            .blocking_faults(leader, server)
-            .next()
-    {
-        chain.add_cause(fault.origin);
-        chain.add_cause(Some(write.lines.sent));
-    }
-}
-
-/// Adds the steps in which a leader brings a follower's log up to date, and their causes.
-fn add_log_repair_steps(
-    chain: &mut CauseChain<'_>,
-    row: &StoryRow,
-    repair: &LogRepairSummary,
-    passed_lines: usize,
-) {
-    let story = chain.story;
-    chain.add_causes_of_line(row.first_line_index);
-
-    let has_deleted_entries = !repair.deleted.labelled_entries.is_empty();
-    if has_deleted_entries
-        && let Some((_, win_line)) = subject::election_wins_before(story, row.first_line_index + 1).next()
-    {
-        chain.add_step_with_root_cause(win_line);
-    }
-
-    chain.add_step_with_causes(row.first_line_index);
-    chain.add_step_with_causes(row.deciding_line_index(passed_lines));
-    add_snapshot_steps(chain, row, repair.follower, passed_lines);
-}
-
-/// If a repair has used a snapshot, adds its steps: the leader takes the snapshot and sends it, and
-/// the follower installs it.
-fn add_snapshot_steps(chain: &mut CauseChain<'_>, row: &StoryRow, follower: NodeId, passed_lines: usize) {
-    let story = chain.story;
-    let mut row_lines = row
-        .line_indices
-        .iter()
-        .copied()
-        .filter(|line| *line < passed_lines);
-    let Some(send_line) = row_lines.find(|line| story[*line].made == Some(Made::Sending { follower })) else {
-        return;
-    };
-
-    let leader = story[send_line].node;
-    let snapshot_line = (0..send_line)
-        .rfind(|line| story[*line].node == leader && story.line_facts(*line).event == StoryEvent::Snapshot);
-    // The search continues after `send_line`.
-    let install_line =
-        row_lines.find(|line| matches!(story.line_facts(*line).event, StoryEvent::Installed { .. }));
-
-    for line in [snapshot_line, Some(send_line), install_line]
-        .into_iter()
-        .flatten()
-    {
-        chain.add_step(line);
     }
 }
 

@@ -121,15 +121,17 @@ fn write_with_highlighted_keys(
 
 /// Draws a sentence about the event at which time has stopped, or else about the situation.
 pub(super) fn draw_event_or_situation_headline(
-    input: &PaneInput<'_>,
+    frame: &FrameInput<'_>,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let wordings: Vec<String> = input
-        .headline_forms()
-        .iter()
-        .map(|sentence| theme.spelled(&unstyled_sentence_text(sentence)).into_owned())
+    let sentences = frame.pane_input.headline_forms();
+    let wordings: Vec<String> = frame
+        .headline_of_explained_step()
+        .into_iter()
+        .chain(sentences.iter().map(|sentence| unstyled_sentence_text(sentence)))
+        .map(|text| theme.spelled(&text).into_owned())
         .collect();
 
     let mut pen = Pen::new(buffer, area, 0);

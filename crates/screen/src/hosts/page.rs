@@ -293,6 +293,9 @@ impl<W: Playable> App<W> {
         if slide.as_ref().is_some_and(|slide| slide.hides_counts) {
             picture.hide_copy_counts(&input);
         }
+        if let Some(headline) = frame.headline_of_explained_step() {
+            picture.replace_headline(headline);
+        }
 
         PageFrameData {
             stage,
@@ -321,6 +324,13 @@ impl<W: Playable> App<W> {
             let steps = arrival.format_lines(frame.pane_input.story.names());
             explanation.values = steps.into_iter().map(|(text, _)| text).collect();
             explanation.otherwise.clear();
+        }
+
+        // A step of a chain of causes has its own rule, and only the values that are new.
+        if let Some(explanation) = &mut stage.why
+            && let Some(step) = frame.explained_step()
+        {
+            explanation.replace_details(&step.why);
         }
 
         // `Stage::new` has no access to the application, so complete the note here.

@@ -13,7 +13,7 @@ use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::session::{Playable, Session};
 use crate::cluster::simulated::LostMessage;
 use crate::describe::faults::{FaultLabel, label_active_faults};
-use crate::describe::why::RowExplanation;
+use crate::describe::why::{CauseStep, RowExplanation};
 
 /// Everything that one frame shows. If a pane needs more data, add a field here.
 #[derive(Clone, Copy)]
@@ -122,6 +122,18 @@ impl<'a> FrameInput<'a> {
         let states = self.machine_facts.mismatched_states()?;
         let is_banner_visible = self.pane_input.visible_violation().is_some();
         if is_banner_visible { Some(states) } else { None }
+    }
+
+    /// Returns the selected step of the open chain of causes.
+    pub(crate) fn explained_step(&self) -> Option<&'a CauseStep> {
+        self.explanation?.find_step(self.pane_input.view.explained()?)
+    }
+
+    /// Returns the headline for the selected step of a chain of causes, if the step's event alone
+    /// would miss the point.
+    pub(crate) fn headline_of_explained_step(&self) -> Option<String> {
+        let step = self.explained_step()?;
+        step.is_headline.then(|| format!("{}.", step.text))
     }
 
     /// Returns a label for each active fault of a link, a disk or a clock.

@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{LogPosition, NodeId, Term, VirtualTime};
 
 use super::faults::reach::LostContactDirection;
@@ -94,6 +95,11 @@ pub enum EventReason {
     Refusal(String),
     /// A leader steps down for a term in which this removed server is the only candidate.
     Outsider(NodeId),
+    /// A power cut erases these entries of a server.
+    PowerLoss(Vec<LogPosition>),
+    /// A session keeps a server from executing a committed command: it has stored the answer, or
+    /// refuses the command.
+    Session,
     /// A guarantee is violated.
     Violation(ExplainedViolation),
 }
@@ -206,8 +212,11 @@ pub struct ExplainedViolation {
     pub title: String,
     /// The message of the failed check.
     pub detail: String,
-    /// The name of the rule that was off.
-    pub rule: Option<&'static str>,
+    /// The rule that was off.
+    pub rule: Option<AnyRule>,
+    /// The first committed entry that a leader lacks, or that a server has another entry in place
+    /// of. That other entry follows.
+    pub disputed_entries: Vec<LogPosition>,
     /// The step that the rule would have prevented.
     pub unsafe_step: Option<UnsafeStep>,
     /// The line of that step, or else the latest one that quotes the rule.
@@ -241,6 +250,8 @@ pub enum UnsafeStep {
         voter: NodeId,
         /// The candidate with the older log.
         candidate: NodeId,
+        /// True if that log is longer, and so is older only by its last term.
+        is_longer: bool,
     },
     /// A leader has counted the copies of an entry of an earlier term.
     OldTerm {

@@ -12,6 +12,7 @@ use raft_consensus::types::{
     ChangeRefusal, LogIndex, LogPosition, NodeId, ProposalId, ProposalRefusal, VirtualTime,
 };
 use raft_consensus::{ChangeCause, Event, RoleName, Rule};
+use raft_server::machine::Execution;
 use raft_server::node::ClientAnswer;
 
 use self::elections::ElectionTriggers;
@@ -239,8 +240,25 @@ impl CauseTracker {
                     Stop::Failed { .. } => context.faults.origin_of(&FaultKind::BrokenDisk(*node)),
                     _ => None,
                 };
-                StoryLineCause::from_lines([disk_fault, current_command()])
+                let cause = StoryLineCause::from_lines([disk_fault, current_command()]);
+                let Stop::PowerCut {
+                    lost: Some((first, last)),
+                } = *how
+                else {
+                    return cause;
+                };
+
+                let erased = memory.entries_in_range(*node, first, last);
+                let positions = erased.map(|(index, entry)| LogPosition::new(index, entry.term));
+                cause.with_reason(EventReason::PowerLoss(positions.collect()))
             }
+            (
+                TraceEvent::Applied {
+                    execution: Execution::Repeated(_) | Execution::Refused(_),
+                    ..
+                },
+                _,
+            ) => StoryLineCause::default().with_reason(EventReason::Session),
             (TraceEvent::Node { node, event }, _) => {
                 self.unsafe_steps.record_step_if_unsafe(context, *node, event);
                 let election_cause = self

@@ -211,13 +211,16 @@ impl ElectionTracker {
         self.latest_attempts.get(&candidate)
     }
 
-    /// Returns the servers whose latest attempt is an election in this term. Pre-votes don't count.
+    /// Returns the latest attempts that are elections in this term. Pre-votes don't count.
+    fn attempts_in_term(&self, term: Term) -> impl Iterator<Item = &ElectionAttempt> {
+        let attempts = self.latest_attempts.values();
+        attempts.filter(move |attempt| attempt.term == term && !attempt.is_pre_vote)
+    }
+
+    /// Returns the servers whose latest attempt is an election in this term.
     pub(super) fn candidates_in_term(&self, term: Term) -> Vec<NodeId> {
-        self.latest_attempts
-            .values()
-            .filter(|attempt| attempt.term == term && !attempt.is_pre_vote)
-            .map(|attempt| attempt.candidate)
-            .collect()
+        let attempts = self.attempts_in_term(term);
+        attempts.map(|attempt| attempt.candidate).collect()
     }
 
     /// Returns the remembered wins, oldest first.

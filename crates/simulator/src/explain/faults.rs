@@ -121,6 +121,36 @@ impl FaultKind {
         }
     }
 
+    /// Names the fault in a few words, e.g. `a slow disk`. Returns `None` for a rule, and for a
+    /// setting that restores the usual value.
+    pub fn describe_briefly(&self) -> Option<&'static str> {
+        match *self {
+            Self::Down(_) => Some("a stopped server"),
+            Self::Frozen(_) => Some("a frozen server"),
+            Self::Partition(_) => Some("a partition"),
+            Self::Cut(..) => Some("a cut link"),
+            Self::NoAddress(..) => Some("an unknown address"),
+
+            Self::Loss(_, 1..) => Some("lost messages"),
+            Self::Latency(_, latency) if latency.max() > SLOW_MESSAGE => Some("slow messages"),
+            Self::Stragglers(_, true) => Some("slow messages"),
+            Self::DiskLatency(None, latency) if latency.max() > SLOW_SYNC => Some("slow disks"),
+            Self::DiskLatency(_, latency) if latency.max() > SLOW_SYNC => Some("a slow disk"),
+            Self::BrokenDisk(_) => Some("a failing disk"),
+
+            Self::FastClock(_) => Some("a fast clock"),
+            Self::ShortTimeouts => Some("short timeouts"),
+            Self::EqualTimeouts => Some("equal timeouts"),
+            Self::RareHeartbeats => Some("rare heartbeats"),
+
+            Self::Loss(..)
+            | Self::Latency(..)
+            | Self::Stragglers(..)
+            | Self::DiskLatency(..)
+            | Self::RuleOff(_) => None,
+        }
+    }
+
     /// True if `later` sets the same property on all the links or disks that this fault applies to.
     fn is_setting_overridden_by(&self, later: &Self) -> bool {
         match (self, later) {
@@ -361,7 +391,7 @@ impl FaultHistory {
     }
 
     /// Returns the line of the fault behind a sync that is known to be slow.
-    pub(crate) fn origin_of_slow_disk(&self, id: NodeId) -> Option<StoryLineId> {
+    pub fn origin_of_slow_disk(&self, id: NodeId) -> Option<StoryLineId> {
         self.find_latest_origin(|kind| {
             let slows_syncs = matches!(kind, FaultKind::DiskLatency(_, latency) if latency.max() > SLOW_SYNC);
             kind.is_setting_for(id, id) && slows_syncs

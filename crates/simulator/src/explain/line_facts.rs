@@ -22,6 +22,10 @@ pub struct LineFacts {
     pub decision: Option<ServerDecision>,
     /// The earlier lines that led to the event.
     pub cause: StoryLineCause,
+    /// The values behind the event that neither its sentence nor the picture shows.
+    pub unseen_values: Vec<String>,
+    /// The entries of clients that no log and no message has any more.
+    pub vanished_entries: Vec<LogPosition>,
     /// The faults after the event.
     pub faults: Arc<FaultHistory>,
     /// The request that the event answers, and the answer that its client got.
@@ -86,7 +90,7 @@ pub enum StoryEvent {
         entry: LabelledLogEntry,
         /// Why the leader appends the entry.
         purpose: AppendPurpose,
-        /// The leader's configuration from this entry on, if it is known.
+        /// The configuration by which the leader counts from this entry on, if it is known.
         members: Option<Arc<Configuration>>,
     },
     /// A majority has these entries, but they are of an earlier term than the leader's.
@@ -208,6 +212,11 @@ impl LabelledEntryRange {
             }
         }
         None
+    }
+
+    /// True if the range has an entry with this index and term.
+    pub fn contains(&self, position: LogPosition) -> bool {
+        self.term_at(position.index) == Some(position.term)
     }
 
     /// Returns the number of entries.

@@ -44,6 +44,8 @@ pub(crate) struct NarratorMemory {
     /// The links for which the story already says that they deliver nothing.
     reported_dead_links: BTreeSet<(NodeId, NodeId)>,
     pub(super) are_disks_unknown: bool,
+    /// True if the records come from real servers.
+    pub(super) is_observed: bool,
     /// True while the user chooses each event.
     pub(super) is_manual: bool,
     gossip: bool,
@@ -72,6 +74,7 @@ impl NarratorMemory {
             nodes: nodes.collect(),
             faults: Arc::new(FaultHistory::from_view(cluster)),
             elections: ElectionTracker::from_view(cluster),
+            is_observed: cluster.is_observed,
             is_manual: cluster.settings.manual,
             gossip: cluster.settings.gossip,
             auto_promote: cluster.settings.auto_promote,
@@ -101,6 +104,8 @@ impl NarratorMemory {
 
     /// Remembers the term and the new entries of an observed server, which no record contains.
     pub(super) fn remember_term_and_entries(&mut self, id: NodeId, term: Term, entries: &Entries) {
+        self.is_observed = true;
+
         let node = self.node_mut(id);
         node.term = term;
         for (index, entry) in entries.iter() {
@@ -116,6 +121,25 @@ impl NarratorMemory {
     /// Returns an entry of a server's log, or `None` if it is unknown.
     pub(super) fn entry(&self, id: NodeId, index: LogIndex) -> Option<&Entry> {
         self.nodes.get(&id)?.entries.get(&index)
+    }
+
+    /// True if a server's log has an entry, or if the narrator has forgotten that part of the log.
+    pub(super) fn may_log_have(&self, id: NodeId, position: LogPosition) -> bool {
+        match self.entry(id, position.index) {
+            Some(entry) => entry.term == position.term,
+            None => position.index <= self.node(id).last_index().max(self.node(id).commit),
+        }
+    }
+
+    /// True if any server [may have](Self::may_log_have) an entry, whether it runs or not.
+    pub(super) fn may_any_log_have(&self, position: LogPosition) -> bool {
+        self.nodes.keys().any(|id| self.may_log_have(*id, position))
+    }
+
+    /// Returns the last index of the longest log.
+    pub(super) fn highest_log_index(&self) -> LogIndex {
+        let last_indices = self.nodes.values().map(NarratorNodeMemory::last_index);
+        last_indices.max().unwrap_or_default()
     }
 
     /// Returns the known entries of a server's log from `first` through `last`.
@@ -273,9 +297,14 @@ impl NarratorMemory {
         broken_part.unwrap_or(AnyRule::Whole(rule))
     }
 
-    /// Returns true if the rule is on.
+    /// Returns true if the rule is on. A part of it can still be off.
     pub(super) fn keeps_rule(&self, rule: Rule) -> bool {
         self.rules.keeps(rule)
+    }
+
+    /// Returns the rules that are on.
+    pub(super) const fn rules(&self) -> RuleSet {
+        self.rules
     }
 
     /// Returns true if all acknowledged entries are on disk. False if one of the rules that ensure
@@ -283,6 +312,13 @@ impl NarratorMemory {
     pub(super) fn copies_are_durable(&self) -> bool {
         self.keeps_rule(Rule::PersistEntriesBeforeAcknowledging)
             && self.keeps_rule(Rule::LeaderCountsFlushedOnly)
+    }
+
+    /// Returns true if no server can vote twice in a term. False if one of the rules that ensure
+    /// this is broken, even in part.
+    pub(super) fn prevents_second_votes(&self) -> bool {
+        let mut broken_rules = self.rules.broken();
+        !broken_rules.any(|rule| matches!(rule, Rule::OneVotePerTerm | Rule::PersistVoteBeforeAnswering))
     }
 
     pub(super) fn is_gossip_on(&self) -> bool {

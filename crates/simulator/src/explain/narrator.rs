@@ -33,6 +33,7 @@ use super::story::StoryLine;
 use super::story::Weight;
 use super::story::history::NarratedLine;
 use super::story_events::StoryEventTranslator;
+use super::vanishing::VanishingEntries;
 use super::words::content::{format_entry_content, format_membership_change};
 use super::words::line_draft::LineDraft;
 use super::words::{
@@ -133,6 +134,7 @@ struct InterpretedLine {
     line: StoryLine,
     event: StoryEvent,
     decision: Option<ServerDecision>,
+    unseen_values: Vec<String>,
 }
 
 /// Tells the story of one cluster.
@@ -147,6 +149,8 @@ pub struct Narrator {
     keeps_notation: bool,
     /// Only the Story needs causes, so [`tell`](Self::tell) does not keep them up to date.
     causes: CauseTracker,
+    /// Like `causes`, this is only for the Story.
+    vanishing: VanishingEntries,
     /// The server states of the last line. Lines share them until a server changes.
     lifelines: Arc<[LifelineServerState]>,
 }
@@ -164,6 +168,7 @@ impl Narrator {
             memory: NarratorMemory::default(),
             keeps_notation: false,
             causes: CauseTracker::default(),
+            vanishing: VanishingEntries::default(),
             lifelines: Arc::default(),
         }
     }
@@ -177,6 +182,7 @@ impl Narrator {
         Self {
             memory: NarratorMemory::from_cluster(cluster),
             causes: CauseTracker::from_cluster(cluster),
+            vanishing: VanishingEntries::from_cluster(cluster),
             ..Self::new(M::describe)
         }
     }
@@ -313,17 +319,21 @@ impl Narrator {
 
         // Everything above reads the memory before the record, and everything below after it.
         self.memory.update_from_record(record);
+        self.vanishing.track_record(record, &self.memory);
 
         let InterpretedLine {
             mut line,
             event,
             decision,
+            unseen_values,
         } = interpreted?;
         append_command_side_effects(&mut line, &event, &self.memory.faults, &self.names);
         let facts = LineFacts {
             event,
             decision,
             cause,
+            unseen_values,
+            vanished_entries: self.vanishing.take_vanished_entries(),
             answer: request_answer,
             ..standalone_line_facts(self)
         };
@@ -338,6 +348,7 @@ impl Narrator {
         request_ids: &[(u64, ProposalId)],
     ) -> InterpretedLine {
         let request_id = find_request_id(request_ids, record.ordinal);
+        let unseen_values = draft.unseen_facts().to_vec();
         let mut line = draft.into_story_line(record);
         if let Some(summary) = summarize_server_failure(record, &self.names) {
             line.short = summary;
@@ -349,18 +360,25 @@ impl Narrator {
                 .event_translator()
                 .translate_trace_event(&record.what, request_id),
             decision: decision::extract_decision(&self.memory, &record.what),
+            unseen_values,
         }
     }
 
     /// Drafts the Story's line for a record, or returns `None` if the record is routine.
     fn draft_line_unless_routine(&self, record: &Record) -> Option<LineDraft> {
         let draft = self.draft_line(record, self.story_wording())?;
-        let draft = draft.adjust_for_disabled_rules(|rule| self.memory.keeps_rule(rule));
+        let draft = draft.adjust_for_disabled_rules(self.memory.rules());
 
         if let TraceEvent::Delivered { envelope, .. } = &record.what
             && decision::extract_late_append_decision(&self.memory, envelope).is_some()
         {
             return Some(replication::describe_late_append(self.story_wording(), envelope));
+        }
+
+        if let TraceEvent::Lost { message, .. } = &record.what
+            && self.vanishing.carries_last_copy(*message)
+        {
+            return Some(draft.promote_to_step());
         }
 
         if let TraceEvent::Node { node, event } = &record.what {
@@ -396,8 +414,9 @@ impl Narrator {
         }
 
         let draft = self.draft_line(record, self.story_wording())?;
-        let draft = draft.adjust_for_disabled_rules(|rule| self.memory.keeps_rule(rule));
+        let draft = draft.adjust_for_disabled_rules(self.memory.rules());
         Some(InterpretedLine {
+            unseen_values: draft.unseen_facts().to_vec(),
             line: draft.promote_to_step().into_story_line(record),
             event: StoryEvent::Detail,
             decision: decision::extract_decision(&self.memory, &record.what),
@@ -648,6 +667,8 @@ pub fn standalone_line_facts(narrator: &mut Narrator) -> LineFacts {
         event: StoryEvent::default(),
         decision: None,
         cause: StoryLineCause::default(),
+        unseen_values: Vec::new(),
+        vanished_entries: Vec::new(),
         faults: Arc::clone(&narrator.memory.faults),
         answer: None,
         names: Arc::clone(&narrator.names),

@@ -16,7 +16,7 @@ use std::time::Duration;
 use raft_consensus::Rule;
 use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 
-use super::faults::reach::{ReachableVoters, has_majority};
+use super::faults::reach::{ReachableVoters, apply_rules_to_members, has_majority};
 use super::faults::{FaultHistory, FaultKind};
 use super::memory::NarratorMemory;
 use super::memory::traffic::{DeliveryProblem, DeliveryProblemMemory};
@@ -146,19 +146,11 @@ impl<'a> ClusterOutlook<'a> {
     /// If the server's configuration is unknown, all servers vote.
     pub fn effective_configuration(&self, node: &'a NodeView) -> Cow<'a, Configuration> {
         let all_servers = self.cluster.nodes.iter().map(|server| server.id);
-        let mut members = match self.cluster.configuration_of(node) {
+        let members = match self.cluster.configuration_of(node) {
             Some(configuration) => Cow::Borrowed(configuration),
             None => Cow::Owned(Configuration::of_voters(all_servers)),
         };
-
-        if !self.is_rule_on(Rule::JointNeedsBothMajorities) {
-            members.to_mut().outgoing = None;
-        }
-        if !self.is_rule_on(Rule::LearnersDoNotCount) {
-            let members = members.to_mut();
-            members.voters.append(&mut members.learners);
-        }
-        members
+        apply_rules_to_members(members, self.cluster.settings.rules)
     }
 
     /// Returns the voters with which a server can exchange messages.

@@ -3,15 +3,18 @@
 //! Like the wording of a line, the translation reads the narrator's memory as it was before the
 //! record.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use raft_consensus::types::{
-    AppendEntriesResponse, Entry, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, ProposalId,
+    AppendEntriesResponse, Configuration, Entry, Envelope, LogIndex, LogPosition, Message, MessageKind,
+    NodeId, ProposalId,
 };
 use raft_consensus::{ChangeCause, Event, RoleName};
 use raft_server::machine::readable;
 use raft_server::node::ClientAnswer;
 
+use super::faults::reach::apply_rules_to_members;
 use super::line_facts::{
     AppendPurpose, LabelledEntryRange, LabelledLogEntry, RequestAnswer, RequestContent, StoryEvent,
 };
@@ -220,7 +223,7 @@ impl StoryEventTranslator<'_> {
                 StoryEvent::Appended {
                     entry: self.label_new_entry(server, *index, name),
                     purpose,
-                    members: Some(Arc::clone(after)),
+                    members: Some(self.apply_disabled_rules(after)),
                 }
             }
             Event::Flushed { through, .. } => StoryEvent::Saved {
@@ -287,7 +290,7 @@ impl StoryEventTranslator<'_> {
         StoryEvent::Appended {
             entry: label_log_entry(self.wording, index, &Entry::noop(node.term)),
             purpose,
-            members: node.members.clone(),
+            members: self.find_deciding_members(leader),
         }
     }
 
@@ -305,7 +308,21 @@ impl StoryEventTranslator<'_> {
         StoryEvent::Appended {
             entry: self.label_new_entry(leader, index, name),
             purpose: AppendPurpose::Request(id),
-            members: self.memory.node(leader).members.clone(),
+            members: self.find_deciding_members(leader),
+        }
+    }
+
+    /// Returns the configuration by which a leader counts majorities, if it is known.
+    fn find_deciding_members(&self, leader: NodeId) -> Option<Arc<Configuration>> {
+        let members = self.memory.node(leader).members.as_ref()?;
+        Some(self.apply_disabled_rules(members))
+    }
+
+    /// Adjusts a configuration for the rules that are off. Usually, it is shared instead of copied.
+    fn apply_disabled_rules(&self, members: &Arc<Configuration>) -> Arc<Configuration> {
+        match apply_rules_to_members(Cow::Borrowed(members), self.memory.rules()) {
+            Cow::Borrowed(_) => Arc::clone(members),
+            Cow::Owned(adjusted) => Arc::new(adjusted),
         }
     }
 

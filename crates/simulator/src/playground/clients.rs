@@ -141,8 +141,19 @@ impl ClientsView {
 
     /// Returns up to `count` of the latest requests, oldest first. It checks nothing, so it is cheap.
     pub fn latest<M: Inspect + Default>(world: &World<M>, count: usize) -> Vec<ClientBar> {
+        // The picture shows a request as its latest attempt, so it needs that attempt's answer.
+        let to_latest_attempt = |call: &Call| {
+            let mut bar = to_client_bar::<M>(call);
+            if let (BarEnd::Answered { answer, .. }, Some(latest_answer)) =
+                (&mut bar.end, &call.latest_answer)
+            {
+                *answer = plain(&M::describe_answer(latest_answer));
+            }
+            bar
+        };
+
         let latest = world.calls().map(|calls| calls.latest(count));
-        latest.into_iter().flatten().map(to_client_bar::<M>).collect()
+        latest.into_iter().flatten().map(to_latest_attempt).collect()
     }
 
     /// Returns the view of a world's clients. It is empty unless the world

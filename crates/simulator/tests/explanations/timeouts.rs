@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{Envelope, Message, NodeId, Term};
 use raft_consensus::{Event, IgnoreReason, Rule, VoteRefusal};
 use raft_simulator::__private::explain::{
@@ -24,17 +25,19 @@ pub fn judge(run: &Run, court: &mut Court) {
                 continue;
             }
             Some(EventReason::Violation(violation)) => {
-                let is_off = |word| {
+                let is_off = |blamed: AnyRule| {
                     has_command(
                         past,
-                        |own| matches!(own, Command::Break(rule) if rule.to_string() == word),
+                        |own| matches!(own, Command::Break(rule) if AnyRule::Whole(*rule) == blamed),
                     )
                 };
                 court.judge("rule", (), violation, violation.rule.is_none_or(is_off));
                 continue;
             }
-            // It quotes the server's own answer.
-            Some(EventReason::Refusal(_)) | None => continue,
+            // These quote the record of their own line.
+            Some(EventReason::Refusal(_) | EventReason::PowerLoss(_) | EventReason::Session) | None => {
+                continue;
+            }
         };
         let subject = (own, line.at.to_string(), &facts.cause.after);
 

@@ -118,7 +118,10 @@ fn assert_verdicts_are_outside_cards(cases: &[(&[&str], &str, &str, &str)]) {
                 inside.ends_with(words) && inside.chars().count() <= words.len() + 2,
                 "{inside}\n{text}"
             );
-            let verdicts = find_verdicts(&buffer);
+
+            // The reason beneath a row of the Story is in italics, too.
+            let mut verdicts = find_verdicts(&buffer);
+            verdicts.retain(|italic| italic != "S4 is the newer leader");
             assert!(
                 verdicts.iter().any(|italic| italic.ends_with(verdict)),
                 "{verdicts:?}\n{text}"

@@ -260,7 +260,8 @@ fn a_large_cluster_draws_the_messages_of_one_server() {
     for count in [7, 9, 25] {
         let mut keyboard = Keyboard::with_leader(count, 42);
         keyboard.run_commands(&["x=1", "wait 2ms"]);
-        for keys in ["End", "2"] {
+        assert_eq!(keyboard.app.scene().focused_servers(), []);
+        for keys in ["3", "2"] {
             let screen = render_screen(keyboard.press(keys), 120, 36);
             let input = keyboard.app.scene();
             let [focus] = input.focused_servers()[..] else {
@@ -323,7 +324,8 @@ fn a_small_screen_shows_the_write_that_a_stale_read_has_missed() {
     keyboard.press("Enter");
 
     let screen = render_screen(&mut keyboard, 80, 24);
-    assert!(screen.contains("▸S5 answers without x=2"), "{screen}");
+    assert!(screen.contains("S5 assumes that it still leads"), "{screen}");
+    assert!(screen.contains("S5 answers without x=2"), "{screen}");
 }
 
 #[test]

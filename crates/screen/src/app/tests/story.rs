@@ -34,6 +34,7 @@ fn the_story_of_a_lost_write_has_one_row_per_outcome() {
             "You cut S5 off",
             "S4 wins term 2",
             "You write x=2 at S5: can't be committed",
+            "S4 is the newer leader",
             "You heal the network",
             "S5 sees term 2, and steps down",
             "S5 deletes x=2, and catches up",
@@ -82,9 +83,9 @@ fn a_full_story_hides_rows_that_decided_nothing() {
 #[test]
 fn a_write_at_a_stale_leader_is_doomed_at_once() {
     let rows = render_story_rows(&mut play_spaced_commands(&["isolate 5", "propose 5 x=2"]));
-    assert!(
-        rows.last().unwrap().contains("x=2 at S5: will be lost"),
-        "{rows:?}"
+    assert_eq!(
+        rows[3..],
+        ["You write x=2 at S5: will be lost", "S4 is the newer leader"]
     );
 }
 
@@ -126,7 +127,7 @@ fn ending_all_faults_is_one_row() {
         "loss 1%",
         "heal all",
     ]));
-    assert_eq!(rows[4..], ["You heal disks, links and servers"]);
+    assert_eq!(rows[4..], ["You make 4 repairs"]);
 }
 
 #[test]

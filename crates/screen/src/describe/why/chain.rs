@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
@@ -13,6 +14,7 @@ use raft_simulator::__private::explain::{
 use raft_simulator::__private::story::{
     RowContent, StoryRow, line_sentence_variants, unstyled_sentence_text,
 };
+use raft_simulator::playground::{Mark, Why};
 
 use super::subject::find_last_membership_change;
 use super::{CauseStep, strip_section_reference};
@@ -20,6 +22,8 @@ use crate::cluster::story::Story;
 
 /// Maximum number of steps. More would not be read.
 const STEPS_MAX: usize = 8;
+/// Maximum number of steps for a violation, which needs each of its many faults.
+const VIOLATION_STEPS_MAX: usize = 16;
 /// From this distance to the outcome on, only the command at the beginning is a step.
 const DEPTH_MAX: usize = 4;
 
@@ -30,13 +34,20 @@ pub(super) struct CauseChain<'a> {
     steps: Vec<DraftStep>,
     /// The line of the first command that following a cause has led to.
     blamed_line: Option<usize>,
+    /// The line of the step that has decided the outcome. `None` means the last step.
+    deciding_line: Option<usize>,
 }
 
 /// A step that is not formatted yet.
+#[derive(Default)]
 struct DraftStep {
     line: usize,
     /// Replaces the usual description of the line.
     custom_text: Option<String>,
+    /// Replaces the rule that the line cites, and its source.
+    custom_rule: Option<(String, &'static str)>,
+    is_headline: bool,
+    is_essential: bool,
 }
 
 impl<'a> CauseChain<'a> {
@@ -45,6 +56,7 @@ impl<'a> CauseChain<'a> {
             story,
             steps: Vec::new(),
             blamed_line: None,
+            deciding_line: None,
         }
     }
 
@@ -66,31 +78,86 @@ impl<'a> CauseChain<'a> {
         )
     }
 
-    /// True if the chain has a step for this line. All user actions in one row count as one step.
-    fn has_step(&self, line: usize) -> bool {
+    /// Returns the index of the step for this line. All user actions in one row count as one step.
+    fn find_step_index(&self, line: usize) -> Option<usize> {
         let story = self.story;
-        self.steps.iter().any(|step| {
+        let row_of_line = |line: usize| story.history().row_of_line(line);
+        self.steps.iter().position(|step| {
             let are_both_actions = is_user_action(story, step.line) && is_user_action(story, line);
-            step.line == line || (are_both_actions && story.row_of_line(step.line) == story.row_of_line(line))
+            step.line == line || (are_both_actions && row_of_line(step.line) == row_of_line(line))
         })
+    }
+
+    /// Returns the lines of the steps so far, in no particular order.
+    pub(super) fn step_lines(&self) -> impl Iterator<Item = usize> {
+        self.steps.iter().map(|step| step.line)
+    }
+
+    /// True if the chain has a step that is later than `line`.
+    pub(super) fn has_step_after(&self, line: usize) -> bool {
+        self.step_lines().any(|step_line| step_line > line)
+    }
+
+    fn find_or_add_step(&mut self, line: usize) -> &mut DraftStep {
+        let index = self.find_step_index(line).unwrap_or_else(|| {
+            self.steps.push(DraftStep {
+                line,
+                ..DraftStep::default()
+            });
+            self.steps.len() - 1
+        });
+        &mut self.steps[index]
     }
 
     /// Adds a step without its causes, unless the chain already has it.
     pub(super) fn add_step(&mut self, line: usize) {
-        if !self.has_step(line) {
-            self.steps.push(DraftStep {
-                line,
-                custom_text: None,
-            });
-        }
+        self.find_or_add_step(line);
     }
 
     /// Adds a step if the chain lacks it, and replaces its usual description with `text`.
     pub(super) fn add_step_with_text(&mut self, line: usize, text: String) {
-        self.add_step(line);
-        if let Some(step) = self.steps.iter_mut().find(|step| step.line == line) {
-            step.custom_text = Some(text);
+        self.find_or_add_step(line).custom_text = Some(text);
+    }
+
+    /// Adds a command with what it has done, e.g. `You cut S3's power, which erases its vote`.
+    /// Returns the line of its step.
+    pub(super) fn add_command_with_effect(&mut self, line: usize, effect: &str) -> usize {
+        self.add_step_with_causes(line);
+
+        let text = format!("{}, which {effect}", self.describe_line(line));
+        let step = self.find_or_add_step(line);
+        step.custom_text = Some(text);
+        step.is_headline = true;
+        step.line
+    }
+
+    /// Adds a step if the chain lacks it, and keeps a small pane from folding it.
+    pub(super) fn mark_step_essential(&mut self, line: usize) {
+        self.find_or_add_step(line).is_essential = true;
+    }
+
+    /// Adds a step if the chain lacks it, and makes it the one that has decided the outcome.
+    pub(super) fn set_deciding_step(&mut self, line: usize) {
+        self.deciding_line = Some(self.find_or_add_step(line).line);
+    }
+
+    /// Adds the step that has decided the outcome, with a `text` that says more than its event.
+    pub(super) fn add_deciding_step(&mut self, line: usize, text: String) {
+        self.add_step_with_text(line, text);
+        self.find_or_add_step(line).is_headline = true;
+        self.set_deciding_step(line);
+    }
+
+    /// Replaces the rule of the deciding step. Does nothing if no step was set as deciding.
+    pub(super) fn cite_rule(&mut self, sentence: &str, section: &'static str) {
+        if let Some(line) = self.deciding_line {
+            self.find_or_add_step(line).custom_rule = Some((sentence.to_owned(), section));
         }
+    }
+
+    /// Like [`cite_rule`](Self::cite_rule), for the rule that would have prevented that step.
+    pub(super) fn cite_disabled_rule(&mut self, rule: AnyRule) {
+        self.cite_rule(&format!("This rule is off: {}.", rule.sentence()), rule.section());
     }
 
     /// Adds the step of an outcome, and its direct and indirect causes.
@@ -180,7 +247,7 @@ impl<'a> CauseChain<'a> {
 
     /// Adds a line and its causes. `depth` is the line's distance from the outcome.
     fn add_step_and_causes_recursively(&mut self, line: usize, depth: usize) {
-        let is_new = !self.has_step(line);
+        let is_new = self.find_step_index(line).is_none();
         self.add_step(line);
 
         // A command has no cause. The first one that is reached gets the blame.
@@ -202,35 +269,65 @@ impl<'a> CauseChain<'a> {
         }
     }
 
-    /// Formats the most important steps, in chronological order. If the chain is empty,
-    /// `fallback_line` is the only step.
-    pub(super) fn into_steps(mut self, fallback_line: usize) -> Vec<CauseStep> {
-        if self.steps.is_empty() {
-            self.add_step(fallback_line);
-        }
+    /// Formats the most important steps, in chronological order, and returns them with the line of
+    /// the deciding one. If the chain is empty, `fallback_line` is the only step.
+    pub(super) fn into_steps_and_deciding_line(mut self, fallback_line: usize) -> (Vec<CauseStep>, usize) {
+        let last_line = self.step_lines().max().unwrap_or(fallback_line);
+        let deciding_line = self.deciding_line.unwrap_or(last_line);
+        self.add_step(deciding_line);
         let mut steps = std::mem::take(&mut self.steps);
 
-        // Keep the last step and the blamed command, then other commands and failed servers. The
-        // sort is stable, so among the rest, the steps that were found first stay.
-        let last_line = steps.iter().map(|step| step.line).max();
+        // Keep the outcome, its deciding step and the blamed command, then other commands and
+        // failed servers. The sort is stable, so among the rest, the steps that were found first
+        // stay.
+        let key_lines = [Some(last_line), Some(deciding_line), self.blamed_line];
         steps.sort_by_key(|step| {
-            let is_essential = Some(step.line) == last_line || Some(step.line) == self.blamed_line;
+            let is_key_step = step.is_essential || key_lines.contains(&Some(step.line));
             let is_failure = self.story.line_facts(step.line).event == StoryEvent::Failed;
             let is_important = is_failure || self.is_command(step.line);
-            (!is_essential, !is_important)
+            (!is_key_step, !is_important)
         });
-        steps.truncate(STEPS_MAX);
+
+        let is_violation = self.story[last_line].mark == Some(Mark::Violation);
+        steps.truncate(if is_violation {
+            VIOLATION_STEPS_MAX
+        } else {
+            STEPS_MAX
+        });
 
         steps.sort_by_key(|step| step.line);
-        steps.into_iter().map(|step| self.format_step(step)).collect()
+        let steps = steps.into_iter().map(|step| self.format_step(step)).collect();
+        (steps, deciding_line)
     }
 
-    fn format_step(&self, DraftStep { line, custom_text }: DraftStep) -> CauseStep {
+    fn format_step(&self, step: DraftStep) -> CauseStep {
+        let line = step.line;
+        let mut why = self.story[line].why.clone();
+        let mut section = self.first_cited_section(line).to_owned();
+
+        // The sentence and the picture show most values. Only a violation needs its hint.
+        why.values.clone_from(&self.story.line_facts(line).unseen_values);
+        if self.story[line].mark != Some(Mark::Violation) {
+            why.otherwise.clear();
+        }
+
+        if let Some((rule, source)) = step.custom_rule {
+            why = Why {
+                rule,
+                section: source.to_owned(),
+                ..Why::default()
+            };
+            source.clone_into(&mut section);
+        }
+
         CauseStep {
             line,
-            text: custom_text.unwrap_or_else(|| self.describe_line(line)),
+            text: step.custom_text.unwrap_or_else(|| self.describe_line(line)),
             short_texts: self.format_action_texts(line),
-            section: self.first_cited_section(line).to_owned(),
+            section,
+            why,
+            is_headline: step.is_headline,
+            is_essential: step.is_essential,
         }
     }
 
@@ -324,7 +421,7 @@ pub(super) fn id_of_line(story: &Story, line: usize) -> StoryLineId {
     StoryLineId(story[line].ordinal)
 }
 
-fn is_user_action(story: &Story, line: usize) -> bool {
+pub(super) fn is_user_action(story: &Story, line: usize) -> bool {
     matches!(story.line_facts(line).event, StoryEvent::Action(_))
 }
 

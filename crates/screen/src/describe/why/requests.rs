@@ -1,26 +1,20 @@
-//! Explains why a client's request is pending, has succeeded, was refused or was lost.
+//! Explains why a client's request has succeeded or was refused. Pending and lost requests have
+//! modules of their own.
 
-use std::ops::Range;
+use std::collections::BTreeMap;
 
+use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{NodeId, Term, VirtualTime};
 use raft_consensus::{ReadWay, Rule};
 use raft_simulator::__private::explain::{
-    ClusterOutlook, FaultKind, LabelledLogEntry, LifelineRole, LifelineServerState, ReplicationDelayReason,
-    RequestAnswer, RequestContent, ServerDecision, StoryEvent, StoryLineId, WaitReason, WaitReasonKind,
-    format_server_list,
+    ClusterOutlook, EventReason, FaultKind, LabelledLogEntry, RequestContent, StoryEvent, StoryLineId,
 };
 use raft_simulator::__private::story::{ElectionWinner, RequestStatus, RowContent, StoryRow, TrackedRequest};
-use raft_simulator::playground::Mark;
 
-use super::USUAL_COMMIT_TIME;
-use super::chain::{CauseChain, id_of_line};
+use super::chain::CauseChain;
 use super::subject::election_wins_before;
+use super::{USUAL_COMMIT_TIME, lost, pending};
 use crate::cluster::story::Story;
-
-/// The number of lines to search for a lost message or a failed election.
-const SEARCH_LIMIT: usize = 200;
-/// The most faults that are named for one moment at which a leader has lacked a majority.
-const MAX_BLOCKING_FAULTS: usize = 2;
 
 /// Adds the steps of a request as it is after `passed_lines` lines. Returns a verdict if the
 /// request is pending or lost, e.g. `It is pending, because S2 is frozen.`
@@ -43,27 +37,28 @@ pub(super) fn add_request_steps_and_get_verdict(
     let deciding_line = row.deciding_line_index(passed_lines);
     let status = request.status();
     match (status, &request.entry) {
-        (RequestStatus::Pending, _) => Some(add_pending_causes_and_get_verdict(
+        (RequestStatus::Pending, _) => Some(pending::add_pending_causes_and_get_verdict(
             chain,
+            row,
             request,
             passed_lines,
             outlook,
         )),
         (RequestStatus::Committed | RequestStatus::Done, _) => {
             add_successful_request_steps(chain, row, request, deciding_line);
+            add_execution_steps(chain, request);
             None
         }
         (RequestStatus::Refused, _) => {
             add_refused_request_steps(chain, row, request, deciding_line);
+            add_execution_steps(chain, request);
             None
         }
         (RequestStatus::Doomed | RequestStatus::Lost, Some(entry)) => {
-            add_lost_entry_steps(chain, request, entry, deciding_line);
-            let is_doomed = status == RequestStatus::Doomed;
-            is_doomed.then(|| "The log of the new leader lacks it, and will replace it.".to_owned())
+            lost::add_lost_entry_steps_and_get_verdict(chain, request, entry, deciding_line)
         }
         (RequestStatus::Unanswered | RequestStatus::Doomed | RequestStatus::Lost, _) => {
-            add_unanswered_request_steps(chain, request, deciding_line, passed_lines);
+            lost::add_unanswered_request_steps(chain, request, deciding_line, passed_lines);
             let is_lost = status == RequestStatus::Lost;
             is_lost.then(|| "Its server stopped before it could store or send it.".to_owned())
         }
@@ -71,132 +66,19 @@ pub(super) fn add_request_steps_and_get_verdict(
 }
 
 /// Returns the term of a request's log entry, or `None` if it has no entry.
-fn entry_term(request: &TrackedRequest) -> Option<Term> {
+pub(super) fn entry_term(request: &TrackedRequest) -> Option<Term> {
     request.entry.as_ref().map(|entry| entry.position.term)
 }
 
 /// True if `winner` has won a later term than that of the request's entry, or if there is no entry.
-fn has_won_later_term(winner: &ElectionWinner, request: &TrackedRequest) -> bool {
+pub(super) fn has_won_later_term(winner: &ElectionWinner, request: &TrackedRequest) -> bool {
     entry_term(request).is_none_or(|term| winner.term > term)
-}
-
-/// Adds the causes that keep a request pending. Returns the verdict, e.g.
-/// `It is pending, because there is no leader to commit it.`
-fn add_pending_causes_and_get_verdict(
-    chain: &mut CauseChain<'_>,
-    request: &TrackedRequest,
-    passed_lines: usize,
-    outlook: Option<&ClusterOutlook<'_>>,
-) -> String {
-    let story = chain.story;
-    let last_line = passed_lines - 1;
-    let (wait_reason, now) = match outlook {
-        Some(outlook) => (outlook.explain_waiting_request(request), outlook.cluster.now),
-        None => (
-            WaitReason::find_at_past_line(request, story.line_facts(last_line)),
-            story[last_line].at,
-        ),
-    };
-
-    // Add the causes of the current wait, and then check them against the older faults.
-    let mut faults_in_verdict: &[StoryLineId] = &[];
-    if let Some(wait_reason) = &wait_reason {
-        add_wait_causes(chain, request, wait_reason, passed_lines);
-        faults_in_verdict = &wait_reason.causes;
-    }
-    blame_only_necessary_faults(chain, request, now, faults_in_verdict);
-
-    let wait_kind = wait_reason.as_ref().map(|wait_reason| &wait_reason.kind);
-    if wait_kind == Some(&WaitReasonKind::NoLeader)
-        && let Some(outlook) = outlook
-    {
-        add_faults_delaying_election(chain, request, outlook);
-    }
-
-    let verdict = format_pending_verdict(request, wait_kind, story);
-    match explain_uncounted_copies(chain, request, passed_lines) {
-        Some(remark) => format!("{verdict} {remark}"),
-        None => verdict,
-    }
-}
-
-/// Returns e.g. `It is pending, because S1 can reach only S2.`
-fn format_pending_verdict(
-    request: &TrackedRequest,
-    wait_kind: Option<&WaitReasonKind>,
-    story: &Story,
-) -> String {
-    let Some(wait_kind) = wait_kind else {
-        return "It is pending.".to_owned();
-    };
-
-    let mut verdict = format!(
-        "It is pending, because {}.",
-        wait_kind.format_reason(story.names())
-    );
-    let is_joint_consensus = request.members.as_ref().is_some_and(|members| members.is_joint());
-    if is_joint_consensus && matches!(wait_kind, WaitReasonKind::OutOfReach(..)) {
-        verdict.push_str(" It needs a majority of the old voters and of the new ones.");
-    }
-    verdict
-}
-
-/// Adds the recorded causes of a wait, and the earlier event that explains this kind of wait.
-fn add_wait_causes(
-    chain: &mut CauseChain<'_>,
-    request: &TrackedRequest,
-    wait_reason: &WaitReason,
-    passed_lines: usize,
-) {
-    let story = chain.story;
-    chain.add_causes(wait_reason.causes.iter().copied());
-
-    match wait_reason.kind {
-        // The membership decides which servers are a majority.
-        WaitReasonKind::OutOfReach(..) => chain.add_last_membership_change(passed_lines),
-        WaitReasonKind::NoLeader => add_causes_of_missing_leader(chain, request, passed_lines),
-        WaitReasonKind::NotInLog(_)
-        | WaitReasonKind::EarlierTerm(_)
-        | WaitReasonKind::HeldUp(_, ReplicationDelayReason::LaterTerm) => {
-            if let Some((latest_winner, win_line)) = election_wins_before(story, passed_lines).next()
-                && has_won_later_term(latest_winner, request)
-            {
-                chain.add_cause(Some(id_of_line(story, win_line)));
-            }
-        }
-        _ => {}
-    }
-}
-
-/// Returns e.g. `Only voters count, so a copy at S4 doesn't help.` if non-voters have a request's
-/// entry. If one of them was removed, also adds that membership change.
-fn explain_uncounted_copies(
-    chain: &mut CauseChain<'_>,
-    request: &TrackedRequest,
-    passed_lines: usize,
-) -> Option<String> {
-    let uncounted_holders = &request.holders - &request.voters_with_copy().collect();
-    if uncounted_holders.is_empty() {
-        return None;
-    }
-
-    // A learner has never counted, but a removed server has.
-    if let Some(members) = &request.members
-        && uncounted_holders.iter().any(|holder| !members.is_member(*holder))
-    {
-        chain.add_last_membership_change(passed_lines);
-    }
-
-    Some(format!(
-        "Only voters count, so a copy at {} doesn't help.",
-        format_server_list(chain.story.names(), &uncounted_holders)
-    ))
 }
 
 /// Among the faults that were active when a request was appended, returns those that keep its
 /// leader from a majority up to the time `until`. Returns `None` if the faults don't stall it that
 /// long.
-fn find_stalling_faults(
+pub(super) fn find_stalling_faults(
     chain: &CauseChain<'_>,
     request: &TrackedRequest,
     until: VirtualTime,
@@ -210,143 +92,6 @@ fn find_stalling_faults(
     append_facts
         .faults
         .find_faults_stalling_leader(leader, &voters, wait_time)
-}
-
-/// If the faults from before a request explain its whole wait, adds the necessary ones among them,
-/// and removes the others. `faults_in_verdict` always stay.
-fn blame_only_necessary_faults(
-    chain: &mut CauseChain<'_>,
-    request: &TrackedRequest,
-    until: VirtualTime,
-    faults_in_verdict: &[StoryLineId],
-) {
-    let Some(necessary_faults) = find_stalling_faults(chain, request, until) else {
-        return;
-    };
-
-    // Two sets of faults can each be enough. Then only the set that the verdict names is shown.
-    let precedes_request = |fault: &StoryLineId| *fault < request.lines.sent;
-    if !faults_in_verdict.is_empty() && faults_in_verdict.iter().all(precedes_request) {
-        return;
-    }
-
-    chain.remove_user_actions(|fault| {
-        precedes_request(&fault) && !necessary_faults.contains(&fault) && !faults_in_verdict.contains(&fault)
-    });
-    chain.add_causes(necessary_faults);
-}
-
-/// Adds the line at which the leader that appended a request stopped leading, and the fault that
-/// has blocked the elections since then.
-fn add_causes_of_missing_leader(chain: &mut CauseChain<'_>, request: &TrackedRequest, passed_lines: usize) {
-    let story = chain.story;
-    let append_line = chain.find_line(request.lines.appended).unwrap_or(0);
-    let lines = append_line.min(passed_lines - 1)..passed_lines;
-
-    let leadership_end = find_end_of_leadership(story, request, lines.clone());
-    chain.add_cause(leadership_end);
-
-    let mut recent_lines = lines.rev().take(SEARCH_LIMIT);
-    let election_obstacle =
-        recent_lines.find_map(|line| story.line_facts(line).cause.timeout_reasons()?.obstacle);
-    chain.add_cause(election_obstacle);
-
-    // Without these faults, the leader would have committed the entry in time.
-    if let Some(end_line) = chain.find_line(leadership_end)
-        && let Some(faults) = find_stalling_faults(chain, request, story[end_line].at)
-    {
-        chain.add_causes(faults);
-    }
-}
-
-/// Returns the first of `lines` at which the leader that appended a request does not lead that
-/// term. Returns `None` if it leads throughout `lines`, or not even at their start.
-fn find_end_of_leadership(
-    story: &Story,
-    request: &TrackedRequest,
-    lines: Range<usize>,
-) -> Option<StoryLineId> {
-    let leader = request.server()?;
-    let term = entry_term(request)?;
-    let is_that_leader = |server: &LifelineServerState| {
-        server.id == leader && server.term == term && server.role == LifelineRole::Leader
-    };
-
-    // A server leads a term without a break, so a binary search finds the end.
-    let line_facts = &story.history().line_facts()[lines.clone()];
-    let lines_as_leader = line_facts.partition_point(|facts| facts.lifelines.iter().any(is_that_leader));
-    if lines_as_leader == 0 || lines_as_leader == line_facts.len() {
-        return None;
-    }
-    Some(id_of_line(story, lines.start + lines_as_leader))
-}
-
-/// Adds the faults that slow down the election of a server that has a request's entry, and would
-/// commit it.
-fn add_faults_delaying_election(
-    chain: &mut CauseChain<'_>,
-    request: &TrackedRequest,
-    outlook: &ClusterOutlook<'_>,
-) {
-    let longest_timeout = outlook.cluster.settings.election_timeout.max();
-    for holder in request
-        .voters_with_copy()
-        .filter_map(|id| outlook.cluster.node(id))
-    {
-        if !outlook.find_reachable_voters(holder).is_enough {
-            continue;
-        }
-
-        let voters = outlook.effective_configuration(holder);
-        if let Some(faults) =
-            outlook
-                .faults()
-                .find_faults_stalling_leader(holder.id, &voters, longest_timeout)
-        {
-            chain.add_causes(faults);
-        }
-    }
-}
-
-/// Adds the fault that has lost the first message with a request or its entry before `before_line`.
-fn add_cause_of_lost_message(chain: &mut CauseChain<'_>, request: &TrackedRequest, before_line: usize) {
-    let story = chain.story;
-    let Some(request_line) = chain.find_line(Some(request.lines.sent)) else {
-        return;
-    };
-
-    let entry_position = request.entry.as_ref().map(|entry| entry.position);
-    let concerns_request = |event: &StoryEvent| match event {
-        StoryEvent::ReplicationStep(entries) => {
-            entry_position.is_some_and(|position| entries.term_at(position.index) == Some(position.term))
-        }
-        _ => *event == StoryEvent::RequestStep(Some(request.id)),
-    };
-
-    for line in (request_line..before_line).take(SEARCH_LIMIT) {
-        let facts = story.line_facts(line);
-        if concerns_request(&facts.event)
-            && let Some(&main_cause) = facts.cause.after.first()
-        {
-            chain.add_cause(Some(main_cause));
-            return;
-        }
-    }
-}
-
-/// Adds the faults that have kept the leader of a request from a majority at `line`.
-fn add_faults_blocking_majority(chain: &mut CauseChain<'_>, request: &TrackedRequest, line: usize) {
-    let Some(leader) = request.server() else {
-        return;
-    };
-
-    let facts = chain.story.line_facts(line);
-    let reach = facts
-        .faults
-        .find_reachable_voters(leader, &request.effective_configuration(&facts.lifelines));
-    if !reach.is_enough {
-        chain.add_causes(reach.origins.into_iter().take(MAX_BLOCKING_FAULTS));
-    }
 }
 
 /// Adds the steps of a committed write or an answered read, and whatever has delayed it.
@@ -377,17 +122,124 @@ fn add_successful_request_steps(
 
     // For a read, the step before the answer tells how the leader has made sure that it still
     // leads.
-    let is_read_step = |line: usize| story.line_facts(line).event == StoryEvent::RequestStep(None);
     if request.entry.is_none()
-        && let Some(&check_line) = row
-            .line_indices
-            .iter()
-            .rfind(|&&line| line < deciding_line && is_read_step(line))
+        && let Some(check_line) = find_request_steps(story, row, deciding_line).next_back()
     {
         chain.add_step(check_line);
+        if matches!(request.content, RequestContent::Read(..)) {
+            chain.set_deciding_step(check_line);
+        }
     }
 
     chain.add_step(deciding_line);
+}
+
+/// Returns the lines of a row before `end_line` in which a server works on a request that has no
+/// entry, such as a read.
+pub(super) fn find_request_steps(
+    story: &Story,
+    row: &StoryRow,
+    end_line: usize,
+) -> impl DoubleEndedIterator<Item = usize> {
+    let lines = row.line_indices.iter().copied();
+    lines
+        .filter(move |&line| line < end_line && story.line_facts(line).event == StoryEvent::RequestStep(None))
+}
+
+/// Adds what has become of a committed command that a client has repeated, or that its session has
+/// kept from being executed. That step decides the answer, and not the commit.
+fn add_execution_steps(chain: &mut CauseChain<'_>, request: &TrackedRequest) {
+    let story = chain.story;
+    let (Some(entry), Some(commit_line)) = (&request.entry, chain.find_line(request.lines.decided)) else {
+        return;
+    };
+
+    let earlier_tries = find_earlier_tries(story, request, commit_line);
+    let committed_try = earlier_tries.iter().rfind(|earlier| earlier.is_committed());
+    if let Some(earlier) = committed_try.or(earlier_tries.last()) {
+        chain.add_cause(Some(earlier.lines.sent));
+    }
+
+    if let Some(session_line) = find_session_decision(story, entry, commit_line) {
+        chain.set_deciding_step(session_line);
+    } else if committed_try.is_some() {
+        add_second_execution(chain, &earlier_tries, entry, commit_line);
+    }
+}
+
+/// For a retry, returns the earlier tries of its command as they are at `line`, the latest first.
+pub(super) fn find_earlier_tries<'a>(
+    story: &'a Story,
+    retry: &TrackedRequest,
+    line: usize,
+) -> Vec<&'a TrackedRequest> {
+    if !matches!(retry.content, RequestContent::Retry(_)) {
+        return Vec::new();
+    }
+
+    // A request can have several rows. The first that is found has its latest state.
+    let mut writes = BTreeMap::new();
+    for request in story.history().recent_requests(line + 1) {
+        if request.is_any_write() && request.lines.sent < retry.lines.sent {
+            writes.entry(request.lines.sent).or_insert(request);
+        }
+    }
+
+    let mut tries = Vec::new();
+    for write in writes.into_values().rev() {
+        tries.push(write);
+        if !matches!(write.content, RequestContent::Retry(_)) {
+            break;
+        }
+    }
+    tries
+}
+
+/// Returns the line at which a session keeps a server from executing an entry. A server applies an
+/// entry in the instant of its commit.
+fn find_session_decision(story: &Story, entry: &LabelledLogEntry, commit_line: usize) -> Option<usize> {
+    let mut simultaneous_lines =
+        (commit_line..story.len()).take_while(|line| story[*line].at == story[commit_line].at);
+    simultaneous_lines.find(|line| {
+        let facts = story.line_facts(*line);
+        let is_about_entry =
+            matches!(&facts.event, StoryEvent::ReplicationStep(entries) if entries.contains(entry.position));
+        is_about_entry && facts.cause.reason.as_deref() == Some(&EventReason::Session)
+    })
+}
+
+/// Adds the commit of a retry whose command has been executed before.
+fn add_second_execution(
+    chain: &mut CauseChain<'_>,
+    earlier_tries: &[&TrackedRequest],
+    entry: &LabelledLogEntry,
+    commit_line: usize,
+) {
+    let story = chain.story;
+    let Some(leader) = story[commit_line].node else {
+        return;
+    };
+    let execution = format!(
+        "{} commits the retry, and executes {} again",
+        story.names().of(leader),
+        entry.name
+    );
+
+    let faults = &story.line_facts(commit_line).faults;
+    if let Some(rule_off) = faults.find_active(&FaultKind::RuleOff(Rule::SessionSerialCheck)) {
+        chain.add_cause(rule_off.origin);
+        chain.add_deciding_step(commit_line, execution);
+        chain.cite_disabled_rule(AnyRule::Whole(Rule::SessionSerialCheck));
+    } else if earlier_tries
+        .iter()
+        .any(|earlier| matches!(earlier.content, RequestContent::Write(_)))
+    {
+        chain.add_deciding_step(commit_line, format!("{execution}: it has no session"));
+        chain.cite_rule(
+            "Only a session lets the servers recognise a repeated command.",
+            "§8",
+        );
+    }
 }
 
 /// Adds what a committed request had to wait for: the end of a fault, or the election of
@@ -484,163 +336,5 @@ fn add_refused_request_steps(
         if !reach.is_enough {
             chain.add_causes(reach.origins);
         }
-    }
-}
-
-/// Adds the steps of a request whose entry was appended, but can never be committed.
-fn add_lost_entry_steps(
-    chain: &mut CauseChain<'_>,
-    request: &TrackedRequest,
-    entry: &LabelledLogEntry,
-    deciding_line: usize,
-) {
-    // The entry is doomed at `doom_line`. If `deciding_line_index` is another line, it deletes the last
-    // copy.
-    let story = chain.story;
-    let doom_line = chain.find_line(request.lines.decided).unwrap_or(deciding_line);
-    let append_line = chain.find_line(request.lines.appended);
-    let faults = &story.line_facts(deciding_line).faults;
-
-    let later_wins: Vec<_> = election_wins_before(story, doom_line + 1)
-        .take_while(|(winner, _)| winner.term > entry.position.term)
-        .collect();
-    let latest_win = later_wins.first().copied();
-    let earliest_win_line = later_wins.last().map(|&(_, win_line)| win_line);
-
-    // A new leader wins, and commits another entry.
-    if let Some((winner, win_line)) = latest_win {
-        add_win_without_entry(chain, winner, win_line, entry, append_line);
-    }
-    if let (Some(Mark::Commit), Some(leader)) = (story[doom_line].mark, story[doom_line].node) {
-        let leader = story.names().of(leader);
-        let text = format!(
-            "{leader} commits an entry of its own, so {} can never be committed",
-            entry.name
-        );
-        chain.add_step_with_text(doom_line, text);
-    }
-    chain.add_step(deciding_line);
-
-    // Only a broken rule can lose a confirmed write.
-    if matches!(request.answer, Some(RequestAnswer::Done(_))) {
-        let broken_rules = faults
-            .active_faults()
-            .filter(|fault| matches!(fault.kind, FaultKind::RuleOff(_)));
-        chain.add_causes(broken_rules.filter_map(|fault| fault.origin));
-    }
-
-    add_causes_of_missed_majority(chain, request, append_line, earliest_win_line);
-    add_cause_of_lost_message(chain, request, doom_line);
-
-    // The last copy is deleted when the new leader reaches its server again.
-    if deciding_line != doom_line {
-        if let Some(last_holder) = story[deciding_line].node
-            && let Some((winner, _)) = latest_win
-            && let Some((_, fault_end)) =
-                faults.find_repaired_fault(winner.id, last_holder, request.lines.sent)
-        {
-            chain.add_cause(Some(fault_end));
-        }
-        chain.add_causes_of_line(deciding_line);
-    }
-}
-
-/// Adds the win of a server that lacks `entry`, e.g. `S3 wins term 2 without x=1`.
-fn add_win_without_entry(
-    chain: &mut CauseChain<'_>,
-    winner: &ElectionWinner,
-    win_line: usize,
-    entry: &LabelledLogEntry,
-    append_line: Option<usize>,
-) {
-    let win = format!("{} wins term {}", chain.story.names().of(winner.id), winner.term);
-
-    let was_appended_before_win = append_line.is_none_or(|append_line| append_line < win_line);
-    if was_appended_before_win {
-        chain.add_step_with_text(win_line, format!("{win} without {}", entry.name));
-        blame_disabled_up_to_date_check(chain, winner.id, append_line.unwrap_or(0)..win_line);
-    } else {
-        chain.add_step_with_text(win_line, format!("{win}, but the old leader doesn't learn of it"));
-    }
-}
-
-/// Adds why a lost entry has not reached a majority. `next_win_line` is the first win of a later
-/// term.
-///
-/// The order matters, because the first command that is found gets the blame.
-fn add_causes_of_missed_majority(
-    chain: &mut CauseChain<'_>,
-    request: &TrackedRequest,
-    append_line: Option<usize>,
-    next_win_line: Option<usize>,
-) {
-    // A leader that was replaced before it appended the entry can't commit anything.
-    if let Some(append_line) = append_line
-        && let Some(win_line) = next_win_line
-        && win_line < append_line
-    {
-        add_faults_blocking_majority(chain, request, win_line);
-        chain.add_root_cause(win_line);
-    }
-
-    // A fault that was already active can have blocked the entry, or its leader lost its role too
-    // soon.
-    if let Some(append_line) = append_line {
-        add_faults_blocking_majority(chain, request, append_line);
-    }
-    if let Some(win_line) = next_win_line {
-        chain.add_root_cause(win_line);
-    }
-}
-
-/// If a server with a newer log has voted for `winner` within `lines`, adds the command that has
-/// switched off the up-to-date check (§5.4.1).
-fn blame_disabled_up_to_date_check(chain: &mut CauseChain<'_>, winner: NodeId, lines: Range<usize>) {
-    let story = chain.story;
-    let is_vote_for_older_log = |line: &usize| match story.line_facts(*line).decision {
-        Some(ServerDecision::Vote {
-            candidate,
-            theirs: candidate_last,
-            own: voter_last,
-            is_granted,
-        }) => is_granted && candidate == winner && voter_last > candidate_last,
-        _ => false,
-    };
-
-    if let Some(vote_line) = lines.rev().find(is_vote_for_older_log) {
-        let faults = &story.line_facts(vote_line).faults;
-        chain.add_cause(faults.origin_of(&FaultKind::RuleOff(Rule::UpToDateCheck)));
-    }
-}
-
-/// Adds the steps of a request whose server has neither appended it nor got an answer from the
-/// leader.
-fn add_unanswered_request_steps(
-    chain: &mut CauseChain<'_>,
-    request: &TrackedRequest,
-    deciding_line: usize,
-    passed_lines: usize,
-) {
-    let story = chain.story;
-    let (Some(server), Some(request_line)) = (request.server(), chain.find_line(Some(request.lines.sent)))
-    else {
-        return;
-    };
-
-    // A stopping server answers its clients before the line that reports the stop. So look at the
-    // faults after the last line of that instant.
-    let instant = story[deciding_line].at;
-    let simultaneous_lines = (deciding_line..passed_lines).take_while(|line| story[*line].at == instant);
-    let faults_after = &story
-        .line_facts(simultaneous_lines.last().unwrap_or(deciding_line))
-        .faults;
-
-    if let Some(stop) = faults_after.find_active(&FaultKind::Down(server)) {
-        let faults_at_request = &story.line_facts(request_line).faults;
-        chain.add_cause(stop.origin);
-        chain.add_cause(faults_at_request.origin_of(&FaultKind::Frozen(server)));
-    } else {
-        add_cause_of_lost_message(chain, request, deciding_line);
-        chain.add_step(deciding_line);
     }
 }

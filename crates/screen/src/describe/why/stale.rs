@@ -29,13 +29,26 @@ pub(super) fn add_stale_read_steps(chain: &mut CauseChain<'_>, violation_line: u
     let leadership_check_line = (request_line..answer_line).rfind(|&line| {
         story[line].node == Some(server) && story.line_facts(line).event == StoryEvent::RequestStep(None)
     });
-    chain.add_step(leadership_check_line.unwrap_or(answer_line));
+    chain.set_deciding_step(leadership_check_line.unwrap_or(answer_line));
 
-    // Add the first election that the server has missed.
+    // Add the write that the read has missed. Even the newest leader can miss one.
     let lifelines = &story.line_facts(answer_line).lifelines;
     let Some(server_state) = lifelines.iter().find(|lifeline| lifeline.id == server) else {
         return;
     };
+    let later_write = find_last_confirmed_write(story, server_state.term, request_line, violation_line);
+    let missed_write = later_write
+        .or_else(|| find_last_confirmed_write(story, Term::default(), request_line, violation_line));
+    if let Some((confirmation_line, write_name)) = missed_write {
+        chain.add_step(confirmation_line);
+        let server_name = story.names().of(server);
+        chain.add_step_with_text(
+            violation_line,
+            format!("{server_name} answers without {write_name}, which was confirmed before"),
+        );
+    }
+
+    // Add the first election that the server has missed.
     let missed_wins =
         election_wins_before(story, request_line).take_while(|(winner, _)| winner.term > server_state.term);
     let Some((_, first_win_line)) = missed_wins.last() else {
@@ -50,17 +63,6 @@ pub(super) fn add_stale_read_steps(chain: &mut CauseChain<'_>, violation_line: u
         .find_reachable_voters(server, &read.effective_configuration(&request_facts.lifelines));
     if !reach.is_enough {
         chain.add_causes(reach.origins);
-    }
-
-    // The server has never heard of a later term, so it lacks all entries of such a term.
-    let missed_write = find_last_confirmed_write(story, server_state.term, request_line, violation_line);
-    if let Some((confirmation_line, write_name)) = missed_write {
-        chain.add_step(confirmation_line);
-        let server_name = story.names().of(server);
-        chain.add_step_with_text(
-            violation_line,
-            format!("{server_name} answers without {write_name}, which was confirmed before"),
-        );
     }
 
     if matches!(read.content, RequestContent::Read(_, ReadWay::Lease))

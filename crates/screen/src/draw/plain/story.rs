@@ -281,7 +281,17 @@ fn describe_row_change(
         let (time, _) = row.time_and_server(end);
         (time, unstyled_sentence_text(&row.sentence_variants(end)[0]))
     } else {
-        let deciding_line = row.deciding_line_index(end).clamp(start, end - 1);
+        // A refusal can come long after the last step of its request.
+        let refusal_line = match row.content_after(end) {
+            RowContent::Request(request) if request.status() == RequestStatus::Refused => request
+                .lines
+                .answered
+                .and_then(|id| story.history().find_line_index(id)),
+            _ => None,
+        };
+        let deciding_line = refusal_line
+            .unwrap_or_else(|| row.deciding_line_index(end))
+            .clamp(start, end - 1);
         (story[deciding_line].at, row.describe_without_command(end))
     };
 
@@ -323,7 +333,7 @@ pub(super) fn print_explanation(frame: &FrameInput<'_>, out: &mut PlainPrintout)
     }
 }
 
-/// Prints the steps that led to an outcome, followed by the verdict or the rule of the last step.
+/// Prints the steps that led to an outcome, followed by the verdict or the deciding rule.
 fn print_cause_chain(input: &PaneInput<'_>, explanation: &RowExplanation, out: &mut PlainPrintout) {
     if let Some(title) = explanation.titles.first() {
         out.push_text(&format!("Why? {title}"));
@@ -336,10 +346,16 @@ fn print_cause_chain(input: &PaneInput<'_>, explanation: &RowExplanation, out: &
         out.push_with_time(input.story[step.line].at, &text);
     }
 
-    let last_rule = &input.story[explanation.last_line()].why.rule;
     if let Some(verdict) = &explanation.verdict {
         out.push_text(verdict);
-    } else if !last_rule.is_empty() {
-        out.push_text(&format!("About the last step: {last_rule}"));
+    } else if let Some(step) = explanation.find_step(explanation.deciding_line)
+        && !step.why.rule.is_empty()
+    {
+        let which_step = if step.line == explanation.last_line() {
+            "the last step".to_owned()
+        } else {
+            format!("the step at {} s", input.story[step.line].at)
+        };
+        out.push_text(&format!("About {which_step}: {}", step.why.rule));
     }
 }

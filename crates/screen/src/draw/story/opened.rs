@@ -17,9 +17,11 @@ use crate::draw::why::sheet::ExplanationLine;
 use crate::draw::{pane, why};
 use crate::state::view::PaneInput;
 
-/// Height that the earlier rows leave to the open row and its chain. It is the same for each
+/// Height that the earlier rows leave to the open row and a short chain. It is the same for each
 /// selected step, so that nothing jumps.
 const RESERVED_HEIGHT: usize = 16;
+/// Number of steps that fit into [`RESERVED_HEIGHT`]. Each further step gets two more rows.
+const SHORT_CHAIN_STEPS: usize = 4;
 /// The width or the height of two opposite borders of a pane.
 const FRAME_SIZE: u16 = 2;
 
@@ -46,7 +48,8 @@ fn lay_out_pane_lines(
     let height = usize::from(list_area.height);
     let open_row = explanation.row;
 
-    let max_earlier_rows = height.saturating_sub(RESERVED_HEIGHT);
+    let further_steps = explanation.steps.len().saturating_sub(SHORT_CHAIN_STEPS);
+    let max_earlier_rows = height.saturating_sub(RESERVED_HEIGHT + 2 * further_steps);
     let earlier_rows = open_row.saturating_sub(max_earlier_rows)..open_row;
     let mut lines: Vec<ExpandedStoryLine> = earlier_rows.map(ExpandedStoryLine::ClosedRow).collect();
 

@@ -14,7 +14,7 @@ use raft_simulator::__private::phrases::choose_form;
 use raft_simulator::__private::story::RowContent;
 use raft_simulator::playground::Weight;
 
-use super::sheet::{ExplanationLine, ExplanationTextRole, lay_out_event_details, wrap_paragraph};
+use super::sheet::{ExplanationLine, ExplanationTextRole, lay_out_rule_and_values, wrap_paragraph};
 use crate::describe::why::{CauseStep, RowExplanation};
 use crate::draw::text::{choose_longest_fitting, fit, width, wrap_rows};
 use crate::draw::theme::glyph;
@@ -109,8 +109,8 @@ impl<'a> ChainLayout<'a> {
         lines_below_details.extend(self.lay_out_verdict());
 
         // The rule must fit.
-        let event = &self.input.story[self.explanation.steps[selected].line];
-        let mut details = lay_out_event_details(event, &self.blank_margin(), self.columns).into_iter();
+        let why = &self.explanation.steps[selected].why;
+        let mut details = lay_out_rule_and_values(why, &self.blank_margin(), self.columns).into_iter();
         let rule = details.next()?;
         lines.extend(rule);
         let mut spare_rows = max_rows.checked_sub(lines.len() + lines_below_details.len())?;
@@ -249,23 +249,19 @@ impl<'a> ChainLayout<'a> {
         self.input.story[self.explanation.steps[step].line].weight
     }
 
-    /// True if a step must never be folded: a command of the user that the title doesn't name, or
-    /// the step that a broken rule has allowed.
+    /// True if a step must never be folded: a command of the user that the title doesn't name, or a
+    /// step that the outcome hinges on.
     fn is_essential_step(&self, step: usize) -> bool {
-        let story = self.input.story;
-        let row = &story.rows().all()[self.explanation.row];
-        let line_index = self.explanation.steps[step].line;
-        let is_command = self.step_weight(step) == Weight::Act;
+        let row = &self.input.story.rows().all()[self.explanation.row];
+        let CauseStep {
+            line, is_essential, ..
+        } = self.explanation.steps[step];
 
-        match row.latest_content() {
-            // The title already names the command that began a request's row.
-            RowContent::Request(_) => is_command && line_index != row.first_line_index,
-            RowContent::Violation(violation) => {
-                let broken_rule_line = || story.history().find_line_index(violation.line?);
-                is_command || broken_rule_line() == Some(line_index)
-            }
-            _ => is_command,
-        }
+        // The title already names the command that began a request's row.
+        let is_in_title =
+            matches!(row.latest_content(), RowContent::Request(_)) && line == row.first_line_index;
+        let is_command = self.step_weight(step) == Weight::Act;
+        is_essential || (is_command && !is_in_title)
     }
 
     /// Returns the text before a step: `marker` and, if there is room, the time, e.g. ` ▸1.250 s `.
@@ -323,7 +319,14 @@ impl<'a> ChainLayout<'a> {
 /// Returns a step's sentence, extended or shortened as `detail` says. The caller wraps it to
 /// `text_width`.
 fn format_step_text(cause: &CauseStep, detail: StepDetail, text_width: u16) -> String {
-    let with_full_stop = |text: &str| format!("{}.", text.trim_end_matches('.'));
+    let with_full_stop = |text: &str| {
+        let is_cut_off = text.ends_with(glyph::ELLIPSIS);
+        if is_cut_off {
+            text.to_owned()
+        } else {
+            format!("{}.", text.trim_end_matches('.'))
+        }
+    };
     let sentence = with_full_stop(&cause.text);
 
     match detail {

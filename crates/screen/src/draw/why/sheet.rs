@@ -1,7 +1,7 @@
 //! Lays out the text of an explanation: an event with its rule and its values, or an object in the
 //! picture.
 
-use raft_simulator::playground::{Mark, StoryLine};
+use raft_simulator::playground::{Mark, Why};
 use ratatui::style::{Modifier, Style};
 
 use crate::draw::text::{Pen, width, wrap};
@@ -98,12 +98,7 @@ pub(super) fn wrap_paragraph(
 
 /// Returns the paragraphs about an event: its rule, each of its values, and what would have changed
 /// it. The rule is always the first paragraph, even if it has no lines.
-pub(super) fn lay_out_event_details(
-    event: &StoryLine,
-    indent: &str,
-    columns: u16,
-) -> Vec<Vec<ExplanationLine>> {
-    let why = &event.why;
+pub(super) fn lay_out_rule_and_values(why: &Why, indent: &str, columns: u16) -> Vec<Vec<ExplanationLine>> {
     let rule = format!("{} {}", why.rule, why.section);
     let mut paragraphs = vec![wrap_paragraph(
         indent,
@@ -112,17 +107,14 @@ pub(super) fn lay_out_event_details(
         columns,
     )];
 
-    // The sentence of a violation already contains all its values.
-    if event.mark != Some(Mark::Violation) {
-        let bullet = format!("{indent}{} ", glyph::DOT);
-        for value in &why.values {
-            paragraphs.push(wrap_paragraph(
-                &bullet,
-                value,
-                ExplanationTextRole::Aside,
-                columns,
-            ));
-        }
+    let bullet = format!("{indent}{} ", glyph::DOT);
+    for value in &why.values {
+        paragraphs.push(wrap_paragraph(
+            &bullet,
+            value,
+            ExplanationTextRole::Aside,
+            columns,
+        ));
     }
 
     paragraphs.push(wrap_paragraph(
@@ -160,7 +152,13 @@ fn lay_out_event_explanation(
 
     let headline = format!("{} s {}", event.at, event.long);
     let mut paragraphs = vec![wrap_paragraph(" ", &headline, ExplanationTextRole::Main, columns)];
-    paragraphs.extend(lay_out_event_details(event, " ", columns));
+
+    // The sentence of a violation already contains all its values.
+    let mut why = event.why.clone();
+    if event.mark == Some(Mark::Violation) {
+        why.values.clear();
+    }
+    paragraphs.extend(lay_out_rule_and_values(&why, " ", columns));
     paragraphs
 }
 

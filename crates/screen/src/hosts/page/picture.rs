@@ -161,6 +161,10 @@ impl PageClusterDiagram {
         }
     }
 
+    pub(super) fn replace_headline(&mut self, text: String) {
+        self.headline = vec![plain_part(text)];
+    }
+
     /// Builds the diagram. `first_column` is the first visible log index.
     pub(super) fn new(input: &PaneInput<'_>, faults: Vec<FaultLabel>, first_column: u64) -> Self {
         let cluster = input.snapshot;

@@ -1,6 +1,6 @@
 //! The story, for a web page that shows it: headlines, details and explanations.
 
-use raft_simulator::playground::{Mark, StoryLine, Weight};
+use raft_simulator::playground::{Mark, StoryLine, Weight, Why};
 use serde::Serialize;
 
 use super::Millis;
@@ -145,17 +145,22 @@ pub(super) fn explain_requested_or_current_event(
 }
 
 impl Reason {
+    /// Replaces everything but the event's ID and sentence.
+    pub(super) fn replace_details(&mut self, why: &Why) {
+        self.rule.clone_from(&why.rule);
+        self.section.clone_from(&why.section);
+        self.values.clone_from(&why.values);
+        self.otherwise.clone_from(&why.otherwise);
+    }
+
     fn from_story_line(line: &StoryLine) -> Self {
-        let why = &line.why;
-        Self {
+        let mut reason = Self {
             id: Some(line.ordinal),
-            thing: String::new(),
             sentence: line.long.clone(),
-            rule: why.rule.clone(),
-            section: why.section.clone(),
-            values: why.values.clone(),
-            otherwise: why.otherwise.clone(),
-        }
+            ..Self::default()
+        };
+        reason.replace_details(&line.why);
+        reason
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_consensus::types::{LogPosition, NodeId, Term};
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
 use raft_consensus::{Event, Rule};
 use raft_server::machine::readable;
 
@@ -18,6 +18,9 @@ use crate::explain::story::StoryLine;
 
 /// The rules that prevent two votes in a term. A restart can lose a vote that is not on disk.
 const SINGLE_VOTE_RULES: &[Rule] = &[Rule::OneVotePerTerm, Rule::PersistVoteBeforeAnswering];
+
+/// Maximum number of remembered commits.
+const COMMITS_KEPT: usize = 256;
 
 /// The votes that a server has cast in its latest term.
 #[derive(Clone, Debug, Default)]
@@ -49,6 +52,10 @@ struct RecordedStep {
 pub(super) struct UnsafeStepTracker {
     votes_by_voter: BTreeMap<NodeId, CastVotes>,
     latest_step: Option<RecordedStep>,
+    /// The highest index in any log at `latest_step`, if that step is an [`UnsafeStep::Other`].
+    last_index_at_side_effect: LogIndex,
+    /// The term of the entry that was committed first at each recent index.
+    committed_terms: BTreeMap<LogIndex, Term>,
     /// The latest line that quotes a rule that is off.
     latest_quote: Option<(StoryLineId, Rule)>,
 }
@@ -67,6 +74,9 @@ impl UnsafeStepTracker {
     /// term.
     pub(super) fn record_step_if_unsafe(&mut self, context: CauseContext<'_>, server: NodeId, event: &Event) {
         let current_term = context.memory.node(server).term;
+        if let Event::CommittedByCounting { through, .. } = *event {
+            self.remember_commit(context.memory, server, through);
+        }
 
         match *event {
             Event::ElectionStarted { term, .. } => self.record_vote(context, server, server, term),
@@ -85,6 +95,7 @@ impl UnsafeStepTracker {
                         step: UnsafeStep::OldLog {
                             voter: server,
                             candidate,
+                            is_longer: candidate_last.index > voter_last.index,
                         },
                         line: context.line,
                         suspect_rules: &[Rule::UpToDateCheck],
@@ -111,6 +122,38 @@ impl UnsafeStepTracker {
         }
     }
 
+    fn remember_commit(&mut self, memory: &NarratorMemory, leader: NodeId, through: LogIndex) {
+        let first_index = memory.node(leader).commit.next();
+        for (index, entry) in memory.entries_in_range(leader, first_index, through) {
+            self.committed_terms.entry(index).or_insert(entry.term);
+        }
+        while self.committed_terms.len() > COMMITS_KEPT {
+            self.committed_terms.pop_first();
+        }
+    }
+
+    /// Returns the first committed entry that a server lacks although it must have it, and the
+    /// entry in its place.
+    fn find_disputed_entries(&self, memory: &NarratorMemory) -> Vec<LogPosition> {
+        let newest_win = memory.elections.newest_win();
+
+        for (&index, &term) in &self.committed_terms {
+            let committed = LogPosition::new(index, term);
+            for server in memory.lifeline_states() {
+                let is_later_leader =
+                    newest_win.is_some_and(|win| win.candidate == server.id && win.term > term);
+                let must_have_entry = is_later_leader || memory.node(server.id).commit >= index;
+                if must_have_entry && !memory.may_log_have(server.id, committed) {
+                    let rival = memory
+                        .entry(server.id, index)
+                        .map(|entry| LogPosition::new(index, entry.term));
+                    return [committed].into_iter().chain(rival).collect();
+                }
+            }
+        }
+        Vec::new()
+    }
+
     /// True if the latest unsafe step is a vote in `term` for this candidate despite its older log.
     fn is_latest_step_vote_for_old_log(&self, candidate: NodeId, term: Term) -> bool {
         let Some(latest) = &self.latest_step else {
@@ -119,6 +162,7 @@ impl UnsafeStepTracker {
         let UnsafeStep::OldLog {
             voter,
             candidate: voted_for,
+            ..
         } = latest.step
         else {
             return false;
@@ -257,13 +301,17 @@ impl UnsafeStepTracker {
         // An external program can take an unsafe step, too. But then no rule links that step to a
         // later violation.
         let is_step_related = blamed_rule.is_some() || property == Some(Property::ElectionSafety);
-        let related_step = if is_step_related {
+        let disputed_entries = self.find_disputed_entries(context.memory);
+        let is_step_outdated =
+            blamed_rule.is_some_and(|blamed| self.is_latest_step_outdated(blamed.rule, &disputed_entries));
+        let related_step = if is_step_related && !is_step_outdated {
             self.latest_step.clone()
         } else {
             None
         };
         let step_line = match &related_step {
             Some(related) => Some(related.line),
+            None if is_step_outdated => None,
             None => blamed_rule.and_then(|blamed| self.find_line_quoting(blamed.rule)),
         };
 
@@ -275,6 +323,7 @@ impl UnsafeStepTracker {
         let is_noticeable = property.and_then(describe_harm).is_some();
         let is_side_effect = is_any_rule_off && !is_program_failure && !is_noticeable;
         if is_side_effect && self.latest_step.is_none() {
+            self.last_index_at_side_effect = context.memory.highest_log_index();
             self.latest_step = Some(RecordedStep {
                 step: UnsafeStep::Other(detail.clone()),
                 line: context.line,
@@ -291,15 +340,40 @@ impl UnsafeStepTracker {
             property,
             title,
             detail,
-            rule: blamed_rule.map(|blamed| context.memory.find_broken_part_of_rule(blamed.rule).word()),
+            rule: blamed_rule.map(|blamed| context.memory.find_broken_part_of_rule(blamed.rule)),
+            disputed_entries,
             unsafe_step: related_step.map(|related| related.step),
             line: step_line,
             is_side_effect,
         };
 
         let rule_off_line = blamed_rule.and_then(|blamed| blamed.origin);
-        let lines = [rule_off_line, step_line].into_iter().chain(win_lines);
+
+        // The ID of a side effect would name the event after it.
+        let is_step_an_event = !matches!(violation.unsafe_step, Some(UnsafeStep::Other(_)));
+        let event_line = if is_step_an_event { step_line } else { None };
+        let lines = [rule_off_line, event_line].into_iter().chain(win_lines);
         StoryLineCause::from_lines(lines).with_reason(EventReason::Violation(violation))
+    }
+
+    /// True if the latest unsafe step is a side effect from before a disputed entry existed.
+    ///
+    /// The checks report each property only once, so that step concerns another entry. But a wrong
+    /// snapshot or configuration stays, and can harm any later entry.
+    fn is_latest_step_outdated(&self, rule: Rule, disputed_entries: &[LogPosition]) -> bool {
+        let has_lasting_effect = matches!(
+            rule,
+            Rule::SnapshotCarriesConfiguration | Rule::SessionsInSnapshot | Rule::ConfigurationAtAppend
+        );
+        let is_side_effect = matches!(
+            &self.latest_step,
+            Some(RecordedStep {
+                step: UnsafeStep::Other(_),
+                ..
+            })
+        );
+        let is_later_entry = |entry: &LogPosition| entry.index > self.last_index_at_side_effect;
+        is_side_effect && !has_lasting_effect && disputed_entries.first().is_some_and(is_later_entry)
     }
 
     /// Returns the latest line that quotes a disabled rule, if it quotes this one.

@@ -47,13 +47,16 @@ impl ElectionAttempt {
             return Some((ElectionFailure { candidate, kind }, Vec::from_iter(stop.origin)));
         }
 
-        let mut obstacles = BTreeMap::new();
-        for (&voter, exchange) in &self.exchanges {
-            if let Some(obstacle) = self.find_vote_obstacle(voter, exchange, memory, ended_at) {
-                obstacles.insert(voter, obstacle);
+        let obstacles = self.find_vote_obstacles(memory, ended_at);
+        let mut kind = self.find_decisive_failure_kind(&obstacles)?;
+
+        // It is no tie if a rival has only failed because its requests or votes were lost.
+        if kind == ElectionFailureKind::Split && memory.elections.win_in_term(self.term).is_none() {
+            let mut rivals = memory.elections.attempts_in_term(self.term);
+            if let Some(failure) = rivals.find_map(|rival| rival.explain_defeat_by_losses(memory)) {
+                return Some(failure);
             }
         }
-        let mut kind = self.find_decisive_failure_kind(&obstacles)?;
 
         // Name the latest fault of the decisive kind. Also name the faults that have cut voters
         // off, because with fewer voters, every other obstacle weighs more.
@@ -86,6 +89,42 @@ impl ElectionAttempt {
             _ => {}
         }
         Some((ElectionFailure { candidate, kind }, fault_lines))
+    }
+
+    /// Returns the failure and the line of its fault, if lost or dropped messages have cost this
+    /// attempt its majority, or its lead over the other candidates.
+    fn explain_defeat_by_losses(
+        &self,
+        memory: &NarratorMemory,
+    ) -> Option<(ElectionFailure, Vec<StoryLineId>)> {
+        let is_loss = |kind| matches!(kind, ElectionFailureKind::Lost | ElectionFailureKind::Intercepted);
+        let obstacles = self.find_vote_obstacles(memory, None);
+        let VoteObstacle { kind, origin } = *obstacles.values().find(|obstacle| is_loss(obstacle.kind))?;
+
+        // A rival that starts this late would have got the request first, if that had arrived.
+        let mut rivals = memory.elections.attempts_in_term(self.term);
+        let was_ahead = rivals.any(|rival| rival.started_at.since(self.started_at) > USUAL_ROUND_TRIP);
+        if !was_ahead && !self.find_decisive_failure_kind(&obstacles).is_some_and(is_loss) {
+            return None;
+        }
+
+        let candidate = self.candidate;
+        Some((ElectionFailure { candidate, kind }, Vec::from_iter(origin)))
+    }
+
+    /// Returns each voter whose vote the candidate lacks, with the reason.
+    fn find_vote_obstacles(
+        &self,
+        memory: &NarratorMemory,
+        ended_at: Option<VirtualTime>,
+    ) -> BTreeMap<NodeId, VoteObstacle> {
+        let mut obstacles = BTreeMap::new();
+        for (&voter, exchange) in &self.exchanges {
+            if let Some(obstacle) = self.find_vote_obstacle(voter, exchange, memory, ended_at) {
+                obstacles.insert(voter, obstacle);
+            }
+        }
+        obstacles
     }
 
     /// Returns the kind of obstacle that costs the majority, or `None` if a majority remains.

@@ -1,9 +1,11 @@
 //! The only place that decides whether a server can exchange messages with others.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{Configuration, NodeId, majority_of};
+use raft_consensus::{Rule, RuleSet};
 
 use super::FaultHistory;
 use super::needed::{VoterObstacle, find_faults_needed_to_stall_quorum};
@@ -40,6 +42,22 @@ pub(crate) fn has_majority(members: &Configuration, is_counted: impl Fn(NodeId) 
         let count = voters.iter().filter(|voter| is_counted(**voter)).count();
         count >= majority_of(voters)
     })
+}
+
+/// Returns the configuration by which a server with these `members` counts majorities. It differs
+/// only if a rule about majorities is off.
+pub(crate) fn apply_rules_to_members(
+    mut members: Cow<'_, Configuration>,
+    rules: RuleSet,
+) -> Cow<'_, Configuration> {
+    if !rules.keeps(Rule::JointNeedsBothMajorities) {
+        members.to_mut().outgoing = None;
+    }
+    if !rules.keeps(Rule::LearnersDoNotCount) {
+        let members = members.to_mut();
+        members.voters.append(&mut members.learners);
+    }
+    members
 }
 
 /// Returns the kind of obstacle that costs the majority, or `None` if a majority remains.

@@ -173,7 +173,7 @@ impl<'a> ClusterOutlook<'a> {
 
 /// Returns why the elections since the last command keep failing, if that can hit any candidate.
 fn find_repeated_election_failure(story: &StoryHistory, line_count: usize) -> Option<ElectionFailure> {
-    use ElectionFailureKind::{IgnoredTerm, Lost, ShortTimeout, SlowDisk, SlowNetwork};
+    use ElectionFailureKind::{IgnoredTerm, Lost, ShortTimeout, SlowDisk, SlowNetwork, Split};
 
     // Search the latest rows backwards for an election, and stop at a command.
     let begun_rows = &story.rows().all()[..story.count_begun_rows(line_count)];
@@ -189,10 +189,10 @@ fn find_repeated_election_failure(story: &StoryHistory, line_count: usize) -> Op
         _ => None,
     })?;
 
-    let failure = election.failure?;
+    let failure = election.failure()?;
     let affects_any_candidate = matches!(
         failure.kind,
-        IgnoredTerm | Lost | ShortTimeout(_) | SlowDisk | SlowNetwork
+        IgnoredTerm | Lost | ShortTimeout(_) | SlowDisk | SlowNetwork | Split
     );
 
     // Failed pre-votes don't advance the term, so only real elections must span three terms.

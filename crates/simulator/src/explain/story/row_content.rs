@@ -1,11 +1,14 @@
 //! The content of a row: how an election, a request or a repair has ended, or what it waits for.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 use std::sync::Arc;
 
 use raft_consensus::types::{Configuration, NodeId, ProposalId, Term, VirtualTime};
 
-use crate::explain::cause::{ElectionFailure, ExplainedViolation, StoryLineId, UnsafeStep};
+use crate::explain::cause::{
+    ElectionFailure, ElectionFailureKind, ExplainedViolation, StoryLineId, UnsafeStep,
+};
 use crate::explain::line_facts::{
     LabelledEntryRange, LabelledLogEntry, LifelineServerState, RequestAnswer, RequestContent,
 };
@@ -67,12 +70,62 @@ pub struct ElectionSummary {
     pub is_pending: bool,
     /// The new leader.
     pub winner: Option<ElectionWinner>,
-    /// Why a finished attempt in this row had no winner.
-    pub failure: Option<ElectionFailure>,
+    /// The latest failure of each kind with the number of such failures, the latest kind last.
+    pub(super) failures: Vec<(ElectionFailure, u32)>,
     /// The removed server whose term has deposed the last leader.
     pub outsider: Option<NodeId>,
     /// The first time that a server has voted twice in a term, because a rule is off.
     pub second_vote: Option<UnsafeStep>,
+}
+
+impl ElectionSummary {
+    /// Returns the failure that best explains why the finished attempts in this row had no winner.
+    pub fn failure(&self) -> Option<ElectionFailure> {
+        use ElectionFailureKind::{Lost, OldLog, ShortTimeout, SlowDisk, SlowNetwork, TooFew};
+
+        // An old log explains only its own candidate. A fault explains why the others lose, too.
+        let mut kinds = self.failures.iter().map(|(failure, _)| failure.kind);
+        let has_fault = kinds.any(|kind| {
+            matches!(
+                kind,
+                Lost | ShortTimeout(_) | SlowDisk | SlowNetwork | TooFew { reached: 2.., .. }
+            )
+        });
+        let failures = self
+            .failures
+            .iter()
+            .filter(|(failure, _)| !has_fault || failure.kind != OldLog);
+
+        // A single tie among many lost votes must not name the row, so the most frequent kind wins.
+        let (failure, _) = failures.max_by_key(|(failure, count)| (rate_relevance(*failure), *count))?;
+        Some(*failure)
+    }
+
+    /// Counts a failed attempt.
+    pub(super) fn add_failure(&mut self, failure: ElectionFailure) {
+        let is_same_kind = |(earlier, _): &(ElectionFailure, u32)| {
+            discriminant(&earlier.kind) == discriminant(&failure.kind)
+                && rate_relevance(*earlier) == rate_relevance(failure)
+        };
+        let earlier_count = match self.failures.iter().position(is_same_kind) {
+            Some(position) => self.failures.remove(position).1,
+            None => 0,
+        };
+        self.failures.push((failure, earlier_count.saturating_add(1)));
+    }
+}
+
+/// Rates how well one candidate's failure explains why an election has no winner. Higher is better.
+///
+/// A candidate that is cut off could never have won, so the one that reaches most voters counts.
+const fn rate_relevance(failure: ElectionFailure) -> usize {
+    match failure.kind {
+        // If voters ignore higher terms, no election can be won.
+        ElectionFailureKind::IgnoredTerm => usize::MAX,
+        ElectionFailureKind::TooFew { reached, .. } => reached,
+        // Any other obstacle explains more than being cut off.
+        _ => usize::MAX - 1,
+    }
 }
 
 /// The winner of an election.
@@ -116,6 +169,8 @@ pub struct TrackedRequest {
     pub lines: RequestStoryLineIds,
     /// The leader that has committed the entry.
     pub committer: Option<NodeId>,
+    /// The leader of a later term, if the request was sent to a leader that it had replaced.
+    pub newer_leader: Option<NodeId>,
     /// The leader that has appended the entry, or else the server that has received the request.
     pub(super) server: Option<NodeId>,
     pub(super) fate: EntryFate,
@@ -150,7 +205,7 @@ pub(super) enum EntryFate {
     Committed,
     /// A conflicting entry is committed, so this one never can be.
     Doomed,
-    /// The entry is doomed, and its last copy is deleted.
+    /// The entry's last copy is gone.
     Lost,
 }
 
@@ -299,19 +354,33 @@ pub fn command_verb_and_server(command: &Command) -> Option<(&'static str, NodeI
     }
 }
 
-/// Returns what a command repairs, e.g. `links`, or `None` if it ends no fault. Such commands share
-/// a row, as after `:heal all`.
-pub(super) fn repaired_component(command: &Command) -> Option<&'static str> {
+/// Describes a command that ends a fault of links, disks or clocks, e.g. `heal the network`. Returns
+/// `None` for other commands.
+pub(super) fn describe_repair(command: &Command) -> Option<&'static str> {
     match command {
-        Command::Heal => Some("links"),
-        Command::Link { settings, .. } if *settings == LinkSettings::default() => Some("links"),
-        Command::Disk { settings, .. } if *settings == DiskSettings::default() => Some("disks"),
+        Command::Heal => Some("heal the network"),
+        Command::Link { from, to, settings } if *settings == LinkSettings::default() => {
+            let is_for_all_links = from.is_none() && to.is_none();
+            Some(if is_for_all_links {
+                "heal the network"
+            } else {
+                "repair a link"
+            })
+        }
+        Command::Disk { node: None, settings } if *settings == DiskSettings::default() => {
+            Some("speed up the disks")
+        }
+        Command::Disk { settings, .. } if *settings == DiskSettings::default() => Some("speed up a disk"),
         Command::DiskFault {
             fault: DiskFault::Mended,
             ..
-        } => Some("disks"),
-        Command::Drift { ppm: 0, .. } => Some("clocks"),
-        Command::Restart(_) | Command::Thaw(_) => Some("servers"),
+        } => Some("repair a disk"),
+        Command::Drift { ppm: 0, .. } => Some("reset a clock"),
         _ => None,
     }
+}
+
+/// True if a command ends a fault. Such commands share a row, as after `:heal all`.
+pub(super) fn is_repair(command: &Command) -> bool {
+    matches!(command, Command::Restart(_) | Command::Thaw(_)) || describe_repair(command).is_some()
 }

@@ -26,7 +26,7 @@ use raft_consensus::types::{LogIndex, LogPosition, NodeId, ProposalId, Term, Vir
 
 use self::requests::TrackedRequests;
 use super::row::StoryRow;
-use super::row_content::{RowContent, RowEventKind, command_verb_and_server, repaired_component};
+use super::row_content::{RowContent, RowEventKind, command_verb_and_server, is_repair};
 use super::{StoryLine, Weight};
 use crate::explain::cause::EventReason;
 use crate::explain::line_facts::{
@@ -168,6 +168,7 @@ impl StoryRows {
         // Apply the line's other effects, which can begin further rows.
         self.record_answer(incoming);
         self.apply_stops_and_thaws_to_requests(incoming);
+        self.requests.mark_vanished(&facts.vanished_entries);
         self.update_rows_of_changed_requests(incoming);
         let has_open_row = self.total_row_count() != self.closed_count;
         if !has_open_row && self.changes_servers_or_leaders(incoming) {
@@ -359,9 +360,7 @@ impl StoryRows {
             StoryEvent::Started { unsynced, last } => {
                 Some(self.record_server_start(incoming, server?, unsynced, *last))
             }
-            StoryEvent::Behind(follower) => {
-                Some(self.update_or_begin_repair_row(incoming, *follower, |_| {}))
-            }
+            StoryEvent::Behind(follower) => self.record_lagging_follower(incoming, *follower),
             StoryEvent::RepairStep(follower) => self.recovery_row_by_server.get(follower).copied(),
             StoryEvent::Deleted(entries) => Some(self.record_deleted_entries(incoming, server?, entries)),
             StoryEvent::Installed { last, keeps_rest } => {
@@ -476,6 +475,6 @@ impl StoryRows {
 fn can_share_row(first: &Command, second: &Command) -> bool {
     let have_same_verb =
         discriminant(first) == discriminant(second) && command_verb_and_server(second).is_some();
-    let are_both_repairs = repaired_component(first).is_some() && repaired_component(second).is_some();
+    let are_both_repairs = is_repair(first) && is_repair(second);
     have_same_verb || are_both_repairs
 }

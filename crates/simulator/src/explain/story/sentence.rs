@@ -15,7 +15,7 @@ use self::request::{describe_request, describe_request_command, describe_shared_
 use super::row::StoryRow;
 use super::row_content::{
     ElectionSummary, ElectionWinner, EntriesWithoutRequests, LogRepairSummary, RequestStatus, RowContent,
-    RowEventKind, WorkloadSummary, command_verb_and_server, repaired_component,
+    RowEventKind, WorkloadSummary, command_verb_and_server, describe_repair,
 };
 use crate::explain::cause::ExplainedViolation;
 use crate::explain::line_facts::{LabelledLogEntry, LineFacts, RequestContent, StoryEvent};
@@ -160,8 +160,22 @@ impl StoryRow {
                 let is_cut_off = other_servers.all(|server| self.faults.is_cut(server.id, *id));
                 is_cut_off.then(|| "it is in no group of the partition, so it is cut off".to_owned())
             }
-            content => content.requests().last()?.refusal.clone(),
+            content => {
+                let refusal = content.requests().last()?.refusal.clone();
+                refusal.or_else(|| self.name_newer_leader())
+            }
         }
+    }
+
+    /// Returns e.g. `S4 is the newer leader`, if the row's request was sent to a replaced leader.
+    pub fn name_newer_leader(&self) -> Option<String> {
+        let RowContent::Request(request) = self.latest_content() else {
+            return None;
+        };
+        Some(format!(
+            "{} is the newer leader",
+            self.names.of(request.newer_leader?)
+        ))
     }
 
     /// Returns a hint such as `:partition 1|2|3,4,5 keeps the earlier cut`, if the user isolates a
@@ -235,7 +249,7 @@ fn explain_election_problem(election: &ElectionSummary, names: &ServerNames) -> 
     if let Some(second_vote) = &election.second_vote {
         return Some(second_vote.describe_step(names));
     }
-    Some(election.failure?.format_reason(names))
+    Some(election.failure()?.format_reason(names))
 }
 
 /// Joins items into a list: `a`, `a and b`, `a, b and c`.
@@ -267,7 +281,7 @@ fn describe_commands(commands: &[Command], row: &StoryRow) -> Vec<String> {
     let have_same_verb = verbs.len() == 1 && servers.len() == commands.len();
     match verbs.first() {
         Some(verb) if have_same_verb => describe_command_on_servers(actor, verb, &servers, &row.names),
-        _ => describe_fault_repairs(actor, commands),
+        _ => describe_fault_repairs(actor, commands, row),
     }
 }
 
@@ -286,14 +300,44 @@ fn describe_command_on_servers(
     objects.map(|object| format!("{actor} {verb} {object}")).to_vec()
 }
 
-/// Returns e.g. `You heal disks and links` and `You heal 2 faults`.
-fn describe_fault_repairs(actor: &str, commands: &[Command]) -> Vec<String> {
-    let components: BTreeSet<&str> = commands.iter().filter_map(repaired_component).collect();
-    let component_list = join_with_and(components);
-    vec![
-        format!("{actor} heal {component_list}"),
-        format!("{actor} heal {} faults", commands.len()),
-    ]
+/// Returns e.g. `You heal the network and restart S1`, and `You make 2 repairs`.
+fn describe_fault_repairs(actor: &str, commands: &[Command], row: &StoryRow) -> Vec<String> {
+    // Name each kind of repair once, in the order of the commands.
+    let mut repairs: Vec<String> = Vec::new();
+    for command in commands {
+        let repair = match command_verb_and_server(command) {
+            Some((verb, _)) => {
+                let all_targets = commands.iter().filter_map(command_verb_and_server);
+                let servers: BTreeSet<NodeId> = all_targets
+                    .filter(|(other_verb, _)| *other_verb == verb)
+                    .map(|(_, server)| server)
+                    .collect();
+                format!("{verb} {}", format_server_list(&row.names, &servers))
+            }
+            None => describe_repair(command).unwrap_or_default().to_owned(),
+        };
+        if !repairs.contains(&repair) {
+            repairs.push(repair);
+        }
+    }
+
+    let all_repairs = format!("{actor} {}", join_with_and(&repairs));
+    let mut variants = vec![
+        all_repairs.clone(),
+        format!("{actor} make {} repairs", commands.len()),
+    ];
+
+    // `heal` alone leaves the settings of links as they are.
+    let resets_links = commands
+        .iter()
+        .any(|command| matches!(command, Command::Link { .. }));
+    if commands.contains(&Command::Heal)
+        && !resets_links
+        && let Some(remaining_fault) = row.faults.describe_remaining_fault(&Command::Heal)
+    {
+        variants.insert(0, format!("{all_repairs}, but {remaining_fault}"));
+    }
+    variants
 }
 
 /// Describes a partition command, longest first, e.g. `You partition S1 S2 | S3 S4 | S5`,

@@ -121,7 +121,7 @@ impl ElectionFailure {
                 )
             }
             ElectionFailureKind::SlowDisk => "a slow disk takes too long to save a vote".to_owned(),
-            ElectionFailureKind::Lost => "too many messages are lost".to_owned(),
+            ElectionFailureKind::Lost => "too many requests and votes were lost".to_owned(),
             ElectionFailureKind::Split => "the candidates split the vote".to_owned(),
         }
     }
@@ -214,11 +214,22 @@ impl UnsafeStep {
                     names.of(*voter)
                 )
             }
-            Self::OldLog { voter, candidate } => format!(
-                "{} voted for {}, whose log is older",
-                names.of(*voter),
-                names.of(*candidate)
-            ),
+            Self::OldLog {
+                voter,
+                candidate,
+                is_longer,
+            } => {
+                let flaw = if *is_longer {
+                    "longer, but ends in an older term"
+                } else {
+                    "older"
+                };
+                format!(
+                    "{} voted for {}, whose log is {flaw}",
+                    names.of(*voter),
+                    names.of(*candidate)
+                )
+            }
             Self::OldTerm { leader, entry } => format!(
                 "{} committed entry {} of the old term {} by counting copies",
                 names.of(*leader),

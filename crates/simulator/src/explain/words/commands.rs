@@ -209,11 +209,17 @@ fn describe_forwarding_switch(switch: Switch) -> LineDraft {
 
 /// Returns e.g. the line `you switch leases on`.
 fn describe_lease_switch(switch: Switch) -> LineDraft {
-    new_cluster_action_line(format!("you switch leases {}", format_on_or_off(switch))).with_reason(
-        "With a lease, a leader answers reads without asking the others: a majority ignores other \
+    new_cluster_action_line(format!("you switch leases {}", format_on_or_off(switch)))
+        .with_reason_premises(&[
+            Rule::PromiseRunOut,
+            Rule::RestartedVoterQuiet,
+            Rule::LeaseNeedsCheckQuorum,
+        ])
+        .with_reason(
+            "With a lease, a leader answers reads without asking the others: a majority ignores other \
          candidates for that time",
-        "thesis §6.4.1",
-    )
+            "thesis §6.4.1",
+        )
 }
 
 /// Returns e.g. the line `you switch PreVote on`.
@@ -228,11 +234,13 @@ fn describe_pre_vote_switch(switch: Switch) -> LineDraft {
 /// Returns e.g. the line `you switch CheckQuorum on`.
 fn describe_check_quorum_switch(switch: Switch) -> LineDraft {
     let effect = "a leader without a majority steps down";
-    describe_extension_switch("CheckQuorum", switch, effect).with_reason(
-        "With CheckQuorum, a leader steps down if it does not hear from a majority, and followers \
+    describe_extension_switch("CheckQuorum", switch, effect)
+        .with_reason_premises(&[Rule::PromiseRunOut])
+        .with_reason(
+            "With CheckQuorum, a leader steps down if it does not hear from a majority, and followers \
          with a leader ignore other candidates",
-        "thesis §6.2, §4.2.3",
-    )
+            "thesis §6.2, §4.2.3",
+        )
 }
 
 /// Describes that the user switched a rule of Raft off: `you break one-vote-per-term`.
@@ -283,10 +291,12 @@ fn describe_reconfiguration(
         format!("you {verb} the voters: {voters}, learners: {learners}")
     };
 
-    new_cluster_action_line(text).with_reason(
-        "A change of several voters uses joint consensus: every decision needs both majorities",
-        "§6",
-    )
+    new_cluster_action_line(text)
+        .with_reason_premises(&[Rule::JointNeedsBothMajorities])
+        .with_reason(
+            "A change of several voters uses joint consensus: every decision needs both majorities",
+            "§6",
+        )
 }
 
 /// Describes a request of a simulated client: `a client proposes x=1 at S2`.
@@ -407,6 +417,7 @@ fn describe_clock_drift(node: ServerName<'_>, drift_ppm: i32) -> LineDraft {
     };
 
     LineDraft::new_user_action(Some(node), text)
+        .with_reason_premises(&[Rule::LeaseAllowsForDrift])
         .with_reason(
             "A lease is shorter than the followers' waiting time, by the allowed clock drift: here a tenth",
             "thesis §6.4.1",
@@ -589,6 +600,7 @@ fn describe_restart_command(node: ServerName<'_>) -> LineDraft {
 fn describe_freeze_or_thaw(node: ServerName<'_>, verb: &str, effect: &str) -> LineDraft {
     LineDraft::new_user_action(Some(node), format!("you {verb} {node}"))
         .with_long_form(format!("you {verb} {node}: {effect}"))
+        .with_reason_premises(Rule::ALL)
         .with_reason(
             "A server can pause for any length of time. Raft's safety does not depend on timing",
             "§5.6",
@@ -613,6 +625,7 @@ fn describe_simultaneous_timeouts(names: &ServerNames, servers: &[NodeId]) -> Li
 
     new_cluster_action_line(format!("you make {server_list} time out"))
         .with_long_form(format!("you make {server_list} time out at the same moment"))
+        .with_reason_premises(&[Rule::OneVotePerTerm])
         .with_reason(
             "Simultaneous candidates split the vote. Random timeouts make this rare",
             "§5.2",
@@ -663,14 +676,25 @@ fn describe_exact_link_cuts(names: &ServerNames, links: &[(NodeId, NodeId)]) -> 
     let format_link = |&(from, to): &(NodeId, NodeId)| format!("{} → {}", names.of(from), names.of(to));
     let link_names: Vec<String> = links.iter().map(format_link).collect();
 
+    // A link that is cut both ways is listed twice, but counts once.
+    let one_way_count = links
+        .iter()
+        .filter(|&&(from, to)| !links.contains(&(to, from)))
+        .count();
+    let two_way_count = (links.len() - one_way_count) / 2;
+    let count = format_count(one_way_count + two_way_count, "link", "links");
+    let direction = match (one_way_count, two_way_count) {
+        (0, _) => " both ways".to_owned(),
+        (_, 0) => " in one direction".to_owned(),
+        _ => format!(", {one_way_count} only one way,"),
+    };
+
     match links.len() {
         0 => describe_connectivity_change(None, "you restore all links".to_owned()),
         1 => describe_connectivity_change(None, format!("you cut {} and no other link", link_names[0]))
             .with_timeline_mark(Mark::Cut),
-        count => describe_connectivity_change(None, format!("you cut {count} links and restore all others"))
-            .with_long_form(format!(
-                "you cut {count} links in one direction and restore all others"
-            ))
+        _ => describe_connectivity_change(None, format!("you cut {count} and restore all others"))
+            .with_long_form(format!("you cut {count}{direction} and restore all others"))
             .with_fact(link_names.join(", "))
             .with_timeline_mark(Mark::Cut),
     }
@@ -698,6 +722,7 @@ fn describe_one_way_cut(from: ServerName<'_>, to: ServerName<'_>) -> LineDraft {
 /// Creates a line with `text`, and explains how Raft copes with cut links.
 fn describe_connectivity_change(node: Option<ServerName<'_>>, text: String) -> LineDraft {
     LineDraft::new_user_action(node, text)
+        .with_reason_premises(Rule::ALL)
         .with_reason(
             "Raft stays safe even if links are cut and messages are lost",
             "§2",
@@ -731,6 +756,7 @@ fn describe_link_settings(
 
     LineDraft::new_user_action(from, format!("you set {links}: {short_summary}"))
         .with_long_form(format!("you set {links}: {summary}"))
+        .with_reason_premises(Rule::ALL)
         .with_reason(
             "Raft stays safe if messages are late, lost, duplicated or reordered",
             "§2",
@@ -748,6 +774,10 @@ fn describe_disk_settings(node: Option<ServerName<'_>>, settings: &DiskSettings)
 
     LineDraft::new_user_action(node, format!("you set {disks}: {sync_time}"))
         .with_long_form(format!("you set {disks}: a sync takes {sync_time}"))
+        .with_reason_premises(&[
+            Rule::PersistVoteBeforeAnswering,
+            Rule::PersistEntriesBeforeAcknowledging,
+        ])
         .with_reason(
             "Answers wait for the disk, so a slow disk slows down the cluster",
             "thesis §10.2.1",

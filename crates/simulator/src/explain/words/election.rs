@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{ElectionOrigin, Envelope, LogPosition, Message, MessageKind, NodeId, Term};
-use raft_consensus::{RoleName, Rule, Tally, Verdict, VoteRefusal};
+use raft_consensus::{RoleName, Rule, RuleSet, Tally, Verdict, VoteRefusal};
 
 use super::line_draft::LineDraft;
 use super::protection::{explain_election_blocker, find_rule_behind_blocker, summarize_election_blocker};
@@ -27,7 +27,7 @@ pub(crate) fn describe_election_start(
     match origin {
         ElectionOrigin::Transfer => describe_election_after_transfer(candidate, term, last_entry),
         ElectionOrigin::Timeout if was_pre_candidate => {
-            describe_election_after_pre_vote(candidate, term, last_entry)
+            describe_election_after_pre_vote(memory, candidate, term, last_entry)
         }
         ElectionOrigin::Timeout => describe_election_after_timeout(memory, candidate, term, last_entry),
     }
@@ -61,9 +61,7 @@ fn describe_election_after_timeout(
         )
         .with_fact(format!("{candidate}'s term: {} before, {term} now", state.term))
         .with_fact(format!("{candidate}'s last entry: {last_entry}"));
-    if memory.keeps_rule(Rule::PersistVoteBeforeAnswering) {
-        draft = draft.with_fact(format!("{candidate}'s own vote counts once it is saved to disk"));
-    }
+    draft = add_self_vote_fact(draft, memory, candidate);
 
     // Explain why the timer expired.
     if state.is_timer_forced {
@@ -105,11 +103,12 @@ fn describe_election_after_transfer(
 
 /// Describes an election that follows a successful pre-vote: `S2 is a candidate, term 3`.
 fn describe_election_after_pre_vote(
+    memory: &NarratorMemory,
     candidate: ServerName<'_>,
     term: Term,
     last_entry: LogPosition,
 ) -> LineDraft {
-    LineDraft::new_step(candidate, format!("{candidate} is a candidate, term {term}"))
+    let draft = LineDraft::new_step(candidate, format!("{candidate} is a candidate, term {term}"))
         .with_long_form(format!(
             "{candidate} has a majority of pre-votes, and is now a candidate in term {term}"
         ))
@@ -117,8 +116,17 @@ fn describe_election_after_pre_vote(
             "After a majority of pre-votes, a server starts an election",
             "thesis §9.6",
         )
-        .with_fact(format!("{candidate}'s last entry: {last_entry}"))
-        .with_fact(format!("{candidate}'s own vote counts once it is saved to disk"))
+        .with_fact(format!("{candidate}'s last entry: {last_entry}"));
+    add_self_vote_fact(draft, memory, candidate)
+}
+
+/// Adds the fact that a candidate must save its own vote first, unless that rule is off.
+fn add_self_vote_fact(draft: LineDraft, memory: &NarratorMemory, candidate: ServerName<'_>) -> LineDraft {
+    if memory.keeps_rule(Rule::PersistVoteBeforeAnswering) {
+        draft.with_fact(format!("{candidate}'s own vote counts once it is saved to disk"))
+    } else {
+        draft
+    }
 }
 
 /// Returns e.g. `S2 timed out after 187 ms of silence, and is now a candidate in term 3`.
@@ -287,6 +295,10 @@ pub(crate) fn describe_vote_granted(
                 voter.names.of(vote),
                 voter_state.term
             )
+        }
+        // The voter can have cast a vote, and lost it.
+        _ if !memory.prevents_second_votes() => {
+            format!("{voter} remembers no other vote in term {}", voter_state.term)
         }
         _ => format!(
             "{voter} had not voted for another server in term {}",
@@ -478,24 +490,24 @@ pub(crate) fn describe_election_won(
             .with_long_form(format!(
                 "{leader} leads term {term}, elected by {supporters} ({vote_count}, §6)"
             ))
+            .with_reason_premises(&[Rule::JointNeedsBothMajorities])
             .with_reason(
                 "While the configuration is joint, a candidate needs the majority of the new \
                  voters and of the old",
                 "§6",
             )
-            .with_counterfactual("With only one of the two majorities, it would still be waiting.")
-            .with_counterfactual_premise(Rule::JointNeedsBothMajorities);
+            .with_counterfactual("With only one of the two majorities, it would still be waiting.");
     }
 
-    let is_double_voting_prevented =
-        memory.keeps_rule(Rule::OneVotePerTerm) && memory.keeps_rule(Rule::PersistVoteBeforeAnswering);
-    let note_on_rivals = if is_double_voting_prevented {
+    let note_on_rivals = if memory.rules() == RuleSet::sound() {
         format!(
-            "No other server can win term {term}: any two majorities share a server, and \
+            " No other server can win term {term}: any two majorities share a server, and \
             it votes only once."
         )
+    } else if memory.prevents_second_votes() {
+        String::new()
     } else {
-        format!("A rule is off, so a server may vote twice, and another one may win term {term}, too.")
+        format!(" A rule is off, so a server may vote twice, and another one may win term {term}, too.")
     };
 
     draft
@@ -507,7 +519,7 @@ pub(crate) fn describe_election_won(
             "§5.2",
         )
         .with_counterfactual(format!(
-            "With fewer than {} votes, it would still be waiting. {note_on_rivals}",
+            "With fewer than {} votes, it would still be waiting.{note_on_rivals}",
             tally.configuration.majority()
         ))
 }
@@ -609,6 +621,7 @@ pub(crate) fn describe_leader_recognised(
         .with_fact(format!("{server} was {}, term {term}", format_role(old_role)))
         .with_fact(format!("{leader} sends as the leader of term {term}"))
         .with_counterfactual("It would have rejected a message from the leader of an earlier term.")
+        .with_counterfactual_premise(Rule::IgnoreOldResponses)
 }
 
 pub(crate) fn format_role(role: RoleName) -> &'static str {

@@ -118,7 +118,7 @@ fn describe_entries_lost_in_power_cut(
     let short_range = format_range_briefly(wording, first, last, memory.entry(server.id, last));
     let it_was_or_they_were = if first == last { "it was" } else { "they were" };
 
-    LineDraft::new_milestone(server, format!("{server} loses {short_range}: not synced"))
+    let mut draft = LineDraft::new_milestone(server, format!("{server} loses {short_range}: not synced"))
         .with_long_form(format!(
             "{server} loses {long_range}: {it_was_or_they_were} not synced"
         ))
@@ -126,8 +126,12 @@ fn describe_entries_lost_in_power_cut(
         .with_fact(format!(
             "{server}'s disk: synced up to {}",
             memory.node(server.id).durable
-        ))
-        .with_fact(format!("{server} has not acknowledged it"))
+        ));
+    if memory.copies_are_durable() {
+        draft = draft.with_unseen_fact(format!("{server} has not acknowledged it"));
+    }
+
+    draft
         .with_counterfactual("After the sync, it would have survived.")
         .with_entry_index(first)
 }

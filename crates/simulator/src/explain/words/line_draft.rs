@@ -1,7 +1,7 @@
 //! A builder for lines of the story.
 
 use raft_consensus::types::{LogIndex, NodeId, majority_of};
-use raft_consensus::{Rule, Tally};
+use raft_consensus::{Rule, RuleSet, Tally};
 
 use super::state_change::find_state_change;
 use super::{LONG_WIDTH, SHORT_WIDTH, format_servers_or_count, truncate_to_width};
@@ -26,6 +26,10 @@ pub(crate) struct LineDraft {
     quoted_rule: Option<Rule>,
     /// The rule that must be on for the counterfactual in `why.otherwise` to be true.
     counterfactual_premise: Option<Rule>,
+    /// The rules that must be on, with all their parts, for the reason to be true.
+    reason_premises: &'static [Rule],
+    /// The facts in `why` that neither the sentence nor the picture shows.
+    unseen_facts: Vec<String>,
     state_change: Option<Made>,
 }
 
@@ -40,6 +44,8 @@ impl LineDraft {
             why: Why::default(),
             quoted_rule: None,
             counterfactual_premise: None,
+            reason_premises: &[],
+            unseen_facts: Vec::new(),
             state_change: None,
         }
     }
@@ -149,6 +155,25 @@ impl LineDraft {
         self
     }
 
+    /// Adds a fact that neither the sentence nor the picture shows. A chain of causes lists only
+    /// these.
+    pub(crate) fn with_unseen_fact(mut self, fact: String) -> Self {
+        self.unseen_facts.push(fact.clone());
+        self.with_fact(fact)
+    }
+
+    /// Returns the facts that [`Self::with_unseen_fact`] has added.
+    pub(crate) fn unseen_facts(&self) -> &[String] {
+        &self.unseen_facts
+    }
+
+    /// Drops the reason and the counterfactual while any of `rules` is off, because they rely on
+    /// those.
+    pub(crate) fn with_reason_premises(mut self, rules: &'static [Rule]) -> Self {
+        self.reason_premises = rules;
+        self
+    }
+
     /// Adds the votes of an election as facts: `granted: S1 S2`, `denied: S3`, `needed: 2 of 3`.
     pub(crate) fn with_vote_tally(self, names: &ServerNames, tally: &Tally) -> Self {
         let granted = format_servers_or_count(names, &tally.granted);
@@ -192,12 +217,20 @@ impl LineDraft {
     }
 
     /// Adapts the explanation to the rules that the user switched off: flags the quoted rule if it
-    /// is off, and drops a counterfactual whose premise is off.
-    pub(crate) fn adjust_for_disabled_rules(mut self, is_enabled: impl Fn(Rule) -> bool) -> Self {
-        if self.quoted_rule.is_some_and(|rule| !is_enabled(rule)) {
+    /// is off, and drops each sentence whose premise is off.
+    pub(crate) fn adjust_for_disabled_rules(mut self, rules: RuleSet) -> Self {
+        if self.quoted_rule.is_some_and(|rule| !rules.keeps(rule)) {
             self.why.rule = format!("This rule is off: {}", self.why.rule);
         }
-        if self.counterfactual_premise.is_some_and(|rule| !is_enabled(rule)) {
+
+        // A premise also fails if only a part of its rule is off.
+        let is_broken = |rule: &Rule| rules.with(*rule) != rules;
+        if self.counterfactual_premise.as_ref().is_some_and(is_broken) {
+            self.why.otherwise.clear();
+        }
+        if self.reason_premises.iter().any(is_broken) {
+            self.why.rule.clear();
+            self.why.section.clear();
             self.why.otherwise.clear();
         }
         self

@@ -1,5 +1,6 @@
 //! Texts for manual actions on messages, and for manual mode.
 
+use raft_consensus::Rule;
 use raft_consensus::types::{Envelope, VirtualTime};
 
 use super::fault::format_message_briefly;
@@ -49,6 +50,7 @@ pub(crate) fn describe_manual_message_handling(
     };
 
     draft
+        .with_reason_premises(Rule::ALL)
         .with_reason(
             "Raft stays safe if messages are late, duplicated or reordered",
             section,
@@ -71,6 +73,7 @@ pub(crate) fn describe_manual_mode_switch(switch: Switch) -> LineDraft {
 
     LineDraft::new_user_action(None, short.to_owned())
         .with_long_form(long.to_owned())
+        .with_reason_premises(Rule::ALL)
         .with_reason(
             "Raft is safe for every order of events, and a model checker tries them all",
             "§2, §5.6",

@@ -56,6 +56,7 @@ pub(crate) fn describe_pre_vote_granted(
         .with_long_form(format!(
             "{voter} would vote for {candidate} in term {proposed_term}"
         ))
+        .with_reason_premises(&[Rule::UpToDateCheck])
         .with_reason(
             "A pre-vote follows the rules of a vote, but is not binding",
             "thesis §9.6",

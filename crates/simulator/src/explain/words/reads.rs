@@ -166,6 +166,7 @@ pub(crate) fn describe_missing_lease(leader: ServerName<'_>) -> LineDraft {
         .with_long_form(format!(
             "{leader} has no lease now, so it uses ReadIndex for the read"
         ))
+        .with_reason_premises(&[Rule::LeaseStartsAtSending, Rule::TransferEndsLease])
         .with_reason(
             "A lease begins when the heartbeats were sent, and ends when the leader asks another \
              server to take over",

@@ -55,6 +55,7 @@ pub(crate) fn describe_leader_append(
 fn describe_noop_appended(leader: ServerName<'_>, index: LogIndex, term: Term) -> LineDraft {
     let short = format!("{leader} appends entry {index} (no-op, term {term})");
     LineDraft::new_step(leader, short)
+        .with_reason_premises(&[Rule::CommitOwnTermOnly])
         .with_reason(
             "A leader begins its term with an entry of its own, because it can count copies \
              only for such entries",
@@ -63,7 +64,6 @@ fn describe_noop_appended(leader: ServerName<'_>, index: LogIndex, term: Term) -
         .with_counterfactual(
             "Without it, entries of earlier terms would stay uncommitted until the next proposal.",
         )
-        .with_counterfactual_premise(Rule::CommitOwnTermOnly)
 }
 
 /// Returns e.g. the line `S1 appends x=1`, or `S1 appends entry 5` if the command is unknown.
@@ -521,6 +521,7 @@ pub(crate) fn describe_follower_data_loss(
             "{follower} lost data: it had acknowledged entries up to {acknowledged_index}, and now \
              rejects entry {rejected_index}"
         ))
+        .with_reason_premises(&[Rule::PersistEntriesBeforeAcknowledging])
         .with_reason(
             "A follower acknowledges entries after they are on disk, so it must never lose them",
             "§5.3",
@@ -607,7 +608,7 @@ pub(crate) fn describe_leader_commit(
         .with_timeline_mark(Mark::Commit)
         .with_fact(format!("term of {entry_name}: {entry_term}"))
         .with_fact(format!("{leader}'s own term: {leader_term}"))
-        .with_fact(format_acknowledgements(memory, leader, through))
+        .with_unseen_fact(format_acknowledgements(memory, leader, through))
         .with_fact(format!("needed: {majority} of {voters}"))
         .with_entry_index(through)
 }
@@ -709,6 +710,7 @@ pub(crate) fn describe_follower_commit(
         .with_long_form(format!(
             "{follower} learns from {leader} that {long_range} {verb} committed"
         ))
+        .with_reason_premises(&[Rule::CommitWithinRequest])
         .with_reason(
             "The leader's messages tell the followers what is committed",
             "§5.3",
@@ -910,6 +912,7 @@ fn describe_repeated_acknowledgement(
 
     let short = format!("{leader} hears that {follower} has up to {through}");
     let draft = LineDraft::new_routine(leader, short)
+        .with_reason_premises(&[Rule::PersistEntriesBeforeAcknowledging])
         .with_reason("A follower acknowledges the entries on its disk", "§5.3")
         .with_fact(format!("{follower} acknowledged up to {through}, as before"));
 

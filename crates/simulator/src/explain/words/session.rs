@@ -21,6 +21,7 @@ pub(crate) fn describe_open_request(target: Option<ServerName<'_>>, timeout_ms: 
             "you open a session {}. It expires after {timeout} without use",
             format_destination(target)
         ))
+        .with_reason_premises(&[Rule::SessionSerialCheck])
         .with_reason(
             "In a session, a client can repeat a command, and it is executed once",
             "§8, thesis §6.3",
@@ -76,6 +77,7 @@ pub(crate) fn describe_session_proposal(
     };
 
     draft
+        .with_reason_premises(&[Rule::SessionSerialCheck])
         .with_reason(
             "Clients assign unique serial numbers to every command; the state machine tracks the \
              latest of each client",
@@ -241,7 +243,7 @@ pub(crate) fn describe_duplicate_command(
             request.serial,
             wording.format_session_id(request.session)
         ))
-        .with_fact(format!(
+        .with_unseen_fact(format!(
             "the stored answer: {}",
             wording.machine_vtable.answer_text(stored_answer)
         ))

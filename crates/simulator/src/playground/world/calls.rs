@@ -64,6 +64,8 @@ pub struct Call {
     ended: Option<VirtualTime>,
     /// Time and content of the state machine's first response.
     answer: Option<(VirtualTime, Bytes)>,
+    /// The response to the latest attempt that got one. It differs only if a rule is broken.
+    pub(in crate::playground) latest_answer: Option<Bytes>,
     /// Number of attempts without an answer.
     pending_attempts: u32,
     /// True if the outcome of an attempt can never be known.
@@ -116,6 +118,7 @@ impl Call {
             tries: Vec::new(),
             ended: None,
             answer: None,
+            latest_answer: None,
             pending_attempts: 0,
             is_lost: false,
             is_serial_reused: false,
@@ -155,6 +158,7 @@ impl Call {
         match answer {
             ClientAnswer::Done { answer, .. } | ClientAnswer::Read { answer, .. } => {
                 self.answer.get_or_insert_with(|| (at, answer.clone()));
+                self.latest_answer = Some(answer.clone());
             }
             ClientAnswer::Unknown => self.is_lost = true,
             ClientAnswer::SessionRefused { .. }

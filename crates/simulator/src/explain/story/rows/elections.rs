@@ -5,22 +5,8 @@ use std::collections::BTreeSet;
 use raft_consensus::types::{NodeId, Term};
 
 use super::{IncomingStoryLine, StoryRows};
-use crate::explain::cause::{ElectionFailure, ElectionFailureKind};
 use crate::explain::line_facts::{LifelineRole, LifelineServerState};
 use crate::explain::story::row_content::{ElectionSummary, ElectionWinner, RowContent};
-
-/// Rates how well one candidate's failure explains why an election has no winner. Higher is better.
-///
-/// A candidate that is cut off could never have won, so the one that reaches most voters counts.
-const fn failure_relevance(failure: &ElectionFailure) -> usize {
-    match failure.kind {
-        // If voters ignore higher terms, no election can be won.
-        ElectionFailureKind::IgnoredTerm => usize::MAX,
-        ElectionFailureKind::TooFew { reached, .. } => reached,
-        // Any other obstacle explains more than being cut off.
-        _ => usize::MAX - 1,
-    }
-}
 
 impl StoryRows {
     /// Changes the election in a row. Does nothing if the row is closed, or is not an election.
@@ -85,10 +71,9 @@ impl StoryRows {
             election.is_pending = true;
             election.candidates.insert(candidate, term);
             election.outsider = election.outsider.or(outsider);
-
-            // Keep the most relevant failure, and the newer one in a tie.
-            let failures = [election.failure, failure_in_row];
-            election.failure = failures.into_iter().flatten().max_by_key(failure_relevance);
+            if let Some(failure) = failure_in_row {
+                election.add_failure(failure);
+            }
         });
         row_number
     }

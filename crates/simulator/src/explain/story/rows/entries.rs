@@ -57,6 +57,7 @@ impl StoryRows {
                 ..RequestStoryLineIds::default()
             },
             committer: None,
+            newer_leader: receiver.and_then(|server| find_successor(&facts.lifelines, server)),
             fate: EntryFate::Open,
             was_retried: false,
             saving_leader: None,
@@ -323,6 +324,16 @@ fn find_newest_leader(servers: &[LifelineServerState]) -> Option<NodeId> {
         .filter(|server| server.role == LifelineRole::Leader);
     let newest_leader = leaders.max_by_key(|leader| leader.term)?;
     Some(newest_leader.id)
+}
+
+/// Returns the newest leader, if `id` still believes that it leads an earlier term.
+fn find_successor(servers: &[LifelineServerState], id: NodeId) -> Option<NodeId> {
+    let find_server = |id: NodeId| servers.iter().find(|server| server.id == id);
+    let server = find_server(id)?;
+    let newest_leader = find_server(find_newest_leader(servers)?)?;
+
+    let is_replaced = server.role == LifelineRole::Leader && server.term < newest_leader.term;
+    is_replaced.then_some(newest_leader.id)
 }
 
 /// True if both requests are writes that were never retried, and have the same status.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use raft_consensus::types::{LogIndex, LogPosition, NodeId};
 
 use super::{IncomingStoryLine, StoryRows};
-use crate::explain::line_facts::LabelledEntryRange;
+use crate::explain::line_facts::{LabelledEntryRange, LifelineRole};
 use crate::explain::story::row_content::{LogRepairSummary, RowContent};
 
 impl StoryRows {
@@ -47,9 +47,23 @@ impl StoryRows {
         self.find_replication_row(Some(server), entries)
     }
 
+    /// Reports that a follower is behind, if it has a leader. A message can arrive after its sender
+    /// has stopped leading.
+    pub(super) fn record_lagging_follower(
+        &mut self,
+        incoming: IncomingStoryLine<'_>,
+        follower: NodeId,
+    ) -> Option<usize> {
+        let mut servers = incoming.facts.lifelines.iter();
+        if !servers.any(|server| server.role == LifelineRole::Leader) {
+            return None;
+        }
+        Some(self.update_or_begin_repair_row(incoming, follower, |_| {}))
+    }
+
     /// Marks a follower as lagging, and changes its open repair row, or a new one. Returns the
     /// row's number.
-    pub(super) fn update_or_begin_repair_row(
+    fn update_or_begin_repair_row(
         &mut self,
         incoming: IncomingStoryLine<'_>,
         follower: NodeId,

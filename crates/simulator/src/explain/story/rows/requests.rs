@@ -53,7 +53,7 @@ pub(super) fn fate_after_commit(
 
 impl TrackedRequest {
     /// True if the request carries a command for the state machine, in a session or not.
-    const fn is_any_write(&self) -> bool {
+    pub const fn is_any_write(&self) -> bool {
         matches!(
             self.content,
             RequestContent::Write(_) | RequestContent::InSession(_) | RequestContent::Retry(_)
@@ -399,6 +399,25 @@ impl TrackedRequests {
         self.update_matching_requests(LogIndex::GENESIS, is_saving_leader_down, |_, request| {
             request.saving_leader = None;
         });
+    }
+
+    /// Marks the requests as lost whose entries no log and no message has any more.
+    pub(super) fn mark_vanished(&mut self, positions: &[LogPosition]) {
+        for position in positions {
+            let Some(&id) = self.id_by_entry.get(&to_entry_key(*position)) else {
+                continue;
+            };
+
+            self.update_request(id, |request| {
+                // A server that has forwarded the request can send it to the next leader.
+                let is_forwarded = request.node.is_some() && request.node != request.server;
+                if !is_forwarded || request.answer.is_some() {
+                    request.fate = EntryFate::Lost;
+                    request.holders.clear();
+                    request.saving_leader = None;
+                }
+            });
+        }
     }
 
     /// Marks open entries that a majority has, but that the leader must not commit yet (§5.4.2).

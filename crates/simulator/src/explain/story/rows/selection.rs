@@ -100,7 +100,7 @@ impl StoryRows {
         let is_current_election = self.mergeable.election == Some(self.removed_count + row_index);
         match self.rows[row_index].latest_content() {
             // While elections keep failing, that is the main news.
-            RowContent::Election(election) if election.failure.is_some() && is_current_election => {
+            RowContent::Election(election) if election.failure().is_some() && is_current_election => {
                 RowPriority::Essential
             }
 

@@ -1,0 +1,169 @@
+//! Explains why an election has begun, and why it has a winner or none.
+
+use raft_consensus::Rule;
+use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::explain::{
+    ClusterOutlook, ElectionFailure, ElectionFailureKind, FaultKind, StoryEvent,
+};
+use raft_simulator::__private::story::{ElectionSummary, StoryRow};
+use raft_simulator::playground::RoleView;
+
+use super::chain::CauseChain;
+use crate::cluster::story::Story;
+
+/// Adds the steps that have led to an election, and returns the verdict on it, if there is one.
+pub(super) fn add_election_steps_and_get_verdict(
+    chain: &mut CauseChain<'_>,
+    row: &StoryRow,
+    election: &ElectionSummary,
+    passed_lines: usize,
+    outlook: &ClusterOutlook<'_>,
+) -> Option<String> {
+    let story = chain.story;
+    if election.winner.is_some() {
+        let win_line = row.deciding_line_index(passed_lines);
+        chain.add_step_with_causes(win_line);
+        chain.add_ends_of_faults(win_line);
+        return describe_removed_candidate(election, outlook, story.names());
+    }
+
+    // The fault that keeps the candidate from winning matters more than the one that began the
+    // elections, so it is added first.
+    let campaign_line = find_campaign_to_explain(story, row, election, passed_lines);
+    if let Some(timeout) = story.line_facts(campaign_line).cause.timeout_reasons()
+        && !timeout.failure.is_some_and(was_decided_by_voters)
+    {
+        chain.add_cause(timeout.obstacle);
+    }
+    chain.add_step_with_causes(campaign_line);
+    chain.set_deciding_step(campaign_line);
+
+    match election.failure() {
+        Some(failure) => {
+            add_election_faults_and_get_verdict(chain, election, failure, campaign_line, outlook)
+        }
+        None => predict_defeat_by_old_log(election, outlook, story.names()),
+    }
+}
+
+/// Returns the line of the campaign that best explains an election without a winner.
+fn find_campaign_to_explain(
+    story: &Story,
+    row: &StoryRow,
+    election: &ElectionSummary,
+    passed_lines: usize,
+) -> usize {
+    let is_campaign = |line: usize| matches!(story.line_facts(line).event, StoryEvent::Campaign { .. });
+    let campaigns_latest_first = || {
+        let lines = row.line_indices.iter().rev().copied();
+        lines.filter(|&line| line < passed_lines && is_campaign(line))
+    };
+
+    // The campaign after a failed one records why that one has failed.
+    let records_failure = |line: &usize| {
+        let timeout = story.line_facts(*line).cause.timeout_reasons();
+        timeout.is_some_and(|timeout| timeout.failure == election.failure())
+    };
+    campaigns_latest_first()
+        .find(records_failure)
+        .or_else(|| campaigns_latest_first().next())
+        .unwrap_or(row.first_line_index)
+}
+
+/// True if the candidate has lost to other candidates or to newer logs, and not to a fault.
+fn was_decided_by_voters(failure: ElectionFailure) -> bool {
+    matches!(
+        failure.kind,
+        ElectionFailureKind::Split | ElectionFailureKind::Taken | ElectionFailureKind::OldLog
+    )
+}
+
+/// Adds the faults behind a failed election. Returns a verdict if the steps leave something unsaid,
+/// e.g. `A timeout must be much longer than a round trip (§5.6).`
+fn add_election_faults_and_get_verdict(
+    chain: &mut CauseChain<'_>,
+    election: &ElectionSummary,
+    failure: ElectionFailure,
+    campaign_line: usize,
+    outlook: &ClusterOutlook<'_>,
+) -> Option<String> {
+    let names = chain.story.names();
+    let campaign = chain.story.line_facts(campaign_line);
+
+    if let ElectionFailureKind::TooFew { .. } = failure.kind
+        && let Some(candidate) = outlook.cluster.node(failure.candidate)
+    {
+        let reach = campaign
+            .faults
+            .find_reachable_voters(candidate.id, &outlook.effective_configuration(candidate));
+        if !reach.is_enough {
+            chain.add_causes(reach.origins);
+        }
+    }
+
+    // The campaign's step names the failure only if it has no missed heartbeats to name.
+    let step_names_failure = campaign
+        .cause
+        .timeout_reasons()
+        .is_some_and(|timeout| timeout.silence.is_none());
+    match failure.kind {
+        ElectionFailureKind::Removed => describe_removed_candidate(election, outlook, names),
+        _ if !step_names_failure => Some(format!(
+            "There is no winner, because {}.",
+            failure.format_reason(names)
+        )),
+        ElectionFailureKind::Split => {
+            let mut objection = "";
+            if let Some(equal_timeouts) = campaign.faults.find_active(&FaultKind::EqualTimeouts) {
+                chain.add_cause(equal_timeouts.origin);
+                objection = ", but here all are equal";
+            }
+            Some(format!(
+                "Raft relies on random timeouts to break such a tie (§5.2){objection}."
+            ))
+        }
+        ElectionFailureKind::ShortTimeout(_) | ElectionFailureKind::SlowNetwork => {
+            Some("A timeout must be much longer than a round trip (§5.6).".to_owned())
+        }
+        _ => None,
+    }
+}
+
+/// Returns e.g. `S4 was removed and doesn't know it, so …` if a removed server forced the election.
+fn describe_removed_candidate(
+    election: &ElectionSummary,
+    outlook: &ClusterOutlook<'_>,
+    names: &ServerNames,
+) -> Option<String> {
+    let name = names.of(election.outsider?);
+    let mut verdict = format!("{name} was removed and doesn't know it, so it keeps forcing elections.");
+
+    let settings = &outlook.cluster.settings;
+    if !settings.protections.check_quorum && settings.rules.keeps(Rule::PromiseRunOut) {
+        verdict.push_str(" CheckQuorum would stop that.");
+    }
+    Some(verdict)
+}
+
+/// Returns e.g. `S2 can't win, because …` if the only candidate of a running election has a log
+/// that is too old.
+fn predict_defeat_by_old_log(
+    election: &ElectionSummary,
+    outlook: &ClusterOutlook<'_>,
+    names: &ServerNames,
+) -> Option<String> {
+    if election.candidates.len() != 1 {
+        return None;
+    }
+    let (&id, &term) = election.candidates.first_key_value()?;
+    let candidate = outlook.cluster.node(id)?;
+
+    let still_campaigns = candidate.term == term && matches!(candidate.role, RoleView::Candidate { .. });
+    if !still_campaigns || !outlook.is_log_too_old_to_win(candidate) {
+        return None;
+    }
+    Some(format!(
+        "{} can't win, because too many voters have a more up-to-date log (§5.4.1).",
+        names.of(id)
+    ))
+}

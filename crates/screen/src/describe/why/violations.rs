@@ -1,0 +1,378 @@
+//! Explains a violated guarantee: the rule that was off, the step at which that mattered, and the
+//! faults that turned it into harm.
+//!
+//! A broken rule does harm only in an *episode*: from the first vote of a term with two leaders,
+//! or from the write that gets lost. The chain begins with the steps of that episode. Then it adds
+//! the faults that were on when the episode began, and the user's actions during it. That includes
+//! each fault that the harm needed, which a test checks by replaying the run without each of them.
+
+use std::ops::Range;
+
+use raft_consensus::__private::AnyRule;
+use raft_consensus::Rule;
+use raft_consensus::types::{LogPosition, NodeId, Term};
+use raft_simulator::__private::explain::{
+    AppendPurpose, ExplainedViolation, FaultKind, InjectedFault, LabelledLogEntry, RequestContent,
+    StoryEvent, UnsafeStep,
+};
+use raft_simulator::__private::phrases::join_with_and;
+use raft_simulator::check::Property;
+use raft_simulator::playground::{Command, Mark, Switch};
+
+use super::chain::{CauseChain, is_user_action};
+use super::lost::add_power_cuts_erasing_entry;
+use super::requests::find_earlier_tries;
+use super::stale;
+use crate::cluster::story::Story;
+
+/// Adds the steps that have led to a violation. Returns a verdict if a fault that it needed is
+/// older than the Story, e.g. `The run began without one-vote-per-term.`
+pub(super) fn add_violation_steps_and_get_verdict(
+    chain: &mut CauseChain<'_>,
+    violation: &ExplainedViolation,
+    violation_line: usize,
+) -> Option<String> {
+    // The title already names the guarantee, so the step only gives the detail.
+    if violation.detail.is_empty() {
+        chain.add_step(violation_line);
+    } else {
+        chain.add_step_with_text(violation_line, violation.detail.clone());
+    }
+    chain.mark_step_essential(violation_line);
+    chain.set_deciding_step(violation_line);
+
+    add_unsafe_step(chain, violation);
+    chain.add_causes_of_line(violation_line);
+
+    // Each of these can find a step that has decided more.
+    add_votes(chain, violation, violation_line);
+    add_disputed_entries(chain, violation, violation_line);
+    match violation.property {
+        Some(Property::ReadsSeeAcknowledged) => stale::add_stale_read_steps(chain, violation_line),
+        Some(Property::ExactlyOnce | Property::RefusedHasNoEffect | Property::ClientsSeeOneLog) => {
+            add_last_write(chain, violation_line);
+        }
+        _ => {}
+    }
+
+    if let Some(rule) = violation.rule {
+        add_precondition_of_rule(chain, rule.whole(), violation_line);
+        chain.cite_disabled_rule(rule);
+    }
+
+    let initial_faults = add_faults_of_episode(chain, violation, violation_line);
+    describe_initial_faults(violation, &initial_faults)
+}
+
+/// Returns the last of `lines` whose event satisfies `is_match`.
+fn find_last_event(
+    story: &Story,
+    mut lines: Range<usize>,
+    is_match: impl Fn(&StoryEvent) -> bool,
+) -> Option<usize> {
+    lines.rfind(|line| is_match(&story.line_facts(*line).event))
+}
+
+/// Adds the step that has made a violation possible, e.g. a second vote.
+fn add_unsafe_step(chain: &mut CauseChain<'_>, violation: &ExplainedViolation) {
+    let story = chain.story;
+    let Some(line_id) = violation.line else {
+        return;
+    };
+
+    // Several lines can share an ID: a violation has the ID of the next event.
+    let line = match violation.unsafe_step {
+        Some(UnsafeStep::Other(_)) => story.history().line_indices_with_id(line_id).next(),
+        _ => story.history().find_line_index(line_id),
+    };
+    let Some(line) = line else {
+        return;
+    };
+
+    match &violation.unsafe_step {
+        Some(unsafe_step) => chain.add_deciding_step(line, unsafe_step.describe_step(story.names())),
+        None => chain.set_deciding_step(line),
+    }
+    chain.mark_step_essential(line);
+}
+
+/// If a server has voted twice, adds its first vote, and the stop that has erased that vote.
+fn add_votes(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, violation_line: usize) {
+    let story = chain.story;
+    let Some(UnsafeStep::TwoVotes {
+        voter,
+        candidates,
+        term,
+    }) = violation.unsafe_step
+    else {
+        return;
+    };
+    let Some((vote_line, candidate)) = find_first_vote(story, voter, candidates, term, violation_line) else {
+        return;
+    };
+    chain.add_step(vote_line);
+
+    // A server forgets its vote only if the vote was not on its disk.
+    let stops_voter = |event: &StoryEvent| matches!(event, StoryEvent::Action(Command::CutPower(id) | Command::Tear(id) | Command::Crash(id)) if *id == voter);
+    let second_vote_line = chain.find_line(violation.line).unwrap_or(violation_line);
+    let is_vote_unsaved = violation
+        .rule
+        .is_some_and(|rule| rule.whole() == Rule::PersistVoteBeforeAnswering);
+    if is_vote_unsaved
+        && let Some(stop_line) = find_last_event(story, vote_line..second_vote_line, stops_voter)
+    {
+        let effect = if candidate == voter {
+            "erases its unsaved vote for itself".to_owned()
+        } else {
+            format!("erases its unsaved vote for {}", story.names().of(candidate))
+        };
+        let step_line = chain.add_command_with_effect(stop_line, &effect);
+        chain.set_deciding_step(step_line);
+    }
+}
+
+/// Returns the line of a server's first vote in a term for one of `candidates`, and that candidate.
+fn find_first_vote(
+    story: &Story,
+    voter: NodeId,
+    candidates: [NodeId; 2],
+    vote_term: Term,
+    end_line: usize,
+) -> Option<(usize, NodeId)> {
+    let mut voter_lines = (0..end_line).filter(|line| story[*line].node == Some(voter));
+    voter_lines.find_map(|line| {
+        let (candidate, term) = match story.line_facts(line).event {
+            StoryEvent::Vote { candidate, term } => (candidate, term),
+            StoryEvent::Campaign {
+                term,
+                is_pre_vote: false,
+            } => (voter, term),
+            _ => return None,
+        };
+        (term == vote_term && candidates.contains(&candidate)).then_some((line, candidate))
+    })
+}
+
+/// Adds how the entries that a violation is about were written, committed and erased.
+fn add_disputed_entries(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, violation_line: usize) {
+    let story = chain.story;
+    let is_about_entries = matches!(
+        violation.property,
+        Some(Property::LeaderCompleteness | Property::StateMachineSafety)
+    );
+    if !is_about_entries {
+        return;
+    }
+
+    for &position in &violation.disputed_entries {
+        let Some((append_line, entry)) = add_origin_of_entry(chain, position, violation_line) else {
+            continue;
+        };
+        let lines = append_line..violation_line;
+
+        let is_commit = |line: &usize| {
+            let commits_entry = matches!(&story.line_facts(*line).event, StoryEvent::Committed(entries) if entries.contains(position));
+            commits_entry && story[*line].mark == Some(Mark::Commit)
+        };
+        if let Some(commit_line) = lines.clone().find(is_commit) {
+            chain.add_step(commit_line);
+        }
+
+        // With all other rules, a power cut erases only copies that no leader has counted.
+        let erasure_line = add_power_cuts_erasing_entry(chain, entry, lines);
+        let counts_unsaved_copies = violation.rule.is_some_and(|rule| {
+            matches!(
+                rule.whole(),
+                Rule::PersistEntriesBeforeAcknowledging | Rule::LeaderCountsFlushedOnly
+            )
+        });
+        if counts_unsaved_copies && let Some(line) = erasure_line {
+            chain.set_deciding_step(line);
+        }
+    }
+}
+
+/// Adds the request or the win that has led to an entry. Returns the line at which a leader has
+/// appended it, and the entry. Returns `None` if the entry is older than the Story.
+fn add_origin_of_entry<'a>(
+    chain: &mut CauseChain<'a>,
+    position: LogPosition,
+    end_line: usize,
+) -> Option<(usize, &'a LabelledLogEntry)> {
+    let story = chain.story;
+    let (append_line, entry, purpose) =
+        (0..end_line)
+            .rev()
+            .find_map(|line| match &story.line_facts(line).event {
+                StoryEvent::Appended { entry, purpose, .. } if entry.position == position => {
+                    Some((line, entry, *purpose))
+                }
+                _ => None,
+            })?;
+
+    let is_origin = |event: &StoryEvent| match (event, purpose) {
+        (
+            StoryEvent::Request { id, .. },
+            AppendPurpose::Request(request) | AppendPurpose::Members(Some(request)),
+        ) => *id == request,
+        (StoryEvent::Won { term, .. }, AppendPurpose::Election) => *term == position.term,
+        _ => false,
+    };
+    chain.add_step(find_last_event(story, 0..append_line, is_origin).unwrap_or(append_line));
+    Some((append_line, entry))
+}
+
+/// Adds the last write before a violation. If it is a retry, adds its earlier tries, too.
+fn add_last_write(chain: &mut CauseChain<'_>, violation_line: usize) {
+    let story = chain.story;
+    let requests = story.history().recent_requests(violation_line + 1);
+    let writes = requests.filter(|request| request.is_any_write());
+    let Some(last_write) = writes.max_by_key(|write| write.lines.sent) else {
+        return;
+    };
+
+    let earlier_tries = find_earlier_tries(story, last_write, violation_line);
+    chain.add_causes(earlier_tries.iter().map(|write| write.lines.sent));
+    chain.add_cause(Some(last_write.lines.sent));
+}
+
+/// Some rules only matter after a certain event, which can be long before the harm. Adds the last
+/// such event.
+fn add_precondition_of_rule(chain: &mut CauseChain<'_>, rule: Rule, violation_line: usize) {
+    let is_precondition: fn(&StoryEvent) -> bool = match rule {
+        Rule::RestartedVoterQuiet => |event| matches!(event, StoryEvent::Action(Command::Restart(_))),
+        Rule::CheckQuorumRenewsLease | Rule::LeaseNeedsCheckQuorum => {
+            |event| matches!(event, StoryEvent::Action(Command::CheckQuorum(Switch::Off)))
+        }
+        Rule::SessionsInSnapshot => |event| {
+            matches!(
+                event,
+                StoryEvent::Action(Command::Snapshot(_) | Command::Compact { .. })
+            )
+        },
+        Rule::ConfigurationAtAppend
+        | Rule::OwnTermCommitBeforeChange
+        | Rule::JointNeedsBothMajorities
+        | Rule::LearnersDoNotCount
+        | Rule::SnapshotCarriesConfiguration => return chain.add_last_membership_change(violation_line),
+        _ => return,
+    };
+
+    if let Some(line) = find_last_event(chain.story, 0..violation_line, is_precondition) {
+        chain.add_step(line);
+    }
+}
+
+/// Returns the first line of the episode that the steps so far describe.
+fn find_start_of_episode(chain: &CauseChain<'_>, violation_line: usize) -> usize {
+    let story = chain.story;
+    let find_start = |line: usize| match &story.line_facts(line).event {
+        // A vote or a win has begun with its campaign.
+        StoryEvent::Vote { .. } | StoryEvent::Won { .. } => {
+            let campaign_line = chain.find_line(story.line_facts(line).cause.after.first().copied());
+            Some(campaign_line.unwrap_or(line))
+        }
+        StoryEvent::Action(Command::Restart(_) | Command::CheckQuorum(_)) => Some(line),
+        // Any other command can have been in force for long, without any effect.
+        StoryEvent::Action(_) => None,
+        _ => Some(line),
+    };
+    let step_starts = chain.step_lines().filter_map(find_start);
+    let first_line = step_starts.min().unwrap_or(violation_line);
+
+    // A message that was held brings its own past into the episode.
+    let hold_lines = (first_line..violation_line).filter_map(|line| find_hold_ended_at(story, line));
+    hold_lines.fold(first_line, usize::min)
+}
+
+/// If the line lets a held message go, returns the line of the command that has held it.
+fn find_hold_ended_at(story: &Story, line: usize) -> Option<usize> {
+    let StoryEvent::Action(Command::Deliver(id) | Command::Release(id)) = story.line_facts(line).event else {
+        return None;
+    };
+    find_last_event(story, 0..line, |event| {
+        *event == StoryEvent::Action(Command::Hold(id))
+    })
+}
+
+/// Adds the faults that were on when the episode began, and the user's actions during it. Returns
+/// the faults among them that are older than the Story.
+fn add_faults_of_episode<'a>(
+    chain: &mut CauseChain<'a>,
+    violation: &ExplainedViolation,
+    violation_line: usize,
+) -> Vec<&'a InjectedFault> {
+    let story = chain.story;
+
+    // A side effect needs only its rule. A mistake of a program or a state machine needs no fault.
+    let active_faults = story.line_facts(violation_line).faults.active_faults();
+    let mut disabled_rules: Vec<_> = active_faults
+        .filter(|fault| matches!(fault.kind, FaultKind::RuleOff(_)))
+        .collect();
+    let is_stale_read = violation.property == Some(Property::ReadsSeeAcknowledged);
+    let can_need_faults = violation.rule.is_some() || !disabled_rules.is_empty() || is_stale_read;
+    if violation.is_side_effect || !can_need_faults {
+        disabled_rules.retain(|fault| fault.origin.is_none() && can_matter(&fault.kind, violation));
+        return disabled_rules;
+    }
+
+    let first_line = find_start_of_episode(chain, violation_line);
+
+    // The first line can be a restart, which ends a fault. So look at the line before it.
+    let faults_at_start = story
+        .line_facts(first_line.saturating_sub(1))
+        .faults
+        .active_faults();
+    let (initial_faults, commanded_faults): (Vec<_>, Vec<_>) = faults_at_start
+        .filter(|fault| can_matter(&fault.kind, violation))
+        .partition(|fault| fault.origin.is_none());
+    chain.add_causes(commanded_faults.iter().filter_map(|fault| fault.origin));
+
+    // If the chain gets too long, the latest actions stay.
+    for line in (first_line..violation_line).rev() {
+        let changes_members = matches!(
+            story.line_facts(line).event,
+            StoryEvent::Request {
+                content: RequestContent::Members(_),
+                ..
+            }
+        );
+        if is_user_action(story, line) || changes_members {
+            chain.add_step(line);
+        }
+    }
+    initial_faults
+}
+
+/// True if a violation can have needed a fault that was on when its episode began.
+fn can_matter(fault: &FaultKind, violation: &ExplainedViolation) -> bool {
+    match *fault {
+        FaultKind::RuleOff(rule) => violation.rule.is_none_or(|blamed| blamed.whole() == rule),
+        FaultKind::FastClock(_) => violation.property == Some(Property::ReadsSeeAcknowledged),
+        _ => fault.describe_briefly().is_some(),
+    }
+}
+
+/// Returns e.g. `The run began without one-vote-per-term, and with a cut link.`
+fn describe_initial_faults(violation: &ExplainedViolation, faults: &[&InjectedFault]) -> Option<String> {
+    let mut rules = Vec::new();
+    let mut others = Vec::new();
+    for fault in faults {
+        if let FaultKind::RuleOff(rule) = fault.kind {
+            // Only the blamed rule knows which of its parts is off.
+            rules.push(violation.rule.map_or(rule.word(), AnyRule::word));
+        } else if let Some(name) = fault.kind.describe_briefly()
+            && !others.contains(&name)
+        {
+            others.push(name);
+        }
+    }
+
+    let [rules, others] = [rules, others].map(join_with_and);
+    match (rules.is_empty(), others.is_empty()) {
+        (true, true) => None,
+        (false, true) => Some(format!("The run began without {rules}.")),
+        (true, false) => Some(format!("The run began with {others}.")),
+        (false, false) => Some(format!("The run began without {rules}, and with {others}.")),
+    }
+}
