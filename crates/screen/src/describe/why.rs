@@ -107,7 +107,7 @@ impl RowExplanation {
                     violations::add_violation_steps_and_get_verdict(&mut chain, violation, deciding_line);
             }
             RowContent::Repair(repair) => {
-                repairs::add_log_repair_steps(&mut chain, row, repair, passed_lines)
+                repairs::add_log_repair_steps(&mut chain, row, repair, passed_lines);
             }
             RowContent::Event(RowEventKind::NewServer(_), _) => explain_new_server(&mut chain, deciding_line),
             _ => match content.requests().last() {

@@ -95,6 +95,8 @@ pub enum EventReason {
     Refusal(String),
     /// A leader steps down for a term in which this removed server is the only candidate.
     Outsider(NodeId),
+    /// A follower forwards a request to its leader.
+    Forwarding,
     /// A power cut erases these entries of a server.
     PowerLoss(Vec<LogPosition>),
     /// A session keeps a server from executing a committed command: it has stored the answer, or

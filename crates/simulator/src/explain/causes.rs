@@ -320,6 +320,7 @@ impl CauseTracker {
                     .map(|removed| context.find_fault_silencing_follower(server, *removed));
                 StoryLineCause::from_lines([request_line].into_iter().chain(fault_lines))
             }
+            Event::PassedOn { .. } => StoryLineCause::default().with_reason(EventReason::Forwarding),
             Event::AnswerLost { id, leader } => {
                 self.abandoned_forwards.insert(*id, *leader);
                 if self.abandoned_forwards.len() > REQUESTS_KEPT {

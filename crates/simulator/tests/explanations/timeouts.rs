@@ -35,7 +35,13 @@ pub fn judge(run: &Run, court: &mut Court) {
                 continue;
             }
             // These quote the record of their own line.
-            Some(EventReason::Refusal(_) | EventReason::PowerLoss(_) | EventReason::Session) | None => {
+            Some(
+                EventReason::Refusal(_)
+                | EventReason::Forwarding
+                | EventReason::PowerLoss(_)
+                | EventReason::Session,
+            )
+            | None => {
                 continue;
             }
         };

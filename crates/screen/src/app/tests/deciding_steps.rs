@@ -181,6 +181,49 @@ fn a_cut_that_stops_the_only_eligible_candidate_explains_more_than_old_logs() {
 }
 
 #[test]
+fn a_timeout_blames_the_fault_that_still_keeps_heartbeats_away() {
+    for (script, reason) in [
+        (
+            "isolate 5; wait 50ms; cut-power 5; wait 50ms; heal; restart 5; wait 1s",
+            "S5 has stopped",
+        ),
+        (
+            "latency 300..400; wait 100ms; crash 5; wait 3s",
+            "the heartbeats of S5 are slow",
+        ),
+    ] {
+        let keyboard = play_script(script);
+        let story = keyboard.app.scene().story;
+        let mut later_lines = story.partition_point(|line| line.at.nanos() < 500_000_000)..story.len();
+        let timeout = later_lines.find_map(|line| story.line_facts(line).cause.timeout_reasons());
+
+        let silence = timeout.unwrap().silence.unwrap().format_reason(story.names());
+        assert!(silence.starts_with(reason), "{script}: {silence}");
+    }
+}
+
+#[test]
+fn a_forwarded_write_has_its_forwarding_as_a_step() {
+    let mut keyboard = play_script("reroute on; cut 3>5; write 3 x=1; wait 800ms");
+    let step = open_why(&mut keyboard);
+    assert!(step.text.contains("does not reach S5"), "{step:?}");
+    assert!(format_explanation(&keyboard).contains("S3 forwards x=1"));
+}
+
+#[test]
+fn a_write_that_check_quorum_has_freed_names_the_step_down() {
+    let script = "elect 1; wait 300ms; checkquorum on; crash 5; cut 2>1; cut 3>1; write x=1; wait 1500ms";
+    let mut keyboard = Keyboard::new(5, 218);
+    run_script(&mut keyboard, script);
+
+    let chain = format_explanation(keyboard.press("Enter"));
+    assert!(
+        chain.contains("CheckQuorum on") && chain.contains("S1 steps down"),
+        "{chain}"
+    );
+}
+
+#[test]
 fn the_headline_names_repeated_ties() {
     let keyboard = play_in_cluster(5, 7, "election-timeout 150..150; crash leader; wait 2s");
     assert_eq!(

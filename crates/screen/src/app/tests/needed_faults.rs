@@ -269,7 +269,7 @@ fn a_lost_confirmed_write_names_its_power_cuts_and_no_earlier_fault() {
 }
 
 #[test]
-fn a_violation_without_a_visible_unsafe_step_still_quotes_its_rule() {
+fn a_follower_that_commits_a_wrong_entry_is_the_deciding_step() {
     let (_, mut keyboard) = Run::from_script(
         5,
         126,
@@ -281,6 +281,10 @@ fn a_violation_without_a_visible_unsafe_step_still_quotes_its_rule() {
     let step = keyboard.app.frame_input().explained_step().unwrap();
     assert!(
         step.why.rule.starts_with("This rule is off: A follower accepts"),
+        "{step:?}"
+    );
+    assert!(
+        step.text.starts_with("S1 takes its leader's commit index"),
         "{step:?}"
     );
 }

@@ -13,10 +13,9 @@ use raft_simulator::playground::Mark;
 
 use super::chain::CauseChain;
 use super::pending::find_end_of_leadership;
+use super::requests::SEARCH_LIMIT;
 use super::subject::election_wins_before;
 
-/// The number of lines to search for a lost message.
-const SEARCH_LIMIT: usize = 200;
 /// The most faults that are named for one moment at which a leader has lacked a majority.
 const MAX_BLOCKING_FAULTS: usize = 2;
 
@@ -307,17 +306,22 @@ pub(super) fn add_unanswered_request_steps(
         chain.add_cause(stop.origin);
         chain.add_cause(faults_at_request.origin_of(&FaultKind::Frozen(server)));
     } else {
-        add_cause_of_lost_message(chain, request, deciding_line);
+        if let Some(loss_line) = add_cause_of_lost_message(chain, request, deciding_line) {
+            chain.set_deciding_step(loss_line);
+        }
         chain.add_step(deciding_line);
     }
 }
 
 /// Adds the fault that has lost the first message with a request or its entry before `before_line`.
-fn add_cause_of_lost_message(chain: &mut CauseChain<'_>, request: &TrackedRequest, before_line: usize) {
+/// Returns the line of that loss.
+fn add_cause_of_lost_message(
+    chain: &mut CauseChain<'_>,
+    request: &TrackedRequest,
+    before_line: usize,
+) -> Option<usize> {
     let story = chain.story;
-    let Some(request_line) = chain.find_line(Some(request.lines.sent)) else {
-        return;
-    };
+    let request_line = chain.find_line(Some(request.lines.sent))?;
 
     let entry_position = request.entry.as_ref().map(|entry| entry.position);
     let concerns_request = |event: &StoryEvent| match event {
@@ -333,7 +337,8 @@ fn add_cause_of_lost_message(chain: &mut CauseChain<'_>, request: &TrackedReques
             && let Some(&main_cause) = facts.cause.after.first()
         {
             chain.add_cause(Some(main_cause));
-            return;
+            return Some(line);
         }
     }
+    None
 }

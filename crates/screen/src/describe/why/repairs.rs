@@ -55,11 +55,17 @@ fn add_snapshot_steps(chain: &mut CauseChain<'_>, row: &StoryRow, follower: Node
     let install_line =
         row_lines.find(|line| matches!(story.line_facts(*line).event, StoryEvent::Installed { .. }));
 
-    for line in [snapshot_line, Some(send_line), install_line]
-        .into_iter()
-        .flatten()
-    {
-        chain.add_step(line);
+    // The line names the entries of the last snapshot, but an earlier one can have discarded those
+    // that the follower needs.
+    if let (Some(line), Some(leader)) = (snapshot_line, leader) {
+        let leader = story.names().of(leader);
+        chain.add_step_with_text(
+            line,
+            format!("{leader} takes a snapshot, which replaces its old entries"),
+        );
     }
     chain.set_deciding_step(send_line);
+    if let Some(line) = install_line {
+        chain.add_step(line);
+    }
 }

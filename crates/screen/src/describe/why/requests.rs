@@ -16,6 +16,9 @@ use super::subject::election_wins_before;
 use super::{USUAL_COMMIT_TIME, lost, pending};
 use crate::cluster::story::Story;
 
+/// The number of lines after a request that are searched for one of its steps.
+pub(super) const SEARCH_LIMIT: usize = 200;
+
 /// Adds the steps of a request as it is after `passed_lines` lines. Returns a verdict if the
 /// request is pending or lost, e.g. `It is pending, because S2 is frozen.`
 ///
@@ -33,6 +36,7 @@ pub(super) fn add_request_steps_and_get_verdict(
     if let Some(append_line) = chain.find_line(request.lines.appended) {
         chain.add_step(append_line);
     }
+    add_forwarding_step(chain, request, passed_lines);
 
     let deciding_line = row.deciding_line_index(passed_lines);
     let status = request.status();
@@ -62,6 +66,27 @@ pub(super) fn add_request_steps_and_get_verdict(
             let is_lost = status == RequestStatus::Lost;
             is_lost.then(|| "Its server stopped before it could store or send it.".to_owned())
         }
+    }
+}
+
+/// Adds the step in which a follower forwards a request. Without it, the follower would seem to
+/// accept the request itself.
+fn add_forwarding_step(chain: &mut CauseChain<'_>, request: &TrackedRequest, passed_lines: usize) {
+    let story = chain.story;
+    let Some(request_line) = chain.find_line(Some(request.lines.sent)) else {
+        return;
+    };
+
+    let forwards_request = |line: &usize| {
+        let facts = story.line_facts(*line);
+        facts.event == StoryEvent::RequestStep(Some(request.id))
+            && facts.cause.reason.as_deref() == Some(&EventReason::Forwarding)
+    };
+    if let Some(line) = (request_line..passed_lines)
+        .take(SEARCH_LIMIT)
+        .find(forwards_request)
+    {
+        chain.mark_step_essential(line);
     }
 }
 
@@ -148,7 +173,7 @@ pub(super) fn find_request_steps(
 
 /// Adds what has become of a committed command that a client has repeated, or that its session has
 /// kept from being executed. That step decides the answer, and not the commit.
-fn add_execution_steps(chain: &mut CauseChain<'_>, request: &TrackedRequest) {
+pub(super) fn add_execution_steps(chain: &mut CauseChain<'_>, request: &TrackedRequest) {
     let story = chain.story;
     let (Some(entry), Some(commit_line)) = (&request.entry, chain.find_line(request.lines.decided)) else {
         return;
@@ -266,6 +291,17 @@ fn add_events_awaited_by_commit(
     if let Some((winner, win_line)) = committer_win
         && has_won_later_term(winner, request)
     {
+        // The old leader can have made way by stepping down.
+        if let Some(append_line) = chain.find_line(request.lines.appended)
+            && append_line < win_line
+        {
+            chain.add_cause(pending::find_end_of_leadership(
+                story,
+                request,
+                append_line..win_line,
+            ));
+        }
+
         chain.add_step_with_root_cause(win_line);
         add_indirect_commit(chain, request, committer);
     }

@@ -21,7 +21,7 @@ use raft_simulator::playground::{Command, Mark, Switch};
 
 use super::chain::{CauseChain, is_user_action};
 use super::lost::add_power_cuts_erasing_entry;
-use super::requests::find_earlier_tries;
+use super::requests::{add_execution_steps, find_earlier_tries};
 use super::stale;
 use crate::cluster::story::Story;
 
@@ -47,6 +47,7 @@ pub(super) fn add_violation_steps_and_get_verdict(
     // Each of these can find a step that has decided more.
     add_votes(chain, violation, violation_line);
     add_disputed_entries(chain, violation, violation_line);
+    add_unchecked_commit(chain, violation, violation_line);
     match violation.property {
         Some(Property::ReadsSeeAcknowledged) => stale::add_stale_read_steps(chain, violation_line),
         Some(Property::ExactlyOnce | Property::RefusedHasNoEffect | Property::ClientsSeeOneLog) => {
@@ -192,6 +193,33 @@ fn add_disputed_entries(chain: &mut CauseChain<'_>, violation: &ExplainedViolati
     }
 }
 
+/// Adds the step in which a follower commits a wrong entry, because it has not compared its log with
+/// that of its leader.
+fn add_unchecked_commit(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, violation_line: usize) {
+    let story = chain.story;
+    let skips_check = violation
+        .rule
+        .is_some_and(|rule| matches!(rule.whole(), Rule::CheckPreviousEntry | Rule::CommitWithinRequest));
+    let [_, wrong_entry] = violation.disputed_entries[..] else {
+        return;
+    };
+
+    let commits_wrong_entry =
+        |event: &StoryEvent| matches!(event, StoryEvent::Committed(entries) if entries.contains(wrong_entry));
+    if skips_check
+        && let Some(line) = find_last_event(story, 0..violation_line, commits_wrong_entry)
+        && let Some(follower) = story[line].node
+        && story[line].mark != Some(Mark::Commit)
+    {
+        let follower = story.names().of(follower);
+        let text = format!(
+            "{follower} takes its leader's commit index, although their entries {} differ",
+            wrong_entry.index
+        );
+        chain.add_deciding_step(line, text);
+    }
+}
+
 /// Adds the request or the win that has led to an entry. Returns the line at which a leader has
 /// appended it, and the entry. Returns `None` if the entry is older than the Story.
 fn add_origin_of_entry<'a>(
@@ -234,6 +262,7 @@ fn add_last_write(chain: &mut CauseChain<'_>, violation_line: usize) {
     let earlier_tries = find_earlier_tries(story, last_write, violation_line);
     chain.add_causes(earlier_tries.iter().map(|write| write.lines.sent));
     chain.add_cause(Some(last_write.lines.sent));
+    add_execution_steps(chain, last_write);
 }
 
 /// Some rules only matter after a certain event, which can be long before the harm. Adds the last

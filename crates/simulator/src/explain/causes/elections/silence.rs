@@ -76,11 +76,16 @@ impl ElectionTriggers {
         let faults = context.faults;
         let missed_messages = server.find_most_common_delivery_problem(leader);
 
-        // A leader that sends nothing is a reason by itself. Only an earlier cut takes precedence.
+        // A leader that sends nothing is a reason by itself. Only an earlier cut or delay that
+        // still holds up its heartbeats takes precedence.
         if let Some(outage) = self.find_leader_outage(context, leader) {
             if let Some((silence, _)) = missed_messages
-                && silence.reason == MissedHeartbeatReason::Cut(leader)
+                && matches!(
+                    silence.reason,
+                    MissedHeartbeatReason::Cut(_) | MissedHeartbeatReason::Late(_)
+                )
                 && silence.line < outage.line
+                && faults.active_faults().any(|fault| fault.origin == silence.line)
             {
                 return Some(silence);
             }
