@@ -145,7 +145,7 @@ impl RowExplanation {
         self.steps.iter().position(|step| step.line == line)
     }
 
-    /// Returns the step for a line of the Story, if there is one.
+    /// Returns the step for a line of the Story, or `None` if the chain lacks that line.
     pub(crate) fn find_step(&self, line: usize) -> Option<&CauseStep> {
         self.steps.iter().find(|step| step.line == line)
     }

@@ -315,7 +315,7 @@ fn join_labels(keys: &[Key]) -> String {
 /// The best rank of a key that can do nothing for a moment, such as `n` during an election. It is
 /// below `s` and `u`, but above `:`, so that the bar stays still.
 const DIMMED_KEY_RANK: u8 = 4;
-/// The rank of a key that ends a fault while there is none, which is most of the time.
+/// The rank of a dimmed `r` or `h`. Most of the time, they have no fault to end.
 const DIMMED_REPAIR_KEY_RANK: u8 = 6;
 
 /// The commands that the key bar of the main screen always shows, in this order, if they fit.

@@ -24,7 +24,7 @@ pub(crate) fn is_crowded(group: &BTreeSet<NodeId>) -> bool {
 
 impl PaneInput<'_> {
     /// Returns the one server of a crowded group whose links are drawn: that of the current step,
-    /// or else the selected one. Returns `None` if there is none, or the group is not crowded.
+    /// or else the selected one. Returns `None` if neither is a follower, or the group is small.
     pub(crate) fn focused_server_if_group_is_crowded(&self, group: &BTreeSet<NodeId>) -> Option<NodeId> {
         if !is_crowded(group) {
             return None;

@@ -81,7 +81,8 @@ fn a_stuck_read_is_not_explained_by_the_timeout_of_a_write() {
 
 #[test]
 fn the_client_shows_the_answer_that_its_retry_has_got() {
-    let script = "break session-serial-check; open-session; wait 100ms; propose-in 2 append x a; wait 200ms; retry; wait 300ms";
+    let script = "break session-serial-check; open-session; wait 100ms; propose-in 2 append x a; \
+                  wait 200ms; retry; wait 300ms";
     let keyboard = play_script(script);
     let retry = keyboard.app.scene().view.requests.last().unwrap();
     assert_eq!(describe_outcome(retry), "aa");
@@ -172,7 +173,8 @@ fn elections_that_fail_for_lost_messages_are_no_tie() {
 
 #[test]
 fn a_cut_that_stops_the_only_eligible_candidate_explains_more_than_old_logs() {
-    let script = "elect 1; wait 300ms; prevote on; crash 4,5; write x=1; wait 200ms; crash 1,2; restart 4,5; cut 3>4; wait 1500ms";
+    let script = "elect 1; wait 300ms; prevote on; crash 4,5; write x=1; wait 200ms; \
+                  crash 1,2; restart 4,5; cut 3>4; wait 1500ms";
     let chain = format_explanation(play_in_cluster(5, 118, script).press("Enter"));
     assert!(
         chain.contains("You cut the link from S3 to S4") && chain.contains("S3 can reach only 2 of 5"),

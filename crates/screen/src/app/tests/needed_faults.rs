@@ -162,9 +162,14 @@ fn run_past_violations(world: &mut TestWorld, time: VirtualTime, event_count: u3
 
 /// Returns the row of the first violation that a client can notice.
 fn find_harm_row(story: &Story) -> Option<usize> {
-    story.rows().all().iter().position(|row| {
-        matches!(row.latest_content(), RowContent::Violation(violation) if violation.client_visible_harm().is_some())
-    })
+    story
+        .rows()
+        .all()
+        .iter()
+        .position(|row| match row.latest_content() {
+            RowContent::Violation(violation) => violation.client_visible_harm().is_some(),
+            _ => false,
+        })
 }
 
 /// Asserts that no run lacks a needed fault in its chain. Returns the number of runs that do harm.
@@ -287,4 +292,20 @@ fn a_follower_that_commits_a_wrong_entry_is_the_deciding_step() {
         step.text.starts_with("S1 takes its leader's commit index"),
         "{step:?}"
     );
+}
+
+#[test]
+fn a_stale_read_by_a_slow_clock_is_not_blamed_on_an_unrelated_rule() {
+    let (_, mut keyboard) = Run::from_script(
+        5,
+        42,
+        "break one-vote-per-term; lease on; x=1; wait 1s; drift 5 -90%; \
+         isolate 5; until 2 leaders; wait 50ms; leader; x=2; wait 50ms; read 5 x by lease",
+    );
+    keyboard.press("Enter");
+
+    let step = keyboard.app.frame_input().explained_step().unwrap();
+    assert!(step.text.contains("answers by its lease"), "{step:?}");
+    assert!(!step.why.rule.contains("This rule is off"), "{step:?}");
+    assert!(format_explanation(&keyboard).contains("clock 90 % slow"));
 }

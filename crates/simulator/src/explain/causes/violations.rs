@@ -19,6 +19,21 @@ use crate::explain::story::StoryLine;
 /// The rules that prevent two votes in a term. A restart can lose a vote that is not on disk.
 const SINGLE_VOTE_RULES: &[Rule] = &[Rule::OneVotePerTerm, Rule::PersistVoteBeforeAnswering];
 
+/// The rules without which a read can be stale, although no server has taken an unsafe step before.
+const READ_RULES: &[Rule] = &[
+    Rule::NoopBeforeReads,
+    Rule::ReadIndexQuorum,
+    Rule::ReadStartsRound,
+    Rule::PromiseRunOut,
+    Rule::RestartedVoterQuiet,
+    Rule::LeaseNeedsCheckQuorum,
+    Rule::TransferEndsLease,
+    Rule::LeaseStartsAtSending,
+    Rule::LeaseAllowsForDrift,
+    Rule::CheckQuorumRenewsLease,
+    Rule::IgnoreOldResponses,
+];
+
 /// Maximum number of remembered commits.
 const COMMITS_KEPT: usize = 256;
 
@@ -267,7 +282,13 @@ impl UnsafeStepTracker {
         let disabled_suspects = disabled_rules
             .iter()
             .filter(|disabled| suspect_rules.contains(&disabled.rule));
-        find_sole_rule(disabled_suspects).or_else(|| find_sole_rule(disabled_rules.iter()))
+        let blamed = find_sole_rule(disabled_suspects).or_else(|| find_sole_rule(disabled_rules.iter()))?;
+
+        // A slow clock alone makes a lease read stale, whichever other rule happens to be off.
+        let is_unrelated = property == Some(Property::ReadsSeeAcknowledged)
+            && self.latest_step.is_none()
+            && !READ_RULES.contains(&blamed.rule);
+        if is_unrelated { None } else { Some(blamed) }
     }
 
     /// Returns the cause of a violation: the disabled rule, the unsafe step, and the wins involved.
