@@ -69,6 +69,8 @@ mod cli {
     mod story;
     #[cfg(feature = "tui")]
     mod tasks;
+    #[cfg(feature = "tui")]
+    mod typed_writes;
 }
 
 /// Programs of students as servers.

@@ -32,6 +32,7 @@ pub use self::arguments::{
     LEADER, ParseContext, optional_argument, parse_count, parse_server_word, reject_arguments,
     require_argument,
 };
+pub use self::client::compact_spaced_assignment;
 pub use self::cluster::parse_switch;
 pub use self::condition::{
     ChangeLevel, awaited_clock_time, describe_ambiguous_claims, find_awaited_responder,

@@ -376,6 +376,7 @@ impl<W: Playable> App<W> {
             journey: self.session.journey(),
             host: self.view.host,
             servers: self.view.servers,
+            keeps_text_of_writes: false,
         }
     }
 

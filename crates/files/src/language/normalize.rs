@@ -32,6 +32,8 @@ pub(super) enum ArgumentForm {
     Link,
     /// A time, a percentage or a count, optionally after a link or a server.
     Amount,
+    /// A time or a fault, optionally after a server.
+    DiskSetting,
     /// The name of a Raft rule.
     Rule,
     /// `on` or `off`.
@@ -65,6 +67,7 @@ pub(super) fn normalize_arguments(
         ArgumentForm::Groups => network::normalize_partition_groups(&tokenize()?, context)?,
         ArgumentForm::Link => network::normalize_link(&tokenize_with_prefixes()?),
         ArgumentForm::Amount => normalize_amount(&tokenize_with_prefixes()?),
+        ArgumentForm::DiskSetting => normalize_disk_setting(&tokenize_with_prefixes()?),
         ArgumentForm::Rule => text.to_lowercase().replace([' ', '_'], "-"),
         ArgumentForm::Switch => normalize_switch(text).to_owned(),
         ArgumentForm::Words => join_words(&tokenize_with_prefixes()?),
@@ -184,10 +187,10 @@ fn normalize_amount(words: &[ArgumentWord]) -> String {
 
     // The amount comes last. The tokens before it are its target: a link or a server. So in
     // `1 - 2 30`, the two numbers with a dash are a link.
-    let is_range_separator = |token: &str| ["-", "to", ".."].contains(&token);
     let (target, amount) = match &tokens[..] {
-        // A range in three tokens, such as `20 to 30`, unless exactly one token precedes it.
-        [target @ .., min, separator, max] if target.len() != 1 && is_range_separator(separator) => {
+        // A range in words, such as `20 to 30` or `from 20 to 30`.
+        [target @ .., min, separator, max] if is_range_separator(separator) => {
+            let target = target.strip_suffix(&["from".to_owned()]).unwrap_or(target);
             (target, format!("{min}..{max}"))
         }
         // A leading dash is a minus sign. Any other dash makes a range.
@@ -203,6 +206,23 @@ fn normalize_amount(words: &[ArgumentWord]) -> String {
     let target = network::normalize_link(&target_words);
     let amount = convert_seconds_to_millis(&amount);
     format!("{target} {amount}").trim().to_owned()
+}
+
+/// Rewrites the range in the arguments of `disk`: `2 20 to 30` becomes `2 20..30`.
+fn normalize_disk_setting(words: &[ArgumentWord]) -> String {
+    // Anything else may be a fault. As an amount, `disk 2 off` would mean a disk without latency.
+    let has_range = words
+        .iter()
+        .any(|word| is_range_separator(&word.text) || word.text.contains('-'));
+    if has_range {
+        normalize_amount(words)
+    } else {
+        join_words(words)
+    }
+}
+
+fn is_range_separator(token: &str) -> bool {
+    ["-", "to", ".."].contains(&token)
 }
 
 /// Appends each unit to the token before it: `100 milliseconds` becomes `100ms`. Also drops filler

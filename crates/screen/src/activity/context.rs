@@ -53,11 +53,21 @@ pub(crate) struct ToastState {
 
 impl ToastState {
     /// Returns the name of the key for `command`. If it has no key, or the user is at the prompt,
-    /// returns the command to type, e.g. `:undo`.
+    /// returns the command to type.
     pub(crate) fn key_or_command_for(&self, command: &str) -> String {
         match key_for(command) {
             Some(key) if !self.is_at_prompt => key,
-            Some(_) | None => format!(":{command}"),
+            Some(_) | None => self.format_command(command),
+        }
+    }
+
+    /// Sets a command off from the sentence around it: with `:` on the screen, and with backticks at
+    /// the prompt.
+    pub(crate) fn format_command(&self, command: &str) -> String {
+        if self.is_at_prompt {
+            format!("`{command}`")
+        } else {
+            format!(":{command}")
         }
     }
 }

@@ -88,6 +88,8 @@ pub(super) struct LineRunner<'a, W: Playable> {
     pub(super) app: &'a mut App<W>,
     /// The messages for the user. Errors among them are only warnings, and fail no line.
     pub(super) toasts: Vec<Toast>,
+    /// True while the lines of `--do` are executed. They all come before time runs by itself.
+    pub(super) is_running_startup_lines: bool,
     pending: Option<PendingCommands>,
     /// The latest leader before a command.
     last_leader: Option<NodeId>,
@@ -101,6 +103,7 @@ pub fn run_startup_lines<W: Playable>(app: &mut App<W>, lines: &[String]) -> Res
     }
 
     let mut runner = LineRunner::new(app);
+    runner.is_running_startup_lines = true;
     runner.app.toast_state.is_in_script = true;
     for line in lines {
         if let Some(parsed) = runner.parse_line_and_await_prerequisites(line)? {
@@ -121,6 +124,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         let mut runner = Self {
             app,
             toasts: Vec::new(),
+            is_running_startup_lines: false,
             pending: None,
             last_leader: None,
             last_settling: None,
@@ -295,6 +299,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     pub(super) fn command_scope(&self) -> CommandScope<'_> {
         CommandScope {
             selected: None,
+            keeps_text_of_writes: self.is_running_startup_lines,
             ..self.app.command_scope()
         }
     }

@@ -246,7 +246,8 @@ impl<W: Playable> App<W> {
                 }
             }
             (Overlay::Propose(typed_line), OverlayInput::Confirm) => {
-                let command = typed_line.value().to_owned();
+                let mut command = typed_line.value().to_owned();
+                self.command_scope().correct_typed_write(&mut command);
                 let is_accepted = self.propose(None, &command);
                 if is_accepted {
                     self.view.overlay = None;

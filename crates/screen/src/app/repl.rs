@@ -46,8 +46,6 @@ pub struct Repl<'a, W: Playable> {
     format_json_report: JsonReportFn<W>,
     /// True if time does not run by itself after a command.
     is_paused: bool,
-    /// True while the lines of `--do` are executed. They all come before time runs by itself.
-    is_running_startup_lines: bool,
     /// The output that has been collected for the next reply.
     reply: ReplReply,
     printed: PrintedSoFar,
@@ -66,7 +64,6 @@ impl<'a, W: Playable> Repl<'a, W> {
             runner: LineRunner::new(app),
             format_json_report,
             is_paused,
-            is_running_startup_lines: false,
             reply: ReplReply::default(),
             printed: PrintedSoFar::default(),
             refused_save_name: None,
@@ -83,9 +80,9 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.print_updates();
 
         let is_piped = std::mem::replace(&mut self.runner.app.toast_state.is_in_script, true);
-        self.is_running_startup_lines = true;
+        self.runner.is_running_startup_lines = true;
         let result = startup_lines.iter().try_for_each(|line| self.execute_line(line));
-        self.is_running_startup_lines = false;
+        self.runner.is_running_startup_lines = false;
         self.runner.app.toast_state.is_in_script = is_piped;
 
         if result.is_ok() {
@@ -156,10 +153,18 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.runner.app.pause();
         self.print_updates();
 
-        ReplReply {
+        let mut reply = ReplReply {
             mistake: result.err(),
             ..std::mem::take(&mut self.reply)
+        };
+
+        // The hints are shared with the full screen, where a command begins with `:`.
+        let problem = reply.mistake.as_mut().map(|mistake| &mut mistake.problem);
+        let hints = reply.printout.program_texts_mut();
+        for text in hints.chain(&mut reply.warnings).chain(problem) {
+            *text = palette::remove_colons_from_commands(text);
         }
+        reply
     }
 
     /// Parses and executes a line, and adds its output to the reply.
@@ -176,7 +181,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         // During `--do`, let the earlier lines take effect before the cluster is printed or saved.
         let reply_kind = ReplReplyKind::from_intent(&parsed.intent);
         let reads_cluster = matches!(reply_kind, ReplReplyKind::Pane(_) | ReplReplyKind::Save(_));
-        if self.is_running_startup_lines && reads_cluster {
+        if self.runner.is_running_startup_lines && reads_cluster {
             self.run_until_settled_if_needed(true);
             self.print_updates();
         }
@@ -257,7 +262,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         }
 
         // Time does not run by itself until all lines of `--do` are executed.
-        if self.is_running_startup_lines {
+        if self.runner.is_running_startup_lines {
             return Ok(());
         }
 

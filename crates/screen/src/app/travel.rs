@@ -303,7 +303,7 @@ impl<W: Playable> App<W> {
     /// Goes to the end of the branch with this name.
     pub(super) fn switch_to_branch(&mut self, name: &str) {
         let Some(has_arrived) = self.session.switch(name) else {
-            return self.show_error(format!("There is no branch `{name}`. :branches lists them"));
+            return self.report_unknown_branch(name);
         };
 
         let has_succeeded = self.pause_and_report_jump(has_arrived);
@@ -335,8 +335,13 @@ impl<W: Playable> App<W> {
         } else if self.session.has_branch(name) {
             self.show_error(format!("Branch `{name}` is no longer stored at {time} s"));
         } else {
-            self.show_error(format!("There is no branch `{name}`. :branches lists them"));
+            self.report_unknown_branch(name);
         }
+    }
+
+    fn report_unknown_branch(&mut self, name: &str) {
+        let branches = self.toast_state.format_command("branches");
+        self.show_error(format!("There is no branch `{name}`. {branches} lists them"));
     }
 
     /// Moves the comparison to the next or the previous line of either branch.
@@ -378,13 +383,15 @@ impl<W: Playable> App<W> {
     pub(super) fn add_bookmark(&mut self, name: &str) {
         let now = self.session.snapshot().now;
         self.session.bookmark(name);
-        self.show_notice(format!("Bookmark {name} is at {now} s. :go {name} returns to it"));
+        let go = self.toast_state.format_command(&format!("go {name}"));
+        self.show_notice(format!("Bookmark {name} is at {now} s. {go} returns to it"));
     }
 
     pub(super) fn go_to_bookmark(&mut self, name: &str) {
         let Some(has_arrived) = self.session.go_to_bookmark(name) else {
+            let bookmark = self.toast_state.format_command("bookmark NAME");
             return self.show_error(format!(
-                "`{name}` is neither a time in seconds nor a bookmark. :bookmark NAME creates one"
+                "`{name}` is neither a time in seconds nor a bookmark. {bookmark} creates one"
             ));
         };
         self.pause_and_report_jump(has_arrived);
@@ -397,10 +404,10 @@ impl<W: Playable> App<W> {
         };
 
         let new_branch = self.session.journey().branch;
+        let branch = self.toast_state.format_command(&format!("branch {old_branch}"));
+        let compare = self.toast_state.format_command(&format!("compare {old_branch}"));
         self.show_notice_with_keys(
-            format!(
-                "New branch {new_branch}. :branch {old_branch} returns, :compare {old_branch} shows both"
-            ),
+            format!("New branch {new_branch}. {branch} returns, {compare} shows both"),
             "You changed the past, so a new run begins. “Compare runs” under “More” shows both.",
         );
     }

@@ -37,6 +37,7 @@ impl<'a> From<&Context<'a>> for CommandScope<'a> {
             servers: context.servers,
             names: ServerNames::usual(),
             machine_vtable: MachineVtable::key_value(),
+            keeps_text_of_writes: false,
         }
     }
 }

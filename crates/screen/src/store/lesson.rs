@@ -107,6 +107,7 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
         cluster,
         selected: None,
         journey: &PRESENT,
+        keeps_text_of_writes: true,
         host: Host::Terminal,
         servers: Servers::Simulated,
     };

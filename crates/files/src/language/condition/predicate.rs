@@ -8,6 +8,7 @@ use raft_simulator::playground::{ClusterView, Condition, MessageId, NodeView, Ro
 
 use super::fact::parse_fixed_server;
 use super::has_command_in_log;
+use crate::language::compact_spaced_assignment;
 
 /// Words that the parser ignores.
 const FILLER_WORDS: [&str; 6] = ["a", "an", "the", "all", "its", "is"];
@@ -89,6 +90,12 @@ impl ClusterPredicate {
             }
             ["entry", _, .., "everywhere"] | [_, "everywhere"] => {
                 Self::EntryEverywhere(parse_command_before_everywhere(text)?)
+            }
+            [.., "everywhere"] => {
+                let command = parse_command_before_everywhere(text)?;
+                // Without the word `entry`, only an assignment such as `x = 1` may have spaces.
+                compact_spaced_assignment(&command)?;
+                Self::EntryEverywhere(command)
             }
             [id, ref rest @ ..] => Self::parse_server_claim(parse_fixed_server(id)?, rest)?,
             [] => return None,

@@ -11,6 +11,7 @@ use super::parse::to_index_predicate;
 use super::predicate::{ClusterPredicate, StateAtWaitStart};
 use super::{Claim, ClaimTense, Condition, ConditionTiming, EntryPlace, Fact, PredicateClaim};
 use crate::language::command_kind::CommandKind;
+use crate::language::compact_spaced_assignment;
 
 /// A condition, with the history that claims about durations and about the past need.
 #[derive(Clone, Debug)]
@@ -356,10 +357,15 @@ pub(crate) fn has_command_in_log(node: &NodeView, command: &str) -> bool {
 /// Returns the indices of a command in a node's log. `set x 1` and `x=1` are the same command.
 fn find_command_indices<'a>(node: &'a NodeView, command: &'a str) -> impl Iterator<Item = LogIndex> + 'a {
     // Key-value commands are compared after parsing, and all others byte by byte.
-    let parsed_command = KeyValueCommand::parse(command.as_bytes()).ok();
-    let is_same_command = move |bytes: &[u8]| match &parsed_command {
-        Some(expected) => KeyValueCommand::parse(bytes).is_ok_and(|actual| actual == *expected),
-        None => bytes == command.as_bytes(),
+    // A typed `write x = 1` is recorded as `x=1`, but a file keeps its spaces, so both match.
+    let compact_command = compact_spaced_assignment(command);
+    let store_command = compact_command.as_deref().unwrap_or(command);
+    let parsed_command = KeyValueCommand::parse(store_command.as_bytes()).ok();
+    let is_same_command = move |bytes: &[u8]| {
+        let has_same_meaning = parsed_command
+            .as_ref()
+            .is_some_and(|expected| KeyValueCommand::parse(bytes).is_ok_and(|actual| actual == *expected));
+        has_same_meaning || bytes == command.as_bytes()
     };
 
     node.log

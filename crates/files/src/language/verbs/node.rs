@@ -113,7 +113,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         parse_disk,
     )
     .with_syntax("disk [N] SPAN|fails|full|repaired")
-    .with_form_and_example(ArgumentForm::Words, "disk 2 50..80"),
+    .with_form_and_example(ArgumentForm::DiskSetting, "disk 2 50..80"),
     verb(
         "drift",
         "drift N SHARE",

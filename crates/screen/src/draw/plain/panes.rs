@@ -152,11 +152,12 @@ pub(crate) fn format_current_note(frame: &FrameInput<'_>) -> PlainPrintout {
     };
 
     let text = step.shown(notes.is_answered);
-    out.push_text(&format!(
-        "Note {} of {}: {text}",
-        notes.current + 1,
-        notes.steps.len()
-    ));
+    let numbered_text = format!("Note {} of {}: {text}", notes.current + 1, notes.steps.len());
+    if frame.slide.is_some() {
+        out.push_slide_text(&numbered_text);
+    } else {
+        out.push_text(&numbered_text);
+    }
 
     let mut hints = list_command_hints_for_note_keys(text);
     if let Some(hint) = describe_how_to_continue(step, frame) {

@@ -183,7 +183,9 @@ fn suggest_assignment(proposal: &str, scope: &CommandScope<'_>) -> Option<String
     };
 
     // The proposal is fine if the store understands it, or if its first word is the receiver.
-    let is_store_command = KeyValueCommand::parse(proposal.as_bytes()).is_ok();
+    let mut command = proposal.to_owned();
+    scope.correct_typed_write(&mut command);
+    let is_store_command = KeyValueCommand::parse(command.as_bytes()).is_ok();
     if is_store_command || scope.parse_server(key).is_ok() {
         return None;
     }

@@ -182,7 +182,7 @@ impl PaletteCommand {
             CommandParser::Action(parse) => parse(arguments, scope).map(PaletteIntent::Action),
             CommandParser::Intent(parse) => parse(arguments, scope),
             CommandParser::Cluster(spec) => {
-                let parsed = spec.parse_and_normalize(arguments, &scope.parse_context())?;
+                let mut parsed = spec.parse_and_normalize(arguments, &scope.parse_context())?;
 
                 // Rewording can yield arguments for the screen: `heal everything` is `heal all`.
                 if let Some(reworded_line) = &parsed.reworded
@@ -190,6 +190,12 @@ impl PaletteCommand {
                     && let Some(result) = (self.screen_parser)(reworded_arguments.trim())
                 {
                     return result;
+                }
+
+                if let [Command::Propose { command, .. } | Command::ProposeIn { command, .. }] =
+                    &mut parsed.commands[..]
+                {
+                    scope.correct_typed_write(command);
                 }
                 Ok(commands_to_intent(parsed.commands))
             }

@@ -1,7 +1,9 @@
 //! The state of the screen that a command can depend on.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::{DiskOverrides, ParseContext, ServerNameResolver};
+use raft_play_files::__private::language::{
+    DiskOverrides, ParseContext, ServerNameResolver, compact_spaced_assignment,
+};
 use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::ClusterView;
 
@@ -23,6 +25,8 @@ pub(crate) struct CommandScope<'a> {
     /// The names of the servers, as the screen shows them.
     pub(crate) names: &'a ServerNames,
     pub(crate) machine_vtable: &'static MachineVtable,
+    /// True if a write must keep its text, as in a file. That holds for the lines of `--do`.
+    pub(crate) keeps_text_of_writes: bool,
 }
 
 impl<'a> CommandScope<'a> {
@@ -37,6 +41,17 @@ impl<'a> CommandScope<'a> {
             disks: &NO_DISK_OVERRIDES,
             names: ServerNameResolver::for_screen(self.names),
             machine_vtable: self.machine_vtable,
+        }
+    }
+
+    /// Removes the spaces around `=` from a typed write such as `x = 1`, which would set nothing.
+    pub(crate) fn correct_typed_write(&self, command: &mut String) {
+        // A custom state machine may give the spaces a meaning.
+        if self.keeps_text_of_writes || self.machine_vtable.is_custom_machine() {
+            return;
+        }
+        if let Some(assignment) = compact_spaced_assignment(command) {
+            *command = assignment;
         }
     }
 

@@ -170,10 +170,30 @@ fn parse_time_range(text: &str) -> Option<(VirtualTime, VirtualTime)> {
     Some((parse_time(from)?, parse_time(to)?))
 }
 
+/// Rewrites a time range in words: `run.svg 1.5 to 2` becomes `run.svg 1.5..2`.
+fn join_time_range_in_words(text: &str) -> String {
+    // Next to a range such as `0..1`, the words `1 to 2` belong to the file name.
+    let words: Vec<&str> = text.split_whitespace().collect();
+    if words.iter().any(|word| parse_time_range(word).is_some()) {
+        return text.to_owned();
+    }
+
+    for (start, window) in words.windows(3).enumerate() {
+        let range = format!("{}..{}", window[0], window[2]);
+        if ["to", "-", ".."].contains(&window[1]) && parse_time_range(&range).is_some() {
+            let words_before = words[..start].strip_suffix(&["from"]).unwrap_or(&words[..start]);
+            return [words_before, &[&range], &words[start + 3..]].concat().join(" ");
+        }
+    }
+    text.to_owned()
+}
+
 /// Parses a time range and a file name, in any order, and an optional `steps` at the end:
 /// `0.1..0.6 run.svg steps`.
 pub(super) fn parse_record_arguments(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     const USAGE: &str = "Name a part of the run and a file, as in record 0.1..0.6 election.svg";
+
+    let text = join_time_range_in_words(text);
 
     // With only two words, `steps` is the file name.
     let mut words: Vec<&str> = text.split_whitespace().collect();
@@ -204,7 +224,9 @@ pub(super) fn parse_record_arguments(text: &str, _: &CommandScope<'_>) -> Result
 /// `diagram.svg 1.5..2`.
 pub(super) fn parse_diagram_arguments(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     // The file name can contain spaces, so only the last word can be the time range.
-    let (file, time_range) = if let Some((other_words, last_word)) = text.rsplit_once(char::is_whitespace)
+    let joined_text = join_time_range_in_words(text);
+    let (file, time_range) = if let Some((other_words, last_word)) =
+        joined_text.rsplit_once(char::is_whitespace)
         && let Some(time_range) = parse_time_range(last_word)
     {
         (other_words.trim(), Some(time_range))
@@ -212,7 +234,8 @@ pub(super) fn parse_diagram_arguments(text: &str, _: &CommandScope<'_>) -> Resul
         (text.trim(), None)
     };
 
-    let is_file_missing = file.is_empty() || parse_time_range(file).is_some();
+    let is_file_missing =
+        file.is_empty() || parse_time_range(joined_text.trim()).is_some() || parse_time_range(file).is_some();
     if is_file_missing {
         return Err("Name a file, as in lamport election.svg 1.5..2".to_owned());
     }
