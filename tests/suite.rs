@@ -51,6 +51,8 @@ mod cli {
     mod names;
     #[cfg(feature = "tui")]
     mod own_saves;
+    #[cfg(all(unix, feature = "tui"))]
+    mod pasted_hints;
     mod possible;
     #[cfg(feature = "tui")]
     mod prompt;

@@ -34,6 +34,7 @@ use super::start::{
 use super::{grade, values};
 use crate::error::CliError;
 use crate::experiment;
+use crate::words::quote_for_shell;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -286,7 +287,11 @@ fn check_script_file(
     if let ScriptForm::Timed(script_file) | ScriptForm::Recorded(script_file) = &form
         && let Some(task) = script_file.script.task.as_deref().map(neutralised)
     {
-        let problem = format!("this is a solution. It plays in its task: raft-play grade {task} {name}");
+        let problem = format!(
+            "this is a solution. It plays in its task: raft-play grade {} {}",
+            quote_for_shell(task),
+            neutralised(&quote_for_shell(&name))
+        );
         return Err(CliError::Usage(problem));
     }
 

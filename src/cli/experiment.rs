@@ -22,6 +22,7 @@ use super::{Format, values};
 use crate::error::CliError;
 use crate::experiment::scale::format_short_number;
 use crate::experiment::{self, Case, CaseResult, Experiment, Options, Results, RunError, plot, svg};
+use crate::words::quote_for_shell;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -107,7 +108,7 @@ pub(super) fn run_experiment(
     }
     match args.format {
         Format::Text => {
-            let name_with_options = format!("{name}{}", rules.format_as_options());
+            let name_with_options = format!("{}{}", quote_for_shell(name), rules.format_as_options());
             write_text_report(&name_with_options, &experiment, &results, out)?;
         }
         Format::Json => write_json_report(&experiment, &results, out)?,
@@ -212,7 +213,8 @@ fn write_text_report(
     let worst_trial = rows.last().and_then(|row| row.last()).map_or("", String::as_str);
     writeln!(
         out,
-        "\nraft-play experiment {name_with_options} --open {worst_trial} shows this trial on the screen."
+        "\nraft-play experiment {name_with_options} --open {} shows this trial on the screen.",
+        quote_for_shell(worst_trial)
     )
 }
 

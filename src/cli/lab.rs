@@ -35,6 +35,7 @@ pub use self::starters::Language;
 use super::fuzz::failure::{EXPLAINED_STEPS_MAX, describe_wrong_steps};
 use super::{Format, GradeFormat};
 use crate::error::CliError;
+use crate::words::quote_for_shell;
 
 /// Options for testing a program of the user.
 #[derive(Clone, Debug, clap::Args)]
@@ -620,7 +621,7 @@ impl<'a> ProgramTester<'a> {
             self.out,
             "      To see it: raft-play --nodes {nodes} --seed {} --commands {}{}",
             failure.seed,
-            failure.script_path.display(),
+            quote_for_shell(&failure.script_path),
             programs.options()
         )
     }

@@ -22,6 +22,7 @@ use self::opening::{PossibilityQueryCluster, load_save_or_typed_logs, task_refus
 use super::progress::ProgressLine;
 use super::{Format, start};
 use crate::error::CliError;
+use crate::words::quote_logs_for_shell;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -99,8 +100,8 @@ fn error_if_words_look_like_logs(words: &[String]) -> Option<CliError> {
     let candidates = [words.first()?.clone(), words.join(" ")];
     let logs = candidates.into_iter().find(looks_like_logs)?;
     Some(CliError::Usage(format!(
-        "There is no such save. To ask about logs, put --logs before them: raft-play possible --logs \"{}\"",
-        neutralised(&logs)
+        "There is no such save. To ask about logs, put --logs before them: raft-play possible --logs {}",
+        neutralised(&quote_logs_for_shell(&logs))
     )))
 }
 

@@ -45,7 +45,7 @@ use super::report::format_run_report_json;
 use super::start::{self, RunSubject};
 use super::{Motion, ScreenArgs, Theme};
 use crate::error::CliError;
-use crate::words::quote_for_shell;
+use crate::words::{quote_for_shell, quote_logs_for_shell};
 
 /// How the screen looks, for commands with few options.
 #[derive(Clone, Debug, Args)]
@@ -463,13 +463,20 @@ fn suggest_headless_command(args: &ScreenArgs, plan: &ScreenStartupPlan, shelf: 
 
     let run_options = match &plan.opening {
         // For these, another subcommand is closer than `run`.
-        Opening::Task(task) => return format!("raft-play grade {} SOLUTION.ron", task.name()),
+        Opening::Task(task) => {
+            return format!("raft-play grade {} SOLUTION.ron", quote_for_shell(task.name()));
+        }
         Opening::Name(name) | Opening::Lecture(name, _) if lesson::text_of(shelf, name).is_some() => {
             return format!("raft-play check {}", quote_for_shell(name));
         }
         Opening::Quiz(..) => return "raft-play quiz --sheet quiz.html".to_owned(),
         Opening::Story(rule) => return format!("raft-play without {rule} --format text"),
-        Opening::Logs(state, _) => return format!("raft-play possible --logs \"{state:#}\""),
+        Opening::Logs(state, _) => {
+            return format!(
+                "raft-play possible --logs {}",
+                quote_logs_for_shell(&format!("{state:#}"))
+            );
+        }
 
         Opening::New(Some(nodes), Some(seed)) => format!("--nodes {nodes} --seed {seed}{program_options}"),
         Opening::New(None, Some(seed)) => format!("--seed {seed}{program_options}"),

@@ -14,6 +14,7 @@ use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::terminal;
 use raft_play_service::__private::http_client::{agent_with_secret, base_url, parse_server_address};
 use raft_play_service::__private::serve::read_token;
+use raft_play_system::shell::SHELL;
 
 use super::screen::{AppearanceArgs, show_real_cluster};
 use crate::error::CliError;
@@ -58,7 +59,7 @@ pub struct WatchArgs {
 pub(super) fn watch_cluster(args: &WatchArgs) -> Result<ExitCode, CliError> {
     // Check this first, because nothing has to be cleaned up yet.
     if let Some(missing) = terminal::missing() {
-        let headless = format!("curl {}/status", base_url(&args.servers[0]));
+        let headless = format!("curl {}", quote_for_shell(base_url(&args.servers[0]) + "/status"));
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
 
@@ -147,7 +148,7 @@ fn format_exit_message(args: &WatchArgs) -> String {
         ),
         None => format!(
             "The cluster runs on. To see it again: raft-play watch {}",
-            args.servers.join(" ")
+            SHELL.join(&args.servers)
         ),
     }
 }

@@ -16,6 +16,7 @@ pub mod observed;
 pub mod open;
 mod preview;
 pub mod simulated;
+pub(crate) mod typed_path;
 
 /// Re-exports the file interface under its released paths.
 pub mod library {

@@ -8,12 +8,14 @@
 
 mod context;
 pub mod nearest;
+mod shell;
 mod spelling;
 mod unit;
 
 /// Items for the other crates of raft-play. They are not public API and can change in any release.
 #[doc(hidden)]
 pub mod __private {
+    pub use crate::shell::{POWERSHELL_SINGLE_QUOTES, quote_for_posix, quote_for_shell, quote_for_windows};
     pub use crate::spelling::{is_same_name, name_begins_with, normalize_name};
 }
 

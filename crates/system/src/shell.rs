@@ -4,6 +4,8 @@ use std::iter::Peekable;
 use std::str::Chars;
 use std::sync::LazyLock;
 
+use raft_play_syntax::__private::{POWERSHELL_SINGLE_QUOTES, quote_for_posix, quote_for_windows};
+
 /// Rules for quotes and backslashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shell {
@@ -39,7 +41,7 @@ impl Shell {
     /// Quotes a text if necessary, so that the shell reads it as one word.
     pub fn quote(self, word: &str) -> String {
         match self {
-            Self::Posix => shell_words::quote(word).into_owned(),
+            Self::Posix => quote_for_posix(word),
             Self::Windows => quote_for_windows(word),
         }
     }
@@ -88,17 +90,6 @@ impl Shell {
     }
 }
 
-/// Returns e.g. `"a b"` for `a b`, but leaves a word such as `C:\raft.py` unquoted.
-fn quote_for_windows(word: &str) -> String {
-    let is_safe_unquoted = |character: char| character.is_alphanumeric() || r"\/.:-_=+".contains(character);
-    if !word.is_empty() && word.chars().all(is_safe_unquoted) {
-        return word.to_owned();
-    }
-
-    // Inside quotes, a quote is escaped by doubling it.
-    format!("\"{}\"", word.replace('"', "\"\""))
-}
-
 /// Splits a Windows command line, e.g. `"C:\Program Files\py.exe" raft.py`, into words. Returns
 /// `None` if a closing quote is missing.
 fn split_for_windows(command: &str) -> Option<Vec<String>> {
@@ -140,13 +131,14 @@ fn append_until_closing_quote(
 ) -> Option<()> {
     loop {
         let character = characters.next()?;
-        if character == quote {
-            // A doubled quote stands for one literal quote.
-            let is_doubled = characters.peek() == Some(&quote);
-            if !is_doubled {
-                return Some(());
-            }
+
+        // A doubled quote means one literal quote.
+        let is_quote = character == quote || (quote == '\'' && POWERSHELL_SINGLE_QUOTES.contains(character));
+        let is_doubled = is_quote && characters.peek() == Some(&character);
+        if is_doubled {
             characters.next();
+        } else if character == quote {
+            return Some(());
         }
         word.push(character);
     }
@@ -197,7 +189,7 @@ mod tests {
     #[test]
     fn split_undoes_join() {
         let mut random = fastrand::Rng::with_seed(1);
-        let alphabet: Vec<char> = "aü \t'\"\\#$&".chars().collect();
+        let alphabet: Vec<char> = "aü \t'\"\\#$&`’”".chars().collect();
         for _ in 0..2_000 {
             let random_word = |_| {
                 (0..random.usize(..5))
@@ -208,6 +200,19 @@ mod tests {
             for shell in [Shell::Posix, Shell::Windows] {
                 assert_eq!(shell.split(&shell.join(&words)).as_ref(), Some(&words));
             }
+        }
+    }
+
+    #[test]
+    fn powershell_expands_nothing_in_a_quoted_word() {
+        for (word, quoted) in [
+            ("Week 5.md", r#""Week 5.md""#),
+            ("$(calc).md", "'$(calc).md'"),
+            ("a`n b", "'a`n b'"),
+            ("a”; calc", "'a”; calc'"),
+            ("it's $5, it’s", "'it''s $5, it’’s'"),
+        ] {
+            assert_eq!(Shell::Windows.quote(word), quoted);
         }
     }
 

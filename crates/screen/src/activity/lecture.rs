@@ -21,6 +21,7 @@ use crate::state::view::Host;
 use crate::store::error::FileError;
 use crate::store::lesson::{LessonOrigin, OpenLessonFile};
 use crate::store::open::lecture::{PreparedLecture, find_slide_indices};
+use crate::store::typed_path::quote_typed_path;
 
 /// A lecture that is being presented, or a lesson that a student works through alone.
 #[derive(Clone, Debug)]
@@ -101,7 +102,7 @@ impl LectureActivity {
             Some(warning) => format!("Line {}: {}.", warning.line, warning.text),
             None => String::new(),
         };
-        let lecture_name = &self.playback.source.name;
+        let lecture_name = quote_typed_path(&self.playback.source.name);
         cx.show_notice_with_keys(
             format!("{summary} raft-play check {lecture_name} lists them"),
             format!("{summary} {first_problem}"),
@@ -148,7 +149,7 @@ impl LectureActivity {
     /// `raft-play --lecture talk.md --from 3.2`.
     pub(crate) fn format_resume_command(&self) -> String {
         let from = SlideAddress::unplayed(self.slide_address().numbers);
-        let name = &self.playback.source.name;
+        let name = quote_typed_path(&self.playback.source.name);
 
         match self.lesson_origin() {
             Some(LessonOrigin::Code(_)) => format!("raft-play --share CODE --from {from}"),

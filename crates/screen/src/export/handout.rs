@@ -3,6 +3,7 @@
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
 use raft_play_files::__private::slides::{ClusterVisibility, SlideAddress};
+use raft_play_syntax::__private::quote_for_shell;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};
@@ -136,7 +137,7 @@ impl LectureHandout {
             SlideLinkBase::Command(lecture_name) => {
                 format!(
                     "<code>raft-play --lecture {} --from {slide_address}</code>",
-                    encode_text(lecture_name)
+                    encode_text(&quote_for_shell(lecture_name))
                 )
             }
         }

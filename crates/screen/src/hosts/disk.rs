@@ -20,12 +20,12 @@ use raft_play_files::save::script::Script;
 use raft_play_files::save::text::{STDIN, read_text};
 use raft_play_files::save::{DocumentError, Save, SaveError, SavedRun, Shelf};
 use raft_play_files::{homework, save};
-use raft_play_system::shell::SHELL;
 use raft_simulator::__private::MachineVtable;
 
 use crate::cluster::progress::{Watcher, Work};
 use crate::state::view::OpenRow;
 use crate::store::host::{Overwrite, Refusal, Store};
+use crate::store::typed_path::expand_typed_path;
 
 /// Maximum size of saves that have a preview, in bytes.
 const PREVIEWED_MAX: u64 = 1 << 20;
@@ -319,21 +319,6 @@ fn to_save_overwrite(overwrite: Overwrite) -> save::Overwrite {
         Overwrite::Yes => save::Overwrite::Replace,
         Overwrite::No => save::Overwrite::Ask,
     }
-}
-
-/// Expands a path as a shell would, e.g. `~/a.ron` to `/home/anna/a.ron`. Also removes the quoting
-/// that a terminal adds when a file is dragged into it.
-fn expand_typed_path(typed_path: &str) -> String {
-    let path = SHELL.dropped_path(typed_path);
-
-    // `~anna/a.ron` is left as it is.
-    if let Some(after_tilde) = path.strip_prefix('~')
-        && (after_tilde.is_empty() || after_tilde.starts_with(std::path::is_separator))
-        && let Ok(home) = etcetera::home_dir()
-    {
-        return format!("{}{after_tilde}", home.display());
-    }
-    path
 }
 
 fn to_refusal(error: SaveError) -> Refusal {

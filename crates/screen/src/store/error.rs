@@ -11,6 +11,7 @@ use raft_simulator::__private::phrases::format_count;
 use raft_simulator::playground::{ImageError, WorldError};
 
 use super::host::Refusal;
+use super::typed_path::quote_typed_path;
 use crate::state::servers::ONLY_KEY_VALUE;
 
 /// A failure of [`ScreenFiles`](super::files::ScreenFiles). Its text is for the user.
@@ -138,7 +139,10 @@ pub(crate) enum UnsupportedError {
     LessonOfPrograms,
     #[error("this is the log of another program. The same command opens it again")]
     SavingLog,
-    #[error("This screen shows a real cluster. To open a save: raft-play --load {0}")]
+    #[error(
+        "This screen shows a real cluster. To open a save: raft-play --load {}",
+        quote_typed_path(.0)
+    )]
     OpeningOverRealCluster(String),
     #[error("This screen shows a real cluster. raft-play without options starts a simulated one")]
     SimulatingOverRealCluster,

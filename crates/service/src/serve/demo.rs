@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use raft_play_system::shell::SHELL;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use tempfile::TempDir;
 
@@ -273,10 +274,10 @@ fn report_server_exits_until_stop(
             if let Some(status) = member.process.try_wait()? {
                 member.has_ended = true;
                 let folder = directory.join(format!("s{}", member.id));
-                let folder = folder.display();
+                let folder = SHELL.quote(&folder.to_string_lossy());
                 writeln!(out, "S{} has ended ({status}). Start it again:", member.id)?;
                 let program = std::env::args().next().unwrap_or_else(|| "raft-play".to_owned());
-                writeln!(out, "  {program} serve --data-dir {folder}")?;
+                writeln!(out, "  {} serve --data-dir {folder}", SHELL.quote(&program))?;
                 out.flush()?;
             }
         }

@@ -247,6 +247,8 @@ fn next_steps_advice(
     };
 
     let is_local = is_loopback(own_address.text()).unwrap_or(false);
+    // The brackets of an IPv6 address are a pattern for a shell.
+    let own_address = SHELL.quote(own_address.text());
     if stored.tls.is_none() && stored.token_file.is_none() {
         let who = match (stored.trust_network, is_local) {
             (true, false) => "Everybody in this network can join the cluster",
@@ -268,11 +270,13 @@ fn next_steps_advice(
     // The screen can't find the others through encrypted links. These are their usual addresses.
     let peer_urls = stored.peers.iter().filter_map(|(id, address)| {
         let (host, _) = address.rsplit_once(':')?;
-        Some(format!(" http://{host}:{}", u64::from(HTTP_PORT) + id.number()))
+        Some(format!("http://{host}:{}", u64::from(HTTP_PORT) + id.number()))
     });
-    let peer_urls: String = peer_urls.collect();
+    let mut urls = vec![format!("http://{http}")];
+    urls.extend(peer_urls);
     text + &format!(
-        "To see the cluster, name the HTTP address of each server. With the usual ports:\n  raft-play watch http://{http}{peer_urls}\n"
+        "To see the cluster, name the HTTP address of each server. With the usual ports:\n  raft-play watch {}\n",
+        SHELL.join(&urls)
     )
 }
 

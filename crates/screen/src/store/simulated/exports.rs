@@ -11,6 +11,7 @@ use raft_play_files::save::past::Pose;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
 use raft_play_files::save::share::{Begun, Shared};
 use raft_play_files::save::{BYTES_MAX, Fingerprint, SCENES, Save, revision};
+use raft_play_syntax::__private::quote_for_shell;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::HostKind;
 
@@ -222,7 +223,7 @@ impl<S: Store> Desk<S> {
         let comment = format!(
             "To run it again: {} --for {seconds}s --commands {}",
             self.headless,
-            path.display()
+            quote_for_shell(&path.to_string_lossy())
         );
         script
             .text_up_to(&comment, SCRIPT_BYTES_MAX)

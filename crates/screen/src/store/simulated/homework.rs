@@ -9,6 +9,7 @@ use raft_play_files::lesson::Step;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{DocumentError, Save, UNFINISHED};
+use raft_play_syntax::__private::quote_for_shell;
 use raft_simulator::playground::ImageError;
 
 use super::{Store, recording_to_script};
@@ -330,8 +331,10 @@ impl Homework {
     pub(super) fn format_solution_comment(&self, path: &Path) -> String {
         let file_name = path.file_name().unwrap_or_default().to_string_lossy();
         let mut lines = vec![format!(
-            "{}: raft-play grade {} {file_name}",
-            self.task.title, self.task.name
+            "{}: raft-play grade {} {}",
+            self.task.title,
+            quote_for_shell(&self.task.name),
+            quote_for_shell(&file_name)
         )];
 
         for (question, number) in self.task.questions.iter().zip(1..) {

@@ -9,6 +9,7 @@ use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::check_student;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Save, SavedRun};
+use raft_play_syntax::__private::quote_for_shell;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::{begin_world, stored_nodes_of};
 use raft_simulator::playground::{Settings, WorldError, WorldOptions};
@@ -23,6 +24,7 @@ use crate::store::begin::{ClusterDataFolder, format_headless_command, restore_cl
 use crate::store::error::{FileError, TaskActionError};
 use crate::store::files::OpenedCluster;
 use crate::store::open::{DEFAULT_NODE_COUNT, OpenError};
+use crate::store::typed_path::quote_typed_path;
 
 type OpenClusterResult<M> = Result<OpenedCluster<NarratedWorld<M>>, FileError>;
 
@@ -92,7 +94,7 @@ impl<S: Store> Desk<S> {
         let mut opened = if let Some(homework) = homework {
             self.open_homework(run.save, homework)?
         } else {
-            let headless = format!("{} run {name}", self.machine_vtable().program);
+            let headless = format!("{} run {}", self.machine_vtable().program, quote_typed_path(name));
             let mut opened = self.restore_as_current(run.save, name, headless, None)?;
             opened.world.set_labels(labels);
             opened
@@ -131,8 +133,8 @@ impl<S: Store> Desk<S> {
     ) -> OpenClusterResult<M> {
         let headless = format!(
             "raft-play grade {} {}",
-            homework.source(),
-            homework.task.solution_file()
+            quote_for_shell(homework.source()),
+            quote_for_shell(&homework.task.solution_file())
         );
         let student = homework.student().map(str::to_owned);
         let labels = labels_of_task(&homework.task).to_run_labels();

@@ -14,6 +14,7 @@ use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::shelf::LAST;
 use raft_play_files::save::{Past, Save, SavedRun};
+use raft_play_syntax::__private::quote_for_shell;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::HostKind;
@@ -209,7 +210,10 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
 
     fn farewell_message(&self) -> String {
         if let Some(name) = self.find_saved_task_name() {
-            return format!("To continue your task: raft-play --load {name}");
+            return format!(
+                "To continue your task: raft-play --load {}",
+                quote_for_shell(&name)
+            );
         }
 
         let program = self.machine_vtable().program;
