@@ -425,7 +425,8 @@ fn suspend_restores_the_terminal_and_resume_redraws_the_screen() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
     person.sees("? help");
     let before = person.screen();
-    person.types("\x1a").sees("suspended. Type fg");
+    person.signals("TSTP");
+    person.sees("suspended. Type fg");
     person.waits_until_it_sleeps();
     assert!(person.has_terminal_back());
     person.signals("CONT");
@@ -433,13 +434,53 @@ fn suspend_restores_the_terminal_and_resume_redraws_the_screen() {
     assert_eq!(person.screen(), before);
     assert!(!person.has_terminal_back());
 
-    person.signals("TSTP");
-    person.sees("suspended. Type fg");
-    person.waits_until_it_sleeps();
-    person.signals("CONT");
-    person.sees("PAUSED");
     person.types("q");
     person.leaves(0);
+}
+
+/// Returns a user at whose terminal `/bin/sh` runs with these options. Its `$0` is the program.
+fn start_shell(options: &str) -> Person {
+    let home = std::rc::Rc::new(tempfile::tempdir().unwrap());
+    let line = format!("/bin/sh {options} '{}'", crate::common::program::program());
+    Person::types_command(&home, "/usr/bin:/bin", &line)
+}
+
+#[test]
+fn ctrl_z_stops_the_whole_job_once() {
+    let directly = r#""$0" --nodes 3 --seed 1 --paused"#;
+    let in_script = r#"sh -c "\"\$0\" --nodes 3 --seed 1 --paused; exit \$?" "$0""#;
+    for job in [directly, in_script] {
+        // `-m` turns job control on. The shell goes on when the job stops, and `fg` resumes it.
+        let mut person = start_shell(&format!("-mc '{job}; echo back in the shell; read line; fg'"));
+        person.sees("? help");
+        let before = person.screen();
+
+        person
+            .types("\x1a")
+            .sees("suspended. Type fg")
+            .sees("back in the shell");
+        assert!(person.has_terminal_back());
+        person.types("\n").sees("? help");
+        assert_eq!(person.screen(), before);
+        assert!(!person.has_terminal_back());
+
+        person.types("q");
+        person.leaves(0);
+    }
+}
+
+#[test]
+fn ctrl_z_does_nothing_if_no_shell_could_resume_the_program() {
+    for script in [
+        r#"exec "$0" --nodes 3 --paused"#,
+        r#""$0" --nodes 3 --paused; exit $?"#,
+    ] {
+        let mut person = start_shell(&format!("-c '{script}'"));
+        person.sees("? help").types("\x1a:crash 2\r").sees("You crash S2");
+        assert!(!person.printed().contains("suspended"));
+        person.types("q");
+        person.leaves(0);
+    }
 }
 
 /// A way to exit: its name, what the user does, and the exit code.

@@ -1,3 +1,4 @@
 //! Items for the other crates of raft-play. They are not public API and can change in any release.
 
+pub use crate::job::{can_shell_resume_job, stop_job};
 pub use crate::terminal::{TerminalModes, disable_echo_and_line_buffering, set_resize_signal_accepted};

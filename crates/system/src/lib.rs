@@ -6,6 +6,7 @@
 
 #[doc(hidden)]
 pub mod __private;
+mod job;
 pub mod process;
 pub mod shell;
 pub mod signals;

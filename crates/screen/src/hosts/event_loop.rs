@@ -3,6 +3,8 @@
 //!
 //! While nothing moves, there is no next frame, and the program uses no CPU time.
 
+#[cfg(any(test, not(unix)))]
+mod alt_code;
 #[cfg(unix)]
 mod decoder;
 #[cfg(any(test, not(unix)))]
@@ -180,6 +182,8 @@ struct EventLoop {
     /// The next tick advances the application by the time since this instant.
     last_tick: Instant,
     has_focus: bool,
+    /// True if a signal has asked to suspend the program, and that is not done yet.
+    has_suspend_signal: bool,
 }
 
 /// The operating system's monotonic clock.
@@ -374,6 +378,7 @@ fn run_event_loop<W: Playable>(
         io,
         last_tick: Instant::now(),
         has_focus: true,
+        has_suspend_signal: false,
     };
 
     // Replaying a saved run can take long. Draw a frame first, and don't count that time in the
@@ -516,7 +521,10 @@ impl EventLoop {
             Signal::Interrupt => app.request_exit(Exit::Interrupt),
             Signal::Terminate => app.update(Action::Leave(Exit::Terminate)),
             Signal::HangUp => app.update(Action::Leave(Exit::HangUp)),
-            Signal::Suspend => app.update(Action::Suspend),
+            Signal::Suspend => {
+                self.has_suspend_signal = true;
+                app.update(Action::Suspend);
+            }
             // The program may have been stopped by SIGSTOP, which can't be caught. The shell may
             // have changed the terminal meanwhile, so set it up again.
             Signal::Continue => {
@@ -538,6 +546,7 @@ impl EventLoop {
 
     /// Executes the application's pending request. Returns the reason if the program must exit.
     fn execute_app_request<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<Option<Exit>> {
+        let has_suspend_signal = std::mem::take(&mut self.has_suspend_signal);
         match app.take_request() {
             Some(AppRequest::Leave(exit)) => return Ok(Some(exit)),
             Some(AppRequest::Copy(text)) => {
@@ -546,7 +555,12 @@ impl EventLoop {
             }
             Some(AppRequest::Repaint) => self.io.borrow_mut().screen.repaint()?,
             Some(AppRequest::Suspend) => {
-                self.io.borrow_mut().screen.sleep()?;
+                // The sender of a signal has chosen its receivers, but the key means the whole job.
+                if has_suspend_signal {
+                    self.io.borrow_mut().screen.sleep()?;
+                } else {
+                    self.io.borrow_mut().screen.suspend_job()?;
+                }
                 self.resume_after_suspension(app)?;
             }
             None => {}
@@ -565,7 +579,9 @@ fn spawn_input_thread() -> io::Result<Receiver<io::Result<Event>>> {
     #[cfg(unix)]
     let mut next_events = move || reader.next_events();
     #[cfg(not(unix))]
-    let next_events = paste::next_events;
+    let mut held_keys = alt_code::HeldKeys::default();
+    #[cfg(not(unix))]
+    let mut next_events = move || paste::next_events(&mut held_keys);
 
     thread::Builder::new().name("input".to_owned()).spawn(move || {
         let mut stall_detector = StallDetector::default();

@@ -18,6 +18,7 @@ use crossterm::terminal::{
     LeaveAlternateScreen, disable_raw_mode, enable_raw_mode,
 };
 use crossterm::{cursor, execute, style};
+use raft_play_system::__private::{can_shell_resume_job, stop_job};
 use raft_play_system::signals::SUSPEND;
 use raft_simulator::__private::record_panic_if_caught;
 use ratatui::backend::{Backend, CrosstermBackend};
@@ -208,14 +209,29 @@ impl Screen {
     ///
     /// Returns the error of the operating system.
     pub fn sleep(&mut self) -> io::Result<()> {
-        let Some(suspend) = SUSPEND else { return Ok(()) };
+        match SUSPEND {
+            Some(stop_process) => self.suspend_with(stop_process),
+            None => Ok(()),
+        }
+    }
 
+    /// Like [`sleep`](Self::sleep), for the key Ctrl-Z. It also stops a script that has started the
+    /// program, and does nothing if no shell could resume them.
+    pub(crate) fn suspend_job(&mut self) -> io::Result<()> {
+        if !can_shell_resume_job() {
+            return Ok(());
+        }
+        self.suspend_with(stop_job)
+    }
+
+    /// Restores the terminal, calls `stop`, and sets the terminal up again.
+    fn suspend_with(&mut self, stop: fn() -> io::Result<()>) -> io::Result<()> {
         give_back();
         // Ignore errors: the program must be suspended in any case.
         let _ = writeln!(stdout(), "raft-play is suspended. Type fg to continue");
 
         // This call returns when the shell resumes the program.
-        suspend()?;
+        stop()?;
         self.take_again()
     }
 }

@@ -12,10 +12,13 @@ const LATER_GAP: Duration = Duration::from_millis(40);
 
 /// Waits for input, and returns its events.
 #[cfg(not(unix))]
-pub(super) fn next_events() -> io::Result<Vec<Event>> {
+pub(super) fn next_events(held_keys: &mut super::alt_code::HeldKeys) -> io::Result<Vec<Event>> {
     use crossterm::event::{poll, read};
 
-    join_keys_into_paste(read()?, |gap| poll(gap)?.then(read).transpose())
+    // The console also pastes a character as an Alt code if the keyboard has no key for it.
+    let mut read_event = || read().map(|event| held_keys.convert_alt_code_to_press(event));
+    let first_event = read_event()?;
+    join_keys_into_paste(first_event, |gap| poll(gap)?.then(&mut read_event).transpose())
 }
 
 /// Joins `first_event` and the characters that follow it at once into one paste event. Returns
