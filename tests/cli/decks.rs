@@ -1,6 +1,7 @@
 //! `check` names each place where a deck loses text, or shows what its author has hidden.
 
 use crate::common::program::{Ran, folder_with, piped, run};
+use crate::common::screen::Screen;
 
 fn check(deck: &str) -> Ran {
     let ran = run(folder_with(&[("deck.md", deck)]), "check deck.md");
@@ -180,4 +181,134 @@ fn ordinary_decks_get_no_remark() {
             "{deck}\n{report}"
         );
     }
+}
+
+const NOTES: &str = "::: notes\n\nsecret\n\n:::\n\n";
+
+/// Pages through a deck, and returns the text and the number of crashed servers at each stop.
+fn list_stops(deck: &str, from: &str, turns: &[&str]) -> Vec<String> {
+    let folder = folder_with(&[("deck.md", deck)]);
+    let mut lines = String::from("notes show\nstatus json\n");
+    for turn in turns {
+        lines.extend(["notes ", turn, "\nnotes show\nstatus json\n"]);
+    }
+    let ran = piped(
+        &folder,
+        &["--repl", "--lecture", "deck.md", "--from", from],
+        lines,
+    );
+    assert_eq!(ran.code, 0, "{}", ran.error);
+
+    let mut stops = Vec::new();
+    let mut text = "";
+    for line in ran.out.lines() {
+        if line.starts_with("Note ") {
+            (_, text) = line.split_once(": ").unwrap();
+        } else if line.starts_with('{') {
+            stops.push(format!("{text} {}", line.matches("\"up\":false").count()));
+        }
+    }
+    stops
+}
+
+#[test]
+fn paging_skips_the_slides_that_only_keep_a_number() {
+    let hidden_heading = "::: notes\n\n### secret\n\n:::\n\n";
+    let deck = format!("## A\n\none\n\n{NOTES}two\n\n{hidden_heading}## B\n\n{NOTES}three\n");
+    assert_eq!(
+        list_stops(&deck, "1.1", &["on", "on", "back", "back"]),
+        ["one 0", "two 0", "three 0", "two 0", "one 0"]
+    );
+
+    assert_eq!(list_stops(&deck, "1.3", &["on"]), ["one 0", "two 0"]);
+    assert_eq!(list_stops(&deck, "1.5", &[]), ["two 0"]);
+    assert_eq!(list_stops(&deck, "3.4", &[]), ["three 0"]);
+}
+
+#[test]
+fn skipped_slides_play_their_blocks() {
+    let [first, second] = [1, 2].map(|server| format!("```raft\ncrash {server}\n```\n\n"));
+    let turns = ["on", "on", "back", "back"];
+    for (body, expected) in [
+        (
+            format!("{NOTES}{first}two\n\n{second}{NOTES}three"),
+            ["one 0", "two 1", "three 2", "two 1", "one 0"],
+        ),
+        (
+            format!("{NOTES}{first}{NOTES}{second}"),
+            ["one 0", "one 1", "one 2", "one 1", "one 0"],
+        ),
+        (
+            format!("{first}{NOTES}---\n\ntwo"),
+            ["one 0", "one 1", "two 1", "one 1", "one 0"],
+        ),
+    ] {
+        assert_eq!(
+            list_stops(&format!("## A\n\none\n\n{body}\n"), "1.1", &turns),
+            expected,
+            "{body}"
+        );
+    }
+}
+
+#[test]
+fn speaker_notes_stay_with_a_slide_that_paging_shows() {
+    let deck = format!("one\n\n{NOTES}> before\n\n```raft\ncrash 1\n```\n\n{NOTES}two\n\n> after\n");
+    let report = check(&deck).out;
+    let rows = report
+        .lines()
+        .map(|row| row.split_whitespace().take(2).collect::<Vec<_>>().join(" "));
+    let rows = rows.collect::<Vec<_>>().join(", ");
+    assert!(
+        rows.contains("1.1 one, notes: secret, notes: before, 1.2"),
+        "{rows}"
+    );
+    assert!(rows.contains("1.8 two, notes: secret, notes: after"), "{rows}");
+}
+
+#[test]
+fn columns_pauses_and_attributes_get_a_remark() {
+    let marks = [
+        ":::: {.columns}",
+        "::: incremental",
+        ". . .",
+        "## Logs {.smaller}",
+        "## Logs {#logs}",
+        "## Logs {background-color=\"red\"}",
+        "A [late]{.fragment} word",
+        "[red]{style=\"color: red\"}",
+    ];
+    assert_remarks(&marks.map(|mark| (format!("## A\n\none\n\n{mark}\n\ntwo\n"), 5)));
+
+    let ordinary = "## Voters {S1, S2}\n\nS1 has {x=1}, `{.class}` and so on . . .\n\n```\n. . .\n```\n";
+    assert!(check(ordinary).out.contains("Everything plays"));
+}
+
+#[test]
+fn quarto_file_is_a_lecture() {
+    let folder = folder_with(&[("talk.qmd", "---\nformat: revealjs\n---\n\n## A\n\nhello\n")]);
+    for arguments in [
+        &["--repl", "--lecture", "talk.qmd"][..],
+        &["--repl", "talk.qmd"],
+        &["check", "talk.qmd"],
+    ] {
+        let ran = piped(&folder, arguments, "");
+        assert!(
+            ran.code == 0 && ran.out.contains("hello"),
+            "{}{}",
+            ran.out,
+            ran.error
+        );
+    }
+}
+
+#[test]
+fn going_back_during_the_block_of_a_skipped_slide_returns_to_the_shown_one() {
+    let deck = format!("one\n\n{NOTES}```raft\nelect 1\n```\n\ntwo\n");
+    let folder = folder_with(&[("deck.md", deck)]);
+    let mut screen = Screen::new(folder.path(), 1);
+    screen.does(&format!("lecture {}", folder.path().join("deck.md").display()));
+
+    assert_eq!(screen.does("notes on").0.scene().view.notes.current, 3);
+    assert_eq!(screen.does("notes back").0.scene().view.notes.current, 0);
 }

@@ -336,7 +336,7 @@ const requests = {
     open() {
         const input = document.createElement("input");
         input.type = "file";
-        input.accept = ".ron,.md,.markdown,.png,.jpg,.jpeg,.gif,.webp,.svg";
+        input.accept = ".ron,.md,.markdown,.qmd,.png,.jpg,.jpeg,.gif,.webp,.svg";
         input.multiple = true;
         input.addEventListener("change", () => openFiles([...input.files]));
         input.click();

@@ -159,10 +159,19 @@ pub fn find_included_lecture_title(name: &str) -> Option<String> {
     first_line.strip_prefix("# ").map(str::to_owned)
 }
 
-/// True if a file name ends in `.md` or `.markdown`, in any case.
+/// True if a file name ends in `.md`, `.markdown` or Quarto's `.qmd`, in any case.
 pub fn has_markdown_extension(file_name: &str) -> bool {
-    let extension = Path::new(file_name).extension().unwrap_or_default();
-    extension.eq_ignore_ascii_case("md") || extension.eq_ignore_ascii_case("markdown")
+    is_saved_as_lesson(file_name) || has_extension(file_name, "qmd")
+}
+
+/// True if `:save` writes a lesson under this name, and not a save. We don't write for Quarto.
+pub fn is_saved_as_lesson(file_name: &str) -> bool {
+    has_extension(file_name, "md") || has_extension(file_name, "markdown")
+}
+
+fn has_extension(file_name: &str, extension: &str) -> bool {
+    let actual_extension = Path::new(file_name).extension().unwrap_or_default();
+    actual_extension.eq_ignore_ascii_case(extension)
 }
 
 /// True if a file is a lesson.

@@ -217,8 +217,7 @@ impl LectureActivity {
     /// Handles `PgDn` or `PgUp`. The first call starts the lecture's clock.
     pub(super) fn go_to_adjacent_slide<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
         self.elapsed.get_or_insert(Duration::ZERO);
-        let run_end = self.playback.current_slide().run.as_ref().map(|run| run.until);
-        self.pace = SlidePace::new(run_end);
+        self.pace = SlidePace::new(self.playback.end_of_next_run());
 
         let previous_position = self.playback.position;
         self.playback.go_to_adjacent_position(cx, step);
@@ -349,7 +348,10 @@ impl ScenePlayback<Lecture> {
         match self.next_position() {
             Some(next) if next.scene != self.position.scene => {
                 let scene = &self.scenes[next.scene];
-                format!("next scene, {}: {}", scene.title, scene.slides[0].note.show)
+                format!(
+                    "next scene, {}: {}",
+                    scene.title, scene.slides[next.note].note.show
+                )
             }
             Some(next) => self.scenes[next.scene].slides[next.note].note.show.clone(),
             None => "the lecture ends here".to_owned(),

@@ -4,6 +4,7 @@
 //! commands and the time of all earlier notes. So the user can try anything, and the next `PgDn`
 //! continues as planned. `PgUp` restores the state of the previous position.
 
+use std::iter;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -165,85 +166,94 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     pub(super) fn current_slide(&self) -> &LectureSlide {
-        &self.current_scene().slides[self.position.note]
+        self.slide_at(self.position)
+    }
+
+    fn slide_at(&self, position: SlidePosition) -> &LectureSlide {
+        &self.scenes[position.scene].slides[position.note]
     }
 
     /// True if the current note still has something to play, or an answer to show.
     pub(super) fn has_unplayed_note(&self) -> bool {
-        !self.position.is_played && (self.current_slide().changes_cluster() || self.current_note().has_end())
+        !self.position.is_played && self.current_slide().has_something_to_play()
     }
 
-    /// Returns the position after the current note has been played. If the note has no text for
-    /// afterwards, that is the next note of the scene.
+    /// Returns the position of the note that the next `PgDn` plays: the current one, or a filler
+    /// that repeats it. Returns `None` if `PgDn` only turns the page.
+    fn find_position_to_play(&self) -> Option<SlidePosition> {
+        if self.position.is_played {
+            return None;
+        }
+
+        let later_slides = &self.current_scene().slides[self.position.note + 1..];
+        let fillers = later_slides.iter().take_while(|slide| slide.is_filler);
+        let offset = iter::once(self.current_slide())
+            .chain(fillers)
+            .position(LectureSlide::has_something_to_play)?;
+        Some(SlidePosition {
+            note: self.position.note + offset,
+            ..self.position
+        })
+    }
+
+    /// Returns the position after the current note has been played.
     pub(super) fn position_after_playing(&self) -> SlidePosition {
-        let is_last_note = self.position.note + 1 == self.current_scene().slides.len();
-        if is_last_note || self.current_note().then.is_some() {
-            SlidePosition {
+        self.position_after_playing_at(self.position)
+    }
+
+    /// Returns the position after the note at `position` has been played. If the note has no text for
+    /// afterwards, that is the next note of the scene.
+    fn position_after_playing_at(&self, position: SlidePosition) -> SlidePosition {
+        let slides = &self.scenes[position.scene].slides;
+        let next_note = (position.note + 1..slides.len()).find(|note| !slides[*note].is_filler);
+        match next_note {
+            Some(note) if slides[position.note].note.then.is_none() => SlidePosition { note, ..position },
+            Some(_) | None => SlidePosition {
                 is_played: true,
-                ..self.position
-            }
-        } else {
-            SlidePosition {
-                note: self.position.note + 1,
-                ..self.position
+                ..position
+            },
+        }
+    }
+
+    /// Returns the positions at which `PgDn` and `PgUp` stop, in their order.
+    fn list_stops(&self) -> Vec<SlidePosition> {
+        let mut stops = Vec::new();
+        for (scene, part) in self.scenes.iter().enumerate() {
+            for (note, slide) in part.slides.iter().enumerate() {
+                let start = SlidePosition {
+                    scene,
+                    note,
+                    is_played: false,
+                };
+                if !slide.is_filler {
+                    stops.push(start);
+                }
+
+                if slide.has_something_to_play() {
+                    let end = self.position_after_playing_at(start);
+                    if end.is_played {
+                        stops.push(end);
+                    }
+                }
             }
         }
+        stops
     }
 
     /// Returns the position after the current one, or `None` at the end of the lecture.
     pub(super) fn next_position(&self) -> Option<SlidePosition> {
-        if self.has_unplayed_note() {
-            return Some(self.position_after_playing());
-        }
-
-        let SlidePosition { scene, note, .. } = self.position;
-        if note + 1 < self.current_scene().slides.len() {
-            Some(SlidePosition {
-                scene,
-                note: note + 1,
-                is_played: false,
-            })
-        } else if scene + 1 < self.scenes.len() {
-            Some(SlidePosition {
-                scene: scene + 1,
-                note: 0,
-                is_played: false,
-            })
-        } else {
-            None
-        }
+        self.list_stops().into_iter().find(|stop| *stop > self.position)
     }
 
     /// Returns the position before the current one, or `None` at the start of the lecture.
     fn previous_position(&self) -> Option<SlidePosition> {
-        if self.position.is_played {
-            return Some(SlidePosition {
-                is_played: false,
-                ..self.position
-            });
-        }
+        self.list_stops().into_iter().rfind(|stop| *stop < self.position)
+    }
 
-        // Go back one note. From the first note, go to the last note of the previous scene.
-        let SlidePosition {
-            mut scene, mut note, ..
-        } = self.position;
-        if note > 0 {
-            note -= 1;
-        } else {
-            scene = scene.checked_sub(1)?;
-            note = self.scenes[scene].slides.len() - 1;
-        }
-
-        // Stop at the end of that note if `PgDn` stops there, too.
-        let slides = &self.scenes[scene].slides;
-        let slide = &slides[note];
-        let is_last_note = note + 1 == slides.len();
-        let is_played = slide.note.then.is_some() || (is_last_note && slide.changes_cluster());
-        Some(SlidePosition {
-            scene,
-            note,
-            is_played,
-        })
+    /// Returns the time at which the run that the next `PgDn` plays ends, if it is rehearsed.
+    pub(super) fn end_of_next_run(&self) -> Option<VirtualTime> {
+        let slide = self.slide_at(self.find_position_to_play()?);
+        slide.run.as_ref().map(|run| run.until)
     }
 
     /// Returns what the next `PgDn` does.
@@ -255,7 +265,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         match self.next_position() {
             None => NextTurn::End,
             Some(next) if next.scene != self.position.scene => NextTurn::Scene,
-            Some(next) if next.is_played && self.current_note().then.is_some() => NextTurn::Answer,
+            Some(next) if next.is_played && self.slide_at(next).note.then.is_some() => NextTurn::Answer,
             Some(_) => NextTurn::Note,
         }
     }
@@ -284,9 +294,11 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// planned state is restored.
     fn go_forward<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
         let is_disturbed = self.needs_cluster_restore(cx);
-        if self.has_unplayed_note() {
+        if let Some(position) = self.find_position_to_play() {
             if is_disturbed {
-                self.restore_position(cx, self.position)?;
+                self.restore_position(cx, position)?;
+            } else if position != self.position {
+                self.show_position(cx, position);
             }
             return self.play_current_note(cx);
         }
@@ -311,7 +323,9 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Restores the current position if the cluster has changed. Otherwise goes to the previous one.
     fn go_back<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
-        if self.needs_cluster_restore(cx) || self.is_playing() {
+        // A filler is played from the slide that it repeats, so return to that one.
+        let is_playing_filler = self.is_playing() && self.current_slide().is_filler;
+        if !is_playing_filler && (self.needs_cluster_restore(cx) || self.is_playing()) {
             return self.restore_position(cx, self.position);
         }
         if let Some(previous) = self.previous_position() {
@@ -428,7 +442,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         }
 
         let mut slide_view = View::default();
-        for command in &self.scenes[position.scene].slides[position.note].view_commands {
+        for command in &self.slide_at(position).view_commands {
             // Ignore errors: the command may name a server of an earlier cluster.
             let _ = apply_view_command(&mut slide_view, command, cx.session.snapshot());
         }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
-use raft_play_files::__private::slides::has_markdown_extension;
+use raft_play_files::__private::slides::is_saved_as_lesson;
 
 use super::App;
 use crate::cluster::session::Playable;
@@ -53,7 +53,7 @@ impl<W: Playable> App<W> {
         // Only one save is written at a time.
         self.wait_for_background_save(Duration::MAX);
 
-        if has_markdown_extension(name) {
+        if is_saved_as_lesson(name) {
             return self.save_lesson_and_report(name, overwrite);
         }
 

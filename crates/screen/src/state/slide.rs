@@ -16,8 +16,8 @@ const CAPTION_BLOCK_LIMIT: usize = 4;
 /// text, where it can continue over several screens.
 const TITLE_CHAR_LIMIT: usize = 120;
 
-/// A position in a lecture.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// A position in a lecture. Earlier positions are smaller.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SlidePosition {
     /// The scene, by index.
     pub(crate) scene: usize,

@@ -1,6 +1,7 @@
 //! Compiles the Markdown elements of a lesson into slides, and rehearses its command blocks.
 
 mod block;
+mod fillers;
 mod parts;
 mod perform;
 mod script;

@@ -100,6 +100,9 @@ pub struct LectureSlide {
     /// True if an author has written the text. Built-in texts can refer to the counts of copies,
     /// so those counts stay visible on their slides.
     pub is_authored: bool,
+    /// True if the slide shows nothing new, and only keeps the numbers of released links valid.
+    /// Paging skips it, but plays its run.
+    pub is_filler: bool,
 }
 
 impl From<LectureNote> for LectureSlide {
@@ -142,6 +145,11 @@ impl LectureSlide {
     /// True if the cluster changes when the lecturer goes on.
     pub fn changes_cluster(&self) -> bool {
         self.run.is_some() || self.note.plays()
+    }
+
+    /// True if the slide has a run to play, or an answer to show, before the next one appears.
+    pub fn has_something_to_play(&self) -> bool {
+        self.changes_cluster() || self.note.has_end()
     }
 
     /// Converts the slide to the step that the audience sees.

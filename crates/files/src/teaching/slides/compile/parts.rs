@@ -7,6 +7,7 @@
 //! The last slide is *open* until a command block is attached to it. An open slide takes more text.
 
 use super::LectureCompiler;
+use super::fillers::{keep_needed_fillers, move_speaker_notes_off_fillers};
 use crate::rehearsal::RunSegment;
 use crate::teaching::slides::content::{RichText, TextBlock, TextSpan, has_words, to_plain_text};
 use crate::teaching::slides::markdown::{HiddenElementKind, MarkdownElement, ParsedChoice};
@@ -76,6 +77,7 @@ impl LecturePartDraft {
     fn append_to_last_slide(&mut self, block: TextBlock) {
         let new_block_count = self.part.blocks.len() + 1;
         let slide = self.last_slide_mut();
+        slide.is_filler = false;
 
         let slide_text = &mut slide.note.show;
         for line in block.to_plain_lines() {
@@ -361,8 +363,14 @@ impl LectureCompiler<'_> {
             _ if self.draft.pending_solution.is_some() => {
                 self.begin_slide_with(TextBlock::Paragraph(Vec::new()), line);
             }
-            HiddenElementKind::Paragraph | HiddenElementKind::Content => self.repeat_last_slide(line),
+            HiddenElementKind::Paragraph | HiddenElementKind::Content => self.add_filler_slide(line),
         }
+    }
+
+    /// Repeats the last slide, only to use up a slide number.
+    fn add_filler_slide(&mut self, line: usize) {
+        self.repeat_last_slide(line);
+        self.draft.last_slide_mut().is_filler = true;
     }
 
     /// Adds the choices of a question to the last slide, and keeps the solution for the next slide.
@@ -436,8 +444,10 @@ impl LectureCompiler<'_> {
 
     /// Moves the current part into the lecture, unless it has no slide, and begins an empty one.
     pub(super) fn end_part(&mut self) {
-        if let Some(line) = self.draft.reserved_slide_line {
-            self.ensure_open_slide(line);
+        if let Some(line) = self.draft.reserved_slide_line
+            && !self.draft.has_open_slide()
+        {
+            self.add_filler_slide(line);
         }
         if self.draft.part.slides.is_empty() {
             self.add_title_slide_if_needed();
@@ -463,6 +473,12 @@ impl LectureCompiler<'_> {
             last_slide.note.say.append(&mut draft.pending_notes);
             last_slide.note.then = draft.pending_solution.take();
             last_slide.answer = None;
+
+            // In lecture notes, only a heading within speaker notes begins a later part without one.
+            let has_hidden_heading =
+                !self.lecture.is_deck && finished_part.heading.is_none() && !self.lecture.parts.is_empty();
+            keep_needed_fillers(&mut finished_part.slides, has_hidden_heading);
+            move_speaker_notes_off_fillers(&mut finished_part.slides);
             self.lecture.parts.push(finished_part);
         }
     }
@@ -476,7 +492,9 @@ impl LectureCompiler<'_> {
             return;
         }
 
+        // `end_part` decides whether the audience needs it.
         let slide = self.push_slide(self.draft.part.title.clone(), self.draft.first_line);
+        slide.is_filler = true;
         if slide.visibility == ClusterVisibility::IfRoom {
             slide.visibility = ClusterVisibility::Hidden;
         }

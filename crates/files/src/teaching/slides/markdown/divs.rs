@@ -116,6 +116,11 @@ fn map_opening_to_closing_fences(numbered_lines: &[(usize, &str)]) -> BTreeMap<u
     closing_lines
 }
 
+/// True if a trimmed line opens a div of any class, as `:::: {.columns}` does.
+pub(super) fn is_opening_fence(line: &str) -> bool {
+    matches!(parse_fence(line), Some(DivFence::Opening(_)))
+}
+
 /// Parses `::: notes`, `::: {.notes .small}` or `:::`. Returns `None` for any other line.
 fn parse_fence(line: &str) -> Option<DivFence<'_>> {
     let label = line.strip_prefix(":::")?.trim_matches(':').trim();

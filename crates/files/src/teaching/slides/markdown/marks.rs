@@ -1,4 +1,4 @@
-//! Finds the marks by which other tools hide or insert text, and which have no effect here.
+//! Finds the marks by which other tools hide, insert or lay out text, and which have no effect here.
 //!
 //! A mark is any such syntax, e.g. `hide: true`, `{.hidden}` or `!include`. Obeying the marks would
 //! change the numbers of the slides, or need CSS and further files. So each gets a remark instead.
@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use pulldown_cmark::{CodeBlockKind, Event, Tag};
 
+use super::divs::is_opening_fence;
 use super::html::{HtmlTag, HtmlTagEffect, find_closed_tags, is_in_word_list};
 use super::source::MarkdownSource;
 use crate::save::scalar::brief;
@@ -49,6 +50,13 @@ pub(super) fn find_unsupported_marks(source: &MarkdownSource<'_>) -> Vec<AuthorF
         .filter_map(|(line_number, line)| find_mark_in_prose_line(line_number, line))
         .collect();
     findings.extend(find_marks_in_code_and_html(source));
+
+    // These come last, because any other remark on the same line matters more.
+    for (line_number, line) in source.prose_lines() {
+        if let Some(problem) = describe_pandoc_layout_mark(line) {
+            findings.push(AuthorFinding::unshown_content(line_number, problem));
+        }
+    }
 
     // One remark is enough to make the author look at a line.
     findings.sort_by_key(|finding| finding.line);
@@ -167,6 +175,56 @@ fn find_mark_in_pandoc_attributes(line_number: usize, line: &str) -> Option<Auth
         }
         if has_content_attribute(attributes) {
             return Some(missing_content_remark(line_number, &format!("{{{attributes}}}")));
+        }
+    }
+    None
+}
+
+/// Describes the div, the pause or the attributes in a line, which the slide shows as text.
+fn describe_pandoc_layout_mark(line: &str) -> Option<String> {
+    if line == ". . ." {
+        return Some("`. . .` makes no pause here, and is shown as text. Delete it".to_owned());
+    }
+    if is_opening_fence(line) {
+        return Some(format!(
+            "`{}` has no effect here, and is shown as text. Delete it and its closing `:::`",
+            brief(line)
+        ));
+    }
+
+    let attributes = find_pandoc_attributes(line)?;
+    Some(format!(
+        "`{{{}}}` has no effect here, and is shown as text. Delete it",
+        brief(&attributes)
+    ))
+}
+
+/// Returns the first attributes in a line, without their braces: `.smaller` for `## Logs {.smaller}`,
+/// or `width=50%` for `![](a.png){width=50%}`. A set such as `{S1, S2}` is ordinary text.
+fn find_pandoc_attributes(line: &str) -> Option<String> {
+    if line.starts_with("<!--") {
+        return None;
+    }
+    // Between backticks, a mark is only an example, so remove inline code.
+    let line: String = line.split('`').step_by(2).collect();
+
+    for (offset, _) in line.match_indices('{') {
+        let text_before = &line[..offset];
+        let (attributes, text_after) = line[offset + 1..].split_once('}')?;
+
+        let first_word = attributes.split_whitespace().next().unwrap_or_default();
+        let is_class_or_id = first_word
+            .strip_prefix(['.', '#'])
+            .is_some_and(|name| name.starts_with(char::is_alphabetic));
+
+        // `{x=1}` can also be the state of a server, so its place decides.
+        let ends_heading = line.starts_with('#') && text_before.ends_with(' ') && text_after.is_empty();
+        let follows_link =
+            text_before.ends_with(']') || (text_before.ends_with(')') && text_before.contains("]("));
+        let is_setting = (first_word.contains('=') || first_word == "-") && (ends_heading || follows_link);
+
+        if is_class_or_id || is_setting {
+            return Some(attributes.to_owned());
         }
     }
     None
