@@ -185,6 +185,7 @@ impl ScreenArgs {
             }),
             do_lines: added.first_lines.clone(),
             has_programs: !self.programs.is_empty(),
+            prefers_logs: false,
         }
     }
 }

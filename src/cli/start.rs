@@ -429,7 +429,15 @@ fn read_inputs(
     // `FILE` and `--load` accept any kind of file, so its content decides what it means.
     let file_names = [args.file, args.open.load.as_deref()];
     for name in file_names.into_iter().flatten() {
-        let resolved = resolve_file_argument(shelf, name)?;
+        let mut resolved = resolve_file_argument(shelf, name)?;
+        if args.prefers_logs
+            && let ResolvedFileArgument::Script(script) = &resolved
+            && kind::is_logs_with_commands(shelf, name, &script.text)
+        {
+            let state = script.text.parse().map_err(CliError::Usage)?;
+            resolved = ResolvedFileArgument::Subject(RunSubject::Logs(state));
+        }
+
         if let Some(warning) = warning_about_ambiguous_name(shelf, name, &resolved) {
             inputs.file_warnings.push(warning);
         }

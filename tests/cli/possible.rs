@@ -189,3 +189,50 @@ fn leader_without_a_name_does_not_collide_with_follower_1() {
         assert!(answer.contains(expected), "{logs}: {answer}");
     }
 }
+
+#[test]
+fn warning_quotes_a_heading_that_is_read_as_part_of_the_logs() {
+    for (heading, reading) in [
+        ("Question 3", "index: 3 /"),
+        ("# Exercise 3", "index: 3 /"),
+        ("Question 3 (exam)", "index: 3 /"),
+        ("3.", "index: 3 /"),
+        ("Question 1", "Question: 1"),
+    ] {
+        let folder = folder_with(&[("logs.txt", format!("{heading}\nS1: 1 1 2\nS2: 1 1\nS3: 1\n"))]);
+        let out = run(&folder, "possible logs.txt").out;
+        assert!(out.starts_with(&format!("Logs: {reading}")), "{out}");
+        assert!(out.contains(&format!("`{heading}` is read as")), "{out}");
+    }
+}
+
+#[test]
+#[cfg(feature = "tui")]
+fn file_of_logs_with_commands_is_answered_and_a_script_is_not() {
+    use crate::common::program::piped;
+
+    for logs in [
+        "1:x=3 2:y=1 / 1:x=3 / 1:x=3",
+        "1:x=3\n1:x=3\n-\n",
+        "(1,x=3) (2,y=1) / (1,x=3) / (1,x=3)",
+        "S1=1 1 2\nS2=1\nS3=1\n",
+    ] {
+        let folder = folder_with(&[("logs.txt", logs)]);
+        let expected = piped(&folder, &["possible", "--logs", logs], "").out;
+        assert!(expected.contains("Can this state occur?"), "{logs}");
+        assert_eq!(run(&folder, "possible logs.txt").out, expected);
+        assert_eq!(piped(&folder, &["possible", "-"], logs).out, expected);
+    }
+
+    for script in ["a=1\nb=2\nc=3\n", "crash 2\nrestart 2\n", "1:x=3\ncrash 2\n"] {
+        let ran = run(folder_with(&[("script.txt", script)]), "possible script.txt");
+        assert!(
+            ran.error.contains("Save the end of this run"),
+            "{script}: {}",
+            ran.out
+        );
+    }
+
+    let ran = run(folder_with(&[("script.txt", "1:x=3\n1:x=4\n")]), "run script.txt");
+    assert!(ran.out.contains("you propose 1:x=4"), "{}", ran.out);
+}

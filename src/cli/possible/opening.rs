@@ -38,6 +38,7 @@ pub(super) fn load_save_or_typed_logs(
     // Detect the kind of the file. It must describe a state, and not commands that lead to one.
     let start_args = StartArgs {
         file: Some(name),
+        prefers_logs: true,
         ..StartArgs::default()
     };
     let start = RunStartSpec::from_args(shelf, start_args)??;

@@ -175,6 +175,7 @@ pub(super) fn collect_start_args<'a>(
         first_slide: None,
         do_lines: added.first_lines.clone(),
         has_programs: !args.programs.is_empty(),
+        prefers_logs: false,
     }
 }
 

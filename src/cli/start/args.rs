@@ -92,6 +92,8 @@ pub(crate) struct StartArgs<'a> {
     /// The lines of `--do`.
     pub(crate) do_lines: Vec<String>,
     pub(crate) has_programs: bool,
+    /// True if a file that can be both a script and typed logs is read as logs.
+    pub(crate) prefers_logs: bool,
 }
 
 /// Which options of `run` the user has typed. `RunArgs` has defaults for them, so it can't tell.

@@ -61,6 +61,14 @@ impl FileKind {
         if is_lesson(name, text) {
             return Self::Lesson;
         }
+        // `(1,x=3) (2,y=1) / (1,x=3)` begins like RON, but no field has a number as its name.
+        let starts_with_pair = text
+            .trim_start()
+            .strip_prefix('(')
+            .is_some_and(|pair| pair.starts_with(char::is_numeric));
+        if starts_with_pair && is_ron(text) && is_text_of_typed_logs(text) {
+            return Self::Logs;
+        }
         if is_ron(text) {
             return Self::from_ron_fields(text);
         }
@@ -105,6 +113,25 @@ pub(super) fn has_plain_command(shelf: &Shelf, name: &str, text: &str) -> bool {
         ParsedCommandScript::has_non_view_command(text, host)
     })
     .unwrap_or(false)
+}
+
+/// Returns true if a script is more likely typed logs with commands, such as `1:x=3 2:y=1 / 1:x=3`.
+/// It counts as a script only because a line with `=` in its first word is a write.
+pub(super) fn is_logs_with_commands(shelf: &Shelf, name: &str, text: &str) -> bool {
+    let (writes, other_lines): (Vec<&str>, Vec<&str>) = text
+        .lines()
+        .map(|line| strip_comment(line).trim())
+        .partition(|line| {
+            line.split_whitespace()
+                .next()
+                .is_some_and(|word| word.contains('='))
+        });
+
+    // The script `a=1`, `b=2` is also the logs of two servers called `a` and `b`.
+    let is_ordinary_write = |line: &&str| line.starts_with(char::is_alphabetic) && !line.contains([' ', '/']);
+    !writes.iter().all(is_ordinary_write)
+        && !has_plain_command(shelf, name, &other_lines.join("\n"))
+        && is_text_of_typed_logs(text)
 }
 
 /// Removes the comment from a line such as `crash 2 # the leader`.

@@ -26,6 +26,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::names::{parse_number_in_name, to_display_names};
 pub(crate) use self::row::{LogRowParseError, TypedLogEntry, TypedLogRow};
+use crate::notation::scalar::brief;
 
 /// Maximum number of entries in a typed log.
 pub const ENTRIES_MAX: u64 = 200;
@@ -60,9 +61,13 @@ pub struct LogTableLabels {
 }
 
 /// A reading that the user may not have meant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum LogNotationAmbiguity {
     ReadAsIndices,
+    /// The row may be a heading with a number, such as `Question 3`.
+    HeadingReadAsIndices(String),
+    /// Likewise for `Question 1`, which is read as the log of a server called `Question`.
+    HeadingReadAsLog(String),
     ReadAsLog,
     ReadAsIndexAndTerm,
     ReadAsTerms,
@@ -71,10 +76,18 @@ pub(crate) enum LogNotationAmbiguity {
 
 impl fmt::Display for LogNotationAmbiguity {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(match self {
+        let sentence = match self {
             Self::ReadAsIndices => {
                 "The row that counts up is read as the indices. If it is a log, name it like the others."
             }
+            Self::HeadingReadAsIndices(row) => &format!(
+                "`{}` is read as the index of the first entry. If it is a heading, delete it.",
+                brief(row)
+            ),
+            Self::HeadingReadAsLog(row) => &format!(
+                "`{}` is read as the log of a server. If it is a heading, delete it.",
+                brief(row)
+            ),
             Self::ReadAsLog => {
                 "The first row is read as a log. Write `index:` before it if it has the indices, or else add the row `index: 1`."
             }
@@ -84,8 +97,11 @@ impl fmt::Display for LogNotationAmbiguity {
             Self::ReadAsTerms => {
                 "The first number of each row is read as a term. If it is the server's number, write `1:`, `2:` and so on."
             }
-            Self::LeaderIsOnlyAName => "`Leader:` is only a name. To make it lead, write `leader` after its log.",
-        })
+            Self::LeaderIsOnlyAName => {
+                "`Leader:` is only a name. To make it lead, write `leader` after its log."
+            }
+        };
+        formatter.write_str(sentence)
     }
 }
 

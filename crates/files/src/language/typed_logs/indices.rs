@@ -67,11 +67,24 @@ pub(super) fn remove_index_row(
         }
 
         let other_rows = parse_rows_except(rows, position);
+        let heading = counting_row
+            .can_be_heading(&rows[position], &other_rows)
+            .then(|| rows[position].trim().to_owned());
         let ambiguity = match counting_row.classify_as_indices_or_log(&other_rows, is_pasted)? {
-            IndexRowInterpretation::Log => continue,
+            IndexRowInterpretation::Log => {
+                if is_word_among_numbered_names(&rows[position], &other_rows) {
+                    header.ambiguity = heading.map(LogNotationAmbiguity::HeadingReadAsLog);
+                }
+                continue;
+            }
             IndexRowInterpretation::ProbablyLog => {
                 header.ambiguity = Some(LogNotationAmbiguity::ReadAsLog);
                 continue;
+            }
+            IndexRowInterpretation::ProbablyIndices | IndexRowInterpretation::Indices
+                if heading.is_some() =>
+            {
+                heading.map(LogNotationAmbiguity::HeadingReadAsIndices)
             }
             IndexRowInterpretation::ProbablyIndices => Some(LogNotationAmbiguity::ReadAsIndices),
             IndexRowInterpretation::Indices => None,
@@ -147,6 +160,17 @@ impl CountingRow {
             return None;
         }
         Some(self.first_number - 1)
+    }
+
+    /// True if this row, whose text is `row`, has the shape of `Question 3`, `# Exercise 3` or `3.`.
+    fn can_be_heading(&self, row: &str, logs: &[TypedLogRow]) -> bool {
+        let words = split_lowercase_words(row);
+        if self.length > 1 || words.iter().any(|word| is_index_word(word)) {
+            return false;
+        }
+
+        // A lone number is a plausible index only above logs with a single entry.
+        row.contains(char::is_alphabetic) || !self.spans_all_logs(logs)
     }
 
     /// Decides whether this row is the indices or a log, by comparing it with the other rows.
@@ -277,8 +301,7 @@ fn split_lowercase_words(text: &str) -> Vec<String> {
 /// because it has both a name and a remark.
 fn classify_title(title_words: &[String], has_name: bool, has_remark: bool) -> Option<IndexRowTitle> {
     let title = title_words.concat();
-    let is_index_word = ["index", "indices", "indexes", "idx", "logindex"].contains(&title.as_str());
-    if is_index_word || title.contains('#') || (has_remark && !has_name) {
+    if is_index_word(&title) || title.contains('#') || (has_remark && !has_name) {
         return Some(IndexRowTitle::OfIndices);
     }
     if has_remark {
@@ -290,6 +313,17 @@ fn classify_title(title_words: &[String], has_name: bool, has_remark: bool) -> O
         Some(word) if word.chars().count() == 1 => IndexRowTitle::Letter,
         Some(_) => IndexRowTitle::Word,
     })
+}
+
+fn is_index_word(word: &str) -> bool {
+    ["index", "indices", "indexes", "idx", "logindex"].contains(&word)
+}
+
+/// True if `row` begins with a word and no colon, while all other rows have names such as `S1`.
+fn is_word_among_numbered_names(row: &str, other_rows: &[TypedLogRow]) -> bool {
+    let starts_with_word = row.split_whitespace().next().is_some_and(is_word_name);
+    let are_others_named = other_rows.iter().all(|row| row.name.is_some());
+    starts_with_word && !row.contains([':', '=']) && are_others_named && are_all_names_numbered(other_rows)
 }
 
 fn row_names(rows: &[TypedLogRow]) -> impl Iterator<Item = &str> {

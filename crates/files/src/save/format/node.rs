@@ -79,10 +79,16 @@ impl<'de> Visitor<'de> for NodesVisitor {
     fn visit_str<E: Error>(self, text: &str) -> Result<NodesFile, E> {
         let logs: TypedLogs = text.parse().map_err(E::custom)?;
 
-        // Loading a file can't show warnings, so ambiguous notation is an error. The exception is a
-        // row that counts up, which is accepted as the indices.
+        // Loading a file can't show warnings, so ambiguous notation is an error. The exceptions are a
+        // row that counts up and a possible heading, which released files may contain.
         for ambiguity in &logs.ambiguities {
-            if *ambiguity != LogNotationAmbiguity::ReadAsIndices {
+            let is_accepted = matches!(
+                ambiguity,
+                LogNotationAmbiguity::ReadAsIndices
+                    | LogNotationAmbiguity::HeadingReadAsIndices(_)
+                    | LogNotationAmbiguity::HeadingReadAsLog(_)
+            );
+            if !is_accepted {
                 return Err(E::custom(ambiguity));
             }
         }
