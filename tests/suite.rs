@@ -73,6 +73,8 @@ mod cli {
     mod tasks;
     #[cfg(feature = "tui")]
     mod typed_writes;
+    #[cfg(feature = "tui")]
+    mod wrong_kind;
 }
 
 /// Programs of students as servers.

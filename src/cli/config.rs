@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 use clap::ValueEnum;
 use etcetera::BaseStrategy;
 use linearizability::syntax::Problem;
+use raft_play_files::__private::RonFileKind;
 use raft_play_files::save;
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::text::read_text;
@@ -138,7 +139,10 @@ pub(super) fn load_config(explicit_path: Option<&Path>) -> Result<ScreenConfig, 
         problem,
     };
     let text = read_text(&path, BYTES_MAX).map_err(|error| config_error(error.to_string()))?;
-    parse_config(&text).map_err(config_error)
+    parse_config(&text).map_err(|problem| {
+        let wrong_kind = RonFileKind::Configuration.diagnose_other_kind(&text);
+        config_error(wrong_kind.map_or(problem, |wrong_kind| wrong_kind.problem))
+    })
 }
 
 /// Parses a configuration, e.g. `(theme: "light", nodes: 3)`. A syntax error has its line and

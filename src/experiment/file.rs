@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::RonFileKind;
 use raft_play_files::__private::language::{StoredCommand, StoredCommands, locate_and_check_commands};
 use raft_play_files::__private::{ConditionWithServerNames, start_after};
 use raft_play_files::lesson::{CommandKind, ConditionError};
@@ -219,12 +220,14 @@ impl Experiment {
     ///
     /// If the text is not a valid experiment, or if a starting state is impossible.
     pub fn parse(text: &str, name: &str) -> Result<Self, DocumentError> {
+        let to_error = |error| RonFileKind::Experiment.prefer_wrong_kind_error(error, text, name);
+
         // Check the version first, so that a newer file is not reported as a syntax error.
         if let Ok(ExperimentHeader { version }) = save::ron_options().from_str(text) {
-            KIND.check_version(version, name)?;
+            KIND.check_version(version, name).map_err(to_error)?;
         }
-        let file =
-            ExperimentFile::parse(text).map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
+        let file = ExperimentFile::parse(text)
+            .map_err(|error| to_error(SyntaxError::of(&error, text, name, EXAMPLE).into()))?;
 
         let field_error = |field: &'static str, problem: String| DocumentError::Part {
             name: name.to_owned(),

@@ -12,6 +12,7 @@ pub use crate::save::run::{
 pub use crate::save::shelf::named::{check_save_name_is_known, parse_piped_save, read_piped_save_text};
 pub use crate::save::start::start_after;
 pub use crate::save::start_labels::{ConditionWithServerNames, StartStateLabels};
+pub use crate::save::wrong_kind::{RonFileKind, WrongFileKind};
 pub use crate::teaching::course::lesson::{CourseLesson, LogFocus, should_highlight_decision};
 pub use crate::teaching::course::level::{CourseLevel, RaftGuarantee, TurnEndTrigger};
 pub use crate::teaching::homework::answer::is_unambiguous_answer;

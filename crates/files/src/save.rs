@@ -81,6 +81,7 @@ mod to_file;
 #[doc(hidden)]
 pub mod topic;
 mod typed;
+pub(crate) mod wrong_kind;
 
 use std::sync::Arc;
 
@@ -271,8 +272,8 @@ fn parse_save_file(text: &str, name: &str) -> Result<SaveFile, SaveError> {
         error => error,
     })?;
     let has_nodes = header.nodes.is_some();
-    if !has_nodes && let Some(explanation) = explain_wrong_file_kind(text) {
-        return Err(whole_save_error(name, explanation));
+    if !has_nodes && let Some(wrong_kind) = wrong_kind::RonFileKind::Save.diagnose_other_kind(text) {
+        return Err(whole_save_error(name, wrong_kind.problem));
     }
 
     // Try the current format first, then version 1.
@@ -720,20 +721,6 @@ fn render_within_limits(
     let name = file.title.as_deref().unwrap_or("the cluster");
     check_text_size(&text, name, max_bytes)?;
     Ok(text)
-}
-
-/// If `text` is a script, a history or a task, returns a message that names the command for it.
-fn explain_wrong_file_kind(text: &str) -> Option<&'static str> {
-    let has_field = |field| find_line_and_column(text, SaveProblemLocation::Field(field)).is_some();
-    if has_field("commands") {
-        Some("this is a script, not a save. `raft-play run --commands` runs it")
-    } else if has_field("operations") {
-        Some("this is a history, not a save. `raft-play check-history` checks it")
-    } else if has_field("goals") {
-        Some("this is a task, not a save. `raft-play --task` starts it")
-    } else {
-        None
-    }
 }
 
 /// Parses only the header fields of a save, e.g. `(version: 2, nodes: 5)`, and rejects versions

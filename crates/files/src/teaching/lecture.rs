@@ -32,6 +32,7 @@ use crate::lesson::{LectureNote, Step, deserialize_text_or_fields};
 use crate::save::document::{DocumentKind, path_named};
 use crate::save::scalar::{List, neutralised};
 use crate::save::text::read_text;
+use crate::save::wrong_kind::RonFileKind;
 use crate::save::{self, DocumentError, SyntaxError};
 
 /// The shortest valid lecture.
@@ -203,14 +204,16 @@ impl Lecture {
     ///
     /// If the text is not a valid lecture.
     pub fn parse(text: &str, name: &str) -> Result<Self, DocumentError> {
+        let to_error = |error| RonFileKind::Lecture.prefer_wrong_kind_error(error, text, name);
+
         // Check the version first, so that a newer format is not reported as a syntax error.
         if let Ok(LectureHeader { version, .. }) = save::ron_options().from_str(text) {
-            KIND.check_version(version, name)?;
+            KIND.check_version(version, name).map_err(to_error)?;
         }
 
         let file: LectureFile = save::ron_options()
             .from_str(text)
-            .map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
+            .map_err(|error| to_error(SyntaxError::of(&error, text, name, EXAMPLE).into()))?;
         let lecture = Self {
             name: name.to_owned(),
             title: neutralised(file.title.as_deref().unwrap_or("Lecture")),

@@ -16,6 +16,7 @@ use crate::rehearsal::Rehearsal;
 use crate::save::ron_options;
 use crate::save::scalar::{Seconds, TraceHash};
 use crate::save::text::read_text;
+use crate::save::wrong_kind::{RonFileKind, WrongFileKind};
 
 /// A script that can contain typed commands.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,13 +47,26 @@ impl WrittenScript {
             return Err(FormatError::Large(SCRIPT_BYTES_MAX));
         }
 
+        let prefer_wrong_kind_error = |error| match RonFileKind::Script.diagnose_other_kind(text) {
+            Some(WrongFileKind {
+                line,
+                column,
+                problem,
+            }) => FormatError::Syntax {
+                line,
+                column,
+                reason: problem,
+            },
+            None => error,
+        };
+
         // A later version can contain unknown fields, so the version is checked first.
         if let Ok(ScriptVersionHeader {
             version: Some(version),
         }) = ron_options().from_str(text)
             && !(1..=SCRIPT_VERSION).contains(&version)
         {
-            return Err(FormatError::Version { found: version });
+            return Err(prefer_wrong_kind_error(FormatError::Version { found: version }));
         }
 
         let to_format_error = |error: SpannedError| {
@@ -63,7 +77,10 @@ impl WrittenScript {
                 reason: problem.what,
             }
         };
-        let mut file: ScriptFile = ron_options().from_str(text).map_err(to_format_error)?;
+        let mut file: ScriptFile = ron_options()
+            .from_str(text)
+            .map_err(to_format_error)
+            .map_err(prefer_wrong_kind_error)?;
         let commands = file.commands.iter_mut().map(|line| &mut line.command);
         locate_and_check_commands(commands, text).map_err(to_format_error)?;
 

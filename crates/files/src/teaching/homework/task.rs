@@ -23,6 +23,7 @@ use crate::save::locate::SaveProblemLocation;
 use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::script::Script;
 use crate::save::start_labels::StartStateLabels;
+use crate::save::wrong_kind::RonFileKind;
 use crate::save::{self, DocumentError, SCENES, Save, SyntaxError, Template, revision};
 
 /// The shortest valid task.
@@ -427,34 +428,15 @@ fn error_at_field(text: &str, name: &str, field: &'static str, problem: String) 
 
 /// Returns true if a text looks like a task, even an invalid one. Only tasks have a `goals` field.
 pub fn is_task(text: &str) -> bool {
-    has_field(text, "goals")
-}
-
-/// True if a RON text contains this field.
-fn has_field(text: &str, field: &'static str) -> bool {
-    !save::place_of(text, field).is_empty()
+    !save::place_of(text, "goals").is_empty()
 }
 
 /// Deserializes a task's text as `T`, which has all of the task's fields or only some.
 fn deserialize_task_fields<'a, T: Deserialize<'a>>(text: &'a str, name: &str) -> Result<T, DocumentError> {
     save::ron_options().from_str(text).map_err(|error| {
-        // If the user passed a solution or a save, say that instead of the syntax error.
-        diagnose_wrong_file_kind(text, name)
-            .unwrap_or_else(|| SyntaxError::of(&error, text, name, EXAMPLE).into())
+        let syntax_error = SyntaxError::of(&error, text, name, EXAMPLE).into();
+        RonFileKind::Task.prefer_wrong_kind_error(syntax_error, text, name)
     })
-}
-
-/// Returns an error with advice if the text is a solution or a save, rather than a task.
-fn diagnose_wrong_file_kind(text: &str, name: &str) -> Option<DocumentError> {
-    if has_field(text, "commands") {
-        let problem = "this is a solution, not a task. Name the task first: raft-play grade TASK SOLUTION";
-        return Some(error_at_field(text, name, "commands", problem.to_owned()));
-    }
-    if has_field(text, "nodes") {
-        let problem = "this is a save, not a task. raft-play --load opens it";
-        return Some(error_at_field(text, name, "nodes", problem.to_owned()));
-    }
-    None
 }
 
 impl TaskHeader {
@@ -462,7 +444,8 @@ impl TaskHeader {
     /// RON.
     fn parse(text: &str, name: &str) -> Result<Self, DocumentError> {
         let header: Self = deserialize_task_fields(text, name)?;
-        KIND.check_version(header.version, name)?;
+        KIND.check_version(header.version, name)
+            .map_err(|error| RonFileKind::Task.prefer_wrong_kind_error(error, text, name))?;
         Ok(header)
     }
 }
