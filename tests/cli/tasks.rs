@@ -348,3 +348,53 @@ fn choices_that_differ_only_in_signs_are_told_apart() {
     };
     assert_eq!([grade("a"), grade("b")], [1, 0]);
 }
+
+#[test]
+fn handout_hides_every_comment_and_opens() {
+    for comment in [
+        "/* old /* easy */ the secret is S3 */",
+        "/*/ secret */",
+        "// secret {n}\n",
+        "/* secret, or {other} */",
+    ] {
+        let title = if comment.contains("{n}") {
+            "Elect"
+        } else {
+            "Elect {n}"
+        };
+        let task = format!(
+            r#"({comment} title: "{title}", variants: {{"n": ["1", "2"]}}, start: (nodes: 3), goals: ["a leader"],
+                questions: [(text: "How many?", right: Some({comment} "3"))])"#
+        );
+        let folder = folder_with(&[("task.ron", task)]);
+
+        let handout = run(&folder, "grade task.ron --handout");
+        assert!(!handout.out.contains("secret"), "{}", handout.out);
+        assert!(
+            handout.out.contains("number: true"),
+            "{}{}",
+            handout.out,
+            handout.error
+        );
+
+        std::fs::write(folder.path().join("handout.ron"), &handout.out).unwrap();
+        let opened = piped(&folder, &["--repl", "--task", "handout.ron"], "");
+        assert_eq!(opened.code, 0, "{}{}", handout.out, opened.error);
+    }
+}
+
+#[test]
+fn missing_placeholder_is_reported_at_its_use() {
+    for (above, line) in [
+        ("// Uses {n}", 3),
+        ("/* Uses\n{n} */", 4),
+        ("start: (nodes: 3), // {n}", 3),
+    ] {
+        let task = format!("(title: \"Elect\",\n{above}\ngoals: [\"S{{n}} leads\"])");
+        let error = piped(folder_with(&[("task.ron", task)]), &["--task", "task.ron"], "").error;
+        assert!(
+            error.contains(&format!("line {line}: `variants` contains no values")),
+            "{error}"
+        );
+    }
+}

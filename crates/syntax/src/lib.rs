@@ -8,6 +8,7 @@
 
 mod context;
 pub mod nearest;
+mod scanner;
 mod shell;
 mod spelling;
 mod unit;
@@ -15,6 +16,7 @@ mod unit;
 /// Items for the other crates of raft-play. They are not public API and can change in any release.
 #[doc(hidden)]
 pub mod __private {
+    pub use crate::scanner::{is_comment, split_into_tokens};
     pub use crate::shell::{POWERSHELL_SINGLE_QUOTES, quote_for_posix, quote_for_shell, quote_for_windows};
     pub use crate::spelling::{is_same_name, name_begins_with, normalize_name};
 }
@@ -25,6 +27,8 @@ use ron::error::{Error, Position, SpannedError};
 
 use self::context::{PrecedingText, is_word_character, starts_with_field_name};
 use self::nearest::nearest;
+use self::scanner::skip_string_contents;
+pub use self::scanner::{past, skip_blank};
 
 /// A mistake in a text, and its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -661,71 +665,4 @@ pub fn position(text: &str, offset: usize) -> (usize, usize) {
     let line = preceding_text.matches('\n').count() + 1;
     let column = preceding_text[line_start..].chars().count() + 1;
     (line, column)
-}
-
-/// Returns a RON text without its first character, which must be `first_char`. If that character
-/// starts a string or a comment, skips all of it.
-///
-/// For example, `(1)` becomes `1)`, and `"a(", 2` becomes `, 2`. The result is empty if the string
-/// or comment never ends.
-pub fn past(text: &str, first_char: char) -> &str {
-    let rest = &text[first_char.len_utf8()..];
-    match first_char {
-        '"' => skip_string_contents(rest),
-        'r' if rest.starts_with(['"', '#']) => skip_raw_string(rest),
-        // An escaped character, such as `'\n'`.
-        '\'' if rest.starts_with('\\') => skip_through(rest, "'"),
-        '/' if rest.starts_with('/') => skip_through(rest, "\n"),
-        '/' if rest.starts_with('*') => skip_through(rest, "*/"),
-        _ => rest,
-    }
-}
-
-/// Returns the text after the first `terminator`, or an empty text if there is none.
-fn skip_through<'a>(text: &'a str, terminator: &str) -> &'a str {
-    text.split_once(terminator).map_or("", |(_, rest)| rest)
-}
-
-/// Skips the part of a raw string after its `r`, e.g. `#"a "b""#`. Returns `after_r` unchanged if
-/// no quotation mark follows the hashes.
-fn skip_raw_string(after_r: &str) -> &str {
-    let after_hashes = after_r.trim_start_matches('#');
-    let Some(contents) = after_hashes.strip_prefix('"') else {
-        return after_r;
-    };
-
-    // The string ends with a quotation mark and as many hashes as it began with.
-    let hash_count = after_r.len() - after_hashes.len();
-    let terminator = format!("\"{}", "#".repeat(hash_count));
-    skip_through(contents, &terminator)
-}
-
-/// Skips the part of a string after its opening quotation mark, including the closing one. Returns
-/// an empty text if the string never ends.
-fn skip_string_contents(mut rest: &str) -> &str {
-    while let Some(index) = rest.find(['"', '\\']) {
-        let is_closing_quote = rest[index..].starts_with('"');
-        rest = &rest[index + 1..];
-        if is_closing_quote {
-            return rest;
-        }
-
-        // Skip the character after a backslash, because it may be a quotation mark.
-        let escaped_length = rest.chars().next().map_or(0, char::len_utf8);
-        rest = &rest[escaped_length..];
-    }
-    ""
-}
-
-/// Returns a RON text without its leading whitespace and comments.
-pub fn skip_blank(text: &str) -> &str {
-    // RON accepts no other whitespace, such as U+00A0.
-    let is_blank = |character: char| character.is_ascii_whitespace();
-
-    let mut rest = text.trim_start_matches(is_blank);
-    while rest.starts_with("//") || rest.starts_with("/*") {
-        let after_comment = past(rest, '/');
-        rest = after_comment.trim_start_matches(is_blank);
-    }
-    rest
 }

@@ -1,9 +1,10 @@
 //! Removes the answers from the text of a task.
 
+use raft_play_syntax::__private::{is_comment, split_into_tokens};
 use raft_play_syntax::{past, skip_blank};
 
 use super::answer;
-use super::variant::{Variant, find_placeholder};
+use super::variant::Variant;
 
 /// The fields of a note that students must not see.
 const HIDDEN_FIELDS: [&str; 2] = ["answer", "lecture"];
@@ -13,18 +14,17 @@ const HIDDEN_FIELDS: [&str; 2] = ["answer", "lecture"];
 /// `right: "3"` becomes `number: true`, and `right: "PreVote"` becomes `number: false`, so that the
 /// question can still check the format of an answer.
 pub(super) fn strip_answers_and_comments(task_text: &str, variant: &Variant) -> String {
+    let task_text = strip_comments(task_text);
     let mut handout = String::new();
-    let mut removed_text = String::new();
 
-    let mut rest = task_text;
+    let mut rest = task_text.as_str();
     while !rest.is_empty() {
         if let Some(field_body) = HIDDEN_FIELDS
             .iter()
             .find_map(|field| strip_field_name(field, rest))
         {
             // Drop the field, the whitespace before it and the comma after it.
-            let (value, after_value) = split_first_value(field_body);
-            removed_text += value;
+            let (_, after_value) = split_first_value(field_body);
             handout.truncate(handout.trim_end().len());
             rest = after_value.strip_prefix(',').unwrap_or(after_value);
         } else if let Some(field_body) = strip_field_name("right", rest) {
@@ -41,40 +41,41 @@ pub(super) fn strip_answers_and_comments(task_text: &str, variant: &Variant) -> 
             } else {
                 "number: false"
             };
-            removed_text += right_answer;
             rest = after_value;
         } else {
-            // Copy any other token, but replace a comment with a line break.
             let (token, after_token) = split_first_token(rest);
-            if rest.starts_with("//") || rest.starts_with("/*") {
-                handout.truncate(handout.trim_end_matches(' ').len());
-                handout.push('\n');
-            } else {
-                handout += token;
-            }
+            handout += token;
             rest = after_token;
         }
     }
 
-    handout.trim_start().to_owned() + &format_lost_placeholder_comments(&removed_text, &handout)
+    // A task is invalid unless its text contains all of its placeholders.
+    let mut handout = handout.trim_start().to_owned();
+    while let Some(placeholder) = variant.find_unused_placeholder(&handout) {
+        handout.extend(["// ", placeholder, "\n"]);
+    }
+    handout
 }
 
-/// Returns a comment line, e.g. `// {n}`, for each placeholder that only `removed_text` contains.
-///
-/// A task is invalid unless its text contains all of its placeholders.
-fn format_lost_placeholder_comments(removed_text: &str, handout: &str) -> String {
-    let mut comments = String::new();
-    for placeholder in removed_text.split_inclusive('}').filter_map(find_placeholder) {
-        if !handout.contains(placeholder) {
-            comments.extend(["// ", placeholder, "\n"]);
+/// Replaces each comment, and the spaces before it, with a line break.
+fn strip_comments(text: &str) -> String {
+    let mut stripped = String::new();
+    for token in split_into_tokens(text) {
+        if is_comment(token) {
+            stripped.truncate(stripped.trim_end_matches(' ').len());
+            stripped.push('\n');
+        } else {
+            stripped += token;
         }
     }
-    comments
+    stripped
 }
 
 /// Returns the content of a RON string literal, e.g. `3` for `"3"`, `r#"3"#` or `Some("3")`.
 fn unquote(literal: &str) -> &str {
-    let without_some = literal.trim_start_matches("Some").trim_matches(['(', ')', ' ']);
+    let without_some = literal
+        .trim_start_matches("Some")
+        .trim_matches(['(', ')', ' ', '\n']);
     without_some.trim_start_matches('r').trim_matches(['#', '"'])
 }
 
@@ -85,7 +86,7 @@ fn strip_field_name<'t>(field: &str, text: &'t str) -> Option<&'t str> {
     Some(skip_blank(after_colon))
 }
 
-/// Splits RON text after its first token: a string, a comment or a single character.
+/// Splits RON text after its first token: a string or a single character.
 fn split_first_token(text: &str) -> (&str, &str) {
     let Some(first_char) = text.chars().next() else {
         return ("", "");
@@ -107,7 +108,7 @@ fn split_first_value(text: &str) -> (&str, &str) {
             ')' | ']' | '}' => depth -= 1,
             _ => {}
         }
-        // This skips a string or a comment as a whole, so brackets inside it don't count.
+        // This skips a string as a whole, so brackets inside it don't count.
         rest = past(rest, character);
     }
     text.split_at(text.len() - rest.len())

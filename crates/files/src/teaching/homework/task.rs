@@ -395,9 +395,7 @@ fn fill_placeholders(text: &str, name: &str, variant: &Variant) -> Result<String
 
     // A placeholder that remains after filling has no values.
     let filled_text = variant.fill(text);
-    if let Some(placeholder) = find_placeholder(&filled_text) {
-        let offset = filled_text.find(placeholder).unwrap_or_default();
-        let line = filled_text[..offset].lines().count().max(1);
+    if let Some((line, placeholder)) = find_placeholder(&filled_text) {
         return Err(DocumentError::Part {
             name: name.to_owned(),
             place: format!("line {line}: "),

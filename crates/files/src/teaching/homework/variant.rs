@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use raft_play_syntax::__private::{is_comment, split_into_tokens};
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::digest::number_below;
@@ -216,13 +217,28 @@ fn format_placeholder(name: &str) -> String {
     format!("{{{name}}}")
 }
 
-/// Returns the first placeholder in a text, e.g. `{n}` in `Stop S{n}`. Ignores comment lines.
-pub(super) fn find_placeholder(text: &str) -> Option<&str> {
-    // A placeholder ends with `}`, so it can only be at the end of one of these pieces.
-    text.lines()
-        .filter(|line| !line.trim_start().starts_with("//"))
-        .flat_map(|line| line.split_inclusive('}'))
-        .find_map(find_trailing_placeholder)
+/// Returns the first placeholder in a task's text, e.g. `{n}` in `Stop S{n}`, and the number of its
+/// line. Ignores comments.
+pub(super) fn find_placeholder(task_text: &str) -> Option<(usize, String)> {
+    // Keep the line breaks of the comments, so that the lines keep their numbers.
+    let mut text = String::new();
+    for token in split_into_tokens(task_text) {
+        if is_comment(token) {
+            text.extend(token.matches('\n'));
+        } else {
+            text += token;
+        }
+    }
+
+    // A line that looks like a comment is also ignored within a string.
+    let mut lines = (1..)
+        .zip(text.lines())
+        .filter(|(_, line)| !line.trim_start().starts_with("//"));
+    lines.find_map(|(line_number, line)| {
+        // A placeholder ends with `}`, so it can only be at the end of one of these pieces.
+        let placeholder = line.split_inclusive('}').find_map(find_trailing_placeholder)?;
+        Some((line_number, placeholder.to_owned()))
+    })
 }
 
 /// Returns the placeholder that `text` ends with, if any.
