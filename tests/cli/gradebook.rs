@@ -396,3 +396,23 @@ fn column_hw1_does_not_match_hw10() {
     assert_eq!((refused.code, &*refused.out), (2, ""));
     assert!(refused.error.contains("Homework1"), "{}", refused.error);
 }
+
+#[test]
+fn ragged_row_has_the_number_that_the_teacher_sees() {
+    let header = "Identifier,Full name,Grade,Maximum grade,Feedback comments\n";
+    for (before, between, position) in [
+        ("", "Participant 1,Al Ames,,5,\n", "row 3 has"),
+        ("\n,,,,\n", "\n,,,,\n\n", "row 7 has"),
+        (
+            "",
+            "Participant 1,Al Ames,,5,\"two\nlines\"\n\n",
+            "row 4 (line 5) has",
+        ),
+    ] {
+        for line_end in ["\n", "\r\n"] {
+            let book = format!("{before}{header}{between}Participant 2,Bo Berg\n").replace('\n', line_end);
+            let error = run(class(&book, &[("Al Ames_1@", "Al", RIGHT)]), GRADE).error;
+            assert!(error.contains(position), "{book}{error}");
+        }
+    }
+}

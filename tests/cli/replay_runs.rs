@@ -194,3 +194,29 @@ fn different_titles_in_the_same_place_give_no_verdict() {
     ];
     assert_verdicts(logs, &[SOUND, UNKNOWN, UNKNOWN]);
 }
+
+#[test]
+fn each_test_of_an_etcd_trace_has_its_events_once() {
+    let trace = |name: &str, time: u32, term: u64, role: &str| {
+        format!(
+            r#"{{"ts":170000000{time}.5,"event":{{"name":"{name}","nid":"1","state":{{"term":{term},"vote":"1","commit":0}},"role":"State{role}","log":0,"conf":[["1"],[]]}}}}"#
+        )
+    };
+    let test = |title: &str, plain_line: &str| {
+        let start = trace("InitState", 1, 0, "Follower");
+        let campaign = trace("BecomeCandidate", 2, 1, "Candidate");
+        format!("=== RUN {title}\n{plain_line}{start}\n{plain_line}{campaign}\n")
+    };
+    let replay_tests = |plain_line: &str| {
+        let log = test("TestA", plain_line) + &test("TestB", plain_line);
+        let ran = run(
+            folder_with(&[("trace.log", log)]),
+            "replay trace.log --format text",
+        );
+        assert_eq!(ran.code, 0, "{}{}", ran.out, ran.error);
+        ran.out
+    };
+
+    let plain_line = "raft2023/11/14 22:13:23 INFO: 1 became follower at term 7\n";
+    assert_eq!(replay_tests(plain_line), replay_tests("other output\n"));
+}

@@ -692,3 +692,45 @@ fn the_smallest_program_of_the_documentation_runs() {
         "raft-play: can't start `no-such-program`: there is no such program\n"
     );
 }
+
+#[test]
+fn error_about_a_repeated_event_calls_it_wake() {
+    use raft_play::playground::ProgramEvent;
+
+    // Its answer to `wake` differs in each process.
+    const PROGRAM: &str = r#"
+import json, os, sys
+state = {"role": "follower", "currentTerm": 0, "votedFor": None, "log": [], "commitIndex": 0}
+for line in sys.stdin:
+    answers = {"start": {"supports": ["clock"]}, "wake": {"save": os.getpid()}}
+    print(json.dumps({"state": state, **answers.get(json.loads(line)["event"], {})}), flush=True)
+"#;
+    if lacks_python() {
+        return;
+    }
+    let folder = crate::common::program::folder_with(&[("clock.py", PROGRAM)]);
+    let command = format!("{} '{}'", python(), folder.path().join("clock.py").display());
+    let named = vec![NamedProgram::parse(&command).unwrap()];
+    let mut programs = Programs::new(named, TimeTravel::Possible, Arc::default())
+        .start(NODES)
+        .unwrap();
+    let program = programs.get_mut(&id(1)).unwrap();
+
+    let start = ProgramEvent::Start {
+        id: id(1),
+        servers: (1..=NODES).map(id).collect(),
+        saved: None,
+    };
+    let propose = |command: &str| ProgramEvent::Propose {
+        command: command.to_owned(),
+    };
+    let (started, _) = program.handle(None, &start).unwrap();
+    let (woken, _) = program
+        .handle(Some(started), &ProgramEvent::HeartbeatTimeout)
+        .unwrap();
+    program.handle(Some(woken), &propose("x=1")).unwrap();
+
+    // Another branch needs a new process, which repeats the first two events.
+    let failure = program.handle(Some(woken), &propose("x=2")).unwrap_err();
+    assert!(format!("{failure:?}").contains("to `wake`"), "{failure:?}");
+}

@@ -97,7 +97,7 @@ function itemsOf({ selected, servers, mayAsk, otherBranch, hidesNotes, note, pic
             { label: "Quiz", does: ":quiz" },
             { label: "Share", does: "y" },
             { label: "Save …", does: "s" },
-            { label: "Open a file …", does: ":open file" },
+            { label: "Open a file …", does: ":open (file)" },
         ]],
         ["View", [
             { label: "Show the notes", does: ":notes show", isOffered: hidesNotes && !note },

@@ -30,8 +30,11 @@ const SAVE_DATES_KEY: &str = "raft-play/dates";
 const LAST: &str = "last";
 /// The save of the cluster that the user left by opening another one.
 const PREVIOUS: &str = "previous";
-/// The name of the row in the list of saves that opens the browser's file dialog.
-const FILE_DIALOG_ROW: &str = "file";
+/// The name of the row in the list of saves that opens the browser's file dialog. No save can have
+/// this name.
+const FILE_DIALOG_ROW: &str = "(file)";
+/// `open file` shows that dialog too, unless a save or an upload has this name.
+const FILE_DIALOG_WORD: &str = "file";
 const EXTENSION: &str = "ron";
 
 /// Requests to the page, oldest first.
@@ -51,6 +54,13 @@ pub struct BrowserStore {
 impl BrowserStore {
     fn read_upload(&self, name: &str) -> Option<String> {
         self.uploads.borrow().get(name).cloned()
+    }
+
+    /// True if opening `name` shows the browser's file dialog.
+    fn means_file_dialog(&self, name: &str) -> bool {
+        let is_taken =
+            || self.read_upload(name).is_some() || browser::read_item(&storage_key_for_save(name)).is_some();
+        name == FILE_DIALOG_ROW || (name == FILE_DIALOG_WORD && !is_taken())
     }
 
     /// Returns a row for each save in `localStorage`. The user's saves come first, newest first,
@@ -119,7 +129,7 @@ impl Store for BrowserStore {
 
     /// Loads an upload, or else a save in the browser, or else a built-in scene.
     fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
-        if name == FILE_DIALOG_ROW {
+        if self.means_file_dialog(name) {
             return Err("Enter shows the files of this computer".to_owned());
         }
 
@@ -205,7 +215,7 @@ impl Store for BrowserStore {
     /// Intercepts the row for the file dialog: asks the page to show the dialog, and returns a
     /// prompt as the error.
     fn check_ready(&self, name: &str) -> Result<(), String> {
-        if name == FILE_DIALOG_ROW {
+        if self.means_file_dialog(name) {
             self.requests.borrow_mut().push_back(PageActionRequest::Open);
             return Err("Choose a file. It opens at once.".to_owned());
         }

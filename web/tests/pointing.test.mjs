@@ -177,7 +177,7 @@ test("the program accepts each item of “More”", async () => {
         });
     }, all);
     // The program asks for a file with the look of an error.
-    assert.deepEqual(refused, [":open file"]);
+    assert.deepEqual(refused, [":open (file)"]);
     await person.leaves();
 });
 

@@ -96,6 +96,20 @@ test("saves stay in the browser, and go to files and back", async () => {
     await person.leaves();
 });
 
+test("a save can have the name `file`, and the menu still offers the files of the computer", async () => {
+    const person = await open("#seed=7&view=text");
+    await person.command("save file");
+    await person.sees("Saved");
+
+    const later = await visit(person.page.context(), "#seed=8&view=text");
+    await later.command("open file");
+    await later.sees("Opened");
+    const files = later.page.waitForEvent("filechooser");
+    await later.command("open (file)");
+    await files;
+    await person.leaves();
+});
+
 test("a finger on the key bar presses the key", async () => {
     const person = await open("#seed=3&view=text", { hasTouch: true, viewport: { width: 1024, height: 768 } });
     await person.sees("pause");

@@ -98,7 +98,8 @@ impl MarkingTable {
 
         let mut keys = BTreeSet::new();
         let mut marked_rows: BTreeMap<String, MarkedRow> = BTreeMap::new();
-        for (row_number, row) in (1..).zip(&sheet.rows).skip(1) {
+        for (row, position) in sheet.rows.iter().zip(&sheet.row_positions).skip(1) {
+            let row_number = position.row;
             let cell_text = |column: usize| row.get(column).map_or("", |text| text.trim());
             let key = cell_text(key_column).to_lowercase();
             keys.insert(key.clone());

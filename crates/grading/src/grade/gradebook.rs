@@ -7,7 +7,7 @@ use std::path::Path;
 
 use super::GradeError;
 use super::roster::{NormalizedName, Roster, RosterPerson};
-use super::spreadsheet::{Spreadsheet, SpreadsheetError, is_blank_row};
+use super::spreadsheet::{RowPosition, Spreadsheet, SpreadsheetError, is_blank_row};
 use super::students::LearningPlatform;
 use super::to_safe_line;
 
@@ -28,9 +28,9 @@ const ALIAS_HEADERS: [&str; 5] = [
 pub enum GradebookError {
     #[error(transparent)]
     File(#[from] SpreadsheetError),
-    #[error("row {row} has {cells} cells, but the first has {expected}. Use the file as it was exported")]
+    #[error("{position} has {cells} cells, but the first has {expected}. Use the file as it was exported")]
     Ragged {
-        row: usize,
+        position: RowPosition,
         cells: usize,
         expected: usize,
     },
@@ -83,17 +83,20 @@ impl Gradebook {
     fn read_moodle_or_canvas(path: &Path, grade_column_name: Option<&str>) -> Result<Self, GradebookError> {
         let mut sheet = Spreadsheet::read(path)?;
 
-        // Drop blank rows. An empty file keeps its empty header, because `rows` is never empty.
         let column_count = sheet.rows[0].len();
+        for (row, position) in sheet.rows.iter().zip(&sheet.row_positions) {
+            if row.len() != column_count && !is_blank_row(row) {
+                return Err(GradebookError::Ragged {
+                    position: *position,
+                    cells: row.len(),
+                    expected: column_count,
+                });
+            }
+        }
+
+        // Drop blank rows. An empty file keeps its empty header, because `rows` is never empty.
         if column_count > 0 {
             sheet.rows.retain(|row| !is_blank_row(row));
-        }
-        if let Some(index) = sheet.rows.iter().position(|row| row.len() != column_count) {
-            return Err(GradebookError::Ragged {
-                row: index + 1,
-                cells: sheet.rows[index].len(),
-                expected: column_count,
-            });
         }
 
         if let Some(id_column) = sheet.find_column("ID")

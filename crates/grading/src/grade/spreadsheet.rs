@@ -35,10 +35,31 @@ pub enum SpreadsheetError {
 pub struct Spreadsheet {
     /// The header row, followed by the other rows. Never empty.
     pub rows: Vec<Vec<String>>,
+    /// The position of each row, as long as `rows` is as it was read from the file.
+    pub(crate) row_positions: Vec<RowPosition>,
     delimiter: u8,
     /// Excel recognises UTF-8 only by a byte order mark.
     pub(crate) has_byte_order_mark: bool,
     pub encoding_guess: Option<EncodingGuess>,
+}
+
+/// The position of a row in its file. Blank rows count. Both numbers count from 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RowPosition {
+    /// The number that a spreadsheet program shows.
+    pub(crate) row: usize,
+    /// The number that a text editor shows. It is higher below a cell with several lines.
+    line: usize,
+}
+
+impl fmt::Display for RowPosition {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "row {}", self.row)?;
+        if self.line != self.row {
+            write!(formatter, " (line {})", self.line)?;
+        }
+        Ok(())
+    }
 }
 
 /// The guessed encoding of a file that is not Unicode. Excel saves in the legacy encoding of the
@@ -55,6 +76,7 @@ impl Spreadsheet {
         let header_row = headers.iter().map(|&header| header.to_owned()).collect();
         Self {
             rows: vec![header_row],
+            row_positions: Vec::new(),
             delimiter: b',',
             has_byte_order_mark: true,
             encoding_guess: None,
@@ -75,9 +97,11 @@ impl Spreadsheet {
         };
         let (text, guess) = decode_text(bytes)?;
         let delimiter = detect_delimiter(&text);
+        let (row_positions, rows) = parse_rows(&text, delimiter)?.into_iter().unzip();
 
         Ok(Self {
-            rows: parse_rows(&text, delimiter)?,
+            rows,
+            row_positions,
             delimiter,
             has_byte_order_mark,
             encoding_guess: guess,
@@ -120,7 +144,7 @@ fn detect_delimiter(text: &str) -> u8 {
 }
 
 /// Parses CSV, and skips blank rows before the header. An empty file gives one empty row.
-fn parse_rows(text: &str, delimiter: u8) -> Result<Vec<Vec<String>>, csv::Error> {
+fn parse_rows(text: &str, delimiter: u8) -> Result<Vec<(RowPosition, Vec<String>)>, csv::Error> {
     let mut reader = csv::ReaderBuilder::new()
         .has_headers(false)
         .flexible(true)
@@ -128,16 +152,29 @@ fn parse_rows(text: &str, delimiter: u8) -> Result<Vec<Vec<String>>, csv::Error>
         .from_reader(text.as_bytes());
 
     let mut rows = Vec::new();
-    for record in reader.records() {
-        let row: Vec<String> = record?.iter().map(str::to_owned).collect();
+    let mut record = csv::StringRecord::new();
+    let mut line_breaks_in_cells = 0;
+    while reader.read_record(&mut record)? {
+        // The reader's position is before the empty lines that it has skipped.
+        let start = record.position().expect("a record that was read has a position");
+        let from_start = &text[usize::try_from(start.byte()).expect("the text is in memory")..];
+        let empty_line_count = from_start.len() - from_start.trim_start_matches('\n').len();
+        let line = usize::try_from(start.line()).expect("the text is in memory") + empty_line_count;
+        let position = RowPosition {
+            row: line - line_breaks_in_cells,
+            line,
+        };
+        line_breaks_in_cells += record.as_slice().matches('\n').count();
+
+        let row: Vec<String> = record.iter().map(str::to_owned).collect();
         let is_leading_blank_row = rows.is_empty() && is_blank_row(&row);
         if !is_leading_blank_row {
-            rows.push(row);
+            rows.push((position, row));
         }
     }
 
     if rows.is_empty() {
-        rows.push(Vec::new());
+        rows.push((RowPosition { row: 1, line: 1 }, Vec::new()));
     }
     Ok(rows)
 }

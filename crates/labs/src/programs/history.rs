@@ -215,6 +215,11 @@ struct EventRecord {
 }
 
 impl EventRecord {
+    /// Returns the name under which the program has received the event.
+    fn event_name(&self) -> &'static str {
+        lines::event_name(&self.event, self.now)
+    }
+
     /// Returns true if a replay of this event gave the same result as before. Standard error is not
     /// compared. If the answer was evicted, only the clock is compared.
     fn matches_replayed_answer(&self, mut replayed: ParsedProgramAnswer) -> bool {
@@ -421,7 +426,7 @@ impl RewindableProgram {
     /// answer. `is_restored` is true if that replay started from a dump.
     fn diagnose_mismatch(&self, id: EventId, is_restored: bool) -> Result<String, ProgramFailure> {
         let server = self.launcher.server();
-        let event = self.event_record(id).event.name();
+        let event = self.event_record(id).event_name();
 
         // Replay all events in a new process, without `restore`. If the answers match, the program
         // is deterministic, and its dump is at fault.
@@ -455,14 +460,14 @@ impl RewindableProgram {
             let (batch, later_events) = remaining_events.split_at(event_lines.len());
             remaining_events = later_events;
             live.process
-                .send_events(self.event_record(first_id).event.name(), &event_lines)
+                .send_events(self.event_record(first_id).event_name(), &event_lines)
                 .map_err(|problem| live.build_failure_and_store_stderr(&self.launcher, &problem))?;
 
             for &id in batch {
                 let record = self.event_record(id);
                 let answer_line = live
                     .process
-                    .receive_answer(record.event.name())
+                    .receive_answer(record.event_name())
                     .map_err(|problem| live.build_failure_and_store_stderr(&self.launcher, &problem))?;
 
                 // The earlier answer was valid, so an invalid answer is a mismatch too.

@@ -448,7 +448,14 @@ fn apply_reported_state(
     // The entries before `log_from` are unchanged since the previous answer.
     let log_from = state.log_from.map_or(log.base.index.next(), LogIndex::from);
     let Some(kept_count) = log.count_entries_before(log_from) else {
-        let description = if is_start {
+        let description = if log_from.number() == 0 {
+            "`log_from` is 0, but log indices start at 1".to_owned()
+        } else if log_from <= log.base.index {
+            format!(
+                "`log_from` is {log_from}, but the snapshot covers the entries up to {}",
+                log.base.index
+            )
+        } else if is_start {
             "the answer to `start` must contain the whole log, so leave out `log_from`".to_owned()
         } else {
             let last_index = log.base.index.number() + log.entries.len() as u64;

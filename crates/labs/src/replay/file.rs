@@ -76,7 +76,7 @@ impl ParsedTestLogFile {
             if !is_translated && is_test_title(line) {
                 sections.push(TestSection {
                     title: current_title,
-                    events: parser.take_events(),
+                    events: parser.take_events(&mut skipped_lines),
                 });
                 current_title = Some(TestStartLine {
                     text: shorten_for_quoting(line),
@@ -110,15 +110,11 @@ impl ParsedTestLogFile {
             }
         }
 
-        // The logger of an etcd trace also prints the same events as plain lines. Drop those.
-        if parser.trace_reader.has_steps() {
-            skipped_lines.extend(parser.events.drain(..).map(|(line_number, _)| line_number));
-            skipped_lines.sort_unstable();
-        }
         sections.push(TestSection {
             title: current_title,
-            events: parser.take_events(),
+            events: parser.take_events(&mut skipped_lines),
         });
+        skipped_lines.sort_unstable();
         Ok(Self {
             sections,
             skipped_lines,
@@ -207,9 +203,15 @@ impl<'a> EventLineParser<'a> {
             .append_event_from_line(line_number, line, self.names, &mut self.events)
     }
 
-    /// Removes and returns the events collected so far, followed by those of the etcd trace.
-    fn take_events(&mut self) -> Vec<(usize, LoggedEvent)> {
+    /// Removes and returns the events of the current section. Adds the lines that only repeat an
+    /// event to `skipped_lines`.
+    fn take_events(&mut self, skipped_lines: &mut Vec<usize>) -> Vec<(usize, LoggedEvent)> {
         let mut events = std::mem::take(&mut self.events);
+
+        // The logger of an etcd trace also prints the same events as plain lines.
+        if self.trace_reader.has_steps() {
+            skipped_lines.extend(events.drain(..).map(|(line_number, _)| line_number));
+        }
         events.extend(std::mem::take(&mut self.trace_reader).into_events());
         events
     }

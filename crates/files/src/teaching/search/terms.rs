@@ -49,7 +49,7 @@ impl SearchTermCounts {
 
     /// Adds the words and pairs in `text` to the counts. Filler words are skipped.
     pub(super) fn add_text(&mut self, text: &str) {
-        let text = rewrite_section_numbers_as_words(text);
+        let text = rewrite_references_as_words(text);
         let is_separator = |character: char| !character.is_alphanumeric() && !"-_".contains(character);
         let mut previous_word: Option<String> = None;
 
@@ -100,26 +100,33 @@ impl SearchTermCounts {
     }
 }
 
-/// Rewrites each section number as one word: `§2` as `§section2`, and `4.2.2` as `section4x2x2`.
-/// Otherwise its digits would match the number in `2 nodes`.
-fn rewrite_section_numbers_as_words(text: &str) -> String {
-    let rewrite_word = |word: &str| {
-        let number = word.trim_matches(|character: char| !character.is_alphanumeric());
-        let is_numeric = !number.is_empty()
-            && number
-                .chars()
-                .all(|character| character == '.' || character.is_ascii_digit());
-        let is_section_number = is_numeric && (word.contains('§') || number.contains('.'));
-        if !is_section_number {
-            return word.to_owned();
+/// Rewrites each reference to the paper as one word: `§2` as `§section2`, `4.2.2` as `section4x2x2`,
+/// and `Figure 2` as `Figure figure2x`. Otherwise its digits would match the number in `2 nodes`.
+fn rewrite_references_as_words(text: &str) -> String {
+    let mut rewritten = String::new();
+    let mut rest = text;
+    while let Some(start) = rest.find(|character: char| character.is_ascii_digit()) {
+        let (before, from_number) = rest.split_at(start);
+        let after_digits =
+            from_number.trim_start_matches(|character: char| character == '.' || character.is_ascii_digit());
+        let number = from_number[..from_number.len() - after_digits.len()].trim_end_matches('.');
+        rest = &from_number[number.len()..];
+        rewritten += before;
+
+        // The digits of `S1` and `1.5s` belong to a word.
+        let is_in_word = before.ends_with(char::is_alphabetic) || rest.starts_with(char::is_alphabetic);
+        let previous_word = before.trim_end().to_lowercase();
+        if is_in_word {
+            rewritten += number;
+        } else if number.contains('.') || previous_word.ends_with('§') {
+            rewritten.extend(["section", &number.replace('.', "x")]);
+        } else if previous_word.ends_with("figure") {
+            rewritten.extend(["figure", number, "x"]);
+        } else {
+            rewritten += number;
         }
-
-        let joined_number = format!("section{}", number.replace('.', "x"));
-        word.replacen(number, &joined_number, 1)
-    };
-
-    let words: Vec<String> = text.split(' ').map(rewrite_word).collect();
-    words.join(" ")
+    }
+    rewritten + rest
 }
 
 fn increment_stem_count(counts: &mut BTreeMap<String, usize>, word: &str) {
@@ -195,6 +202,26 @@ pub(super) fn expand_with_synonyms(term: &str) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn number_in_a_reference_is_no_term() {
+        for text in [
+            "(thesis §4.2.2,\n§6)",
+            "§4.2.2's rule",
+            "§5.2–5.4",
+            "§ 2",
+            "§2/§3",
+            "(Figure 2).",
+        ] {
+            let counts = SearchTermCounts::from_text(text);
+            assert_eq!(counts.count("2"), 0, "{text}");
+        }
+        assert_eq!(SearchTermCounts::from_text("§4 needs 2.").count("2"), 1);
+
+        let query = SearchTermCounts::from_text("4.2.2");
+        let term = query.words().next().unwrap();
+        assert_eq!(SearchTermCounts::from_text("§4.2.2,\n§6").count(term), 1);
+    }
 
     #[test]
     fn spellings_of_a_name_share_a_term() {

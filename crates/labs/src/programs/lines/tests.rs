@@ -224,7 +224,8 @@ fn keeps_only_the_changed_end_of_a_reported_log() {
     assert_eq!(report_log(r#""log_from": 4,"#, &[]), Ok((4, 0, 3)));
     assert_eq!(report_log(r#""log_from": 2,"#, &[]), Ok((2, 0, 1)));
     assert!(report_log(r#""log_from": 3,"#, &[]).is_err());
-    assert!(report_log(r#""log_from": 0,"#, &[]).is_err());
+    let error = report_log(r#""log_from": 0,"#, &[]).unwrap_err();
+    assert!(error.contains("log indices start at 1"), "{error}");
 }
 
 #[test]
