@@ -132,6 +132,21 @@ pub enum StoryEvent {
     Snapshot,
 }
 
+impl StoryEvent {
+    /// True if the event replicates, saves, deletes or commits the entry at `position`, or withholds
+    /// its commit.
+    pub fn concerns_entry(&self, position: LogPosition) -> bool {
+        match self {
+            Self::Withheld(entries)
+            | Self::ReplicationStep(entries)
+            | Self::Saved { entries, .. }
+            | Self::Deleted(entries)
+            | Self::Committed(entries) => entries.contains(position),
+            _ => false,
+        }
+    }
+}
+
 /// What a request asks for, with a label for the Story.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RequestContent {

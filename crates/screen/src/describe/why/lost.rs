@@ -78,7 +78,10 @@ fn add_vanished_entry_steps(
     }
 
     // A new leader can have overwritten the copies that the power cuts have left.
-    let deletes_entry = |line: &usize| matches!(&story.line_facts(*line).event, StoryEvent::Deleted(entries) if entries.contains(entry.position));
+    let deletes_entry = |line: &usize| {
+        let event = &story.line_facts(*line).event;
+        matches!(event, StoryEvent::Deleted(_)) && event.concerns_entry(entry.position)
+    };
     if let Some(deletion_line) = lines.clone().rfind(deletes_entry)
         && let Some((winner, win_line)) = election_wins_before(story, deletion_line).next()
     {

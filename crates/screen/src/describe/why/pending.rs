@@ -105,7 +105,10 @@ fn add_missing_majority(
         }
         // It has enough copies, so something else decides.
         _ => {
-            let is_withholding = |line: &usize| matches!(&story.line_facts(*line).event, StoryEvent::Withheld(entries) if entries.contains(entry.position));
+            let is_withholding = |line: &usize| {
+                let event = &story.line_facts(*line).event;
+                matches!(event, StoryEvent::Withheld(_)) && event.concerns_entry(entry.position)
+            };
             if let Some(line) = (append_line..passed_lines).rfind(is_withholding) {
                 return chain.set_deciding_step(line);
             }

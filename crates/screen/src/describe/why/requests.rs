@@ -227,9 +227,8 @@ fn find_session_decision(story: &Story, entry: &LabelledLogEntry, commit_line: u
         (commit_line..story.len()).take_while(|line| story[*line].at == story[commit_line].at);
     simultaneous_lines.find(|line| {
         let facts = story.line_facts(*line);
-        let is_about_entry =
-            matches!(&facts.event, StoryEvent::ReplicationStep(entries) if entries.contains(entry.position));
-        is_about_entry && facts.cause.reason.as_deref() == Some(&EventReason::Session)
+        facts.event.concerns_entry(entry.position)
+            && facts.cause.reason.as_deref() == Some(&EventReason::Session)
     })
 }
 

@@ -114,7 +114,10 @@ fn add_votes(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, violati
     chain.add_step(vote_line);
 
     // A server forgets its vote only if the vote was not on its disk.
-    let stops_voter = |event: &StoryEvent| matches!(event, StoryEvent::Action(Command::CutPower(id) | Command::Tear(id) | Command::Crash(id)) if *id == voter);
+    let stops_voter = |event: &StoryEvent| match event {
+        StoryEvent::Action(Command::CutPower(id) | Command::Tear(id) | Command::Crash(id)) => *id == voter,
+        _ => false,
+    };
     let second_vote_line = chain.find_line(violation.line).unwrap_or(violation_line);
     let is_vote_unsaved = violation
         .rule
@@ -172,8 +175,7 @@ fn add_disputed_entries(chain: &mut CauseChain<'_>, violation: &ExplainedViolati
         let lines = append_line..violation_line;
 
         let is_commit = |line: &usize| {
-            let commits_entry = matches!(&story.line_facts(*line).event, StoryEvent::Committed(entries) if entries.contains(position));
-            commits_entry && story[*line].mark == Some(Mark::Commit)
+            story[*line].mark == Some(Mark::Commit) && story.line_facts(*line).event.concerns_entry(position)
         };
         if let Some(commit_line) = lines.clone().find(is_commit) {
             chain.add_step(commit_line);
