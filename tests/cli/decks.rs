@@ -216,8 +216,8 @@ fn paging_skips_the_slides_that_only_keep_a_number() {
     let hidden_heading = "::: notes\n\n### secret\n\n:::\n\n";
     let deck = format!("## A\n\none\n\n{NOTES}two\n\n{hidden_heading}## B\n\n{NOTES}three\n");
     assert_eq!(
-        list_stops(&deck, "1.1", &["on", "on", "back", "back"]),
-        ["one 0", "two 0", "three 0", "two 0", "one 0"]
+        list_stops(&deck, "1.1", &["on", "on", "on", "back", "back", "back"]),
+        ["one 0", "two 0", "B 0", "three 0", "B 0", "two 0", "one 0"]
     );
 
     assert_eq!(list_stops(&deck, "1.3", &["on"]), ["one 0", "two 0"]);
@@ -263,6 +263,7 @@ fn speaker_notes_stay_with_a_slide_that_paging_shows() {
         rows.contains("1.1 one, notes: secret, notes: before, 1.2"),
         "{rows}"
     );
+    assert!(rows.contains("1.2 (skipped"), "{rows}");
     assert!(rows.contains("1.8 two, notes: secret, notes: after"), "{rows}");
 }
 

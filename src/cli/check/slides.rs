@@ -34,6 +34,8 @@ pub(super) fn print_slide_list(lecture: &CompiledLecture, out: &mut impl Write) 
             let shows_title = lecture.is_deck && slide_number == 1 && part.heading.is_some();
             let text = if shows_title {
                 &part.title
+            } else if slide.is_filler {
+                "(skipped when paging)"
             } else {
                 &slide.note.show
             };

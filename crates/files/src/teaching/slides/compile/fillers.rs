@@ -5,22 +5,23 @@ use crate::teaching::slides::slide::LectureSlide;
 /// Turns fillers into ordinary slides if paging must stop at them. `has_hidden_heading` is true if
 /// the whole part exists only for its number.
 pub(super) fn keep_needed_fillers(slides: &mut [LectureSlide], has_hidden_heading: bool) {
+    // The first slide of a part repeats nothing: it shows the title. Only a hidden heading without
+    // speaker notes needs no slide.
+    let has_speaker_notes = slides.iter().any(|slide| !slide.note.say.is_empty());
+    let has_only_fillers = slides.iter().all(|slide| slide.is_filler);
+    if !has_hidden_heading || (has_only_fillers && has_speaker_notes) {
+        slides[0].is_filler = false;
+    }
+
     // One `PgDn` plays one block, from the last slide that the audience has seen.
     let mut can_earlier_slide_play = false;
-    for slide in slides.iter_mut() {
+    for slide in slides {
         if slide.has_something_to_play() {
             slide.is_filler &= can_earlier_slide_play;
             can_earlier_slide_play = false;
         } else if !slide.is_filler {
             can_earlier_slide_play = true;
         }
-    }
-
-    // A part with a heading or with speaker notes needs a slide.
-    let has_speaker_notes = slides.iter().any(|slide| !slide.note.say.is_empty());
-    let has_only_fillers = slides.iter().all(|slide| slide.is_filler);
-    if has_only_fillers && (has_speaker_notes || !has_hidden_heading) {
-        slides[0].is_filler = false;
     }
 }
 
