@@ -198,12 +198,20 @@ fn warning_quotes_a_heading_that_is_read_as_part_of_the_logs() {
         ("Question 3 (exam)", "index: 3 /"),
         ("3.", "index: 3 /"),
         ("Question 1", "Question: 1"),
+        ("Question 3 (5 points)", "Question: "),
     ] {
         let folder = folder_with(&[("logs.txt", format!("{heading}\nS1: 1 1 2\nS2: 1 1\nS3: 1\n"))]);
         let out = run(&folder, "possible logs.txt").out;
         assert!(out.starts_with(&format!("Logs: {reading}")), "{out}");
         assert!(out.contains(&format!("`{heading}` is read as")), "{out}");
     }
+
+    let folder = folder_with(&[("logs.txt", "Homework 2\nQuestion 3\nS1: 1 1 2\nS2: 1 1\nS3: 1\n")]);
+    let out = run(&folder, "possible logs.txt").out;
+    assert!(
+        out.contains("`Homework 2` is read as the log of a server"),
+        "{out}"
+    );
 }
 
 #[test]

@@ -172,7 +172,9 @@ impl FromStr for TypedLogs {
         }
 
         let ambiguities = [
-            header.ambiguity,
+            header
+                .ambiguity
+                .or_else(|| indices::find_heading_among_logs(&row_texts, &rows)),
             first_column_ambiguity,
             find_leader_name_ambiguity(&rows),
         ];

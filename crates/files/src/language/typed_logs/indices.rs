@@ -71,12 +71,7 @@ pub(super) fn remove_index_row(
             .can_be_heading(&rows[position], &other_rows)
             .then(|| rows[position].trim().to_owned());
         let ambiguity = match counting_row.classify_as_indices_or_log(&other_rows, is_pasted)? {
-            IndexRowInterpretation::Log => {
-                if is_word_among_numbered_names(&rows[position], &other_rows) {
-                    header.ambiguity = heading.map(LogNotationAmbiguity::HeadingReadAsLog);
-                }
-                continue;
-            }
+            IndexRowInterpretation::Log => continue,
             IndexRowInterpretation::ProbablyLog => {
                 header.ambiguity = Some(LogNotationAmbiguity::ReadAsLog);
                 continue;
@@ -319,11 +314,25 @@ fn is_index_word(word: &str) -> bool {
     ["index", "indices", "indexes", "idx", "logindex"].contains(&word)
 }
 
-/// True if `row` begins with a word and no colon, while all other rows have names such as `S1`.
-fn is_word_among_numbered_names(row: &str, other_rows: &[TypedLogRow]) -> bool {
-    let starts_with_word = row.split_whitespace().next().is_some_and(is_word_name);
-    let are_others_named = other_rows.iter().all(|row| row.name.is_some());
-    starts_with_word && !row.contains([':', '=']) && are_others_named && are_all_names_numbered(other_rows)
+/// Returns a warning if the first rows look like headings, but are read as logs. They begin with a
+/// word and have no colon, while all later rows have names such as `S1`.
+pub(super) fn find_heading_among_logs(
+    row_texts: &[String],
+    rows: &[TypedLogRow],
+) -> Option<LogNotationAmbiguity> {
+    let looks_like_heading = |text: &&String| {
+        text.split_whitespace().next().is_some_and(is_word_name) && !text.contains([':', '='])
+    };
+    let heading_count = row_texts.iter().take_while(looks_like_heading).count();
+
+    let logs = &rows[heading_count..];
+    let are_logs_numbered = logs.iter().all(|row| row.name.is_some()) && are_all_names_numbered(logs);
+    if heading_count == 0 || logs.is_empty() || !are_logs_numbered {
+        return None;
+    }
+    Some(LogNotationAmbiguity::HeadingReadAsLog(
+        row_texts[0].trim().to_owned(),
+    ))
 }
 
 fn row_names(rows: &[TypedLogRow]) -> impl Iterator<Item = &str> {
