@@ -552,8 +552,8 @@ const CRATES: &[Crate] = &[
 ];
 
 /// The folders of the screen. Each uses only those after it.
-const SCREEN: [&str; 10] = [
-    "hosts", "app", "activity", "store", "export", "draw", "input", "state", "describe", "cluster",
+const SCREEN: [&str; 11] = [
+    "hosts", "app", "activity", "levels", "store", "export", "draw", "input", "state", "describe", "cluster",
 ];
 
 impl Crate {
@@ -720,7 +720,7 @@ fn screen_modules_import_only_lower_layers() {
         findings.extend(upwards.map(|used| format!("{name} uses crate::{}", used.join("::"))));
         let forbidden = match source_position {
             0 => &[],
-            _ if Some(source_position) > place("draw") => SCREENS,
+            _ if Some(source_position) > place("draw") || source.module() == "levels" => SCREENS,
             _ => &["crossterm"][..],
         };
         findings.extend(
@@ -742,7 +742,7 @@ fn panes_and_levels_read_no_trace_events() {
 
     let mut findings = Vec::new();
     for source in screen.sources() {
-        if ["activity", "describe", "draw"].contains(&&*source.module()) {
+        if ["activity", "levels", "describe", "draw"].contains(&&*source.module()) {
             let names = source.names_among(&["TraceEvent"]).into_iter();
             findings.extend(names.map(|used| format!("{} uses {used}", screen.name(source))));
         }

@@ -15,3 +15,4 @@ pub mod simulated;
 pub mod speed;
 pub(crate) mod start;
 pub mod story;
+pub(crate) mod values;

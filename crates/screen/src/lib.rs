@@ -8,6 +8,7 @@
 //! | [`hosts`] | Where does it run? |
 //! | [`app`] | What does an action do? |
 //! | `activity` | What is the user doing? |
+//! | `levels` | Which moves win a level of the course? |
 //! | [`store`] | How is it saved and opened? |
 //! | [`export`] | How does it become an image? |
 //! | [`draw`] | What does it look like? |
@@ -28,6 +29,7 @@ pub mod draw;
 pub mod export;
 pub mod hosts;
 pub mod input;
+mod levels;
 mod released;
 pub mod state;
 pub mod store;

@@ -3,21 +3,12 @@
 //!
 //! The playback restores the planned state before each step, so the learner can try anything.
 
-mod attack;
 mod drill;
-mod game;
-mod gap;
-mod harm;
-mod hint;
 mod level;
 mod lists;
 mod marks;
 mod panel;
-mod reason;
-mod report;
 mod tools;
-mod turn_events;
-mod wording;
 
 use std::collections::BTreeMap;
 
@@ -28,8 +19,6 @@ use raft_play_files::__private::{CourseLevel, story_of};
 use raft_play_files::course::{Chapter, Course, CourseStep, Progress};
 use raft_play_files::quiz::Plan;
 
-use self::attack::{AttemptState, LevelAttempt};
-use self::game::LevelMove;
 use self::lists::CourseListKind;
 pub(crate) use self::tools::restore_default_rules_and_timers;
 use super::context::ActivityContext;
@@ -37,6 +26,8 @@ use super::lecture::LectureActivity;
 use super::playback::{ScenePlayback, SlidePosition};
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
+use crate::levels::attack::{AttemptState, LevelAttempt};
+use crate::levels::game::LevelMove;
 use crate::state::course::{Learn, Panel, Tool};
 use crate::state::opening::Opening;
 use crate::state::prompt;

@@ -3,11 +3,11 @@
 use super::super::context::ActivityContext;
 use super::super::playback::SlidePosition;
 use super::CourseActivity;
-use super::attack::{AttemptState, LevelAttempt};
-use super::game::{LevelMove, LevelSetup};
-use super::hint::{self, HintReply, MoveHint};
 use crate::cluster::session::Playable;
 use crate::describe::request;
+use crate::levels::attack::{AttemptState, LevelAttempt};
+use crate::levels::game::{LevelMove, LevelSetup};
+use crate::levels::hint::{self, HintReply, MoveHint};
 use crate::state::course::{Learn, Tool};
 use crate::state::view::{Pace, Selection};
 

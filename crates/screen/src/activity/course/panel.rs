@@ -8,10 +8,10 @@ use raft_consensus::types::NodeId;
 use raft_play_files::course::CourseStep;
 
 use super::super::playback::SlidePosition;
-use super::attack::AttemptState;
 use super::lists::CourseListKind;
 use super::{CourseActivity, CourseActivityKind, CourseStepPhase, required_tool};
 use crate::describe::beginner::IntroducedVocabulary;
+use crate::levels::attack::AttemptState;
 use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Tool};
 
 /// Builds the panel of the current level, exercise or ordinary step. `has_deviated` is true if the

@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::playground::{ClusterView, Command, Settings};
+use raft_simulator::playground::{Command, Settings};
 
 use super::super::context::ActivityContext;
 use crate::cluster::session::Playable;
+use crate::levels::game::{has_long_election_timeouts, has_rare_heartbeats};
 use crate::state::course::Tool;
 use crate::state::view::Pace;
 
@@ -51,23 +52,6 @@ pub(crate) fn restore_default_rules_and_timers<W: Playable>(cx: &mut ActivityCon
     if settings.election_timeout != Settings::default().election_timeout {
         restore_default_timers(cx);
     }
-}
-
-/// A script can set long election timeouts, so that only the elections that it starts happen.
-pub(super) fn has_long_election_timeouts(cluster: &ClusterView) -> bool {
-    cluster.settings.election_timeout.max() > Settings::default().election_timeout.max()
-}
-
-/// A script can set rare heartbeats, so that its leader repairs no log by itself.
-pub(super) fn has_rare_heartbeats(cluster: &ClusterView) -> bool {
-    cluster.settings.heartbeat > Settings::default().heartbeat
-}
-
-/// True if the network holds back a message, which “Deliver” can release.
-pub(super) fn has_stuck_message(cluster: &ClusterView) -> bool {
-    // “Deliver” acts on the network, so the server does not matter.
-    let any_server = NodeId::new(1);
-    Tool::Deliver.reason_unusable(any_server, cluster).is_none()
 }
 
 fn restore_default_timers<W: Playable>(cx: &mut ActivityContext<'_, W>) {

@@ -6,12 +6,13 @@ use raft_consensus::types::NodeId;
 use raft_play_files::course::CourseStep;
 use raft_simulator::playground::ClusterView;
 
-use super::super::attack::{AttemptState, LevelAttempt};
-use super::super::game::{LevelMove, MOVES_MAX};
-use super::super::hint::{HintReply, MoveHint};
-use super::super::report::{self, SentenceWithLogMarks};
-use super::super::{CourseActivity, gap, harm};
+use super::super::CourseActivity;
 use crate::describe::decision::{DecisionAnnotations, LogMark};
+use crate::levels::attack::{AttemptState, LevelAttempt};
+use crate::levels::game::{LevelMove, MOVES_MAX};
+use crate::levels::hint::{HintReply, MoveHint};
+use crate::levels::report::{self, SentenceWithLogMarks};
+use crate::levels::{gap, harm};
 use crate::state::course::{Button, LevelProgressPanel, Panel, Paragraph, ParagraphKind, Tool};
 
 /// The number of lines that a terminal of 80×24 has below the goal and the rule.

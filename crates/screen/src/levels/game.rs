@@ -16,12 +16,13 @@ use raft_play_files::course::Chapter;
 use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
-    BarEnd, Checkpoint, ClientBar, ClientsView, ClusterView, Command, HostKind, Record, World, WorldImage,
+    BarEnd, Checkpoint, ClientBar, ClientsView, ClusterView, Command, HostKind, Record, Settings, World,
+    WorldImage,
 };
 
-use super::super::context::highest_x_value_in_logs;
 use super::harm::{self, BrokenGuarantee};
 use super::turn_events::{ClusterWithRequests, LevelEventJournal};
+use crate::cluster::values::highest_x_value_in_logs;
 use crate::state::course::Tool;
 
 /// The usual length of a turn. It is enough for an election and the new leader's first entry.
@@ -29,24 +30,24 @@ const DEFAULT_TURN_MS: u32 = 120;
 /// The time that still passes after a harm, so that the messages of that moment are sent.
 const AFTER_HARM_MS: u32 = 5;
 /// A try ends after this number of moves, because each move plays all earlier ones again.
-pub(super) const MOVES_MAX: usize = 50;
+pub(crate) const MOVES_MAX: usize = 50;
 /// Each write of a session appends the next of these letters to `x`. There is one for each move.
 const APPENDED_LETTERS: &str = "bcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 /// A tool, and the server on which it is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct LevelMove {
-    pub(super) tool: Tool,
+pub(crate) struct LevelMove {
+    pub(crate) tool: Tool,
     /// Always S1 if the tool needs no server, so that such moves compare equal.
-    pub(super) server: NodeId,
+    pub(crate) server: NodeId,
 }
 
 /// A level, with its rule switched on or off.
 #[derive(Clone, Debug)]
-pub(super) struct LevelSetup {
-    pub(super) level: CourseLevel,
+pub(crate) struct LevelSetup {
+    pub(crate) level: CourseLevel,
     /// One of the shortest solutions.
-    pub(super) solution: Vec<LevelMove>,
+    pub(crate) solution: Vec<LevelMove>,
     initial_world: WorldImage,
     /// The commands before the first move.
     initial_commands: Vec<Command>,
@@ -56,25 +57,25 @@ pub(super) struct LevelSetup {
 
 /// A finished turn.
 #[derive(Clone, Debug)]
-pub(super) struct LevelTurn {
+pub(crate) struct LevelTurn {
     /// `None` before the first move, and in the final turn of a replay.
-    pub(super) played_move: Option<LevelMove>,
+    pub(crate) played_move: Option<LevelMove>,
     /// The server that the learner chose, if a replay has redirected the move to another one.
     pub(super) intended_server: Option<NodeId>,
     /// The commands at the start of the turn.
-    pub(super) commands: Vec<Command>,
+    pub(crate) commands: Vec<Command>,
     /// The last moment of the turn.
     pub(super) end: RunSegment,
     /// The cluster at that moment.
-    pub(super) cluster: ClusterView,
+    pub(crate) cluster: ClusterView,
     /// All client requests so far.
-    pub(super) requests: Vec<ClientBar>,
+    pub(crate) requests: Vec<ClientBar>,
     /// The events of all moves so far.
     pub(super) journal: LevelEventJournal,
     /// True if the turn has ended early, at the level's pause.
     pub(super) is_paused: bool,
     /// How the level's guarantee is broken. `Some` means that the learner has won.
-    pub(super) harm: Option<BrokenGuarantee>,
+    pub(crate) harm: Option<BrokenGuarantee>,
 }
 
 pub(super) struct LevelSimulation<'s> {
@@ -120,7 +121,7 @@ impl LevelSetup {
     /// Returns `None` if the chapter is not a level.
     ///
     /// A level has two steps. The first is the attack, and the second switches the rule on.
-    pub(super) fn from_chapter(chapter: &Chapter, has_rule: bool) -> Option<Self> {
+    pub(crate) fn from_chapter(chapter: &Chapter, has_rule: bool) -> Option<Self> {
         let [attack_step, defence_step] = &chapter.steps[..] else {
             return None;
         };
@@ -152,7 +153,7 @@ impl LevelSetup {
     }
 
     /// Returns the tools of the core lessons, and those that the solution needs.
-    pub(super) fn available_tools(&self) -> BTreeSet<Tool> {
+    pub(crate) fn available_tools(&self) -> BTreeSet<Tool> {
         let solution_tools = self.solution.iter().map(|level_move| level_move.tool);
         solution_tools.chain(Tool::CORE_TOOLS).collect()
     }
@@ -247,7 +248,7 @@ impl LevelSetup {
 impl<'s> LevelSimulation<'s> {
     /// Creates the level's cluster, and plays the turn before the first move. In that turn, leaders
     /// find their followers.
-    pub(super) fn start(setup: &'s LevelSetup) -> (Self, LevelTurn) {
+    pub(crate) fn start(setup: &'s LevelSetup) -> (Self, LevelTurn) {
         let mut world = World::restore(setup.initial_world.clone(), HostKind::Inline, None)
             .expect("a test plays all levels");
         world.keep_calls().expect("no level has a workload");
@@ -424,6 +425,23 @@ impl<'s> LevelSimulation<'s> {
             is_paused: false,
         }
     }
+}
+
+/// A script can set long election timeouts, so that only the elections that it starts happen.
+pub(crate) fn has_long_election_timeouts(cluster: &ClusterView) -> bool {
+    cluster.settings.election_timeout.max() > Settings::default().election_timeout.max()
+}
+
+/// A script can set rare heartbeats, so that its leader repairs no log by itself.
+pub(crate) fn has_rare_heartbeats(cluster: &ClusterView) -> bool {
+    cluster.settings.heartbeat > Settings::default().heartbeat
+}
+
+/// True if the network holds back a message, which “Deliver” can release.
+pub(super) fn has_stuck_message(cluster: &ClusterView) -> bool {
+    // “Deliver” acts on the network, so the server does not matter.
+    let any_server = NodeId::new(1);
+    Tool::Deliver.reason_unusable(any_server, cluster).is_none()
 }
 
 /// Returns the next write of the client's session, e.g. `append x b` with serial number 1. The

@@ -5,9 +5,8 @@ use raft_simulator::fuzz::Random;
 use raft_simulator::playground::RoleView;
 
 use super::super::attack::tests::format_moves;
-use super::super::game::{LevelSetup, LevelSimulation};
+use super::super::game::{LevelSetup, LevelSimulation, has_stuck_message};
 use super::super::gap;
-use super::super::tools::has_stuck_message;
 use super::*;
 
 /// A move, with the turns before and after it.

@@ -13,21 +13,21 @@ use crate::cluster::session::{Playable, Session};
 use crate::state::course::Tool;
 
 #[derive(Clone, Debug)]
-pub(super) struct LevelAttempt {
-    pub(super) setup: LevelSetup,
+pub(crate) struct LevelAttempt {
+    pub(crate) setup: LevelSetup,
     /// The turns that the screen has started to show. The first turn comes before the first move.
     started_turns: Vec<LevelTurn>,
     /// The turns that follow without input from the learner.
     queued_turns: VecDeque<LevelTurn>,
-    pub(super) state: AttemptState,
+    pub(crate) state: AttemptState,
     /// The number of lines in the Story before the first move.
-    pub(super) initial_story_len: usize,
+    pub(crate) initial_story_len: usize,
     /// The last reply to a request for a hint.
-    pub(super) last_hint: Option<HintReply>,
+    pub(crate) last_hint: Option<HintReply>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum AttemptState {
+pub(crate) enum AttemptState {
     /// The learner must make a move.
     AwaitingMove,
     /// A turn is playing.
@@ -41,7 +41,7 @@ pub(super) enum AttemptState {
 impl LevelAttempt {
     /// Starts to play `moves`. The session must have just opened the level's cluster. The turn
     /// before the first move is skipped, unless `shows_initial_turn` is true.
-    pub(super) fn start<W: Playable>(
+    pub(crate) fn start<W: Playable>(
         session: &mut Session<W>,
         setup: LevelSetup,
         moves: &[LevelMove],
@@ -68,12 +68,12 @@ impl LevelAttempt {
     }
 
     /// Returns the turn that is playing, or else the one that ended last.
-    pub(super) fn current_turn(&self) -> &LevelTurn {
+    pub(crate) fn current_turn(&self) -> &LevelTurn {
         self.started_turns.last().expect("a try begins with a turn")
     }
 
     /// Returns the moves of all turns that have started, oldest first.
-    pub(super) fn played_moves(&self) -> Vec<LevelMove> {
+    pub(crate) fn played_moves(&self) -> Vec<LevelMove> {
         self.started_turns
             .iter()
             .filter_map(|turn| turn.played_move)
@@ -88,7 +88,7 @@ impl LevelAttempt {
     /// # Errors
     ///
     /// Says why the move is impossible.
-    pub(super) fn validate_move(&self, tool: Tool, selected: NodeId) -> Result<LevelMove, String> {
+    pub(crate) fn validate_move(&self, tool: Tool, selected: NodeId) -> Result<LevelMove, String> {
         let level_move = LevelMove::new(tool, selected);
         match self.setup.refusal_reason(level_move, self.current_turn()) {
             Some(reason) => Err(reason),
@@ -97,7 +97,7 @@ impl LevelAttempt {
     }
 
     /// Makes a move, and starts its turn.
-    pub(super) fn make_move<W: Playable>(&mut self, session: &mut Session<W>, next_move: LevelMove) {
+    pub(crate) fn make_move<W: Playable>(&mut self, session: &mut Session<W>, next_move: LevelMove) {
         let mut moves = self.played_moves();
         moves.push(next_move);
 
@@ -110,7 +110,7 @@ impl LevelAttempt {
     }
 
     /// Skips to the end of the current turn and of all queued turns.
-    pub(super) fn skip_remaining_turns<W: Playable>(&mut self, session: &mut Session<W>) {
+    pub(crate) fn skip_remaining_turns<W: Playable>(&mut self, session: &mut Session<W>) {
         while self.state == AttemptState::Running {
             session.finish_goal(self.current_turn().end.until);
             self.advance_to_next_turn(session);
@@ -119,7 +119,7 @@ impl LevelAttempt {
 
     /// Starts the next queued turn. If there is none, the attempt is won, is lost, or waits for the
     /// learner. Must be called at the end of a turn.
-    pub(super) fn advance_to_next_turn<W: Playable>(&mut self, session: &mut Session<W>) {
+    pub(crate) fn advance_to_next_turn<W: Playable>(&mut self, session: &mut Session<W>) {
         session.forget_goal();
         let Some(turn) = self.queued_turns.pop_front() else {
             self.state = match self.current_turn().harm {
@@ -151,7 +151,7 @@ impl LevelAttempt {
 
     /// Returns an item for each move of a replay, oldest first. The item is a sentence if the move
     /// went to another server or had no effect, e.g. `S2 is down.`, and otherwise `None`.
-    pub(super) fn describe_deviation_per_move(&self) -> impl DoubleEndedIterator<Item = Option<String>> {
+    pub(crate) fn describe_deviation_per_move(&self) -> impl DoubleEndedIterator<Item = Option<String>> {
         self.started_turns.windows(2).filter_map(|pair| {
             let previous_turn = &pair[0];
             let turn = &pair[1];

@@ -13,10 +13,9 @@ use raft_simulator::__private::explain::{ClusterOutlook, ElectionAttempt, Unreac
 use raft_simulator::__private::phrases::{choose_form, join_with_and};
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Place};
 
-use super::game::{LevelMove, LevelTurn};
+use super::game::{LevelMove, LevelTurn, has_stuck_message};
 use super::harm::{self, find_connected_majority, is_leader, is_majority};
 use super::report::SentenceWithLogMarks;
-use super::tools::has_stuck_message;
 use super::turn_events::{
     EntryArrivalKind, LevelEventJournal, MessageOrDiskPayload, TurnEvent, UnsavedDataOutcome,
 };
@@ -27,7 +26,7 @@ use crate::state::course::Tool;
 const LONG_ELECTION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Says why a turn has not won the level, e.g. `Not yet: no server has won an election.`
-pub(super) fn explain_why_not_won(guarantee: RaftGuarantee, turn: &LevelTurn) -> SentenceWithLogMarks {
+pub(crate) fn explain_why_not_won(guarantee: RaftGuarantee, turn: &LevelTurn) -> SentenceWithLogMarks {
     let reason = match guarantee {
         RaftGuarantee::KeepsWrites => explain_no_lost_write(turn),
         RaftGuarantee::OneLeader => SentenceWithLogMarks::new(explain_no_second_leader(turn)),

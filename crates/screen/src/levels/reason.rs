@@ -6,9 +6,8 @@ use raft_simulator::__private::explain::{ElectionAttempt, VoteExchange, VoterDec
 use raft_simulator::__private::phrases::{choose_form, join_with_and};
 use raft_simulator::playground::{ClusterView, NodeView};
 
-use super::game::{LevelMove, LevelTurn};
+use super::game::{LevelMove, LevelTurn, has_rare_heartbeats, has_stuck_message};
 use super::harm::{self, is_leader};
-use super::tools::{has_rare_heartbeats, has_stuck_message};
 use super::turn_events::{EntryArrivalKind, MessageOrDiskPayload, TurnEvent, UnsavedDataOutcome};
 use super::wording::{
     CourseLogEntry, describe_unreachable_servers, join_with_verb, node_ids, summarize_entries,

@@ -30,7 +30,7 @@ const UNLIKELY_START_COST: usize = 1;
 
 /// The advice for a position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum MoveHint {
+pub(crate) enum MoveHint {
     Make(LevelMove),
     /// Undo this number of moves.
     Undo(usize),
@@ -38,7 +38,7 @@ pub(super) enum MoveHint {
 
 /// A reply to a request for a hint.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum HintReply {
+pub(crate) enum HintReply {
     /// The idea of the level, without a move.
     Idea,
     /// The next step, and the text that names and explains it.
@@ -89,7 +89,7 @@ impl MoveHint {
 impl HintReply {
     /// Returns the next step from `played_moves` towards `win`, with a text such as
     /// `Hint: use “Crash” on S1. S1 is the last running server that has x=2.`
-    pub(super) fn explain_next_step(
+    pub(crate) fn explain_next_step(
         setup: &LevelSetup,
         win: &[LevelMove],
         played_moves: &[LevelMove],
@@ -134,7 +134,7 @@ fn format_undo_hint(setup: &LevelSetup, played_moves: &[LevelMove], undo_count: 
 
 /// Returns winning moves that start with as many of `played_moves` as the search can keep.
 /// `known_win` is any win. It is returned if the search finds no nearer one.
-pub(super) fn find_nearest_win(
+pub(crate) fn find_nearest_win(
     setup: &LevelSetup,
     played_moves: &[LevelMove],
     known_win: &[LevelMove],

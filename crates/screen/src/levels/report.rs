@@ -15,9 +15,8 @@ use raft_simulator::__private::explain::{
 use raft_simulator::__private::phrases::{choose_form, join_with_and};
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Whereabouts};
 
-use super::game::{LevelMove, LevelTurn};
+use super::game::{LevelMove, LevelTurn, has_long_election_timeouts, has_rare_heartbeats};
 use super::harm;
-use super::tools::{has_long_election_timeouts, has_rare_heartbeats};
 use super::turn_events::{EntryArrivalKind, MessageOrDiskPayload, TurnEvent, UnsavedDataOutcome};
 use super::wording::{
     CourseLogEntry, capitalize_article, describe_unreachable_servers, join_with_verb, node_ids,
@@ -34,9 +33,9 @@ const PREVENTABLE_EVENT_LIMIT: usize = 2;
 
 /// A sentence, with the places in the logs that it is about.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct SentenceWithLogMarks {
-    pub(super) text: String,
-    pub(super) marks: Vec<LogMark>,
+pub(crate) struct SentenceWithLogMarks {
+    pub(crate) text: String,
+    pub(crate) marks: Vec<LogMark>,
 }
 
 /// How much a sentence matters for the goal. The most important one compares as the smallest.
@@ -69,7 +68,7 @@ pub(super) enum PreventableEvent {
 }
 
 impl SentenceWithLogMarks {
-    pub(super) fn new(text: impl Into<String>) -> Self {
+    pub(crate) fn new(text: impl Into<String>) -> Self {
         Self {
             text: text.into(),
             marks: Vec::new(),
@@ -112,7 +111,7 @@ impl SentenceWithLogMarks {
 /// `fits` accepts the text.
 ///
 /// If `awaits_move` is true, the report also says what matters for the learner's next move.
-pub(super) fn build_move_report(
+pub(crate) fn build_move_report(
     guarantee: RaftGuarantee,
     last_move: LevelMove,
     turn: &LevelTurn,

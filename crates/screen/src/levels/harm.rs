@@ -17,13 +17,13 @@ use crate::describe::request;
 
 /// The harm that wins a level.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct BrokenGuarantee {
-    pub(super) sentence: SentenceWithLogMarks,
+pub(crate) struct BrokenGuarantee {
+    pub(crate) sentence: SentenceWithLogMarks,
     /// The affected entry, if there is a single one.
     pub(super) entry: Option<CourseLogEntry>,
     /// The picture's name for each request with a wrong answer, and a label that says what is
     /// wrong.
-    pub(super) wrong_answers: Vec<(String, String)>,
+    pub(crate) wrong_answers: Vec<(String, String)>,
 }
 
 impl BrokenGuarantee {
@@ -120,7 +120,7 @@ const fn win_conditions(guarantee: RaftGuarantee) -> &'static [WinCondition] {
 }
 
 /// Says exactly when a guarantee counts as broken, e.g. `Two servers win the same term`.
-pub(super) fn describe_win_conditions(guarantee: RaftGuarantee) -> String {
+pub(crate) fn describe_win_conditions(guarantee: RaftGuarantee) -> String {
     let conditions = win_conditions(guarantee).iter();
     let descriptions: Vec<&str> = conditions.map(|condition| condition.description).collect();
     descriptions.join(", or ")
