@@ -750,6 +750,37 @@ fn panes_and_levels_read_no_trace_events() {
     assert_none(&findings);
 }
 
+/// A pane reads what to draw from `state/shown.rs`. Otherwise each activity would spread over all panes.
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn panes_do_not_ask_for_the_course() {
+    const QUESTIONS: [&str; 5] = ["course", "course_vocabulary", "CourseWord", "IntroducedVocabulary", "Panel"];
+    // These choose between the playground's screen and the course's, or draw the course's own panel.
+    let is_exempt = |source: &Source| {
+        let path = source.module_path();
+        let is_course_panel = path.iter().any(|module| module == "course");
+        is_course_panel || path == ["draw"] || path == ["hosts", "page"]
+    };
+
+    let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
+    let screen = screen.expect("the screen has its row");
+    let mut findings = Vec::new();
+    for source in screen.sources() {
+        let draws = ["draw", "export", "hosts::page"].map(|module| is_within(&source.module_path(), module));
+        if !draws.contains(&true) || is_exempt(source) {
+            continue;
+        }
+
+        // The page's buttons get their labels from the module `state::course`.
+        for pair in source.words().windows(2) {
+            if QUESTIONS.contains(&pair[0]) && pair[1] != "::" || pair[0] == "CourseWord" {
+                findings.push(format!("{} uses {}", screen.name(source), pair[0]));
+            }
+        }
+    }
+    assert_none(&findings);
+}
+
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn the_playground_uses_threads_only_in_its_host_module() {

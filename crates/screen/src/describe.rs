@@ -16,3 +16,4 @@ pub(crate) mod situation;
 pub(crate) mod values;
 pub(crate) mod verdict;
 pub(crate) mod why;
+pub(crate) mod word;

@@ -68,6 +68,7 @@ use crate::input::keymap::KeyHint;
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::pictures::{draw, hit, indices_in_view, key_at, lines_in_view, writes_in_view};
 use crate::state::frame::FrameInput;
+use crate::state::shown::StoryRows;
 use crate::state::sliders::Slider;
 use crate::state::view::{LinkChoice, Pane, PaneInput};
 
@@ -358,7 +359,7 @@ pub(crate) fn cause_step_at(frame: &FrameInput<'_>, screen: Rect, position: Posi
     why::step_line_at_position(&frame.pane_input, frame.explanation?, layout.why?, position)
 }
 
-/// Returns the index of the story row at `position`, or `None` while a window or the course is open.
+/// Returns the index of the story row at `position`, or `None` while the Story is covered.
 pub(crate) fn story_row_at(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Option<usize> {
     let input = &frame.pane_input;
     let layout = Layout::from_frame(screen, frame)?;
@@ -370,7 +371,7 @@ pub(crate) fn story_row_at(frame: &FrameInput<'_>, screen: Rect, position: Posit
         return story::opened::closed_row_at_position(input, explanation, chain_area, position);
     }
 
-    if input.view.overlay.is_some() || input.view.course.is_some() {
+    if input.view.overlay.is_some() || input.view.shown().story != StoryRows::All {
         return None;
     }
     story::row_at_position(input, layout.story?, position)

@@ -15,7 +15,7 @@ pub mod overlay;
 pub mod prompt;
 pub(crate) mod search;
 pub mod servers;
-mod shown;
+pub(crate) mod shown;
 pub(crate) mod slide;
 pub mod sliders;
 pub mod view;

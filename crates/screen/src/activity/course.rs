@@ -8,6 +8,7 @@ mod level;
 mod lists;
 mod marks;
 mod panel;
+pub(crate) mod shown;
 mod tools;
 
 use std::collections::BTreeMap;
@@ -594,6 +595,7 @@ impl CourseActivity {
         if self.attempt.is_none() && !has_deviated {
             panel.marks = self.build_log_annotations(cx.session.snapshot(), cx.session.story());
         }
+        panel.shown = shown::choose_shown(&panel, &cx.view.notes, cx.session.snapshot());
         cx.view.course = Some(Box::new(panel));
     }
 

@@ -21,6 +21,7 @@ use crate::activity::course::{CourseActivity, CourseActivityKind, restore_defaul
 use crate::activity::free::FreePlay;
 use crate::activity::lecture::LectureActivity;
 use crate::cluster::session::{DataFolderSyncTarget, Playable};
+use crate::describe::word::CourseWord;
 use crate::state::action::Action;
 use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::overlay::Mode;
@@ -784,7 +785,7 @@ impl<W: Playable> App<W> {
             && self
                 .view
                 .course_vocabulary()
-                .is_some_and(|vocabulary| !vocabulary.has("voter"))
+                .is_some_and(|vocabulary| !vocabulary.has(CourseWord::Voter))
     }
 }
 

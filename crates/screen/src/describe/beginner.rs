@@ -7,11 +7,11 @@ use raft_consensus::Rule;
 use raft_consensus::types::{AppendEntriesResponse, Envelope, Message, NodeId, Payload};
 use raft_simulator::__private::explain::format_server_list;
 use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, Place, RoleView};
+use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView};
 use serde::Serialize;
 
+use super::word::CourseWord;
 use super::{content, message, server};
-use crate::cluster::speed::is_routine;
 
 /// The course always runs the key-value store.
 const COURSE_MACHINE: &MachineVtable = MachineVtable::key_value();
@@ -20,7 +20,7 @@ const COURSE_MACHINE: &MachineVtable = MachineVtable::key_value();
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub(crate) struct IntroducedVocabulary {
-    pub(crate) words: BTreeSet<String>,
+    pub(crate) words: BTreeSet<CourseWord>,
     /// True in a quiz, whose log entries have terms but no commands.
     #[serde(skip)]
     pub(crate) has_only_terms: bool,
@@ -79,8 +79,8 @@ impl ServerActivity {
 
 impl IntroducedVocabulary {
     /// True if the course has introduced this word.
-    pub(crate) fn has(&self, word: &str) -> bool {
-        self.words.contains(word)
+    pub(crate) fn has(&self, word: CourseWord) -> bool {
+        self.words.contains(&word)
     }
 
     /// Names the role that a server believes it has, e.g. `leader`. Returns an empty string for a
@@ -90,28 +90,24 @@ impl IntroducedVocabulary {
             return "down";
         }
 
-        let if_introduced = |word: &'static str| if self.has(word) { word } else { "" };
+        let if_introduced = |word, name| if self.has(word) { name } else { "" };
         match node.role {
-            RoleView::Leader { .. } => if_introduced("leader"),
+            RoleView::Leader { .. } => if_introduced(CourseWord::Leader, "leader"),
             // The core of the course explains this word as soon as it appears.
             RoleView::Candidate { .. } | RoleView::PreCandidate { .. } => "candidate",
             RoleView::Follower { .. } => match cluster.place_in(node.id, node) {
-                Place::Learner if self.has("learner") => "learner",
-                Place::Voter | Place::Learner => if_introduced("follower"),
+                Place::Learner if self.has(CourseWord::Learner) => "learner",
+                Place::Voter | Place::Learner => if_introduced(CourseWord::Follower, "follower"),
                 Place::Outsider => "removed",
             },
         }
     }
 
-    /// Describes what a server is doing, e.g. `2 votes: S1 S3`, `voted for S1` or `disk is busy`.
-    pub(crate) fn describe_activity(&self, node: &NodeView, cluster: &ClusterView) -> String {
-        self.classify_activity(node, cluster).to_long_text()
-    }
-
     /// Picks the most important thing that a server is doing, among those the course has
     /// introduced.
     pub(crate) fn classify_activity(&self, node: &NodeView, cluster: &ClusterView) -> ServerActivity {
-        let is_saving = self.has("disk") && node.is_up() && server::is_waiting_for_slow_write(node, cluster);
+        let is_saving =
+            self.has(CourseWord::Disk) && node.is_up() && server::is_waiting_for_slow_write(node, cluster);
         let saves_before_voting = cluster.settings.rules.keeps(Rule::PersistVoteBeforeAnswering);
 
         if let Some(candidate) = self.find_vote_to_show(node, cluster) {
@@ -139,7 +135,7 @@ impl IntroducedVocabulary {
 
         if let RoleView::Candidate { granted, .. } = &node.role
             && node.is_up()
-            && self.has("vote")
+            && self.has(CourseWord::Vote)
         {
             // The course counts the candidate's own vote even while it is still being saved.
             let mut voters = granted.clone();
@@ -156,7 +152,7 @@ impl IntroducedVocabulary {
 
     /// Returns the other server that `node` has voted for, if that vote is worth showing.
     fn find_vote_to_show(&self, node: &NodeView, cluster: &ClusterView) -> Option<NodeId> {
-        if !self.has("vote") {
+        if !self.has(CourseWord::Vote) {
             return None;
         }
 
@@ -168,7 +164,7 @@ impl IntroducedVocabulary {
         }
 
         // The first part of the course is only about an election, so it shows every vote.
-        let is_first_part = self.has("term") && !self.has("client");
+        let is_first_part = self.has(CourseWord::Term) && !self.has(CourseWord::Client);
         let has_voted_for_itself = node.vote == Some(node.id);
         if is_first_part && !has_voted_for_itself {
             node.vote
@@ -185,7 +181,7 @@ impl IntroducedVocabulary {
 
         match payload {
             // Opening a session changes nothing that the student knows of yet.
-            Payload::OpenSession { .. } if !self.has("session") => "no-op".to_owned(),
+            Payload::OpenSession { .. } if !self.has(CourseWord::Session) => "no-op".to_owned(),
             Payload::OpenSession { .. } => "session".to_owned(),
             Payload::ClusterTime(_) => "time".to_owned(),
             Payload::SessionCommand(command) => {
@@ -194,7 +190,7 @@ impl IntroducedVocabulary {
             }
             // The level without majorities has one voter. To the student, that entry changes
             // nothing.
-            Payload::Configuration(_) if !self.has("voter") => "no-op".to_owned(),
+            Payload::Configuration(_) if !self.has(CourseWord::Voter) => "no-op".to_owned(),
             Payload::Configuration(configuration) if configuration.is_joint() => "old + new".to_owned(),
             Payload::Configuration(configuration) => {
                 format_server_list(ServerNames::usual(), &configuration.voters)
@@ -225,7 +221,7 @@ impl IntroducedVocabulary {
             Message::AppendEntriesResponse(response) => {
                 self.label_append_response(response, cluster.node(envelope.to))
             }
-            Message::InstallSnapshot(_) if !self.has("snapshot") => "copy".to_owned(),
+            Message::InstallSnapshot(_) if !self.has(CourseWord::Snapshot) => "copy".to_owned(),
             Message::InstallSnapshot(_) => match cluster.node(envelope.from) {
                 // Without a later write, the sender's values are the values in its snapshot.
                 Some(sender) if has_only_noop_entries(sender) => {
@@ -244,13 +240,13 @@ impl IntroducedVocabulary {
     /// Labels an AppendEntries request by its entries, e.g. `x=1`, `3 entries` or `I lead`.
     fn label_append_request<'a>(&self, payloads: impl Iterator<Item = &'a Payload>) -> String {
         let entry_texts: Vec<String> = payloads
-            .filter(|payload| payload.command().is_some() || self.has("no-op"))
+            .filter(|payload| payload.command().is_some() || self.has(CourseWord::NoOp))
             .map(|payload| self.describe_entry(payload))
             .filter(|text| !text.is_empty())
             .collect();
 
         match &entry_texts[..] {
-            [] if !self.has("client") => "I lead".to_owned(),
+            [] if !self.has(CourseWord::Client) => "I lead".to_owned(),
             [] => "copy".to_owned(),
             [text] => text.clone(),
             [first, second] if first.len() + second.len() <= message::MAX_LABEL_LENGTH => {
@@ -276,7 +272,7 @@ impl IntroducedVocabulary {
             }
             AppendEntriesResponse::Matched { through, .. } => {
                 // "Got it" would seem to mean the leader's newest entry, so name an older one.
-                if self.has("client")
+                if self.has(CourseWord::Client)
                     && let Some(leader) = leader
                     && through < leader.log.last_index()
                     && let Some(matched_entry) = leader.log.entry(through)
@@ -289,12 +285,6 @@ impl IntroducedVocabulary {
                 "got it".to_owned()
             }
         }
-    }
-
-    /// True if the picture shows this message. Routine traffic is hidden until the course has
-    /// introduced heartbeats.
-    pub(crate) fn shows_message(&self, message: &MessageView, cluster: &ClusterView) -> bool {
-        self.has("heartbeat") || !is_routine(message, cluster)
     }
 }
 

@@ -5,6 +5,7 @@ use raft_simulator::playground::{ClusterView, NodeView};
 
 use super::beginner::{IntroducedVocabulary, ServerActivity, find_refused_candidate};
 use super::server::{self, ServerStatus};
+use super::word::CourseWord;
 
 pub(crate) struct ServerCardTexts {
     pub(crate) status: ServerStatus,
@@ -63,10 +64,10 @@ impl ServerCardTexts {
             texts.status = ServerStatus::Down;
         }
 
-        if !vocabulary.has("term") {
+        if !vocabulary.has(CourseWord::Term) {
             texts.term = None;
         }
-        if !vocabulary.has("timer") {
+        if !vocabulary.has(CourseWord::Timer) {
             texts.timer_permille = None;
         }
         texts
@@ -100,7 +101,7 @@ fn list_course_card_detail_texts(
     }
 
     let term_has_leader = cluster.leaders().iter().any(|leader| leader.term == node.term);
-    if vocabulary.has("vote") && server::is_saving_vote(node, cluster) && !term_has_leader {
+    if vocabulary.has(CourseWord::Vote) && server::is_saving_vote(node, cluster) && !term_has_leader {
         details.push("saving vote…".to_owned());
     }
 

@@ -448,5 +448,5 @@ pub(super) fn hit_test(input: &PaneInput<'_>, panel: &Panel, screen: Rect, posit
     }
 
     let picture_area = CourseAreas::new(input, panel, screen).picture;
-    picture::server_at(input, &panel.knows, picture_area, position).map_or(Hit::Nothing, Hit::Node)
+    picture::server_at(input, picture_area, position).map_or(Hit::Nothing, Hit::Node)
 }

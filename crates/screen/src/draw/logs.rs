@@ -30,6 +30,7 @@ use super::{Hit, pane};
 use crate::describe::content;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::servers::Servers;
+use crate::state::shown::EntryNotation;
 use crate::state::view::{Pane, PaneInput};
 
 /// The columns of the pane's top edge that the title and the frame need. The hint gets the rest.
@@ -55,7 +56,8 @@ pub(super) fn draw_pane(
     pane::draw_titled_frame("Logs", &theme.spelled(&hint_text), theme, area, buffer);
     draw_table(input, &table, theme, buffer);
 
-    if table.is_course {
+    // Without a headline for the event, its comparison must not be left out.
+    if !table.shown.events {
         let bottom_edge = take_bottom(&mut area, 1);
         marks::draw_comparison_on_edge(input, &table, theme, bottom_edge, buffer);
     }
@@ -94,7 +96,7 @@ pub(super) fn format_legend_or_cursor_keys(
 fn collect_legend_items(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme) -> Vec<String> {
     let cells = collect_visible_cells(input, table);
     let has_marker = |marker| cells.iter().any(|cell| cell.marker == Some(marker));
-    let is_course = input.view.course.is_some();
+    let is_simple = table.shown.notation == EntryNotation::Simple;
     let mut items = Vec::new();
 
     // Explain which servers and indices are shown.
@@ -120,10 +122,10 @@ fn collect_legend_items(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme
     if has_marker(glyph::CHECK) {
         items.push(format!("{} marked as committed", glyph::CHECK));
     }
-    if is_course && table.columns.iter().any(|column| column.widths.term > 0) {
+    if is_simple && table.columns.iter().any(|column| column.widths.term > 0) {
         items.push("t1: term 1".to_owned());
     }
-    if !is_course && cells.iter().any(|cell| cell.is_committed) {
+    if !is_simple && cells.iter().any(|cell| cell.is_committed) {
         if theme.has_colours() {
             items.push("filled: committed".to_owned());
         } else {
@@ -136,11 +138,11 @@ fn collect_legend_items(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme
     if has_marker(glyph::PENDING) {
         items.push(format!("{} not on disk yet", glyph::PENDING));
     }
-    if !is_course && has_folded_entries(table) {
+    if !is_simple && has_folded_entries(table) {
         items.push("×2: two entries (press [)".to_owned());
     }
     let has_divider = |column: &LogColumn| column.widths.term > 0 && column.widths.value > 0;
-    if !is_course && table.columns.iter().any(has_divider) {
+    if !is_simple && table.columns.iter().any(has_divider) {
         items.push(format!("term{}command", cell::choose_divider(input, theme)));
     }
 
@@ -173,7 +175,7 @@ fn has_folded_entries(table: &LogTableLayout<'_>) -> bool {
 
 /// Explains the newest visible command whose short form isn't obvious, such as a read or a delete.
 fn explain_command_shorthand(input: &PaneInput<'_>, table: &LogTableLayout<'_>) -> Option<String> {
-    if table.is_course || input.story.machine_vtable().is_custom_machine() {
+    if table.shown.notation == EntryNotation::Simple || input.story.machine_vtable().is_custom_machine() {
         return None;
     }
 
@@ -302,9 +304,9 @@ fn draw_column_titles(
             explained_index == Some(LogIndex::new(column.span.first)) && !column.span.is_folded();
         let style = if is_explained { theme.chosen } else { theme.faint };
 
-        // The course's entries are short even in a wide column, so keep the title near the left.
+        // Simple entries are short even in a wide column, so keep the title near the left.
         let mut area = cell_area(column, row);
-        if input.view.course.is_some() {
+        if table.shown.notation == EntryNotation::Simple {
             area.width = area.width.min(width(&column.label) + 4);
         }
         write_centred(&column.label, style, area, buffer);
@@ -326,11 +328,11 @@ fn draw_snapshot_block(
         .partition_point(|column| column.span.last <= base.index.number());
 
     // A real server may have reported only the end of its log, so missing entries don't imply a
-    // snapshot. The course uses a different wording.
+    // snapshot.
     let has_snapshot = node
         .snapshot
         .is_some_and(|snapshot| snapshot.last.index >= base.index);
-    if column_count == 0 || !has_snapshot || input.view.course.is_some() || node.unknown.log {
+    if column_count == 0 || !has_snapshot || !table.shown.snapshots || node.unknown.log {
         return 0;
     }
 
@@ -431,7 +433,7 @@ fn draw_commit_index_mark(
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
-    let uses_mark = !theme.has_colours() && input.view.course.is_none();
+    let uses_mark = !theme.has_colours() && input.view.shown().notation == EntryNotation::Full;
     if !uses_mark || input.visible_commit_index(lane.node) != Some(LogIndex::new(column.span.last)) {
         return;
     }

@@ -11,6 +11,7 @@ use super::text::{Pen, choose_longest_fitting, fit, width};
 use crate::describe::prediction::counted;
 use crate::describe::{request, server};
 use crate::draw::theme::Theme;
+use crate::state::shown::CopyCounts;
 use crate::state::view::PaneInput;
 
 /// The maximum number of status lines.
@@ -100,7 +101,7 @@ pub(super) fn describe_leader_progress(input: &PaneInput<'_>) -> Option<Vec<Stri
 
     let presents_decision = view.presents && input.decision_annotations().is_some();
     let would_distract = presents_decision || !input.votes_for_rival_leaders().is_empty();
-    if would_distract || view.course.is_some() || view.notes.hide_answer() {
+    if would_distract || view.shown().copy_counts != CopyCounts::Known {
         return None;
     }
 

@@ -303,7 +303,10 @@ impl<W: Playable> App<W> {
             doing: self.activity_info(),
             picture,
             outcomes: PageStory::from_frame(&frame),
-            verbs: verbs::build_action_buttons(&self.scene(), self.has_undoable_action()),
+            verbs: match &input.view.course {
+                Some(panel) => course::build_course_buttons(&self.scene(), panel),
+                None => verbs::build_action_buttons(&self.scene(), self.has_undoable_action()),
+            },
             slide,
             search: frame
                 .search
@@ -410,7 +413,7 @@ impl Stage {
             speed: format_speed(view.speed),
             rate: view.speed_now(cluster).ratio(cluster),
             title: view.title.clone(),
-            servers: build_page_servers(cluster, names, first_column, view.shows_values()),
+            servers: build_page_servers(cluster, names, first_column, view.shown().values),
             model: reference_server.map(|node| node.id),
             copies: count_copies_per_entry(reference_server, cluster, first_column),
             first: first_column,

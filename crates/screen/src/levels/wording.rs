@@ -9,6 +9,7 @@ use raft_simulator::__private::phrases::{choose_form, join_with_and};
 use raft_simulator::playground::NodeView;
 
 use crate::describe::beginner::IntroducedVocabulary;
+use crate::describe::word::CourseWord;
 
 /// A log entry with a name that matches the picture, e.g. `x=2` or `the no-op of term 3`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,7 +24,7 @@ impl CourseLogEntry {
     pub(super) fn new(index: LogIndex, entry: &Entry) -> Self {
         // Without the word "voter", a configuration would be labelled as a no-op.
         let vocabulary = IntroducedVocabulary {
-            words: BTreeSet::from(["voter".to_owned()]),
+            words: BTreeSet::from([CourseWord::Voter]),
             ..IntroducedVocabulary::default()
         };
         let label = vocabulary.describe_entry(&entry.payload);

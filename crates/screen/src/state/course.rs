@@ -8,6 +8,7 @@ use raft_play_files::__private::drill::{self, DrillCard, DrillCardValue, DrillGl
 use raft_simulator::playground::{ClusterView, Command, MessageId, NodeView, Place, Whereabouts};
 use serde::Serialize;
 
+use super::shown::Shown;
 use crate::cluster::story::Step;
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::describe::decision::DecisionAnnotations;
@@ -274,6 +275,9 @@ pub struct Panel {
     pub list: Option<List>,
     /// The vocabulary that the course has introduced so far.
     pub(crate) knows: IntroducedVocabulary,
+    /// What the picture beside the panel shows.
+    #[serde(skip)]
+    pub(crate) shown: Shown,
     /// The name of the current activity: the core, the quiz, a story, or the goal of a level.
     pub(crate) heading: String,
     /// The number of the current part of the core or step of a story, from 1, and the total.
@@ -304,16 +308,6 @@ pub(crate) struct DrillPanel {
     pub(crate) names: Vec<DrillGlossaryEntry>,
     /// For each question, whether its first answer was right.
     pub(crate) results: Vec<Option<bool>>,
-}
-
-impl Panel {
-    /// Returns the text of the paragraph that reports a broken guarantee of Raft, if there is one.
-    pub(crate) fn harm_paragraph_text(&self) -> Option<&str> {
-        self.paragraphs
-            .iter()
-            .find(|paragraph| paragraph.kind == ParagraphKind::Harm)
-            .map(|paragraph| paragraph.text.as_str())
-    }
 }
 
 /// The learner's progress in a level.

@@ -115,9 +115,9 @@ impl PaneInput<'_> {
     }
 
     /// True if the picture shows a step of an explanation, or a violation has stopped time. Always
-    /// false in the course and in manual mode.
+    /// false in manual mode, and if events are not shown.
     fn is_stopped_at_outcome(&self) -> bool {
-        if self.view.course.is_some() || self.snapshot.settings.manual {
+        if !self.view.shown().events || self.snapshot.settings.manual {
             return false;
         }
 

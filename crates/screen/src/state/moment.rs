@@ -65,7 +65,7 @@ impl PaneInput<'_> {
         let is_explaining = matches!(self.view.overlay, Some(Overlay::Why(_)));
         let is_time_stopped =
             is_explaining || self.view.pace == Pace::Paused || self.snapshot.settings.manual;
-        if self.view.course.is_some() || !is_time_stopped || self.hides_events() {
+        if !self.view.shown().events || !is_time_stopped || self.hides_events() {
             return None;
         }
 

@@ -509,12 +509,7 @@ impl View {
     /// Returns the client requests to draw. Empty while their responses could give away the answer
     /// to a question.
     pub(crate) fn shown_requests(&self) -> &[ClientBar] {
-        if self.shows_values() { &self.requests } else { &[] }
-    }
-
-    /// True if the picture may show the servers' values, which reveal what is committed.
-    pub(crate) fn shows_values(&self) -> bool {
-        self.course.is_some() || !self.notes.hide_answer()
+        if self.shown().values { &self.requests } else { &[] }
     }
 
     /// Returns the default target of a proposal: the selected server if it leads, else the leader

@@ -7,6 +7,7 @@ use raft_play_files::course::Chapter;
 
 use super::CourseActivity;
 use crate::describe::beginner::IntroducedVocabulary;
+use crate::describe::word::CourseWord;
 use crate::state::course::List;
 
 const RAFT_PAPER_URL: &str = "https://raft.github.io/raft.pdf";
@@ -176,7 +177,7 @@ impl CourseActivity {
         }
 
         for word in self.course().words.iter().rev() {
-            if vocabulary.has(&word.name) {
+            if CourseWord::from_name(&word.name).is_some_and(|word| vocabulary.has(word)) {
                 rows.push((word.name.clone(), word.means.clone()));
             }
         }

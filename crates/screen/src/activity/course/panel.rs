@@ -11,6 +11,7 @@ use super::super::playback::SlidePosition;
 use super::lists::CourseListKind;
 use super::{CourseActivity, CourseActivityKind, CourseStepPhase, required_tool};
 use crate::describe::beginner::IntroducedVocabulary;
+use crate::describe::word::CourseWord;
 use crate::levels::attack::AttemptState;
 use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Tool};
 
@@ -64,14 +65,17 @@ fn build_base_panel(activity: &CourseActivity, is_paused: bool) -> Panel {
 fn introduced_vocabulary(activity: &CourseActivity) -> IntroducedVocabulary {
     let course = activity.course();
     let position = activity.playback.position;
-    let words = if activity.is_story() {
+    let names = if activity.is_story() {
         course.words.iter().map(|word| word.name.clone()).collect()
     } else {
         course.known_at((position.scene, position.note), position.is_played)
     };
 
     IntroducedVocabulary {
-        words,
+        words: names
+            .iter()
+            .filter_map(|name| CourseWord::from_name(name))
+            .collect(),
         has_only_terms: activity.is_quiz_question(),
     }
 }

@@ -116,11 +116,9 @@ pub(super) fn collect_leader_and_vote_lines(
         return lines;
     }
 
-    // Beginners take the lines for cables, so in the course a candidate has all its lines too.
-    let is_course = input.view.course.is_some();
     let has_lines_to_all = |node: &&NodeView| {
         ServerStatus::from_node(node, cluster).is_leader_or_candidate()
-            && (is_course || !is_campaigning(node))
+            && (input.view.shown().candidate_links || !is_campaigning(node))
     };
     for node in cluster.nodes.iter().filter(has_lines_to_all) {
         let is_member = |id| cluster.place_in(id, node) != Place::Outsider;

@@ -66,8 +66,12 @@ pub(super) fn draw_links_and_labels(
         route_cache: BTreeMap::new(),
         label_cells: BTreeSet::new(),
         trails: Vec::new(),
-        // The course's texts refer to what messages carry, so their labels get extra room.
-        max_label_rise: if input.view.course.is_some() { 2 } else { 0 },
+        // Labels for all messages need extra room.
+        max_label_rise: if input.view.shown().all_message_labels {
+            2
+        } else {
+            0
+        },
         buffer,
     };
     let mut messages = input.visible_messages();
@@ -190,9 +194,9 @@ fn choose_detail_level(
     is_first_copy: bool,
     is_contested: bool,
 ) -> MessageDetailLevel {
-    // Only one copy of a broadcast gets a full label. Beginners can't know that, so the course
-    // labels all copies.
-    let has_full_label = is_first_copy || input.is_message_selected(message) || input.view.course.is_some();
+    // Usually, only one copy of a broadcast gets a full label.
+    let has_full_label =
+        is_first_copy || input.is_message_selected(message) || input.view.shown().all_message_labels;
 
     if !has_full_label {
         MessageDetailLevel::OneCharacter

@@ -8,6 +8,7 @@ use ratatui::layout::{Position, Rect};
 
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::describe::server::election_timer_permille;
+use crate::describe::word::CourseWord;
 use crate::draw::cluster::{self, ServerLayout};
 use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::draw::text::{Pen, fill};
@@ -32,14 +33,10 @@ const ROLE_SYMBOLS: [(char, &str); 6] = [
 
 /// Returns the layout of the servers, and the area beside them for the logs, the client's requests
 /// and the legend.
-fn lay_out_picture(
-    input: &PaneInput<'_>,
-    vocabulary: &IntroducedVocabulary,
-    mut area: Rect,
-) -> (Option<ServerLayout>, Rect) {
+fn lay_out_picture(input: &PaneInput<'_>, mut area: Rect) -> (Option<ServerLayout>, Rect) {
     let servers_width = if area.width < MIN_WIDTH_FOR_SIDE_PANES {
         area.width
-    } else if vocabulary.has("log") {
+    } else if input.view.shown().logs {
         area.width / 2
     } else {
         area.width - SIDE_WIDTH_WITHOUT_LOGS
@@ -56,7 +53,7 @@ pub(super) fn draw(
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let (server_layout, mut side) = lay_out_picture(input, vocabulary, area);
+    let (server_layout, mut side) = lay_out_picture(input, area);
     if let Some(server_layout) = &server_layout {
         cluster::draw_partition_groups(input, server_layout, &[], theme, buffer);
     }
@@ -66,13 +63,13 @@ pub(super) fn draw(
         .into_iter()
         .find(|arrow| is_symbol_drawn(*arrow, buffer));
 
-    let log_rows = if input.shows_logs() {
+    let log_rows = if input.view.shown().logs {
         logs::table::table_height_for_block_count(input, 1) + 2
     } else {
         1
     };
     let logs_area = take_top(&mut side, log_rows);
-    if input.shows_logs() {
+    if input.view.shown().logs {
         logs::draw_pane(input, BTreeSet::new(), theme, logs_area, buffer);
     }
     let has_fold = logs_area
@@ -81,7 +78,7 @@ pub(super) fn draw(
         .any(|cell| cell.symbol().starts_with(glyph::ELLIPSIS));
 
     let requests_area = take_top(&mut side, status::MAX_ROWS);
-    if input.shows_client() && input.view.requests.is_empty() {
+    if input.view.shown().client && input.view.requests.is_empty() {
         Pen::new(buffer, requests_area, 0)
             .skip(1)
             .write("client", theme.faint);
@@ -145,13 +142,13 @@ fn build_legend(
     if !input.cut_links().is_empty() {
         explain(glyph::DOWN, "no link");
     }
-    if vocabulary.has("timer") && has_timers {
+    if vocabulary.has(CourseWord::Timer) && has_timers {
         explain(glyph::LINE, "timer");
     }
-    if !vocabulary.has("follower") {
+    if !vocabulary.has(CourseWord::Follower) {
         explain(glyph::FOLLOWER, "running");
     }
-    if !vocabulary.has("term") {
+    if !vocabulary.has(CourseWord::Term) {
         explain(glyph::HERE, "selected");
     }
     if has_heartbeats {
@@ -164,7 +161,7 @@ fn build_legend(
     if is_symbol_drawn('×', buffer) {
         explain('×', "counts entries that lack room here");
     }
-    if has_fold && input.is_course_level() {
+    if has_fold && !input.view.shown().fold_counts {
         explain(glyph::ELLIPSIS, "entries not shown");
     }
     if let Some(arrow) = message_arrow {
@@ -174,12 +171,7 @@ fn build_legend(
 }
 
 /// Returns the server whose card is at `position`.
-pub(super) fn server_at(
-    input: &PaneInput<'_>,
-    vocabulary: &IntroducedVocabulary,
-    area: Rect,
-    position: Position,
-) -> Option<NodeId> {
-    let (server_layout, _) = lay_out_picture(input, vocabulary, area);
+pub(super) fn server_at(input: &PaneInput<'_>, area: Rect, position: Position) -> Option<NodeId> {
+    let (server_layout, _) = lay_out_picture(input, area);
     server_layout?.find_server_at(position)
 }

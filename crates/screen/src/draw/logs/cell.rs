@@ -1,6 +1,6 @@
 //! Builds and draws one cell of the logs table.
 
-use raft_consensus::types::{Entry, LogIndex, Payload, Term};
+use raft_consensus::types::{LogIndex, Payload, Term};
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Position, Rect};
@@ -9,10 +9,10 @@ use ratatui::style::{Modifier, Style};
 use super::columns::LogCellWidths;
 use super::fold::IndexSpan;
 use super::table::cell_overhang;
-use crate::describe::content;
 use crate::draw::pane;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
+use crate::state::shown::EntryNotation;
 use crate::state::view::PaneInput;
 
 /// The entries of one server in one column.
@@ -56,9 +56,8 @@ impl LogCell {
 
         let mut short_value = abbreviate_payload(&last_entry.payload);
         let value = if !span.is_folded() {
-            format_entry(input, node, last_index, last_entry)
-        } else if input.is_course_level() {
-            // A beginner would read `×2` as a write.
+            input.format_entry(node, last_index, last_entry)
+        } else if !input.view.shown().fold_counts {
             glyph::ELLIPSIS.to_string()
         } else {
             short_value = Some(glyph::ELLIPSIS.to_string());
@@ -207,18 +206,6 @@ impl LogCell {
     }
 }
 
-/// Formats the payload of an entry, e.g. `x=1` or `add S6`.
-fn format_entry(input: &PaneInput<'_>, node: &NodeView, index: LogIndex, entry: &Entry) -> String {
-    if let Some(course_vocabulary) = input.view.course_vocabulary() {
-        course_vocabulary.describe_entry(&entry.payload)
-    } else if input.uses_blackboard_notation() && entry.payload == Payload::Noop {
-        // On a board, an entry without a command shows only its term.
-        String::new()
-    } else {
-        content::format_entry_in_log(&node.log, index, entry, input.story)
-    }
-}
-
 /// Returns a short replacement for a payload that isn't a command, e.g. `members`.
 fn abbreviate_payload(payload: &Payload) -> Option<String> {
     match payload {
@@ -230,12 +217,13 @@ fn abbreviate_payload(payload: &Payload) -> Option<String> {
     }
 }
 
-/// Returns e.g. `2`. The course writes `t2`, or nothing until it has introduced terms.
+/// Returns e.g. `2` or `t2`, or nothing while terms are not shown.
 fn format_term(input: &PaneInput<'_>, term: Term) -> String {
-    match input.view.course_vocabulary() {
-        None => term.to_string(),
-        Some(course_vocabulary) if course_vocabulary.has("term") => format!("t{term}"),
-        Some(_) => String::new(),
+    let shown = input.view.shown();
+    match shown.notation {
+        _ if !shown.terms => String::new(),
+        EntryNotation::Simple => format!("t{term}"),
+        EntryNotation::Full => term.to_string(),
     }
 }
 
@@ -247,8 +235,7 @@ fn choose_entry_status_symbol(
     entry_term: Term,
     is_committed: bool,
 ) -> Option<char> {
-    // The course marks only committed entries.
-    if input.view.course_vocabulary().is_some() {
+    if input.view.shown().notation == EntryNotation::Simple {
         return is_committed.then_some(glyph::CHECK);
     }
 
@@ -277,8 +264,8 @@ pub(super) struct LogCellStyle<'t> {
 
 /// Returns the character between the term and the command.
 pub(super) fn choose_divider(input: &PaneInput<'_>, theme: &Theme) -> char {
-    if input.view.course.is_some() {
-        // The course writes `t2`, which needs no divider.
+    if input.view.shown().notation == EntryNotation::Simple {
+        // `t2` needs no divider.
         ' '
     } else if theme.has_colours() {
         glyph::DIVIDER

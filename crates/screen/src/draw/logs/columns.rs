@@ -13,6 +13,7 @@ use super::fold::{ImportantIndices, IndexSpan};
 use super::heading::LogHeadingLayout;
 use crate::draw::text::width;
 use crate::draw::theme::glyph;
+use crate::state::shown::EntryNotation;
 use crate::state::view::PaneInput;
 
 /// Maximum width that padding adds to a cell.
@@ -87,7 +88,7 @@ struct MaxLogCellWidths {
 enum LogCellDetailLevel {
     /// The term, and a value of up to this width.
     Value(u16),
-    /// Only the value. In the course, it matters more than the term.
+    /// Only the value, for the simple notation.
     ValueOnly,
     TermOnly,
     /// Only the term, without a margin. A folded column is a single character.
@@ -123,7 +124,8 @@ fn collect_important_indices(input: &PaneInput<'_>) -> ImportantIndices {
 
     // Entries that only carry the time would soon push the last command into a fold.
     let is_custom_machine = input.story.machine_vtable().is_custom_machine();
-    let keeps_last_command = is_custom_machine || (input.view.course.is_none() && has_sessions(input));
+    let keeps_last_command =
+        is_custom_machine || (input.view.shown().notation == EntryNotation::Full && has_sessions(input));
     if keeps_last_command && let Some(index) = find_last_command_index(input) {
         highlighted_indices.push(index);
     }
@@ -234,21 +236,22 @@ impl LogColumnPlanner<'_, '_> {
         let input = self.input;
         let spans = important.unfolded_spans(self.max_column_count())?;
 
-        let acceptable_details: &[LogCellDetailLevel] = if input.view.course.is_some() {
-            &[Value(16), ValueOnly]
-        } else if input.story.machine_vtable().is_custom_machine() {
-            // A user's commands often start with the same letters, so folding beats truncating.
-            &[Value(16), Value(12)]
-        } else if has_membership_changes_or_sessions(input) {
-            &[Value(16), Value(10)]
-        } else if input.view.presents {
-            // An audience can't unfold anything, and a fold can hide a whole term.
-            &[Value(16), Value(8), Value(5), Value(3), TermOnly]
-        } else if spans.len() <= 6 {
-            &[Value(16), Value(8), Value(5), Value(3)]
-        } else {
-            &[Value(16), Value(8), Value(5)]
-        };
+        let acceptable_details: &[LogCellDetailLevel] =
+            if input.view.shown().notation == EntryNotation::Simple {
+                &[Value(16), ValueOnly]
+            } else if input.story.machine_vtable().is_custom_machine() {
+                // A user's commands often start with the same letters, so folding beats truncating.
+                &[Value(16), Value(12)]
+            } else if has_membership_changes_or_sessions(input) {
+                &[Value(16), Value(10)]
+            } else if input.view.presents {
+                // An audience can't unfold anything, and a fold can hide a whole term.
+                &[Value(16), Value(8), Value(5), Value(3), TermOnly]
+            } else if spans.len() <= 6 {
+                &[Value(16), Value(8), Value(5), Value(3)]
+            } else {
+                &[Value(16), Value(8), Value(5)]
+            };
 
         let detail = acceptable_details
             .iter()
@@ -259,7 +262,7 @@ impl LogColumnPlanner<'_, '_> {
     /// Folds the less important entries. Makes the cells narrower before it hides an important one.
     fn plan_folded_columns(&self, important: &ImportantIndices) -> Vec<LogColumn> {
         use LogCellDetailLevel::{Minimal, TermOnly, Value, ValueOnly};
-        let narrowest_with_value = if self.input.view.course.is_some() {
+        let narrowest_with_value = if self.input.view.shown().notation == EntryNotation::Simple {
             ValueOnly
         } else if has_membership_changes_or_sessions(self.input) {
             Value(7)
@@ -391,8 +394,7 @@ impl LogColumnPlanner<'_, '_> {
     /// Shares the remaining room among the margins of all cells. The right margin grows first,
     /// because it sets the marker apart. `last_index` is the log index of the last column.
     fn pad_cells(&self, all_widths: &mut [LogCellWidths], last_index: u64) {
-        // The course's texts refer to its picture, so the picture has a fixed size.
-        if self.input.view.course.is_some() {
+        if self.input.view.shown().notation == EntryNotation::Simple {
             return;
         }
 
@@ -434,7 +436,7 @@ impl LogColumnPlanner<'_, '_> {
         let mut nodes = self.input.snapshot.nodes.iter();
         let is_compacted_everywhere =
             nodes.all(|node| node.snapshot.is_some() && node.log.base().index.number() >= first_span.last);
-        if !is_compacted_everywhere || self.input.view.course.is_some() {
+        if !is_compacted_everywhere || !self.input.view.shown().snapshots {
             return;
         }
 

@@ -74,7 +74,7 @@ fn find_counted_server<'a>(input: &PaneInput<'a>) -> Option<&'a NodeView> {
 /// both.
 pub(super) fn find_joint_voters<'a>(input: &PaneInput<'a>) -> Option<[&'a BTreeSet<NodeId>; 2]> {
     let node = find_counted_server(input)?;
-    if input.view.course.is_some() || !node.log.configuration().is_joint() {
+    if !input.view.shown().tallies || !node.log.configuration().is_joint() {
         return None;
     }
 

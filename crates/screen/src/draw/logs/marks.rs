@@ -13,6 +13,7 @@ use super::table::{LogTableLayout, ServerLogLane};
 use crate::describe::decision::{DecisionAnnotations, LogColumnCaption, LogComparisonLabel};
 use crate::draw::text::{Pen, choose_longest_fitting, width};
 use crate::draw::theme::{Theme, glyph};
+use crate::state::shown::EntryNotation;
 use crate::state::view::PaneInput;
 
 /// A comparison such as `term 4 ≠ 5`, and where it fits into a lane.
@@ -120,9 +121,8 @@ fn place_comparison_in_lane(
     let offset_after_log = first_free_offset(lane, annotations, table);
     let max_end = lane.area.width.saturating_sub(table.heading.trailing_width());
 
-    // The course allows only the longest wording, because it has no headline that would say what a
-    // bare `2 > 1` compares.
-    let wording_count = if table.is_course { 1 } else { usize::MAX };
+    // Only the headline of an event says what a bare `2 > 1` compares.
+    let wording_count = if table.shown.events { usize::MAX } else { 1 };
     for text in comparison_wordings(comparison, theme).take(wording_count) {
         for offset in [offset_after_table, offset_after_log] {
             if offset + width(&text) <= max_end {
@@ -151,8 +151,9 @@ fn first_free_offset(
         .iter()
         .rfind(|column| column.span.first <= last_used_index.number());
 
-    // In the course, a committed entry has a check, which pushes its closing bracket into the gap.
-    let ends_with_check = table.is_course && last_used_index <= lane.node.commit;
+    // The check of a committed entry pushes its closing bracket into the gap.
+    let ends_with_check =
+        table.shown.notation == EntryNotation::Simple && last_used_index <= lane.node.commit;
     let gap = if ends_with_check { 2 } else { 1 };
     column_end_offset(table, last_used_column) + gap
 }

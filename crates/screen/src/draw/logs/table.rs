@@ -13,6 +13,7 @@ use super::columns::{self, LogColumn};
 use super::heading::LogHeadingLayout;
 use crate::describe::decision::DecisionAnnotations;
 use crate::describe::groups::PartitionGroup;
+use crate::state::shown::Shown;
 use crate::state::view::PaneInput;
 
 /// Minimum width of a block of lanes.
@@ -49,7 +50,7 @@ pub(in crate::draw) struct LogTableLayout<'a> {
     pub(super) heading: LogHeadingLayout,
     pub(super) columns: Vec<LogColumn>,
     pub(super) decision_annotations: Option<DecisionAnnotations>,
-    pub(super) is_course: bool,
+    pub(super) shown: Shown,
     /// The servers whose cards have a remark such as `(stale)`. Their lanes don't repeat it.
     pub(super) servers_with_remark: BTreeSet<NodeId>,
 }
@@ -145,11 +146,11 @@ fn footer_height(input: &PaneInput<'_>) -> u16 {
     if super::counts::find_joint_voters(input).is_some() {
         return 2;
     }
-    if input.view.course.is_none() {
+    if input.view.shown().tallies {
         return 1;
     }
 
-    // The course shows no replica counts, so it needs a row only for the pointer of a decision.
+    // Without replica counts, only the pointer of a decision needs a row.
     match input.decision_annotations() {
         Some(annotations) if annotations.pointer.is_some() => 1,
         Some(_) | None => 0,
@@ -333,7 +334,7 @@ impl<'a> LogTableLayout<'a> {
             heading,
             columns,
             decision_annotations: input.decision_annotations(),
-            is_course: input.view.course.is_some(),
+            shown: *input.view.shown(),
             servers_with_remark: BTreeSet::new(),
         }
     }

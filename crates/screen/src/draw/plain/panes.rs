@@ -59,7 +59,7 @@ fn print_server_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPri
     }
 
     rows.extend(format_log_rows(server, input));
-    if input.view.shows_values() {
+    if input.view.shown().values {
         for (key, value) in &server.contents {
             rows.push(vec!["state".to_owned(), format!("{key}={value}")]);
         }

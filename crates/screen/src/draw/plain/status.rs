@@ -146,7 +146,7 @@ fn format_legend(input: &PaneInput<'_>, has_folds: bool) -> String {
         ""
     };
     let mut legend = format!("Each entry is {term_only_form}term:command.");
-    if !input.view.shows_values() {
+    if !input.view.shown().values {
         legend += " The note hides what is committed.";
     }
 
@@ -167,7 +167,7 @@ fn is_marked_as_uncommitted(input: &PaneInput<'_>, node: &NodeView, index: LogIn
     }
 
     // A server that is down has no commit index, but an entry without a mark would look committed.
-    input.view.shows_values() && node.log.entry(index).is_some() && !input.snapshot.is_committed(node, index)
+    input.view.shown().values && node.log.entry(index).is_some() && !input.snapshot.is_committed(node, index)
 }
 
 /// Returns e.g. `2:x=1*` for an entry, `snapshot` if it was compacted, and an empty string if the

@@ -14,7 +14,9 @@ use ratatui::layout::Rect;
 
 use super::reader::{LogRow, Screen};
 use super::render_screen;
+use crate::activity::course::shown::choose_shown;
 use crate::describe::beginner::IntroducedVocabulary;
+use crate::describe::word::CourseWord;
 use crate::draw::theme::ascii;
 use crate::export::picture;
 use crate::state::action::Action;
@@ -269,19 +271,21 @@ fn random_command(random: &mut Random, nodes: u64) -> String {
 }
 
 /// Returns a course panel in which all words have been introduced.
-fn course_panel_with_all_words() -> Box<Panel> {
+fn course_panel_with_all_words(input: &PaneInput<'_>) -> Box<Panel> {
     let words = Course::included()
         .words
         .iter()
-        .map(|word| word.name.clone())
+        .map(|word| CourseWord::from_name(&word.name).unwrap())
         .collect();
-    Box::new(Panel {
+    let mut panel = Box::new(Panel {
         knows: IntroducedVocabulary {
             words,
             has_only_terms: false,
         },
         ..Panel::default()
-    })
+    });
+    panel.shown = choose_shown(&panel, &input.view.notes, input.snapshot);
+    panel
 }
 
 /// Runs four random commands, each followed by a random wait.
@@ -325,7 +329,7 @@ fn assert_random_runs_read_back(seeds: Range<u64>) {
                 ..plain_view.clone()
             };
             if input.snapshot.nodes.len() <= 5 && random.one_in(3) {
-                random_view.course = Some(course_panel_with_all_words());
+                random_view.course = Some(course_panel_with_all_words(&input));
                 random_view.ascii = false;
             }
 

@@ -4,9 +4,10 @@ use raft_consensus::types::LogIndex;
 use raft_simulator::playground::NodeView;
 use serde::Serialize;
 
+use super::verbs::{NOTHING_TO_UNDO, PageActionButton, UNDO_KEY};
 use super::{Cell, Server, Stage};
 use crate::describe::beginner::IntroducedVocabulary;
-use crate::state::course::Panel;
+use crate::state::course::{Button, Panel, Tool};
 use crate::state::view::PaneInput;
 
 /// The course at one moment.
@@ -29,7 +30,7 @@ pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &PaneInput<'_>) {
     let cluster = input.snapshot;
     let vocabulary = &panel.knows;
 
-    filter_and_retime_course_messages(stage, input, vocabulary);
+    filter_and_retime_course_messages(stage, input);
     for (server, node) in stage.servers.iter_mut().zip(&cluster.nodes) {
         reword_values_and_entries_for_course(server, node, vocabulary);
     }
@@ -60,23 +61,19 @@ pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &PaneInput<'_>) {
 
 /// Removes routine messages until the course has introduced heartbeats, and sets the departure
 /// times that the course animates.
-fn filter_and_retime_course_messages(
-    stage: &mut Stage,
-    input: &PaneInput<'_>,
-    vocabulary: &IntroducedVocabulary,
-) {
+fn filter_and_retime_course_messages(stage: &mut Stage, input: &PaneInput<'_>) {
     let cluster = input.snapshot;
 
     // The stage has one parcel for each of the cluster's messages, in the same order.
     let parcels = std::mem::take(&mut stage.messages);
     for (mut parcel, message) in parcels.into_iter().zip(&cluster.messages) {
-        if vocabulary.shows_message(message, cluster) {
+        if input.shows_kind_of(message) {
             parcel.sent = input.drawn_departure_time(message).into();
             stage.messages.push(parcel);
         }
     }
 
-    if !vocabulary.has("heartbeat") {
+    if !input.view.shown().heartbeats {
         stage.lost.retain(|parcel| parcel.entries > 0);
     }
 }
@@ -100,4 +97,42 @@ fn reword_values_and_entries_for_course(
     if let Some(pending) = &mut server.pending {
         simplify_cell(&mut pending.entry);
     }
+}
+
+/// Builds a button for each tool that the course offers, followed by Undo if it offers that.
+pub(super) fn build_course_buttons(input: &PaneInput<'_>, panel: &Panel) -> Vec<PageActionButton> {
+    let undo_button = panel.buttons.iter().filter(|button| button.key == UNDO_KEY);
+    panel
+        .tools
+        .iter()
+        .chain(undo_button)
+        .map(|button| PageActionButton {
+            button: button.clone(),
+            presses: button.key,
+            refusal: explain_disabled_course_button(button, panel, input),
+        })
+        .collect()
+}
+
+/// Returns why a button of the course is disabled, e.g. `Choose an answer first.`, or `None` if it
+/// is enabled.
+fn explain_disabled_course_button(button: &Button, panel: &Panel, input: &PaneInput<'_>) -> Option<String> {
+    let Some(tool) = button.key.chars().next().and_then(Tool::from_key) else {
+        // The only button without a tool is Undo.
+        return match &panel.level {
+            Some(level) if level.moves == 0 => Some(NOTHING_TO_UNDO.to_owned()),
+            Some(_) | None => None,
+        };
+    };
+
+    if let Some(level) = &panel.level {
+        return level.refusals.get(&tool).cloned();
+    }
+    if !panel.choices.is_empty() {
+        return Some("Choose an answer first.".to_owned());
+    }
+
+    let cluster = input.snapshot;
+    let selected_server = input.view.selected(cluster)?;
+    tool.explain_refusal_with_advice(selected_server, cluster)
 }

@@ -14,6 +14,7 @@ use crate::cluster::story::Story;
 use crate::describe::signs::RowLifelineSigns;
 use crate::describe::why::{self, RowExplanation};
 use crate::state::frame::FrameInput;
+use crate::state::shown::StoryRows;
 use crate::state::view::{Overlay, PaneInput};
 
 /// Maximum number of rows that have begun by the current moment.
@@ -122,12 +123,10 @@ impl PageStory {
         let input = &frame.pane_input;
         let story = input.story;
 
-        // The course has a Story only in its levels.
-        if let Some(panel) = &input.view.course {
-            return match &panel.level {
-                Some(level) => Self::for_course_level(input, level.prepared),
-                None => Self::default(),
-            };
+        match input.view.shown().story {
+            StoryRows::None => return Self::default(),
+            StoryRows::MovesFrom(first_line) => return Self::from_moves(input, first_line),
+            StoryRows::All => {}
         }
 
         let past_line_count = input.journey.passed(story.len());
@@ -153,7 +152,7 @@ impl PageStory {
 
     /// Builds a Story of the learner's moves and their outcomes. The first `setup_line_count` lines
     /// only set the level up, so their rows are left out.
-    fn for_course_level(input: &PaneInput<'_>, setup_line_count: usize) -> Self {
+    fn from_moves(input: &PaneInput<'_>, setup_line_count: usize) -> Self {
         let story = input.story;
         let line_count = story.len();
 

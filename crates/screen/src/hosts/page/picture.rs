@@ -1,5 +1,5 @@
-//! The texts and flags of the page's cluster diagram. They leave out anything that the course has
-//! not introduced, or that would give away the answer to a note's question.
+//! The texts and flags of the page's cluster diagram. They leave out what the activity has not
+//! chosen to [show](crate::state::shown).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,6 @@ use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, MessageId, Node
 use serde::Serialize;
 
 use super::last_visible_column;
-use crate::describe::beginner::IntroducedVocabulary;
 use crate::describe::decision::DecisionAnnotations;
 use crate::describe::election::{self, CandidateVote};
 use crate::describe::faults::FaultLabel;
@@ -20,6 +19,7 @@ use crate::describe::prediction::{self, Count};
 use crate::describe::server::{self, ServerStatus};
 use crate::describe::verdict::HiddenFactRemark;
 use crate::describe::{content, request, situation};
+use crate::state::shown::{CopyCounts, EntryNotation, Headline};
 use crate::state::view::PaneInput;
 
 #[expect(clippy::struct_excessive_bools, reason = "independent facts for the page")]
@@ -168,8 +168,7 @@ impl PageClusterDiagram {
     /// Builds the diagram. `first_column` is the first visible log index.
     pub(super) fn new(input: &PaneInput<'_>, faults: Vec<FaultLabel>, first_column: u64) -> Self {
         let cluster = input.snapshot;
-        let vocabulary = input.view.course_vocabulary();
-        let is_in_course = vocabulary.is_some();
+        let shown = input.view.shown();
 
         let groups = input.visible_or_drafted_partition_groups();
         let unlabelled_messages = groups
@@ -190,11 +189,6 @@ impl PageClusterDiagram {
             votes = election::collect_candidate_votes(cluster);
         }
 
-        let has_commits = match vocabulary {
-            Some(vocabulary) => vocabulary.has("committed"),
-            None => !input.view.notes.hide_answer(),
-        };
-
         Self {
             headline: build_headline(input),
             servers: cluster
@@ -209,14 +203,13 @@ impl PageClusterDiagram {
             focused: input.focused_servers(),
             votes,
             client: build_request_cards(input),
-            // The course describes its faults in its own words.
-            faults: if is_in_course { Vec::new() } else { faults },
-            has_logs: input.shows_logs(),
-            has_commits,
+            faults: if shown.faults { faults } else { Vec::new() },
+            has_logs: shown.logs,
+            has_commits: shown.commits,
             is_safe: cluster.broken.is_empty(),
             inspected: input.explicitly_selected_server().map(|node| node.id),
             deciding: input.decision_annotations(),
-            shows_client: is_in_course || !input.view.requests.is_empty(),
+            shows_client: shown.idle_client || !input.view.requests.is_empty(),
             is_board: input.uses_blackboard_notation(),
             is_figure: false,
             entries: label_non_command_entries(input, first_column),
@@ -230,13 +223,10 @@ impl PageClusterDiagram {
 
 /// Returns a label for each message of the stage, in the same order.
 fn label_messages(input: &PaneInput<'_>) -> Vec<String> {
-    let cluster = input.snapshot;
-    let vocabulary = input.view.course_vocabulary();
-
     let mut labels = Vec::new();
-    for message in &cluster.messages {
-        // The stage leaves out the messages that the course hides.
-        if vocabulary.is_some_and(|vocabulary| !vocabulary.shows_message(message, cluster)) {
+    for message in &input.snapshot.messages {
+        // The stage leaves out the same messages.
+        if !input.shows_kind_of(message) {
             continue;
         }
 
@@ -252,11 +242,7 @@ fn label_messages(input: &PaneInput<'_>) -> Vec<String> {
 
 /// Builds a card for each request of the stage. Returns `None` if the picture has no client.
 fn build_request_cards(input: &PaneInput<'_>) -> Option<Vec<PageRequestCard>> {
-    let is_quiz = input
-        .view
-        .course_vocabulary()
-        .is_some_and(|vocabulary| vocabulary.has_only_terms);
-    if !input.shows_client() || is_quiz {
+    if !input.view.shown().client {
         return None;
     }
 
@@ -289,14 +275,14 @@ fn map_default_to_custom_names(cluster: &ClusterView, names: &ServerNames) -> BT
 /// Labels the visible entries that are neither plain commands nor no-ops. Each key has an entry's
 /// index and term, e.g. `5-2`.
 ///
-/// The stage has these entries in the released notation. In the course it already has them in
-/// words, so the result is empty.
+/// The stage has these entries in the released notation. In the simple notation, it already has
+/// them in words, so the result is empty.
 fn label_non_command_entries(input: &PaneInput<'_>, first_column: u64) -> BTreeMap<String, String> {
     /// The large cells of a slide would cut off a longer label.
     const MAX_LENGTH_ON_SLIDE: usize = 10;
 
     let mut labels = BTreeMap::new();
-    if input.view.course.is_some() {
+    if input.view.shown().notation == EntryNotation::Simple {
         return labels;
     }
 
@@ -322,40 +308,21 @@ fn label_non_command_entries(input: &PaneInput<'_>, first_column: u64) -> BTreeM
     labels
 }
 
-/// Builds the sentence above the diagram. It reports a violation if there is one, and otherwise
-/// describes the cluster as far as the course or a note's question allows.
+/// Builds the sentence above the diagram. A violation takes precedence.
 fn build_headline(input: &PaneInput<'_>) -> StyledSentence {
-    if let Some(violation) = describe_violation(input) {
+    if let Some(violation) = input.describe_visible_violation() {
         return vec![styled_part(violation, SentenceTone::Bad)];
     }
 
     let cluster = input.snapshot;
-    let names = input.story.names();
-    let text = match input.view.course_vocabulary() {
-        Some(vocabulary) if vocabulary.has("leader") && cluster.nodes.len() > 1 => {
-            situation::describe_who_leads(cluster, names, vocabulary.has("term"))
-        }
-        Some(_) => format!("{}.", situation::format_server_count(cluster.nodes.len())),
-        // The full headline could give away the answer.
-        None if input.view.notes.ask() => situation::describe_who_leads(cluster, names, true),
+    let shown = input.view.shown();
+    let text = match shown.headline {
+        Headline::ServerCount => format!("{}.", situation::format_server_count(cluster.nodes.len())),
+        Headline::Leaders => situation::describe_who_leads(cluster, input.story.names(), shown.terms),
         // The first headline is the longest.
-        None => return input.headline_forms().swap_remove(0),
+        Headline::Situation => return input.headline_forms().swap_remove(0),
     };
     vec![plain_part(text)]
-}
-
-/// Describes the current safety violation, preferably by its harm to clients, e.g.
-/// `A client has got a wrong answer.`
-fn describe_violation(input: &PaneInput<'_>) -> Option<String> {
-    if let Some(panel) = &input.view.course {
-        return panel.harm_paragraph_text().map(str::to_owned);
-    }
-
-    let violation = input.visible_violation()?;
-    match input.describe_violation_harm() {
-        Some(harm) => Some(format!("{harm}.")),
-        None => Some(format!("Violated: {}.", violation.property)),
-    }
 }
 
 impl PageServer {
@@ -364,7 +331,7 @@ impl PageServer {
 
         // A count of votes or copies takes precedence over any other activity.
         let count = describe_votes_or_copies(node, input).unwrap_or_else(|| VoteOrCopyCount {
-            remark: describe_activity(node, input),
+            remark: input.describe_server_activity(node),
             ..VoteOrCopyCount::default()
         });
         let mut verdicts = input.hidden_facts_about_server(node);
@@ -372,12 +339,11 @@ impl PageServer {
             verdicts.push(verdict);
         }
 
-        // The course shows only the card's simplified status, and never the real one.
-        let (status, status_names) = if input.view.course.is_some() {
-            (card.status, card.role_names.clone())
-        } else {
+        let (status, status_names) = if input.view.shown().observer_facts {
             let status = ServerStatus::from_node(node, input.snapshot);
             (status, status.long_and_short_name().to_vec())
+        } else {
+            (card.status, card.role_names.clone())
         };
 
         Self {
@@ -406,18 +372,16 @@ impl PageServer {
 /// leaves them out.
 fn format_values_if_relevant(node: &NodeView, input: &PaneInput<'_>) -> String {
     let view = input.view;
-    if let Some(vocabulary) = view.course_vocabulary() {
-        return vocabulary.format_applied_values(node);
-    }
 
-    // A scene shows the values. In the playground, the logs say enough until the user sends a read.
+    // A prepared cluster has a title, and shows the values. In a new one, the logs say enough until
+    // the user sends a read.
     let is_scene = view.title.is_some();
     let has_workload = input.snapshot.settings.load.is_some();
     let is_read = |request: &ClientBar| request.way.is_some();
     let has_user_read = !has_workload && view.requests.iter().any(is_read);
 
-    if view.shows_values() && (has_user_read || is_scene) {
-        content::format_applied_values(node)
+    if view.shown().values && (has_user_read || is_scene) {
+        input.format_applied_values(node)
     } else {
         String::new()
     }
@@ -440,14 +404,14 @@ fn describe_votes_or_copies(node: &NodeView, input: &PaneInput<'_>) -> Option<Vo
 }
 
 /// Describes the votes of a candidate or pre-candidate, e.g. `2 votes: S1 S3, needs 3`. Returns
-/// `None` in the course, which describes votes as an activity.
+/// `None` without tallies: the votes are then described as an activity.
 fn describe_candidate_votes(
     node: &NodeView,
     vote_count: usize,
     input: &PaneInput<'_>,
 ) -> Option<VoteOrCopyCount> {
     let cluster = input.snapshot;
-    if input.view.course.is_some() {
+    if !input.view.shown().tallies {
         return None;
     }
 
@@ -490,17 +454,17 @@ fn describe_leader_copies(leader: &NodeView, input: &PaneInput<'_>) -> Option<Vo
     let known_copies = counted.known;
 
     // A beginner counts the copies in the picture, so don't show a different number.
-    let vocabulary = input.view.course_vocabulary();
-    let is_in_course = vocabulary.is_some();
-    if is_in_course && count_logs_with_same_payload(entry, cluster) != known_copies.has() {
+    let is_simple = input.view.shown().copy_counts == CopyCounts::OfWaitingWrite;
+    if is_simple && count_logs_with_same_payload(entry, cluster) != known_copies.has() {
         return None;
     }
 
-    let entry_name = match vocabulary {
-        Some(vocabulary) => vocabulary.describe_entry(&entry.payload),
-        None => counted.format_entry_name(leader, entry, input.story),
+    let entry_name = if is_simple {
+        input.format_entry(leader, counted.index, entry)
+    } else {
+        counted.format_entry_name(leader, entry, input.story)
     };
-    let short_phrase = format_known_copies(known_copies, is_in_course);
+    let short_phrase = format_known_copies(known_copies, is_simple);
     let long_phrase = if known_copies.is_joint() {
         format!("{entry_name}: {short_phrase}")
     } else {
@@ -527,19 +491,17 @@ fn should_show_copies(leader: &NodeView, input: &PaneInput<'_>) -> bool {
 
     // If a term has two leaders, their voters matter more than their copies.
     let has_rival_leaders = !input.votes_for_rival_leaders().is_empty();
-    if has_rival_leaders || view.notes.hide_answer() || input.decision_annotations().is_some() {
+    if has_rival_leaders || input.decision_annotations().is_some() {
         return false;
     }
 
-    let Some(vocabulary) = view.course_vocabulary() else {
-        return true;
-    };
-
-    // In the course, copies matter only once majorities are known, and only while a write waits.
-    let is_quiz = vocabulary.has_only_terms;
     let waits_at_leader =
         |bar: &ClientBar| bar.end == BarEnd::Waiting && request::last_receiver(bar) == Some(leader.id);
-    vocabulary.has("majority") && !is_quiz && view.requests.iter().any(waits_at_leader)
+    match view.shown().copy_counts {
+        CopyCounts::None => false,
+        CopyCounts::OfWaitingWrite => view.requests.iter().any(waits_at_leader),
+        CopyCounts::Known => true,
+    }
 }
 
 /// Counts the servers that have `entry`'s payload anywhere in their log.
@@ -551,13 +513,13 @@ fn count_logs_with_same_payload(entry: &Entry, cluster: &ClusterView) -> usize {
         .count()
 }
 
-/// Returns e.g. `knows of 2 copies`, or `2 copies` in the course.
-fn format_known_copies(copies: Count, is_in_course: bool) -> String {
+/// Returns e.g. `knows of 2 copies`, or simply `2 copies`.
+fn format_known_copies(copies: Count, is_simple: bool) -> String {
     match copies.has() {
         // "0 copies" would contradict the entry in the leader's log.
-        0 if is_in_course => "no saved copy".to_owned(),
+        0 if is_simple => "no saved copy".to_owned(),
         0 => "no copy is confirmed yet".to_owned(),
-        _ if is_in_course => copies.format_with_noun("copy", "copies"),
+        _ if is_simple => copies.format_with_noun("copy", "copies"),
         // More disks can have the entry than the leader has heard of.
         _ => format!("knows of {}", copies.format_with_noun("copy", "copies")),
     }
@@ -569,15 +531,8 @@ impl VoteOrCopyCount {
     ///
     /// A `caveat`, such as `but of term 2`, takes the place of `needs 3`.
     fn new(count: Count, [long, short]: [String; 2], caveat: Option<String>, input: &PaneInput<'_>) -> Self {
-        let view = input.view;
-        let is_in_course = view.course.is_some();
-
-        // The size of a majority could give away the answer to an open question.
-        let may_reveal_majority = match &view.course {
-            Some(panel) => panel.knows.has("majority") && panel.choices.is_empty(),
-            None => !view.notes.ask(),
-        };
-        let suffix = if !may_reveal_majority {
+        let shown = input.view.shown();
+        let suffix = if !shown.majority_of_servers {
             String::new()
         } else if let Some(caveat) = caveat {
             format!(", {caveat}")
@@ -588,18 +543,17 @@ impl VoteOrCopyCount {
         };
 
         let mut remark = vec![format!("{long}{suffix}"), format!("{short}{suffix}"), short];
-        // A bare `1/3` tells a beginner nothing.
-        if !is_in_course {
+        if shown.tallies {
             remark.push(count.format_compact());
         }
 
-        let tally = if count.is_joint() || is_in_course {
+        let tally = if count.is_joint() || !shown.tallies {
             None
         } else {
             Some(PageQuorumTally {
                 has: count.has(),
                 of: count.voters(),
-                needs: may_reveal_majority.then(|| count.needs()),
+                needs: shown.majority_of_servers.then(|| count.needs()),
             })
         };
         Self {
@@ -608,73 +562,6 @@ impl VoteOrCopyCount {
             verdict: None,
         }
     }
-}
-
-/// Describes what a server without a count of votes or copies is doing, in several lengths, e.g.
-/// `voted for S1` and `for S1`. The list is empty if there is nothing to say.
-fn describe_activity(node: &NodeView, input: &PaneInput<'_>) -> Vec<String> {
-    if let Some(vocabulary) = input.view.course_vocabulary() {
-        return describe_activity_in_course(node, vocabulary, input);
-    }
-
-    // One of two leaders of a term names its voters.
-    if let Some(elector_texts) = input.describe_voters_of_rival_leader(node) {
-        return elector_texts;
-    }
-
-    let cluster = input.snapshot;
-    let names = input.story.names();
-    let is_saving = node.is_up() && server::is_waiting_for_slow_write(node, cluster);
-    if let Some(candidate_id) = server::find_vote_in_open_election(node, cluster) {
-        let candidate = names.of(candidate_id);
-        return if is_saving {
-            vec![
-                format!("voted for {candidate}, saving…"),
-                "saving vote…".to_owned(),
-            ]
-        } else {
-            vec![format!("voted for {candidate}"), format!("for {candidate}")]
-        };
-    }
-
-    // A server that is down gets a remark only if it has failed.
-    let is_down = ServerStatus::from_node(node, cluster) == ServerStatus::Down;
-    if is_down && node.failure.is_none() {
-        return Vec::new();
-    }
-
-    let activity = server::describe_activity(node, cluster, names);
-    let has_lease = matches!(node.role, RoleView::Leader { lease_end: Some(end), .. } if end > cluster.now);
-    if !activity.is_empty() {
-        activity
-    } else if is_saving {
-        vec!["saving…".to_owned()]
-    } else if has_lease {
-        vec!["has a lease".to_owned(), "lease".to_owned()]
-    } else {
-        Vec::new()
-    }
-}
-
-/// Returns a long and a short text for what a server is doing, e.g. `2 votes: S1 S3` and `2 votes`.
-/// The list is empty for an idle server.
-fn describe_activity_in_course(
-    node: &NodeView,
-    vocabulary: &IntroducedVocabulary,
-    input: &PaneInput<'_>,
-) -> Vec<String> {
-    let long_text = input.describe_server_activity_in_course(node, vocabulary);
-    if long_text.is_empty() {
-        return Vec::new();
-    }
-
-    // For one of two leaders of a term, the text is e.g. `elected by S2`, which is not shortened.
-    let short_text = if input.describe_voters_of_rival_leader(node).is_some() {
-        long_text.clone()
-    } else {
-        vocabulary.classify_activity(node, input.snapshot).to_short_text()
-    };
-    vec![long_text, short_text]
 }
 
 impl PageRequestCard {

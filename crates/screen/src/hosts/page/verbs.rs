@@ -4,21 +4,21 @@ use raft_play_files::lesson::CommandKind;
 use raft_simulator::playground::{Condition, RoleView};
 use serde::Serialize;
 
-use crate::state::course::{Button, Panel, Tool};
+use crate::state::course::{Button, Tool};
 use crate::state::view::PaneInput;
 
 #[derive(Serialize)]
 pub(super) struct PageActionButton {
     #[serde(flatten)]
-    button: Button,
+    pub(super) button: Button,
     /// The keys that perform the action, separated by spaces.
-    presses: &'static str,
+    pub(super) presses: &'static str,
     /// Why the button is disabled. `None` if it is enabled.
-    refusal: Option<String>,
+    pub(super) refusal: Option<String>,
 }
 
-const UNDO_KEY: &str = "u";
-const NOTHING_TO_UNDO: &str = "There is nothing to undo.";
+pub(super) const UNDO_KEY: &str = "u";
+pub(super) const NOTHING_TO_UNDO: &str = "There is nothing to undo.";
 
 /// The tools in the order of their buttons, each with the command that a task must permit for it.
 const TOOLS: [(Tool, CommandKind); 6] = [
@@ -32,10 +32,6 @@ const TOOLS: [(Tool, CommandKind); 6] = [
 
 /// Builds a button for each tool, followed by the Undo button.
 pub(super) fn build_action_buttons(input: &PaneInput<'_>, may_undo: bool) -> Vec<PageActionButton> {
-    if let Some(panel) = &input.view.course {
-        return build_course_buttons(input, panel);
-    }
-
     let mut buttons = Vec::new();
     for (tool, command_kind) in TOOLS {
         let button = tool.button();
@@ -64,46 +60,8 @@ pub(super) fn build_action_buttons(input: &PaneInput<'_>, may_undo: bool) -> Vec
     buttons
 }
 
-/// Builds a button for each tool that the course offers, followed by Undo if it offers that.
-fn build_course_buttons(input: &PaneInput<'_>, panel: &Panel) -> Vec<PageActionButton> {
-    let undo_button = panel.buttons.iter().filter(|button| button.key == UNDO_KEY);
-    panel
-        .tools
-        .iter()
-        .chain(undo_button)
-        .map(|button| PageActionButton {
-            button: button.clone(),
-            presses: button.key,
-            refusal: explain_disabled_course_button(button, panel, input),
-        })
-        .collect()
-}
-
-/// Returns why a button of the course is disabled, e.g. `Choose an answer first.`, or `None` if it
-/// is enabled.
-fn explain_disabled_course_button(button: &Button, panel: &Panel, input: &PaneInput<'_>) -> Option<String> {
-    let Some(tool) = button.key.chars().next().and_then(Tool::from_key) else {
-        // The only button without a tool is Undo.
-        return match &panel.level {
-            Some(level) if level.moves == 0 => Some(NOTHING_TO_UNDO.to_owned()),
-            Some(_) | None => None,
-        };
-    };
-
-    if let Some(level) = &panel.level {
-        return level.refusals.get(&tool).cloned();
-    }
-    if !panel.choices.is_empty() {
-        return Some("Choose an answer first.".to_owned());
-    }
-
-    let cluster = input.snapshot;
-    let selected_server = input.view.selected(cluster)?;
-    tool.explain_refusal_with_advice(selected_server, cluster)
-}
-
-/// Returns why a tool is disabled outside the course, e.g. `S1 is down. Click another server.`, or
-/// `None` if it is enabled.
+/// Returns why a tool is disabled, e.g. `S1 is down. Click another server.`, or `None` if it is
+/// enabled.
 fn explain_disabled_tool(tool: Tool, command_kind: CommandKind, input: &PaneInput<'_>) -> Option<String> {
     let view = input.view;
     let cluster = input.snapshot;
