@@ -111,6 +111,9 @@ fn assert_keeps(screen: &mut Screen, folder: &Path, expected: &Value) {
 }
 
 /// Checks that a run has kept its branches, bookmarks and undo.
+///
+/// The steps were recorded before the program that wrote the sample ended. Those of
+/// `e7408841/state/killed` and `e7408841/saves/run-save` were recorded after opening the sample.
 fn assert_past(screen: &mut Screen, folder: &Path, expected: &Value) {
     for step in each(&expected["past"]) {
         assert_eq!(screen.does(&texts(&step["do"]).join(";")).error(), "");
@@ -160,6 +163,7 @@ fn saves_and_scenes_open_with_their_messages() {
     }
 }
 
+/// `7a663fb6/lab/own-clock` runs `clock.py`, a server that has its own clock.
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn scripts_lead_to_the_same_violations() {
@@ -169,6 +173,7 @@ fn scripts_lead_to_the_same_violations() {
             continue;
         }
 
+        // `NAME.txt` is a script of plain lines.
         let plain = Path::new(&file).with_extension("txt");
         let file = if plain.exists() {
             plain.display().to_string()
@@ -224,6 +229,8 @@ fn share_codes_open_the_same_run_or_warn() {
                 .unwrap()
                 .remove("messages_delivered");
         }
+        // These two codes open with a warning, but give another run. In 0.1.0, tied timers expired
+        // later instead of at once, and a removed leader did not transfer its leadership.
         if !(is_first && (file.ends_with("tied-timers.txt") || file.ends_with("leader-removed.txt"))) {
             assert_shows(&shown(&mut screen, folder.path()), &expected["shows"], "");
         }
@@ -233,6 +240,14 @@ fn share_codes_open_the_same_run_or_warn() {
     }
 }
 
+/// Some samples are not exactly what their release wrote or printed:
+///
+/// - In `47f7401/solutions/own-task.ron`, the absolute path in `task` was cut to its file name.
+/// - `grade` panics in 7a663fb6, unless `cargo test` built it. The solutions are from the real
+///   program, but their grades are from a copy with only that panic fixed.
+///
+/// `own-task-reworded` and `own-task-other-start` come with tasks that the teacher edited after the
+/// student had solved them.
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn solutions_keep_their_grades() {
@@ -304,6 +319,7 @@ fn tasks_and_lectures_open() {
     }
 }
 
+/// The samples leave out the file `recent`, because its paths are valid on only one computer.
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn automatic_saves_continue_with_their_answers() {
@@ -463,6 +479,8 @@ fn saves_open_by_composed_and_decomposed_names() {
     }
 }
 
+/// The samples come from `bench --storage file`, which was killed, so their commands are arbitrary
+/// bytes. `last_entry_of_s1` was read with 5a0c5e7f, also for the samples of 47f7401.
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn clusters_restart_twice_from_released_library_folders() {

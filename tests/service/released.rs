@@ -29,6 +29,7 @@ fn assert_values(server: &str, expected: &Value) {
             "{key}"
         );
         let bytes = response.body_mut().read_to_vec().unwrap();
+        // A value that is not text is given in `hex`.
         if let Some(expected) = value.get("hex") {
             let mut hex = String::new();
             for byte in bytes {
@@ -45,6 +46,14 @@ fn json(url: &str) -> Value {
     serde_json::from_str(&patiently("GET", url, &[], "").2).unwrap()
 }
 
+/// Some samples are special:
+///
+/// - `e7408841/serve-dirs/founder-gone` lacks S1. The other two servers know each other only from
+///   the file `addresses`.
+/// - `a705a8cf/serve-dirs/random-base` has a random base for `ETag`s and sessions, as does that
+///   release's backup. The base is stored under a hidden key, which `keys` does not count.
+/// - `4b3db4ca/serve-dirs/base-of-sessions` has a base only for sessions, as does that release's
+///   backup. It lacks S3, which `addresses` lists as a voter that has taken part.
 #[test]
 fn folders_keep_values_tags_sessions_and_members() {
     for (file, expected) in stored("serve-dirs", "tar.gz") {
@@ -130,6 +139,9 @@ fn assert_empty_founder_stops(folder: &Path, founder: &Value) {
     assert_eq!(exit_code, founder["exit_code"]);
 }
 
+/// In `contradicted-commit`, the server has the only copy of the key `precious`, because the other
+/// two were started from old copies of their folders. `lost-folder` is a founder that returned
+/// with an empty folder.
 #[test]
 fn alarms_stop_a_server_until_it_is_recovered() {
     for (file, expected) in stored("alarms", "tar.gz") {

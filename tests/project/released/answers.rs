@@ -1,4 +1,7 @@
 //! The file `answers` of a state machine on disk, which does not remember the answers of sessions.
+//!
+//! `794a0aa5/programs/new_items.rs` wrote the sample. With the argument `cluster`, that program
+//! repeats a command, and prints the text in `prints`.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,7 @@
 //! The folders of a `TcpCluster` whose state machine uses the cluster's time.
+//!
+//! `a705a8cf/programs/handle.rs` wrote the sample. With the argument `cluster`, that program prints
+//! the text in `prints`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

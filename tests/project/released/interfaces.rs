@@ -1,4 +1,8 @@
 //! The interfaces that scripts rely on: options, palette commands, exit codes, fields and columns.
+//!
+//! `grade` panics in 7a663fb6, unless `cargo test` built it. So that release's `grades` and
+//! `gradebooks`, and the results of `grade` in its `help/outputs.json`, are from a copy with only
+//! that panic fixed.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -219,12 +223,14 @@ fn grades_of_a_class_keep_each_format() {
     }
 }
 
+/// In `0e22e476/gradebooks/several-tasks`, each student has handed in solutions to several tasks.
 #[test]
 fn gradebooks_get_the_same_points() {
     for (file, expected) in stored("gradebooks", "zip") {
         let export = file.replace(".zip", ".export.csv");
         let folder = tempfile::tempdir().unwrap();
         let mut task = expected["task"].as_str().unwrap();
+        // `grade` must find each of the teacher's marks by its `key`, and add no row.
         let marks = fs::read_to_string(file.replace(".zip", ".answers.csv")).ok();
         if let Some(marks) = &marks {
             write_files(folder.path(), &expected);
@@ -242,6 +248,7 @@ fn gradebooks_get_the_same_points() {
         for comment in each(&expected["comments"]) {
             assert!(found.contains(comment.as_str().unwrap()), "{comment}");
         }
+        // An earlier run of `grade` wrote these comments.
         for comment in each(&expected["replaced"]) {
             assert!(!found.contains(comment.as_str().unwrap()), "{comment}");
         }

@@ -58,6 +58,8 @@ fn check_case(folder: &Path, case: &Value) {
     }
 }
 
+/// `prompt-history.txt` has rustyline's format: the line `#V2`, and then the typed lines, with `\\`
+/// for a backslash.
 #[cfg(unix)]
 #[test]
 fn the_history_brings_back_its_lines_also_after_a_restart() {

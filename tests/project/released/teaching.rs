@@ -38,6 +38,7 @@ fn printed_keys_stay_paired_with_their_questions() {
         .concat();
         assert_eq!(raft_play(&folder, &arguments).0, 0);
         let printed = links(&fs::read_to_string(file).unwrap());
+        // A question with `cards` has the form `server`, and needs no link.
         let linked = each(&expected["questions"]).filter(|question| question.get("cards").is_none());
         assert!(printed.len() >= linked.count());
         let today = fs::read_to_string(folder.path().join("exam-key.html")).unwrap();
@@ -114,6 +115,8 @@ fn numbers_of(slide: &Value) -> (usize, usize) {
     (scene.parse().unwrap(), note.parse().unwrap())
 }
 
+/// `:save` wrote `6b9bcba0/lessons/recorded.md`. Its `wait 4 events` counts the events of trace
+/// version 18.
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn lessons_keep_their_slides() {
