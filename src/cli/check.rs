@@ -165,7 +165,7 @@ fn read_scene_text(shelf: &Shelf, name: &str) -> String {
 fn check_lecture(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<DocumentFindings>, CliError> {
     if let Some(markdown) = lesson::text_of(shelf, name) {
         let markdown = markdown.map_err(CliError::Usage)?;
-        return Ok(vec![check_markdown_lesson(shelf, name, &markdown, out)?]);
+        return Ok(vec![check_markdown_lecture(shelf, name, &markdown, out)?]);
     }
 
     let lecture = Lecture::named(name)?;
@@ -182,7 +182,7 @@ fn check_lecture(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<
 }
 
 /// Checks a Markdown lesson. Prints the list of its slides if it has no mistakes.
-fn check_markdown_lesson(
+fn check_markdown_lecture(
     shelf: &Shelf,
     name: &str,
     markdown: &str,
@@ -241,9 +241,9 @@ fn check_saved_scene(
 
 /// Turns the bookmarks of a run into slides, and returns a finding for each text that doesn't fit.
 fn find_overlong_bookmarks(run: &SavedRun, past: &Past, name: &str) -> Result<Vec<AuthorFinding>, CliError> {
-    let exported_lesson = export_run_as_lesson(past, labels_in(run), name, FirstSlideMoment::Start)
+    let exported_lecture = export_run_as_lesson(past, labels_in(run), name, FirstSlideMoment::Start)
         .map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
-    let lecture = lesson::compile_exported_lesson(&exported_lesson, name).map_err(CliError::Usage)?;
+    let lecture = lesson::compile_exported_lecture(&exported_lecture, name).map_err(CliError::Usage)?;
 
     // The line numbers of the generated lesson mean nothing in the scene's file.
     let first_line = 1;

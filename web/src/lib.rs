@@ -149,7 +149,7 @@ enum PageActionRequest {
         code: String,
         /// True if it contains a lesson, whose link names the current slide.
         #[serde(rename = "isLesson", skip_serializing_if = "std::ops::Not::not")]
-        is_lesson: bool,
+        is_markdown: bool,
     },
     /// Save a text as a file on the user's computer.
     Download {
@@ -299,12 +299,12 @@ impl Lab {
     #[wasm_bindgen(js_name = openFile)]
     pub fn open_file(&mut self, name: String) -> String {
         // A lesson is presented at once, so that the teacher can give its link to the class.
-        let is_lesson_file = self
+        let is_markdown_file = self
             .uploads
             .borrow()
             .get(&name)
             .is_some_and(|text| is_lesson(&name, text));
-        let action = if is_lesson_file {
+        let action = if is_markdown_file {
             Action::Lecture(name)
         } else {
             Action::Open(name)
@@ -582,8 +582,8 @@ impl Lab {
 
         match self.app.take_request()? {
             AppRequest::Copy(code) => {
-                let is_lesson = unpack_lesson(&code).is_some();
-                Some(to_json(&PageActionRequest::Copy { code, is_lesson }))
+                let is_markdown = unpack_lesson(&code).is_some();
+                Some(to_json(&PageActionRequest::Copy { code, is_markdown }))
             }
             AppRequest::Repaint => {
                 self.repaint();

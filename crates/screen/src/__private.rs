@@ -2,8 +2,8 @@
 
 /// Functions that read lessons in the same way as the screen does.
 pub mod lesson {
-    pub use crate::store::lesson::{
-        compile_exported_lesson, compile_shared_lesson, describe_note_overflow, find_overflowing_slides,
+    pub use crate::store::markdown::{
+        compile_exported_lecture, compile_shared_lesson, describe_note_overflow, find_overflowing_slides,
         read_file, text_of, with_compile_host,
     };
 }

@@ -14,7 +14,7 @@ pub(crate) mod handout;
 mod homework;
 mod key_bar;
 mod keys;
-mod lesson;
+mod lecture;
 pub(crate) mod line_runner;
 mod links;
 mod log_cursor;

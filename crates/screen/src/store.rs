@@ -9,8 +9,8 @@ pub(crate) mod error;
 pub(crate) mod files;
 pub mod history;
 pub(crate) mod host;
-pub(crate) mod lesson;
 mod lookup;
+pub(crate) mod markdown;
 #[cfg(feature = "terminal")]
 pub mod observed;
 pub mod open;

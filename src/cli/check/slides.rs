@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::Path;
 
 use raft_play_files::__private::slides::{
-    ClusterVisibility, CompiledLecture, LESSON_BYTES_MAX, SlideAddress,
+    ClusterVisibility, CompiledLecture, LECTURE_BYTES_MAX, SlideAddress,
 };
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::{Overwrite, SaveError, Shelf, write_text};
@@ -202,7 +202,7 @@ fn write_markdown_source(path: &Path, source: &str, out: &mut impl Write) -> Res
     }
 
     let name = path.display();
-    let matches_slides = read_text(path, LESSON_BYTES_MAX).is_ok_and(|text| text == source);
+    let matches_slides = read_text(path, LECTURE_BYTES_MAX).is_ok_and(|text| text == source);
     if matches_slides {
         writeln!(
             out,

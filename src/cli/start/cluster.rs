@@ -107,13 +107,13 @@ impl RunStartSpec {
         name: &str,
     ) -> Result<Vec<PreparedCluster>, CliError> {
         let mut clusters = Vec::new();
-        for lesson in slides::load_lessons(save_store, name)? {
-            for finding in &lesson.findings {
+        for lecture in slides::load_lectures(save_store, name)? {
+            for finding in &lecture.findings {
                 if finding.content_problem == Some(SlideContentProblem::OtherFile) {
                     self.remarks.push(finding.text.clone());
                 }
             }
-            clusters.extend(slides::prepare_lesson_clusters(lesson, name)?);
+            clusters.extend(slides::prepare_lecture_clusters(lecture, name)?);
         }
         Ok(clusters)
     }
@@ -316,8 +316,8 @@ fn prepare_share_code_clusters(code: &str) -> Result<Vec<PreparedCluster>, CliEr
 
     let to_cli_error = |error: ShareError| CliError::Share(error.to_string());
     if let Some(unpacked) = unpack_lesson(code) {
-        let lesson = slides::compile_shared_lesson(&unpacked.map_err(to_cli_error)?)?;
-        return slides::prepare_lesson_clusters(lesson, NAME_IN_MESSAGES);
+        let lecture = slides::compile_shared_lesson(&unpacked.map_err(to_cli_error)?)?;
+        return slides::prepare_lecture_clusters(lecture, NAME_IN_MESSAGES);
     }
 
     let Shared {

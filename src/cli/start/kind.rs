@@ -13,8 +13,8 @@ pub(super) enum FileKind {
     /// A save or a scene.
     Save,
     Task,
-    Lesson,
-    Lecture,
+    Markdown,
+    SceneList,
     /// Timed commands, or plain lines.
     Script,
     /// A script that names its task.
@@ -40,7 +40,7 @@ const IDENTIFYING_FIELDS: [(&str, FileKind); 16] = [
     ("now", FileKind::Save),
     ("goals", FileKind::Task),
     ("measure", FileKind::Experiment),
-    ("scenes", FileKind::Lecture),
+    ("scenes", FileKind::SceneList),
     ("task", FileKind::Solution),
     ("commands", FileKind::Script),
     ("history", FileKind::History),
@@ -59,7 +59,7 @@ impl FileKind {
     /// Detects the kind of the file `name` from its `text`.
     pub(super) fn detect(shelf: &Shelf, name: &str, text: &str) -> Self {
         if is_lesson(name, text) {
-            return Self::Lesson;
+            return Self::Markdown;
         }
         // `(1,x=3) (2,y=1) / (1,x=3)` begins like RON, but no field has a number as its name.
         let starts_with_pair = text

@@ -8,9 +8,9 @@ use raft_play_files::__private::slides::{CompiledLecture, SlideClusterSetup};
 use raft_play_files::save::SavedRun;
 
 #[cfg(feature = "tui")]
-pub(super) use self::with_screen::{compile_shared_lesson, load_lessons, with_compile_host};
+pub(super) use self::with_screen::{compile_shared_lesson, load_lectures, with_compile_host};
 #[cfg(not(feature = "tui"))]
-pub(super) use self::without_screen::{compile_shared_lesson, load_lessons, with_compile_host};
+pub(super) use self::without_screen::{compile_shared_lesson, load_lectures, with_compile_host};
 use super::WorldSource;
 use super::cluster::PreparedCluster;
 use super::script::{ScriptCommands, ScriptForm, fail_on_mistakes_or_get_remarks, segment_to_script};
@@ -18,20 +18,20 @@ use crate::error::CliError;
 
 /// A cluster that a lesson starts, with everything that the slides play on it.
 #[derive(PartialEq)]
-struct LessonCluster {
+struct LectureCluster {
     /// The title of the part that starts it.
     title: String,
     setup: SlideClusterSetup,
 }
 
-impl LessonCluster {
+impl LectureCluster {
     /// Returns true if the slides give a command or let time pass.
     fn has_activity(&self) -> bool {
         let start_time = self.setup.start.save.image.now;
         !self.setup.run.commands.is_empty() || self.setup.run.until > start_time
     }
 
-    fn into_prepared_cluster(self, lesson_name: &str) -> PreparedCluster {
+    fn into_prepared_cluster(self, lecture_name: &str) -> PreparedCluster {
         let has_activity = self.has_activity();
         let SlideClusterSetup { start, run, .. } = self.setup;
 
@@ -41,7 +41,7 @@ impl LessonCluster {
         let mut cluster = PreparedCluster::from(WorldSource::from_saved_run(saved_run));
         if has_activity {
             cluster.commands = Some(ScriptCommands {
-                path: lesson_name.into(),
+                path: lecture_name.into(),
                 form: ScriptForm::Exact(segment_to_script(run)),
             });
         }
@@ -50,22 +50,22 @@ impl LessonCluster {
 }
 
 /// Prepares each cluster that a lesson starts, with a script of what its slides play on it.
-pub(super) fn prepare_lesson_clusters(
-    lesson: CompiledLecture,
+pub(super) fn prepare_lecture_clusters(
+    lecture: CompiledLecture,
     name: &str,
 ) -> Result<Vec<PreparedCluster>, CliError> {
     // Only mistakes matter here. The remarks are for the author, who gets them from `check`.
-    fail_on_mistakes_or_get_remarks(&lesson.findings, name)?;
+    fail_on_mistakes_or_get_remarks(&lecture.findings, name)?;
 
-    let mut clusters = merge_slide_runs_by_cluster(lesson);
+    let mut clusters = merge_slide_runs_by_cluster(lecture);
 
     // A counterexample ends with a second look at the same run.
     clusters.dedup();
 
     // Slides with only text, such as an introduction, show an idle cluster. Skip such clusters,
     // unless there are no others.
-    if clusters.iter().any(LessonCluster::has_activity) {
-        clusters.retain(LessonCluster::has_activity);
+    if clusters.iter().any(LectureCluster::has_activity) {
+        clusters.retain(LectureCluster::has_activity);
     }
 
     let prepared = clusters
@@ -75,9 +75,9 @@ pub(super) fn prepare_lesson_clusters(
 }
 
 /// Goes through all slides, and joins the runs that play on the same cluster.
-fn merge_slide_runs_by_cluster(lesson: CompiledLecture) -> Vec<LessonCluster> {
+fn merge_slide_runs_by_cluster(lecture: CompiledLecture) -> Vec<LectureCluster> {
     let mut clusters = Vec::new();
-    for part in lesson.parts {
+    for part in lecture.parts {
         if let Some(setup) = part.setup {
             add_or_continue_cluster(&mut clusters, setup, &part.title);
         }
@@ -102,11 +102,11 @@ fn merge_slide_runs_by_cluster(lesson: CompiledLecture) -> Vec<LessonCluster> {
 }
 
 /// Appends a cluster for `setup`, unless `setup` continues the last cluster.
-fn add_or_continue_cluster(clusters: &mut Vec<LessonCluster>, setup: SlideClusterSetup, title: &str) {
+fn add_or_continue_cluster(clusters: &mut Vec<LectureCluster>, setup: SlideClusterSetup, title: &str) {
     match clusters.last_mut() {
         // The run of a continuation contains the earlier run, so it replaces that.
         Some(last) if Arc::ptr_eq(&setup.start, &last.setup.start) => last.setup = setup,
-        _ => clusters.push(LessonCluster {
+        _ => clusters.push(LectureCluster {
             title: title.to_owned(),
             setup,
         }),
@@ -144,27 +144,29 @@ mod with_screen {
     }
 
     /// Loads the lesson `name`. If `name` is a list of scenes, returns a lesson for each scene.
-    pub(crate) fn load_lessons(shelf: &Shelf, name: &str) -> Result<Vec<CompiledLecture>, CliError> {
+    pub(crate) fn load_lectures(shelf: &Shelf, name: &str) -> Result<Vec<CompiledLecture>, CliError> {
         if let Some(text) = lesson::text_of(shelf, name) {
             let text = text.map_err(CliError::Usage)?;
             return Ok(vec![lesson::read_file(shelf, name, &text)]);
         }
 
-        let lecture = Lecture::named(name)?;
-        let mut lessons = Vec::new();
-        for scene in &lecture.scenes {
-            lessons.push(load_scene_as_lesson(shelf, &lecture.source_of(scene))?);
+        let scene_list = Lecture::named(name)?;
+        let mut lectures = Vec::new();
+        for scene in &scene_list.scenes {
+            lectures.push(load_scene_as_lecture(shelf, &scene_list.source_of(scene))?);
         }
 
         // The findings about the whole lecture are reported once, with its first scene.
-        if let Some(first) = lessons.first_mut() {
-            first.findings.extend(find_ambiguous_scene_files(shelf, &lecture));
+        if let Some(first) = lectures.first_mut() {
+            first
+                .findings
+                .extend(find_ambiguous_scene_files(shelf, &scene_list));
         }
-        Ok(lessons)
+        Ok(lectures)
     }
 
     /// Loads a scene or a save, writes a lesson in Markdown for it, and compiles that lesson.
-    fn load_scene_as_lesson(shelf: &Shelf, name: &str) -> Result<CompiledLecture, CliError> {
+    fn load_scene_as_lecture(shelf: &Shelf, name: &str) -> Result<CompiledLecture, CliError> {
         let run = shelf.load_run(name)?;
         let title = run.save.title.clone().unwrap_or_else(|| name.to_owned());
         let invalid_scene = |problem: String| CliError::Usage(format!("{name}: {problem}"));
@@ -182,7 +184,7 @@ mod with_screen {
             },
         };
 
-        let mut compiled = lesson::compile_exported_lesson(&exported, name).map_err(invalid_scene)?;
+        let mut compiled = lesson::compile_exported_lecture(&exported, name).map_err(invalid_scene)?;
         for part in &mut compiled.parts {
             part.title.clone_from(&title);
         }
@@ -214,7 +216,7 @@ mod without_screen {
         Err(missing_screen_error())
     }
 
-    pub(crate) fn load_lessons(_shelf: &Shelf, _name: &str) -> Result<Vec<CompiledLecture>, CliError> {
+    pub(crate) fn load_lectures(_shelf: &Shelf, _name: &str) -> Result<Vec<CompiledLecture>, CliError> {
         Err(missing_screen_error())
     }
 }

@@ -117,7 +117,9 @@ pub(super) fn resolve_file_argument(shelf: &Shelf, name: &str) -> Result<Resolve
             let task = TaskText::named(&file)?;
             Ok(ResolvedFileArgument::Subject(RunSubject::Task(task)))
         }
-        FileKind::Lesson | FileKind::Lecture => Ok(ResolvedFileArgument::Subject(RunSubject::Slides(file))),
+        FileKind::Markdown | FileKind::SceneList => {
+            Ok(ResolvedFileArgument::Subject(RunSubject::Slides(file)))
+        }
         kind => Ok(resolve_file_contents(kind, file, text)?.unwrap_or(as_save)),
     }
 }
@@ -155,11 +157,11 @@ fn resolve_piped_input(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument
     let subject = match FileKind::detect(shelf, name, &text) {
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
         // A piped lesson has no folder, so it is treated like a lesson from a link.
-        FileKind::Lesson => {
+        FileKind::Markdown => {
             let code = pack_lesson(&text).map_err(|error| CliError::Share(error.to_string()))?;
             RunSubject::Code(code)
         }
-        FileKind::Save | FileKind::Lecture | FileKind::Unknown => {
+        FileKind::Save | FileKind::SceneList | FileKind::Unknown => {
             RunSubject::Loaded(Box::new(parse_piped_save(shelf, &text, name)?))
         }
         kind => {
@@ -198,7 +200,7 @@ fn resolve_file_contents(
     };
 
     let resolved = match kind {
-        FileKind::Save | FileKind::Task | FileKind::Lesson | FileKind::Lecture => return Ok(None),
+        FileKind::Save | FileKind::Task | FileKind::Markdown | FileKind::SceneList => return Ok(None),
         FileKind::Script => ResolvedFileArgument::Script(ScriptText::new(file, text)),
         FileKind::Solution => ResolvedFileArgument::Solution(ScriptText::new(file, text)),
         FileKind::Code => ResolvedFileArgument::Subject(RunSubject::Code(text)),

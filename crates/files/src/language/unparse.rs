@@ -23,13 +23,13 @@ pub(crate) fn unparse_command(command: &Command, context: &ParseContext<'_>) -> 
 
     list_candidate_command_lines(command, context)
         .into_iter()
-        .find(|line| is_safe_in_lesson(line) && parses_back(line))
+        .find(|line| is_safe_in_lecture(line) && parses_back(line))
         .unwrap_or_else(|| format_as_ron(command))
 }
 
 /// True if a lesson can hold this line. In a lesson, ` #` starts a comment, and the only
 /// whitespace in a line is the space.
-fn is_safe_in_lesson(line: &str) -> bool {
+fn is_safe_in_lecture(line: &str) -> bool {
     let is_unusual_whitespace = |character: char| character.is_whitespace() && character != ' ';
     !line.contains(" #") && !line.contains(is_unusual_whitespace)
 }

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use super::homework::TaskText;
 use super::lecture::Lecture;
-use super::slides::{AuthorFinding, LESSON_BYTES_MAX, SlideContentProblem, lecture_names};
+use super::slides::{AuthorFinding, LECTURE_BYTES_MAX, SlideContentProblem, lecture_names};
 use crate::save::document::path_named;
 use crate::save::locate::{SaveProblemLocation, find_line_and_column};
 use crate::save::run::machine_of_shelf;
@@ -133,7 +133,7 @@ pub fn find_ambiguous_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<Autho
     // again to get the names that the author wrote.
     let lecture_file = path_named(&lecture.name, Path::is_file).filter(|file| file.is_file());
     let text = match &lecture_file {
-        Some(file) => read_text(file, LESSON_BYTES_MAX).unwrap_or_default(),
+        Some(file) => read_text(file, LECTURE_BYTES_MAX).unwrap_or_default(),
         None => String::new(),
     };
     let original_scenes = match Lecture::in_text(&text, &lecture.name) {

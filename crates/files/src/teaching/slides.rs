@@ -63,7 +63,7 @@ use crate::teaching::lecture;
 use crate::teaching::lecture::Lecture;
 
 /// Maximum size of a lecture, in bytes.
-pub const LESSON_BYTES_MAX: u64 = 1 << 20;
+pub const LECTURE_BYTES_MAX: u64 = 1 << 20;
 /// Maximum number of headings in lecture notes, or of slides in a deck.
 const PARTS_MAX: usize = 500;
 /// Maximum number of paragraphs in lecture notes, and of blocks in a lecture.
@@ -74,7 +74,7 @@ const LINES_MAX: usize = 10_000;
 const REPORTED_MISTAKES_LIMIT: usize = 20;
 
 /// The lessons that are part of the program: the name and the text of each.
-pub const INCLUDED_LESSONS: [(&str, &str); 3] = [
+pub const INCLUDED_MARKDOWN_LECTURES: [(&str, &str); 3] = [
     ("raft-basics", crate::included!("assets/lectures/raft-basics.md")),
     (
         "raft-in-practice",
@@ -136,15 +136,15 @@ impl CompiledLecture {
 
 /// Returns the Markdown of the included lesson with this name.
 pub fn find_included_lesson_text(name: &str) -> Option<&'static str> {
-    INCLUDED_LESSONS
+    INCLUDED_MARKDOWN_LECTURES
         .iter()
-        .find(|(lesson_name, _)| *lesson_name == name)
+        .find(|(lecture_name, _)| *lecture_name == name)
         .map(|(_, text)| *text)
 }
 
 /// Returns the names of all included lectures. Those in Markdown come first.
 pub fn lecture_names() -> impl Iterator<Item = &'static str> {
-    let markdown_names = INCLUDED_LESSONS.iter().map(|(name, _)| *name);
+    let markdown_names = INCLUDED_MARKDOWN_LECTURES.iter().map(|(name, _)| *name);
     markdown_names.chain(lecture::shipped_names())
 }
 
@@ -161,11 +161,11 @@ pub fn find_included_lecture_title(name: &str) -> Option<String> {
 
 /// True if a file name ends in `.md`, `.markdown` or Quarto's `.qmd`, in any case.
 pub fn has_markdown_extension(file_name: &str) -> bool {
-    is_saved_as_lesson(file_name) || has_extension(file_name, "qmd")
+    is_saved_as_lecture(file_name) || has_extension(file_name, "qmd")
 }
 
 /// True if `:save` writes a lesson under this name, and not a save. We don't write for Quarto.
-pub fn is_saved_as_lesson(file_name: &str) -> bool {
+pub fn is_saved_as_lecture(file_name: &str) -> bool {
     has_extension(file_name, "md") || has_extension(file_name, "markdown")
 }
 

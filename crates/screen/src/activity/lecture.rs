@@ -8,7 +8,7 @@ use std::time::Duration;
 use raft_play_files::__private::slides::{AuthorFinding, SlideAddress, SlideContentProblem};
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 
-use self::editing::WatchedLessonFile;
+use self::editing::WatchedLectureFile;
 pub(crate) use self::showing::play_and_visit_each_slide;
 use super::context::ActivityContext;
 use super::pace::SlidePace;
@@ -19,7 +19,7 @@ use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::slide::{ChosenAnswer, ShownSlide, SlidePosition};
 use crate::state::view::Host;
 use crate::store::error::FileError;
-use crate::store::lesson::{LessonOrigin, OpenLessonFile};
+use crate::store::markdown::{LectureOrigin, OpenMarkdownLecture};
 use crate::store::open::lecture::{PreparedLecture, find_slide_indices};
 use crate::store::typed_path::quote_typed_path;
 
@@ -32,8 +32,8 @@ pub(crate) struct LectureActivity {
     /// True if the screen has reported that the speaker notes can't be written.
     has_reported_speaker_error: bool,
     /// `None` if the lecture is a list of scenes.
-    lesson: Option<OpenLessonFile>,
-    watched_file: Option<WatchedLessonFile>,
+    markdown: Option<OpenMarkdownLecture>,
+    watched_file: Option<WatchedLectureFile>,
     /// The audience must not see these. The author sees each one that an edit adds.
     warnings: Vec<AuthorFinding>,
     /// True if the audience counts each part as one slide.
@@ -48,15 +48,15 @@ impl LectureActivity {
     /// Begins a lecture. The screen must show the start of its first part.
     pub(crate) fn begin<W: Playable>(cx: &mut ActivityContext<'_, W>, prepared: PreparedLecture) -> Self {
         let playback = ScenePlayback::begin(cx, prepared.lecture, prepared.parts, prepared.start_indices);
-        let watched_file = match &prepared.lesson {
-            Some(lesson) => WatchedLessonFile::from_lesson(lesson, cx.view.host),
+        let watched_file = match &prepared.markdown {
+            Some(markdown) => WatchedLectureFile::from_markdown(markdown, cx.view.host),
             None => None,
         };
         let mut lecture = Self {
             playback,
             elapsed: None,
             has_reported_speaker_error: false,
-            lesson: prepared.lesson,
+            markdown: prepared.markdown,
             watched_file,
             warnings: prepared.warnings,
             is_deck: prepared.is_deck,
@@ -151,10 +151,10 @@ impl LectureActivity {
         let from = SlideAddress::unplayed(self.slide_address().numbers);
         let name = quote_typed_path(&self.playback.source.name);
 
-        match self.lesson_origin() {
-            Some(LessonOrigin::Code(_)) => format!("raft-play --share CODE --from {from}"),
-            Some(LessonOrigin::Name(_)) if self.is_self_study() => format!("raft-play {name} --from {from}"),
-            Some(LessonOrigin::Name(_)) | None => format!("raft-play --lecture {name} --from {from}"),
+        match self.markdown_origin() {
+            Some(LectureOrigin::Code(_)) => format!("raft-play --share CODE --from {from}"),
+            Some(LectureOrigin::Name(_)) if self.is_self_study() => format!("raft-play {name} --from {from}"),
+            Some(LectureOrigin::Name(_)) | None => format!("raft-play --lecture {name} --from {from}"),
         }
     }
 
@@ -179,22 +179,26 @@ impl LectureActivity {
         }
     }
 
-    pub(crate) const fn lesson(&self) -> Option<&OpenLessonFile> {
-        self.lesson.as_ref()
+    pub(crate) const fn markdown(&self) -> Option<&OpenMarkdownLecture> {
+        self.markdown.as_ref()
     }
 
-    fn lesson_origin(&self) -> Option<&LessonOrigin> {
-        self.lesson.as_ref().map(|lesson| &lesson.origin)
+    fn markdown_origin(&self) -> Option<&LectureOrigin> {
+        self.markdown.as_ref().map(|markdown| &markdown.origin)
     }
 
     /// True if a student works through the lesson, without presenter mode and speaker notes.
     fn is_self_study(&self) -> bool {
-        self.lesson.as_ref().is_some_and(|lesson| lesson.is_self_study)
+        self.markdown
+            .as_ref()
+            .is_some_and(|markdown| markdown.is_self_study)
     }
 
     /// Returns the time until the lesson file must be read again, or `None` if no file is watched.
     pub(super) fn time_until_file_poll(&self) -> Option<Duration> {
-        self.watched_file.as_ref().map(WatchedLessonFile::time_until_poll)
+        self.watched_file
+            .as_ref()
+            .map(WatchedLectureFile::time_until_poll)
     }
 
     /// Returns a copy of the lecture that can continue after the user has looked at another cluster.
@@ -207,7 +211,7 @@ impl LectureActivity {
     /// Returns the request that reopens the lecture at the current slide. For a share code, it opens
     /// the first slide.
     pub(crate) fn opening_at_current_slide(&self) -> Opening {
-        if let Some(LessonOrigin::Code(code)) = self.lesson_origin() {
+        if let Some(LectureOrigin::Code(code)) = self.markdown_origin() {
             return Opening::Code(code.clone());
         }
 
@@ -266,7 +270,7 @@ impl LectureActivity {
     ) {
         let wall_time = wall_time.unwrap_or_default();
         self.add_elapsed_time(wall_time);
-        self.reload_lesson_if_edited(cx, wall_time);
+        self.reload_markdown_if_edited(cx, wall_time);
         self.sync_slide_with_playback(cx);
 
         // A question hides the commits of the planned state. A lecturer who improvises needs them.

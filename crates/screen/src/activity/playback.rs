@@ -20,7 +20,7 @@ use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
 pub(super) use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace, View};
-use crate::store::lesson::apply_view_command;
+use crate::store::markdown::apply_view_command;
 use crate::store::open::LectureClusterOpener;
 use crate::store::open::lecture::open_cluster_of_lecture_part;
 

@@ -79,9 +79,9 @@ impl<W: Playable> App<W> {
     /// Encodes the open lesson, or else the run. If the run is too long, encodes only its state.
     fn create_share_code(&mut self) -> Result<ShareCode, String> {
         let pose = self.activity_context().prepare_plain_save();
-        if let Some(lesson_code) = self.encode_lesson_for_sharing() {
+        if let Some(lecture_code) = self.encode_lecture_for_sharing() {
             return Ok(ShareCode {
-                text: lesson_code?,
+                text: lecture_code?,
                 is_state_only: false,
             });
         }
@@ -137,8 +137,8 @@ impl<W: Playable> App<W> {
         if code.is_state_only {
             self.show_notice("The run is too long for a link, so the link begins at this moment.");
         } else if self
-            .unchanged_lesson()
-            .is_some_and(|lesson| lesson.reads_pictures)
+            .unchanged_markdown_lecture()
+            .is_some_and(|markdown| markdown.reads_pictures)
         {
             self.show_notice("A link can't contain the files of pictures, so it shows their descriptions.");
         }

@@ -53,12 +53,12 @@ pub fn handout<S: Store + 'static>(
 
     let link_base = choose_slide_link_base(&prepared, page_url);
     let mut handout = LectureHandout::new(&prepared.lecture.title, link_base);
-    if let Some(lesson) = &prepared.lesson {
-        handout.describes_pictures = lesson.reads_pictures;
+    if let Some(markdown) = &prepared.markdown {
+        handout.describes_pictures = markdown.reads_pictures;
 
-        let is_self_contained = lesson.first_line_opening_file.is_none() && !lesson.reads_pictures;
+        let is_self_contained = markdown.first_line_opening_file.is_none() && !markdown.reads_pictures;
         handout.source = if is_self_contained {
-            Some(lesson.text.clone())
+            Some(markdown.text.clone())
         } else {
             None
         };
@@ -99,14 +99,14 @@ fn format_url_fragment(prepared: &PreparedLecture) -> Option<String> {
     let lecture = &prepared.lecture;
     let name = &lecture.name;
 
-    if let Some(lesson) = &prepared.lesson {
-        if lesson.first_line_opening_file.is_some() {
+    if let Some(markdown) = &prepared.markdown {
+        if markdown.first_line_opening_file.is_some() {
             return None;
         }
-        if find_included_lesson_text(name) == Some(&lesson.text) {
+        if find_included_lesson_text(name) == Some(&markdown.text) {
             return Some(format!("lecture={name}"));
         }
-        let code = pack_lesson(&lesson.text).ok()?;
+        let code = pack_lesson(&markdown.text).ok()?;
         return Some(format!("share={code}"));
     }
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
-use raft_play_files::__private::slides::is_saved_as_lesson;
+use raft_play_files::__private::slides::is_saved_as_lecture;
 
 use super::App;
 use crate::cluster::session::Playable;
@@ -53,8 +53,8 @@ impl<W: Playable> App<W> {
         // Only one save is written at a time.
         self.wait_for_background_save(Duration::MAX);
 
-        if is_saved_as_lesson(name) {
-            return self.save_lesson_and_report(name, overwrite);
+        if is_saved_as_lecture(name) {
+            return self.save_lecture_and_report(name, overwrite);
         }
 
         let has_started = self.start_background_save(name, overwrite);
@@ -73,8 +73,8 @@ impl<W: Playable> App<W> {
     }
 
     /// Writes a lesson file, and shows how to present it or why it was not written.
-    fn save_lesson_and_report(&mut self, name: &str, overwrite: Overwrite) {
-        let save_result = self.save_lesson(name, overwrite);
+    fn save_lecture_and_report(&mut self, name: &str, overwrite: Overwrite) {
+        let save_result = self.save_lecture(name, overwrite);
         let saved_path = save_result.as_ref().ok().cloned();
         self.report_save(name, None, save_result);
 

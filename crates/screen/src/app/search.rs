@@ -265,7 +265,7 @@ impl<W: Playable> App<W> {
         let name = dialog.filter.value().trim();
         let files = self.files.get_mut();
         files.load_lecture(name).is_some()
-            || files.load_lesson_text(name).is_some()
+            || files.load_markdown_text(name).is_some()
             || files.peek_save(name).is_ok()
     }
 

@@ -16,7 +16,7 @@ use crate::state::opening::Opening;
 use crate::store::begin::ClusterDataFolder;
 use crate::store::files::{OpenedCluster, ScreenFilesOwner};
 use crate::store::history::Slots;
-use crate::store::lesson::apply_view_command;
+use crate::store::markdown::apply_view_command;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{Desk, Store};
 

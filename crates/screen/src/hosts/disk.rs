@@ -10,7 +10,7 @@ use crossbeam_channel::RecvTimeoutError;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::machine_of_shelf;
 use raft_play_files::__private::slides::{
-    LESSON_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, has_markdown_extension, is_lesson,
+    LECTURE_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, has_markdown_extension, is_lesson,
     parse_path_within_folder,
 };
 use raft_play_files::digest::digest;
@@ -172,12 +172,12 @@ impl Store for Shelf {
         let path = Path::new(&name);
 
         // A missing file counts if it is named like a lesson, so that the user gets the read error.
-        let may_be_lesson = path.is_file() || (!path.exists() && has_markdown_extension(&name));
-        if !may_be_lesson {
+        let may_be_markdown = path.is_file() || (!path.exists() && has_markdown_extension(&name));
+        if !may_be_markdown {
             return None;
         }
 
-        match read_text(path, LESSON_BYTES_MAX) {
+        match read_text(path, LECTURE_BYTES_MAX) {
             Ok(text) if is_lesson(&name, &text) => Some(Ok(text)),
             // The file may be too large for a lesson because an earlier release wrote a save
             // under this name. So report the error only if it doesn't load as a save either.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
 use raft_play_files::__private::language::awaited_clock_time;
-use raft_play_files::__private::slides::{INCLUDED_LESSONS, find_included_lecture_title};
+use raft_play_files::__private::slides::{INCLUDED_MARKDOWN_LECTURES, find_included_lecture_title};
 use raft_play_files::lesson::{self, CommandKind};
 use raft_play_files::save::topic;
 use raft_play_files::save::topic::About;
@@ -304,8 +304,8 @@ impl OpenRow {
     const LECTURE_ORIGIN: &str = "lecture";
 
     /// Returns a row for each Markdown lecture that is included in the program.
-    pub(crate) fn included_lectures() -> [Self; INCLUDED_LESSONS.len()] {
-        INCLUDED_LESSONS.map(|(name, _)| Self {
+    pub(crate) fn included_lectures() -> [Self; INCLUDED_MARKDOWN_LECTURES.len()] {
+        INCLUDED_MARKDOWN_LECTURES.map(|(name, _)| Self {
             name: name.to_owned(),
             title: find_included_lecture_title(name).unwrap_or_default(),
             origin: Self::LECTURE_ORIGIN.to_owned(),

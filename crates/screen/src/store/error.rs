@@ -43,7 +43,7 @@ pub(crate) enum FileError {
     #[error(transparent)]
     OtherFormat(#[from] WrongExtensionError),
     #[error(transparent)]
-    Lesson(#[from] LectureExportError),
+    LectureExport(#[from] LectureExportError),
     #[error(transparent)]
     World(#[from] WorldError),
     #[error(transparent)]
@@ -99,7 +99,7 @@ pub(crate) enum TaskActionError {
     #[error("This is not a task, so it needs no name")]
     NeedsNoName,
     #[error("A task can't become a lecture. Leave out `.md` to save your work, or type :hand-in")]
-    NoLesson,
+    NoLecture,
     #[error("this program does not have its task")]
     TaskNotIncluded,
     #[error("This task has no questions")]
@@ -136,7 +136,7 @@ pub(crate) enum UnsupportedError {
     #[error("Runs with your own programs can't be recorded")]
     RecordingPrograms,
     #[error("A lecture can't contain your own programs")]
-    LessonOfPrograms,
+    LectureOfPrograms,
     #[error("this is the log of another program. The same command opens it again")]
     SavingLog,
     #[error(

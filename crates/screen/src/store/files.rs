@@ -144,13 +144,13 @@ pub(crate) trait SaveFiles<W> {
     }
 
     /// Returns the text of the lesson with this name, or `None` if the name means something else.
-    fn load_lesson_text(&self, _name: &str) -> Option<Result<String, FileError>> {
+    fn load_markdown_text(&self, _name: &str) -> Option<Result<String, FileError>> {
         None
     }
 
     /// Compiles the text of a lesson file. By default, the lesson can open only included scenes.
-    fn compile_lesson(&self, _name: &str, text: &str) -> CompiledLecture {
-        super::lesson::compile_shared_lesson(text)
+    fn compile_markdown(&self, _name: &str, text: &str) -> CompiledLecture {
+        super::markdown::compile_shared_lesson(text)
     }
 
     /// If `without --save` wrote the save `name`, returns the rule whose story it tells.
@@ -242,7 +242,7 @@ pub(crate) trait ExportFiles<W> {
     }
 
     /// Writes a lesson, and the save that it starts from.
-    fn write_lesson(
+    fn write_lecture(
         &mut self,
         _name: &str,
         _exported: &ExportedLecture,

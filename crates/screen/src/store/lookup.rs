@@ -6,7 +6,7 @@ use raft_play_files::__private::typed::is_text_of_typed_logs;
 use raft_play_files::save::text::read_text;
 
 use super::host::Store;
-use super::lesson::with_compile_host;
+use super::markdown::with_compile_host;
 use crate::state::opening::{Opening, TASK_NAME_PREFIX};
 
 /// Maximum size of a file with typed logs, in bytes.

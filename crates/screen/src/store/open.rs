@@ -16,7 +16,7 @@ use raft_simulator::playground::{ImageError, WorldError};
 use self::lecture::PreparedLecture;
 use super::error::{FileError, UnsupportedError};
 use super::files::{ClusterSource, OpenedCluster, ScreenFiles};
-use super::lesson::{LessonOrigin, OpenLessonFile};
+use super::markdown::{LectureOrigin, OpenMarkdownLecture};
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 
@@ -141,16 +141,16 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         &mut self,
         opening: Opening,
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
-        let lesson = self.load_lesson_file(&opening);
+        let markdown = self.load_markdown_lecture(&opening);
 
         // Lessons, tasks, share codes and the course only work with the key-value store.
         let is_plain_cluster =
-            lesson.is_none() && matches!(opening, Opening::New(..) | Opening::Name(_) | Opening::Run(_));
+            markdown.is_none() && matches!(opening, Opening::New(..) | Opening::Name(_) | Opening::Run(_));
         if self.state_machine_vtable().is_custom_machine() && !is_plain_cluster {
             return Err(UnsupportedError::CustomMachine.into());
         }
-        if let Some(file) = lesson {
-            return self.open_lesson(file?, opening);
+        if let Some(file) = markdown {
+            return self.open_markdown_lecture(file?, opening);
         }
 
         // Requests for a plain cluster or a task yield its source. All others return early.
@@ -208,22 +208,22 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     }
 
     /// Loads the lesson that `opening` names or contains. Returns `None` if it asks for something else.
-    fn load_lesson_file(&self, opening: &Opening) -> Option<Result<OpenLessonFile, FileError>> {
+    fn load_markdown_lecture(&self, opening: &Opening) -> Option<Result<OpenMarkdownLecture, FileError>> {
         let (origin, text) = match opening {
             Opening::Name(name) | Opening::Lecture(name, _) => {
-                let text = self.load_lesson_text(name)?;
-                (LessonOrigin::Name(name.clone()), text)
+                let text = self.load_markdown_text(name)?;
+                (LectureOrigin::Name(name.clone()), text)
             }
             Opening::Code(code) => {
                 let text = unpack_lesson(code)?.map_err(FileError::from);
-                (LessonOrigin::Code(code.clone()), text)
+                (LectureOrigin::Code(code.clone()), text)
             }
             _ => return None,
         };
         let is_presented = matches!(opening, Opening::Lecture(..));
 
         // The use of files and pictures is only known after the lesson is compiled.
-        Some(text.map(|text| OpenLessonFile {
+        Some(text.map(|text| OpenMarkdownLecture {
             origin,
             text,
             is_self_study: !is_presented,

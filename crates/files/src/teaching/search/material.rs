@@ -11,7 +11,7 @@ use super::{ArticleKind, SearchArticle, glossary};
 use crate::save::{shelf, topic};
 use crate::teaching::course::level::CourseLevel;
 use crate::teaching::course::{Chapter, Course, CourseStep, runs};
-use crate::teaching::slides::{INCLUDED_LESSONS, extract_slide_transcripts};
+use crate::teaching::slides::{INCLUDED_MARKDOWN_LECTURES, extract_slide_transcripts};
 use crate::teaching::without::Story;
 use crate::teaching::without::any::rule_of;
 
@@ -74,7 +74,7 @@ fn build_all_articles() -> Vec<SearchArticle> {
 
     // The lectures come first, because definitions link to their slides.
     let mut slides_with_runs = SlidesWithRuns::new();
-    for (name, markdown) in INCLUDED_LESSONS {
+    for (name, markdown) in INCLUDED_MARKDOWN_LECTURES {
         articles.extend(build_lecture_articles(name, markdown, &mut slides_with_runs));
     }
     let definitions = build_definition_articles(&course, &articles, &slides_with_runs);

@@ -23,7 +23,7 @@ use super::recipe::RunRecipe;
 use super::slide::{InitialClusterState, SlideClusterSetup};
 use super::stamp::{CommandBlockChecksum, CommandLinesHash};
 use super::{
-    AuthorFinding, CompiledLecture, LESSON_BYTES_MAX, LINES_MAX, LectureCompileHost, PARTS_MAX,
+    AuthorFinding, CompiledLecture, LECTURE_BYTES_MAX, LINES_MAX, LectureCompileHost, PARTS_MAX,
     REPORTED_MISTAKES_LIMIT, SLIDES_MAX, SlideContentProblem,
 };
 use crate::rehearsal::{EVENTS_MAX, Rehearsal};
@@ -104,8 +104,8 @@ pub(super) fn compile_lecture(
         title: sanitize_line(default_title),
         ..CompiledLecture::default()
     };
-    if text.len() as u64 > LESSON_BYTES_MAX {
-        let limit_mib = LESSON_BYTES_MAX >> 20;
+    if text.len() as u64 > LECTURE_BYTES_MAX {
+        let limit_mib = LECTURE_BYTES_MAX >> 20;
         let problem = format!("A lecture can have up to {limit_mib} MiB. Split it");
         lecture.findings.push(AuthorFinding::mistake(1, problem));
         return lecture;

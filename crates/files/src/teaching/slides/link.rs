@@ -6,17 +6,17 @@ use std::fmt;
 use crate::save::share::{SHARE_PREFIX, ShareError, decode_share_code, encode_share_code};
 
 /// The prefix of a lesson's share code. Earlier releases ask for an upgrade when they see it.
-const LESSON_PREFIX: &str = "rp2.";
+const LECTURE_PREFIX: &str = "rp2.";
 
 /// Encodes the text of a lesson as a share code.
 pub fn pack_lesson(text: &str) -> Result<String, ShareError> {
-    encode_share_code(LESSON_PREFIX, text)
+    encode_share_code(LECTURE_PREFIX, text)
 }
 
 /// Decodes the text of a lesson from a share code. Returns `None` if the code is not for a lesson.
 pub fn unpack_lesson(code: &str) -> Option<Result<String, ShareError>> {
-    let is_lesson = code.contains(LESSON_PREFIX) && !code.contains(SHARE_PREFIX);
-    is_lesson.then(|| decode_share_code(LESSON_PREFIX, code))
+    let is_lecture = code.contains(LECTURE_PREFIX) && !code.contains(SHARE_PREFIX);
+    is_lecture.then(|| decode_share_code(LECTURE_PREFIX, code))
 }
 
 /// A position in a lecture, as a link names it: `3.2`, or `3.2a` after that slide has played.

@@ -192,7 +192,7 @@ pub fn export_run_as_lesson(
     }
 
     // Alternate between the commands that lead to a bookmark, and the bookmark's text.
-    let mut writer = LessonWriter {
+    let mut writer = LectureWriter {
         rehearsal,
         sections: vec![format!("# {}", escape_markdown(&title))],
         block_lines: recipe.to_command_lines(),
@@ -247,7 +247,7 @@ fn start_rehearsal(recipe: &RunRecipe) -> Result<Rehearsal, String> {
 }
 
 /// Replays a run, and writes the command blocks that reproduce it.
-struct LessonWriter {
+struct LectureWriter {
     rehearsal: Rehearsal,
     /// The title, and the command blocks and paragraphs so far, in Markdown.
     sections: Vec<String>,
@@ -257,7 +257,7 @@ struct LessonWriter {
     written_command_count: usize,
 }
 
-impl LessonWriter {
+impl LectureWriter {
     /// Writes the command block that leads to `end`, unless that block would be empty.
     fn write_block_up_to(
         &mut self,

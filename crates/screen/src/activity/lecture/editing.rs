@@ -13,14 +13,14 @@ use crate::activity::playback::SlidePosition;
 use crate::cluster::session::Playable;
 use crate::state::view::Host;
 use crate::store::files::ScreenFiles;
-use crate::store::lesson::{LessonOrigin, OpenLessonFile};
+use crate::store::markdown::{LectureOrigin, OpenMarkdownLecture};
 
 /// Wall time between two reads of the file.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The file of a lesson, with the result of its last read.
 #[derive(Clone, Debug)]
-pub(super) struct WatchedLessonFile {
+pub(super) struct WatchedLectureFile {
     name: String,
     /// The text of the file, or the reason why it could not be read.
     last_content: Result<String, String>,
@@ -29,10 +29,10 @@ pub(super) struct WatchedLessonFile {
     time_since_poll: Duration,
 }
 
-impl WatchedLessonFile {
+impl WatchedLectureFile {
     /// Starts watching the file of `lesson`. Returns `None` if it has no file that can change.
-    pub(super) fn from_lesson(lesson: &OpenLessonFile, host: Host) -> Option<Self> {
-        let LessonOrigin::Name(name) = &lesson.origin else {
+    pub(super) fn from_markdown(markdown: &OpenMarkdownLecture, host: Host) -> Option<Self> {
+        let LectureOrigin::Name(name) = &markdown.origin else {
             return None;
         };
         if host != Host::Terminal {
@@ -41,7 +41,7 @@ impl WatchedLessonFile {
 
         Some(Self {
             name: name.clone(),
-            last_content: Ok(lesson.text.clone()),
+            last_content: Ok(markdown.text.clone()),
             is_handled: true,
             time_since_poll: Duration::ZERO,
         })
@@ -64,7 +64,7 @@ impl WatchedLessonFile {
         self.time_since_poll = Duration::ZERO;
 
         // An editor empties the file before it writes it, so wait until two reads agree.
-        let content = files.load_lesson_text(&self.name)?.map_err(String::from);
+        let content = files.load_markdown_text(&self.name)?.map_err(String::from);
         if content != self.last_content {
             self.last_content = content;
             self.is_handled = false;
@@ -82,7 +82,7 @@ impl WatchedLessonFile {
 impl LectureActivity {
     /// Polls the lesson file, and shows the slide that the author has changed. If the new text has a
     /// mistake, the last good version stays.
-    pub(super) fn reload_lesson_if_edited<W: Playable>(
+    pub(super) fn reload_markdown_if_edited<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         wall_time: Duration,
@@ -98,7 +98,7 @@ impl LectureActivity {
             return;
         };
 
-        let result = content.and_then(|text| self.replace_lesson(cx, text));
+        let result = content.and_then(|text| self.replace_markdown(cx, text));
         if let Err(mistakes) = result {
             let first_mistake = mistakes.lines().next().unwrap_or_default();
             cx.show_lasting_error(format!("The last good version stays. {first_mistake}"));
@@ -106,17 +106,17 @@ impl LectureActivity {
     }
 
     /// Compiles the edited `text` of the lesson, and jumps to the first slide that has changed.
-    fn replace_lesson<W: Playable>(
+    fn replace_markdown<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         text: String,
     ) -> Result<(), String> {
-        let Some(lesson) = self.lesson.clone() else {
+        let Some(markdown) = self.markdown.clone() else {
             return Ok(());
         };
         let prepared = cx
             .files
-            .compile_lesson_into_lecture(OpenLessonFile { text, ..lesson })?;
+            .prepare_markdown_lecture(OpenMarkdownLecture { text, ..markdown })?;
 
         let changed_slide = find_first_changed_slide(&self.playback.scenes, &prepared.parts);
         let position = clamp_position(&prepared.parts, changed_slide.unwrap_or(self.playback.position));
@@ -139,7 +139,7 @@ impl LectureActivity {
         playback.restore_position(cx, target)?;
 
         self.playback = playback;
-        self.lesson = prepared.lesson;
+        self.markdown = prepared.markdown;
         self.is_deck = prepared.is_deck;
         self.chosen_answer = None;
         self.rebuild_shown_slide();

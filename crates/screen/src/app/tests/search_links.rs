@@ -2,7 +2,7 @@
 
 use raft_play_files::__private::language::WaitCommand;
 use raft_play_files::__private::search::{SearchTarget, glossary, teaching_articles};
-use raft_play_files::__private::slides::{ClusterVisibility, INCLUDED_LESSONS, SlideAddress};
+use raft_play_files::__private::slides::{ClusterVisibility, INCLUDED_MARKDOWN_LECTURES, SlideAddress};
 use raft_play_files::lesson::Watch;
 use raft_play_files::save::shipped_names;
 
@@ -71,7 +71,7 @@ const ENTRIES_WITH_BROKEN_RULE: [&str; 3] = ["lease", "power failure", "stale re
 #[ignore = "slow; ./check runs it"]
 fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
     let mut wrong = Vec::new();
-    for (name, _) in INCLUDED_LESSONS {
+    for (name, _) in INCLUDED_MARKDOWN_LECTURES {
         // Opening a lecture plays all its slides, so one screen visits all of them.
         let mut keyboard = Keyboard::from_opening(Opening::Lecture(name.to_owned(), (1, 1)));
 

@@ -13,7 +13,7 @@ use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::store::error::FileError;
 use crate::store::files::{ClusterSource, OpenedCluster, ScreenFiles};
-use crate::store::lesson::{self, LessonOrigin, OpenLessonFile};
+use crate::store::markdown::{self, LectureOrigin, OpenMarkdownLecture};
 
 /// A lecture or a lesson that is ready to begin.
 pub(crate) struct PreparedLecture {
@@ -23,7 +23,7 @@ pub(crate) struct PreparedLecture {
     pub(crate) is_deck: bool,
     /// The first part and slide to show, by index.
     pub(crate) start_indices: (usize, usize),
-    pub(crate) lesson: Option<OpenLessonFile>,
+    pub(crate) markdown: Option<OpenMarkdownLecture>,
     /// The compiler's remarks on a lesson, and the warnings about slides that are too long.
     pub(crate) warnings: Vec<AuthorFinding>,
 }
@@ -70,7 +70,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             lecture,
             is_deck: false,
             start_indices: (0, 0),
-            lesson: None,
+            markdown: None,
         };
         self.open_prepared_lecture(prepared, opening)
     }
@@ -91,7 +91,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         // The saved story of a rule gets the same slides as `without RULE` in a lesson.
         let first_note_waits = opened.notes.first().is_some_and(|note| note.until.is_some());
         if first_note_waits && let Some(rule) = self.find_story_rule(&scene.name) {
-            let compiled = lesson::compile_shared_lesson(&format!("```raft\nwithout {rule}\n```"));
+            let compiled = markdown::compile_shared_lesson(&format!("```raft\nwithout {rule}\n```"));
             return Ok(LecturePart {
                 title,
                 ..into_first_part(compiled)
@@ -105,7 +105,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             let exported =
                 export_run_as_lesson(&past, labels.as_ref(), &scene.name, FirstSlideMoment::Start)?;
             let compiled =
-                lesson::compile_exported_lesson(&exported, &scene.name).map_err(FileError::Invalid)?;
+                markdown::compile_exported_lecture(&exported, &scene.name).map_err(FileError::Invalid)?;
             return Ok(into_first_part(compiled));
         }
 
@@ -121,32 +121,32 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     }
 
     /// Compiles a lesson, and opens the cluster of the slide that `opening` names.
-    pub(super) fn open_lesson(
+    pub(super) fn open_markdown_lecture(
         &mut self,
-        file: OpenLessonFile,
+        file: OpenMarkdownLecture,
         opening: Opening,
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
-        let prepared = self.compile_lesson_into_lecture(file)?;
+        let prepared = self.prepare_markdown_lecture(file)?;
         self.open_prepared_lecture(prepared, opening)
     }
 
     /// Compiles a lesson into slides, and collects its warnings. Fails if it has mistakes.
-    pub(crate) fn compile_lesson_into_lecture(
+    pub(crate) fn prepare_markdown_lecture(
         &self,
-        mut file: OpenLessonFile,
+        mut file: OpenMarkdownLecture,
     ) -> Result<PreparedLecture, FileError> {
         let (name, compiled) = match &file.origin {
-            LessonOrigin::Name(name) => (name.clone(), self.compile_lesson(name, &file.text)),
-            LessonOrigin::Code(_) => (
+            LectureOrigin::Name(name) => (name.clone(), self.compile_markdown(name, &file.text)),
+            LectureOrigin::Code(_) => (
                 "this lecture".to_owned(),
-                lesson::compile_shared_lesson(&file.text),
+                markdown::compile_shared_lesson(&file.text),
             ),
         };
-        lesson::require_no_mistakes(&compiled, &name)?;
+        markdown::require_no_mistakes(&compiled, &name)?;
 
         let warnings = [
             compiled.findings.clone(),
-            lesson::find_overflowing_slides(&compiled),
+            markdown::find_overflowing_slides(&compiled),
         ]
         .concat();
         file.first_line_opening_file = compiled.first_file_opening_line;
@@ -171,7 +171,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             parts: compiled.parts,
             is_deck: compiled.is_deck,
             start_indices: (0, 0),
-            lesson: Some(file),
+            markdown: Some(file),
             warnings,
         })
     }

@@ -111,7 +111,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         write_new_export(&mut self.store, name, ExportKind::Text, text)
     }
 
-    fn write_lesson(
+    fn write_lecture(
         &mut self,
         name: &str,
         exported: &ExportedLecture,

@@ -30,8 +30,8 @@ use crate::store::begin::{create_cluster_at_start, format_headless_command};
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
 use crate::store::files::{ClusterSource, OpenedCluster, SaveFiles, UserNamedSave};
 use crate::store::host::Overwrite;
-use crate::store::lesson;
 use crate::store::lookup::{resolve_included_name_or_logs_file, unambiguous_save_name};
+use crate::store::markdown;
 use crate::store::preview::format_preview;
 
 impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
@@ -245,13 +245,13 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         Some(lecture.map_err(FileError::from))
     }
 
-    fn load_lesson_text(&self, name: &str) -> Option<Result<String, FileError>> {
-        let text = lesson::text_of(&self.store, name)?;
+    fn load_markdown_text(&self, name: &str) -> Option<Result<String, FileError>> {
+        let text = markdown::text_of(&self.store, name)?;
         Some(text.map_err(FileError::Host))
     }
 
-    fn compile_lesson(&self, name: &str, text: &str) -> CompiledLecture {
-        lesson::read_file(&self.store, name, text)
+    fn compile_markdown(&self, name: &str, text: &str) -> CompiledLecture {
+        markdown::read_file(&self.store, name, text)
     }
 
     fn find_story_rule(&self, name: &str) -> Option<AnyRule> {

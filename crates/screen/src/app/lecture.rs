@@ -15,7 +15,7 @@ use crate::cluster::session::Playable;
 use crate::state::view::{Host, Notes};
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
 use crate::store::host::Overwrite;
-use crate::store::lesson::{OpenLessonFile, compile_exported_lesson};
+use crate::store::markdown::{OpenMarkdownLecture, compile_exported_lecture};
 
 impl<W: Playable> App<W> {
     /// Adds a slide with this text at the shown moment. For `None`, deletes the latest slide.
@@ -55,16 +55,16 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the open lesson, or `None` if there is none or the user has changed its cluster.
-    pub(super) fn unchanged_lesson(&self) -> Option<&OpenLessonFile> {
+    pub(super) fn unchanged_markdown_lecture(&self) -> Option<&OpenMarkdownLecture> {
         match &self.activity {
-            UserActivity::Lecture(lecture) if self.session.user_action_count() == 0 => lecture.lesson(),
+            UserActivity::Lecture(lecture) if self.session.user_action_count() == 0 => lecture.markdown(),
             _ => None,
         }
     }
 
     /// Returns the slide at which a shared lesson should open, or `None` if no lesson is shared.
     pub(super) fn slide_to_share(&self) -> Option<SlideAddress> {
-        match self.unchanged_lesson() {
+        match self.unchanged_markdown_lecture() {
             Some(_) => self
                 .activity
                 .ongoing_lecture()
@@ -74,32 +74,32 @@ impl<W: Playable> App<W> {
     }
 
     /// Writes the open lesson to a file. If there is none, converts the current branch to a lesson.
-    pub(super) fn save_lesson(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
+    pub(super) fn save_lecture(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
         if self.machine_vtable().is_custom_machine() {
             return Err(UnsupportedError::CustomMachine.into());
         }
 
-        let exported = match self.unchanged_lesson() {
-            Some(lesson) => ExportedLecture {
-                text: lesson.text.clone(),
+        let exported = match self.unchanged_markdown_lecture() {
+            Some(markdown) => ExportedLecture {
+                text: markdown.text.clone(),
                 start_save: None,
             },
-            None => self.convert_run_to_lesson(name)?,
+            None => self.convert_run_to_lecture(name)?,
         };
-        self.files.get_mut().write_lesson(name, &exported, overwrite)
+        self.files.get_mut().write_lecture(name, &exported, overwrite)
     }
 
     /// Converts the current branch and its slides to a lesson, and checks that it can be read back.
-    fn convert_run_to_lesson(&mut self, name: &str) -> Result<ExportedLecture, FileError> {
+    fn convert_run_to_lecture(&mut self, name: &str) -> Result<ExportedLecture, FileError> {
         if self.view.assignment.is_some() {
-            return Err(TaskActionError::NoLesson.into());
+            return Err(TaskActionError::NoLecture.into());
         }
 
         let past = self
             .activity_context()
             .capture_run_for_save()
             .and_then(|run| run.past);
-        let past = past.ok_or(UnsupportedError::LessonOfPrograms)?;
+        let past = past.ok_or(UnsupportedError::LectureOfPrograms)?;
         let exported = export_run_as_lesson(
             &past,
             self.session.story().labels(),
@@ -108,16 +108,16 @@ impl<W: Playable> App<W> {
         )?;
 
         // A run that exceeds the limits of a lesson must fail here, and not in front of the class.
-        compile_exported_lesson(&exported, name).map_err(FileError::Invalid)?;
+        compile_exported_lecture(&exported, name).map_err(FileError::Invalid)?;
         Ok(exported)
     }
 
     /// Returns the share code of the open lesson, or a message that says why it can't be shared.
     ///
     /// Returns `None` if no unchanged lesson is open.
-    pub(super) fn encode_lesson_for_sharing(&self) -> Option<Result<String, String>> {
-        let lesson = self.unchanged_lesson()?;
-        if let Some(line_number) = lesson.first_line_opening_file {
+    pub(super) fn encode_lecture_for_sharing(&self) -> Option<Result<String, String>> {
+        let markdown = self.unchanged_markdown_lecture()?;
+        if let Some(line_number) = markdown.first_line_opening_file {
             return Some(Err(format!(
                 "Line {line_number} opens a file of yours, which a link can't contain. Share the files instead"
             )));
@@ -128,7 +128,7 @@ impl<W: Playable> App<W> {
         } else {
             "share code"
         };
-        let code = pack_lesson(&lesson.text).map_err(|error| match error {
+        let code = pack_lesson(&markdown.text).map_err(|error| match error {
             ShareError::NoRoom(_) => {
                 format!("This lecture is too large for a {medium}. Share its file instead")
             }

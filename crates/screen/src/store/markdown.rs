@@ -31,8 +31,8 @@ use crate::state::view::{Host, Selection, View};
 
 /// The text of an open lesson.
 #[derive(Clone, Debug)]
-pub(crate) struct OpenLessonFile {
-    pub(crate) origin: LessonOrigin,
+pub(crate) struct OpenMarkdownLecture {
+    pub(crate) origin: LectureOrigin,
     pub(crate) text: String,
     /// True if a student goes through it, without presenter mode and speaker notes.
     pub(crate) is_self_study: bool,
@@ -44,7 +44,7 @@ pub(crate) struct OpenLessonFile {
 
 /// Where a lesson comes from.
 #[derive(Clone, Debug)]
-pub(crate) enum LessonOrigin {
+pub(crate) enum LectureOrigin {
     /// A file, or the included lesson, by its name.
     Name(String),
     /// A share code.
@@ -58,14 +58,14 @@ type LoadSaveFn<'a> = &'a dyn Fn(&str) -> Result<SavedRun, String>;
 type ReadPictureFn<'a> = &'a dyn Fn(&Path) -> Result<Vec<u8>, PictureError>;
 
 /// The lesson compiler's access to files.
-struct LessonCompileEnvironment<'a> {
+struct LectureCompileEnvironment<'a> {
     load_save: LoadSaveFn<'a>,
     read_picture: ReadPictureFn<'a>,
     /// Returns a warning if the save with this name comes from another folder.
     check_save_location: &'a dyn Fn(&str) -> Option<String>,
 }
 
-impl LectureCompileHost for LessonCompileEnvironment<'_> {
+impl LectureCompileHost for LectureCompileEnvironment<'_> {
     fn canonicalize_line(&self, typed: &str) -> Result<CanonicalLine, String> {
         palette::canonicalize_line_without_scope(typed, "`raft-play grade --words` lists the commands")
     }
@@ -143,7 +143,7 @@ pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>>
 /// Compiles `text`, the lesson in the file `name`. Like a task, the lesson can open any save. But it
 /// can only show pictures from its folder.
 pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture {
-    let folder = find_lesson_folder(store, name);
+    let folder = find_lecture_folder(store, name);
     let read_picture = |relative_path: &Path| {
         let path = folder.join(relative_path);
         if store.__private_leaves(&folder, &path) {
@@ -152,12 +152,12 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
         store.__private_picture(&path)
     };
 
-    let environment = LessonCompileEnvironment {
+    let environment = LectureCompileEnvironment {
         load_save: &|save_name| load_save_in_folder(store, &folder, save_name),
         read_picture: &read_picture,
         check_save_location: &|save_name| check_save_location(store, &folder, save_name),
     };
-    compile_lesson(text, name, &environment)
+    compile_markdown(text, name, &environment)
 }
 
 /// Calls `callback` with a compile host for the script in the file `name`. That host loads saves
@@ -167,8 +167,8 @@ pub fn with_compile_host<T>(
     name: &str,
     callback: impl FnOnce(&dyn LectureCompileHost) -> T,
 ) -> T {
-    let folder = find_lesson_folder(store, name);
-    callback(&LessonCompileEnvironment {
+    let folder = find_lecture_folder(store, name);
+    callback(&LectureCompileEnvironment {
         load_save: &|save_name| load_save_in_folder(store, &folder, save_name),
         read_picture: &|_| Err(PictureError::Missing),
         check_save_location: &|save_name| check_save_location(store, &folder, save_name),
@@ -176,7 +176,7 @@ pub fn with_compile_host<T>(
 }
 
 /// Returns the folder that contains the lesson file `name`.
-fn find_lesson_folder(store: &impl Store, name: &str) -> PathBuf {
+fn find_lecture_folder(store: &impl Store, name: &str) -> PathBuf {
     let path = store.path(name, "md");
     path.parent().map(Path::to_owned).unwrap_or_default()
 }
@@ -220,7 +220,7 @@ pub fn compile_shared_lesson(text: &str) -> CompiledLecture {
 }
 
 /// Compiles a lesson that was just exported from a run. Fails with its first mistake, if it has any.
-pub fn compile_exported_lesson(exported: &ExportedLecture, name: &str) -> Result<CompiledLecture, String> {
+pub fn compile_exported_lecture(exported: &ExportedLecture, name: &str) -> Result<CompiledLecture, String> {
     // The only save that such a lesson opens is its start, which is not in a file yet.
     let load_start = |_: &str| match &exported.start_save {
         Some((_, start)) => Ok(start.clone()),
@@ -236,16 +236,16 @@ pub fn compile_exported_lesson(exported: &ExportedLecture, name: &str) -> Result
 
 /// Compiles a lesson that has no folder. It gets its saves from `load_save`, and has no pictures.
 fn compile_without_files(text: &str, name: &str, load_save: LoadSaveFn<'_>) -> CompiledLecture {
-    let environment = LessonCompileEnvironment {
+    let environment = LectureCompileEnvironment {
         load_save,
         read_picture: &|_| Err(PictureError::Missing),
         check_save_location: &|_| None,
     };
-    compile_lesson(text, name, &environment)
+    compile_markdown(text, name, &environment)
 }
 
 /// Parses and rehearses a lesson. Its default title is the stem of `file_name`.
-fn compile_lesson(text: &str, file_name: &str, host: &dyn LectureCompileHost) -> CompiledLecture {
+fn compile_markdown(text: &str, file_name: &str, host: &dyn LectureCompileHost) -> CompiledLecture {
     let title = Path::new(file_name)
         .file_stem()
         .unwrap_or_default()
