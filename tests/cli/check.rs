@@ -144,8 +144,8 @@ fn check_names_each_mistake_of_each_kind_of_file() {
 
 #[test]
 fn check_lists_each_ending_and_sums_up_what_is_not_shown() {
-    let lesson = "## A\n\nText $x$\n\n> A note\n\n```raft\nelect 1\nwrite x=1\n```\n\n## B\n\n- one\n";
-    let folder = folder_with(&[("a.md", lesson), ("long.md", &"- item\n".repeat(30))]);
+    let lecture = "## A\n\nText $x$\n\n> A note\n\n```raft\nelect 1\nwrite x=1\n```\n\n## B\n\n- one\n";
+    let folder = folder_with(&[("a.md", lecture), ("long.md", &"- item\n".repeat(30))]);
     let report = |name| check_transcript(&folder, name);
     insta::assert_snapshot!(report("a.md") + &report("long.md"));
 }

@@ -90,9 +90,9 @@ fn assert_same_start_as_without_saves(home: &TempDir, cases: &[(&str, &str)]) {
 
 #[test]
 fn distant_file_is_named_on_standard_error() {
-    let lesson = "```raft\nopen hw1\n```\nText\n";
+    let lecture = "```raft\nopen hw1\n```\nText\n";
     let files = [
-        ("a.md", lesson),
+        ("a.md", lecture),
         ("list.ron", "(scenes: [\"hw1\"])"),
         ("script.txt", "open hw1\nwait 1ms\n"),
         ("start.txt", "open hw1\n"),

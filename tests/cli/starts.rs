@@ -7,9 +7,13 @@ use crate::common::tools::{lacks_python, python};
 const LINES: &str = "nodes 3\nseed 7\n# A comment\nwrite x=1\nisolate leader\nuntil 2 leaders\nheal\n";
 
 #[test]
-fn plain_script_runs_like_the_same_block_in_a_lesson() {
-    let lesson = format!("Watch.\n```raft\n{LINES}```\nDone.\n");
-    let folder = folder_with(&[("lines.txt", LINES), ("lines.ron", LINES), ("lesson.md", &lesson)]);
+fn plain_script_runs_like_the_same_block_in_a_lecture() {
+    let lecture = format!("Watch.\n```raft\n{LINES}```\nDone.\n");
+    let folder = folder_with(&[
+        ("lines.txt", LINES),
+        ("lines.ron", LINES),
+        ("lesson.md", &lecture),
+    ]);
 
     let expected = run(&folder, "run lesson.md");
     assert!(
@@ -55,10 +59,10 @@ fn each_mistake_of_a_plain_script_has_its_file_and_its_line() {
 }
 
 #[test]
-fn a_lesson_plays_each_of_its_clusters_once() {
-    let lesson = "Hello.\n## A\n```raft\nnodes 3\nelect S2\n```\nOne.\n## B\nTwo.\n```raft\nwrite x=1\n```\n\
+fn a_lecture_plays_each_of_its_clusters_once() {
+    let lecture = "Hello.\n## A\n```raft\nnodes 3\nelect S2\n```\nOne.\n## B\nTwo.\n```raft\nwrite x=1\n```\n\
                   ## C\n```raft\nwithout one-vote-per-term\n```\n";
-    let folder = folder_with(&[("lesson.md", lesson)]);
+    let folder = folder_with(&[("lesson.md", lecture)]);
     let ran = run(&folder, "run lesson.md --format json");
     assert_eq!(ran.code, 1);
     assert_eq!(ran.json()[0]["commit"], 2, "{}", ran.out);
@@ -216,7 +220,7 @@ fn option_synonyms_work_and_print_the_canonical_form() {
 }
 
 #[test]
-fn a_lesson_goes_on_after_a_violation() {
+fn a_lecture_goes_on_after_a_violation() {
     let lines = "nodes 3\nbreak one-vote-per-term\ncut 1-2\ntie 1,2\nuntil 2 leaders\ncrash 3\nwait 1s\n";
     let folder = folder_with(&[("lines.txt", lines)]);
     let ran = run(&folder, "run lines.txt");
@@ -225,15 +229,15 @@ fn a_lesson_goes_on_after_a_violation() {
 }
 
 #[test]
-fn a_lesson_has_the_violations_of_its_script() {
+fn a_lecture_has_the_violations_of_its_script() {
     let lines = "nodes 3\nbreak one-vote-per-term\ntie-timers\nwait 100ms\n";
-    let lesson = format!("Watch.\n```raft\n{lines}```\nDone.\n");
-    let folder = folder_with(&[("lines.txt", lines), ("lesson.md", &lesson)]);
+    let lecture = format!("Watch.\n```raft\n{lines}```\nDone.\n");
+    let folder = folder_with(&[("lines.txt", lines), ("lesson.md", &lecture)]);
 
-    let [of_script, of_lesson] = ["lines.txt", "lesson.md"]
+    let [of_script, of_lecture] = ["lines.txt", "lesson.md"]
         .map(|file| run(&folder, &format!("run {file} --format json")).json()[0]["violations"].to_string());
     assert!(of_script.contains("ElectedByMajority"), "{of_script}");
-    assert_eq!(of_lesson, of_script);
+    assert_eq!(of_lecture, of_script);
 }
 
 #[test]

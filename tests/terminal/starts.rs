@@ -269,8 +269,8 @@ fn a_solution_opens_with_its_goals_met() {
 
 #[test]
 fn from_option_accepts_the_slide_numbers_that_check_prints() {
-    let lesson = "## One\nFirst.\n\nSecond.\n## Two\nThird?\n- [x] Yes\n- [ ] No\n```raft\nelect S3\n```\n";
-    let files = [("a.md", lesson)];
+    let lecture = "## One\nFirst.\n\nSecond.\n## Two\nThird?\n- [x] Yes\n- [ ] No\n```raft\nelect S3\n```\n";
+    let files = [("a.md", lecture)];
     assert!(
         crate::common::program::run(folder_with(&files), "check a.md")
             .out

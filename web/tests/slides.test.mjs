@@ -6,13 +6,13 @@ import { test } from "node:test";
 
 import { LAPTOP, PHONE, drop, open, site, visit } from "./browser.mjs";
 
-const DECK = await readFile(new URL("../../crates/screen/tests/lessons/deck.md", import.meta.url), "utf8");
+const DECK = await readFile(new URL("../../crates/screen/tests/markdown/deck.md", import.meta.url), "utf8");
 const PICTURE = '<svg xmlns="http://www.w3.org/2000/svg" width="40" height="30"><image href="other.png"/></svg>';
 
 /** Drops a lesson with its other files, and waits for its first slide. */
-async function presents(lesson, options = LAPTOP, ...others) {
+async function presents(lecture, options = LAPTOP, ...others) {
     const person = await open("#seed=1", options);
-    await drop(person, ["deck.md", lesson], ...others);
+    await drop(person, ["deck.md", lecture], ...others);
     await person.until(({ slide }) => slide);
     return person.frame();
 }

@@ -43,7 +43,7 @@ fn compile_first_setup(text: &str) -> SlideClusterSetup {
 }
 
 #[test]
-fn exported_lesson_uses_custom_names_and_replays_the_same_run() {
+fn exported_lecture_uses_custom_names_and_replays_the_same_run() {
     for [first, second, third] in [
         ["Tom", "Bob", "Olivia"],
         ["(a)", "(b)", "(c)"],

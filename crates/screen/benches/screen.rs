@@ -53,7 +53,7 @@ fn main() {
         return measure_case(*workload);
     }
 
-    measure_lesson_opening();
+    measure_lecture_opening();
     if std::env::args().any(|argument| argument == "lesson") {
         return;
     }
@@ -69,7 +69,7 @@ fn main() {
 /// Measures how long it takes to open a lesson of 100 slides that share one cluster.
 ///
 /// Each lesson opens at its last slide, so that all its slides are rehearsed and played.
-fn measure_lesson_opening() {
+fn measure_lecture_opening() {
     const BLOCKS: [&str; 4] = [
         "write x=1",
         "crash leader",
@@ -87,8 +87,8 @@ fn measure_lesson_opening() {
     ] {
         let slide = |block| format!("```raft\n{block}\n```\n\n{text}\n\n");
         let slides: String = BLOCKS.iter().cycle().take(99).map(slide).collect();
-        let lesson = format!("```raft\nnodes 5\nelect 1\n```\n\nFirst.\n\n{slides}");
-        std::fs::write(&path, lesson).expect("it can be written");
+        let lecture = format!("```raft\nnodes 5\nelect 1\n```\n\nFirst.\n\n{slides}");
+        std::fs::write(&path, lecture).expect("it can be written");
 
         let time_opening = |_| {
             let desk = blank_desk(Shelf::new(folder.path(), None), HostKind::Threads);

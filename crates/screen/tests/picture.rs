@@ -182,19 +182,19 @@ fn lecture_picture_is_current() {
 }
 
 #[test]
-fn lesson_picture_is_current() {
-    let lesson = include_str!("../../../docs/SCENES.md")
+fn slide_picture_is_current() {
+    let lecture = include_str!("../../../docs/SCENES.md")
         .split("~~~")
         .nth(1)
         .unwrap();
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("thursday.md");
-    std::fs::write(&file, lesson.trim_start_matches("markdown")).unwrap();
+    std::fs::write(&file, lecture.trim_start_matches("markdown")).unwrap();
 
     let mut camera = Camera::new(Opening::Lecture(file.display().to_string(), (1, 1)), SMALL);
     camera
         .wait_ticks(100)
-        .assert_matches_picture("lesson", &["A) Yes   B) No", "A leader in the minority"]);
+        .assert_matches_picture("slide", &["A) Yes   B) No", "A leader in the minority"]);
 }
 
 #[test]

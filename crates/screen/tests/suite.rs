@@ -13,9 +13,9 @@ mod learner;
 #[cfg(feature = "terminal")]
 mod lecture;
 #[cfg(feature = "terminal")]
-mod lessons;
-#[cfg(feature = "terminal")]
 mod levels;
+#[cfg(feature = "terminal")]
+mod markdown;
 #[cfg(feature = "terminal")]
 mod panels;
 #[cfg(feature = "terminal")]

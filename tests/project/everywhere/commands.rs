@@ -82,7 +82,7 @@ fn untimed(commands: &[TimedCommand]) -> Vec<Command> {
     commands.iter().map(|timed| timed.command.clone()).collect()
 }
 
-fn in_a_lesson(case: &Case<'_>) -> Vec<Command> {
+fn in_a_markdown_lecture(case: &Case<'_>) -> Vec<Command> {
     let text = format!("A\n```raft\nopen start.ron\n{}\nwait 0ms\n```\nB", case.line);
     let name = case.folder.join("case.md");
     let lecture = read_file(&Shelf::new(case.folder, None), name.to_str().unwrap(), &text);
@@ -175,7 +175,7 @@ fn try_everywhere(verb: &str, line: &str) {
         folder: folder.path(),
     };
 
-    let commands = in_a_lesson(&case);
+    let commands = in_a_markdown_lecture(&case);
     assert!(!commands.is_empty(), "`{line}` does nothing");
     for (name, place) in PLACES {
         assert_eq!(place(&case), commands, "`{line}` in {name}");

@@ -153,7 +153,7 @@ fn in_a_lecture(case: &Case, folder: &Path) -> VirtualTime {
     now(&screen)
 }
 
-fn in_a_lesson(case: &Case, folder: &Path) -> VirtualTime {
+fn in_a_markdown_lecture(case: &Case, folder: &Path) -> VirtualTime {
     fs::write(folder.join("case.ron"), case.scene("")).unwrap();
     let text = format!("A\n```raft\nopen case.ron\n{}\n```\nB", case.lines());
     let name = folder.join("case.md");
@@ -197,7 +197,7 @@ type Place = fn(&Case, &Path) -> VirtualTime;
 const PLACES: [(&str, Place); 5] = [
     ("a note", in_a_note),
     ("a lecture", in_a_lecture),
-    ("a Markdown lecture", in_a_lesson),
+    ("a Markdown lecture", in_a_markdown_lecture),
     ("a task", in_a_task),
     ("an experiment", in_an_experiment),
 ];

@@ -119,7 +119,7 @@ fn numbers_of(slide: &Value) -> (usize, usize) {
 /// version 18.
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn lessons_keep_their_slides() {
+fn lectures_keep_their_slides() {
     let assert_slide = |opening, slide: &Value| {
         let folder = tempfile::tempdir().unwrap();
         let mut screen = Screen::new(folder.path(), 1);

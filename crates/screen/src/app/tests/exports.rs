@@ -48,10 +48,10 @@ fn pictures_show_the_fault_of_one_disk() {
 }
 
 #[test]
-fn pictures_show_the_heading_of_a_lesson() {
+fn pictures_show_the_heading_of_a_lecture() {
     let mut keyboard = Keyboard::new(3, 1);
-    let lesson = "# Raft\n\n## Quorums\n\n```raft\nnodes 3\nelect 1\nwait 50ms\n```\n\nLook.\n";
-    keyboard.store.write_file("talk.md", lesson);
+    let lecture = "# Raft\n\n## Quorums\n\n```raft\nnodes 3\nelect 1\nwait 50ms\n```\n\nLook.\n";
+    keyboard.store.write_file("talk.md", lecture);
     resize_and_run_script(&mut keyboard, "open talk.md");
     keyboard.press("PgDn").wait(5_000);
 

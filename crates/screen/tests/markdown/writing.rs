@@ -6,7 +6,7 @@ use raft_play_screen::state::opening::Opening;
 use raft_simulator::fuzz::Random;
 
 use super::actions::action;
-use super::{SlideState, collect_slides, compile_lesson, present_file, present_lesson};
+use super::{SlideState, collect_slides, compile_markdown, present_file, present_markdown};
 use crate::learner::Learner;
 
 /// Adds a note with `text` to the run, and returns the slide that it should become.
@@ -16,7 +16,7 @@ fn add_note(teacher: &mut Learner, text: &str) -> SlideState {
 }
 
 #[test]
-fn a_written_lesson_reads_as_if_a_person_had_written_it() {
+fn a_written_lecture_reads_as_if_a_person_had_written_it() {
     let folder = tempfile::tempdir().unwrap();
     let mut teacher = Learner::from_opening(folder.path(), Opening::New(Some(3), Some(7)), None);
     teacher
@@ -51,7 +51,7 @@ fn a_written_lesson_reads_as_if_a_person_had_written_it() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn a_written_lesson_plays_the_same_run() {
+fn a_written_lecture_plays_the_same_run() {
     const STARTS: [&[&str]; 6] = [
         &[],
         &["figure-2", "seed 9"],
@@ -155,7 +155,7 @@ fn the_short_forms_of_notes_keep_their_meaning() {
 
 /// Records a lesson, and returns its Markdown. Its second slide is in the middle of routine
 /// messages, at a moment that no `until` condition can describe.
-fn record_lesson_between_heartbeats() -> String {
+fn record_lecture_between_heartbeats() -> String {
     let folder = tempfile::tempdir().unwrap();
     let mut teacher = Learner::from_opening(folder.path(), Opening::New(Some(3), Some(7)), None);
     teacher.send_command("until a leader").send_command("note First");
@@ -167,21 +167,21 @@ fn record_lesson_between_heartbeats() -> String {
 }
 
 #[test]
-fn a_recorded_lesson_counts_only_the_events_of_one_instant() {
-    let text = record_lesson_between_heartbeats();
+fn a_recorded_lecture_counts_only_the_events_of_one_instant() {
+    let text = record_lecture_between_heartbeats();
     assert!(text.contains("ms\nwait 1 event\n# recorded "), "{text}");
 }
 
 #[test]
-fn a_recorded_lesson_says_so_if_the_program_plays_it_differently() {
-    let text = record_lesson_between_heartbeats();
-    assert_eq!(compile_lesson(&text).findings, []);
+fn a_recorded_lecture_says_so_if_the_program_plays_it_differently() {
+    let text = record_lecture_between_heartbeats();
+    assert_eq!(compile_markdown(&text).findings, []);
 
     // Another release would reach another state with the same commands.
     let stamp = text.lines().find(|line| line.starts_with("# recorded ")).unwrap();
     let shifted = text.replace(stamp, &format!("{}-00000000", stamp.split_once('-').unwrap().0));
     let folder = tempfile::tempdir().unwrap();
-    let toast = present_lesson(folder.path(), &shifted).toast();
+    let toast = present_markdown(folder.path(), &shifted).toast();
     assert!(
         toast.starts_with("1 recorded run plays differently now."),
         "{toast}"
@@ -189,7 +189,7 @@ fn a_recorded_lesson_says_so_if_the_program_plays_it_differently() {
 
     // If the author edits the commands, a different state is intended.
     assert_eq!(
-        compile_lesson(
+        compile_markdown(
             &text
                 .replace("seed 7", "seed 8")
                 .replace("until S", "until a leader # ")

@@ -10,7 +10,7 @@ use raft_play_screen::app::NextTurn;
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::HostKind;
 
-use super::{compile_lesson, current_slide, go_to_next_slide, present_lecture, present_lesson};
+use super::{compile_markdown, current_slide, go_to_next_slide, present_lecture, present_markdown};
 use crate::learner::{FRAME, Learner};
 
 /// Presses `PgDn`, and returns the wall time for which the slide plays.
@@ -100,7 +100,7 @@ fn each_term_is_explained_before_a_picture_shows_it() {
 #[test]
 fn both_long_lectures_fit_and_have_short_slides_with_notes() {
     for name in ["raft-basics", "raft-in-practice"] {
-        let lecture = compile_lesson(find_included_lesson_text(name).unwrap());
+        let lecture = compile_markdown(find_included_lesson_text(name).unwrap());
         assert_eq!(lecture.findings, []);
         assert_eq!(find_overflowing_slides(&lecture), []);
 
@@ -248,7 +248,7 @@ fn a_verdict_waits_only_for_questions_about_its_own_cluster() {
         (format!("## B\n{QUESTION}"), false),
         (format!("## B\n```raft\nnodes 3\n```\n{QUESTION}"), true),
     ] {
-        let screen = present_lesson(folder.path(), format!("{DOOMED}{rest}")).screen_words();
+        let screen = present_markdown(folder.path(), format!("{DOOMED}{rest}")).screen_words();
         for verdict in ["stale)", "lost)"] {
             assert_eq!(screen.contains(verdict), is_shown, "{rest}: {screen}");
         }
@@ -258,7 +258,7 @@ fn a_verdict_waits_only_for_questions_about_its_own_cluster() {
 #[test]
 fn a_scene_in_a_lecture_hides_the_commit_index_that_it_asks_for() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), "## A\n```raft\nopen figure-8\n```");
+    let mut teacher = present_markdown(folder.path(), "## A\n```raft\nopen figure-8\n```");
     while !teacher.screen_words().contains("committed?") {
         assert_ne!(teacher.app.next_turn(), Some(NextTurn::End));
         go_to_next_slide(&mut teacher, false);
@@ -269,7 +269,7 @@ fn a_scene_in_a_lecture_hides_the_commit_index_that_it_asks_for() {
 #[test]
 fn the_list_of_files_begins_with_a_lecture() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), "```raft\nnodes 3\n```\nA");
+    let mut teacher = present_markdown(folder.path(), "```raft\nnodes 3\n```\nA");
     teacher
         .press("o")
         .press("Enter")

@@ -6,13 +6,13 @@ use raft_play_screen::__private::lesson::find_overflowing_slides;
 use raft_play_screen::input::palette;
 use raft_play_screen::state::opening::Opening;
 
-use super::{compile_lesson, current_slide, present_lesson};
+use super::{compile_markdown, current_slide, present_markdown};
 use crate::learner::Learner;
 
 /// Compiles a lesson, and returns a message for each finding and each slide that doesn't fit.
 /// Messages that are not about mistakes start with `(remark)`.
 fn list_findings(text: &str) -> Vec<String> {
-    let lecture = compile_lesson(text);
+    let lecture = compile_markdown(text);
 
     let mut messages = Vec::new();
     for finding in lecture
@@ -85,7 +85,7 @@ fn each_mistake_has_its_line_and_its_remedy() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn a_lesson_at_a_limit_is_read_and_a_larger_one_is_refused() {
+fn a_lecture_at_a_limit_is_read_and_a_larger_one_is_refused() {
     let block = |count| format!("A\n```raft\n{}```", "wait 0ms\n".repeat(count));
     let limits: [(&dyn Fn(usize) -> String, usize); 5] = [
         (&|count| "A\n\n".repeat(count), 1_000),
@@ -104,7 +104,7 @@ fn a_lesson_at_a_limit_is_read_and_a_larger_one_is_refused() {
 }
 
 #[test]
-fn a_lesson_has_only_commands_for_the_cluster_and_the_view() {
+fn a_lecture_has_only_commands_for_the_cluster_and_the_view() {
     const OTHERS: [&str; 15] = [
         "nodes", "logs", "open", "without", "seed", "figure-2", "until", "wait", "fields", "zoom", "node",
         "leader", "follow", "speed", "status",
@@ -155,7 +155,7 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
 }
 
 #[test]
-fn a_shared_lesson_opens_no_file_and_slide_text_is_sanitized() {
+fn a_shared_lecture_opens_no_file_and_slide_text_is_sanitized() {
     let folder = tempfile::tempdir().unwrap();
     let save = folder.path().join("mine.ron");
     std::fs::write(&save, "(nodes: 2, notes: [\"Press `:quit`.\"])").unwrap();
@@ -166,16 +166,16 @@ fn a_shared_lesson_opens_no_file_and_slide_text_is_sanitized() {
     assert!(error.contains("only included scenes"), "{error}");
 
     // A lesson on disk can open the save, but then it can't be shared as a link.
-    let mut teacher = present_lesson(folder.path(), "```raft\nopen mine\n```");
+    let mut teacher = present_markdown(folder.path(), "```raft\nopen mine\n```");
     assert_eq!(current_slide(&teacher).text, "Press :quit.");
     assert!(teacher.press("y").toast().contains("Line 2 opens a file"));
 
-    let teacher = present_lesson(folder.path(), "`:save x` \\`q\\` <b>x</b> &#27;[2J");
+    let teacher = present_markdown(folder.path(), "`:save x` \\`q\\` <b>x</b> &#27;[2J");
     assert_eq!(current_slide(&teacher).text, ":save x 'q' x \u{fffd}[2J");
 }
 
 #[test]
-fn only_the_first_lines_of_a_lesson_are_its_header() {
+fn only_the_first_lines_of_a_lecture_are_its_header() {
     let slides = "One\n\n---\n## Two\n\n```raft\ncrash 9\n```\n\n---\n## Three\n\nText\n";
     for line_end in ["\n", "\r\n"] {
         let findings_with = |header| list_findings(&format!("{header}{slides}").replace('\n', line_end));
@@ -192,7 +192,7 @@ fn only_the_first_lines_of_a_lesson_are_its_header() {
 #[test]
 fn text_directly_above_a_separator_never_silently_becomes_a_heading() {
     let has_headings = |text| {
-        compile_lesson(text)
+        compile_markdown(text)
             .parts
             .iter()
             .map(|part| part.heading.is_some())
@@ -211,7 +211,7 @@ fn text_directly_above_a_separator_never_silently_becomes_a_heading() {
 }
 
 #[test]
-fn a_lesson_accepts_the_synonyms_of_the_palette() {
+fn a_lecture_accepts_the_synonyms_of_the_palette() {
     let block = "new cluster of 5\ncheckOneLeader()\nSET x 1;\ndrop message from leader to 2\nsleep 100ms\n\
                  crash a follower\nrevive all\nselect node 2";
     assert_eq!(
@@ -230,7 +230,7 @@ fn one_failed_until_gives_one_error() {
         "crsh 1",
         "nodes 3\nuntil 3 leaders",
     ];
-    let lecture = compile_lesson(&blocks.map(|block| format!("A\n```raft\n{block}\n```\n")).concat());
+    let lecture = compile_markdown(&blocks.map(|block| format!("A\n```raft\n{block}\n```\n")).concat());
     let lines: Vec<usize> = lecture.findings.iter().map(|finding| finding.line).collect();
     assert_eq!(lines, [5, 15, 20], "{:?}", lecture.findings);
 }

@@ -9,7 +9,7 @@ use raft_play_screen::__private::{blank_desk, handout, slide_html};
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::HostKind;
 
-use super::{compile_lesson, present_lesson};
+use super::{compile_markdown, present_markdown};
 use crate::learner::Learner;
 
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
@@ -18,7 +18,7 @@ const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 ///
 /// ` / ` separates lines and ` // ` separates slides, e.g. `One: a / b // d (Say this.)`.
 fn summarize_parts(text: &str) -> Vec<String> {
-    let lecture = compile_lesson(text);
+    let lecture = compile_markdown(text);
     assert_eq!(lecture.mistakes().next(), None, "{text}");
 
     let mut summaries = Vec::new();
@@ -86,7 +86,7 @@ fn a_deck_for_reveal_keeps_its_slides() {
         ]
     );
     assert!(
-        compile_lesson(deck).parts[2].slides[0].changes_cluster(),
+        compile_markdown(deck).parts[2].slides[0].changes_cluster(),
         "a block among the notes plays"
     );
 }
@@ -112,7 +112,7 @@ fn in_lecture_notes_a_paragraph_begins_a_slide_and_a_quotation_is_for_the_speake
 
 /// Compiles a lesson, and returns the line number of each finding.
 fn finding_lines(text: &str) -> Vec<usize> {
-    compile_lesson(text)
+    compile_markdown(text)
         .findings
         .iter()
         .map(|finding| finding.line)
@@ -166,7 +166,7 @@ fn slides_keep_their_numbers_when_a_quotation_becomes_a_note() {
     let slides =
         "> a\n\n---\n\n> b\n\n```raft\nelect 1\n```\n\n> c\n\n---\n\nd\n```raft\nheal\n```\n> e\n\nf\n";
     let steps = |setting: &str| {
-        let lecture = compile_lesson(&format!("---\n{setting}\n---\n{slides}"));
+        let lecture = compile_markdown(&format!("---\n{setting}\n---\n{slides}"));
         lecture
             .parts
             .iter()
@@ -179,7 +179,7 @@ fn slides_keep_their_numbers_when_a_quotation_becomes_a_note() {
 #[test]
 fn a_heading_of_any_level_keeps_the_cluster() {
     for heading in ["##", "###", "####"] {
-        let lecture = compile_lesson(&format!(
+        let lecture = compile_markdown(&format!(
             "## One\n```raft\nelect 1\n```\nA\n\n{heading} Question\nWho leads?\n"
         ));
         assert_eq!(
@@ -201,7 +201,7 @@ fn html_tags_are_stripped_and_text_that_resembles_them_stays() {
 
     let code = ["a *b* [c]", "  d"].map(str::to_owned).to_vec();
     assert_eq!(
-        compile_lesson(html).parts[0].blocks.last(),
+        compile_markdown(html).parts[0].blocks.last(),
         Some(&TextBlock::Code(code))
     );
 }
@@ -211,7 +211,7 @@ fn deep_nesting_keeps_its_words() {
     let folder = tempfile::tempdir().unwrap();
     for marker in ["- ", "> ", "1. ", "**", "<b>", "!["] {
         let deck = format!("---\nmarp: true\n---\n{}needle", marker.repeat(3_000));
-        let html = slide_html(&present_lesson(folder.path(), deck).app);
+        let html = slide_html(&present_markdown(folder.path(), deck).app);
         assert!(
             html.contains("needle") && html.matches("<ul>").count() <= 8,
             "{marker}"
@@ -220,7 +220,7 @@ fn deep_nesting_keeps_its_words() {
 }
 
 #[test]
-fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
+fn a_lecture_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
     let outer = tempfile::tempdir().unwrap();
     let folder = outer.path().join("week 9");
     fs::create_dir_all(folder.join("img")).unwrap();
@@ -287,7 +287,7 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
 }
 
 #[test]
-fn a_lesson_puts_no_markup_and_no_address_into_a_page() {
+fn a_lecture_puts_no_markup_and_no_address_into_a_page() {
     const EVIL: &str = "\\\"'\\>\\<script\\>alert(1)\\</script\\>";
     const TAGS: &str = "!doctype html head meta title style body h1 section header h2 small a div p ul ol li table tr \
                         th td pre code b u br span img svg rect g text path button";
@@ -300,7 +300,7 @@ fn a_lesson_puts_no_markup_and_no_address_into_a_page() {
          <link rel=stylesheet href=https://example.org/a.css><style>@import 'https://example.org';</style>\n\n---\n\
          |{EVIL}|\n|-|\n\n```\n</pre><script>\n```\n\n- [x] {EVIL}\n\n```raft\nelect 1\nwrite x=<script>\n```\n"
     );
-    let on_screen = slide_html(&present_lesson(folder.path(), &deck).app);
+    let on_screen = slide_html(&present_markdown(folder.path(), &deck).app);
     let opening = Opening::Name(folder.path().join("test.md").display().to_string());
     let files = blank_desk(Shelf::new(folder.path(), None), HostKind::Inline);
     let printed = handout(opening, files, "page.html").unwrap();

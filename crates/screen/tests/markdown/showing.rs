@@ -11,7 +11,7 @@ use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::fuzz::Random;
 
-use super::{THURSDAY, current_slide, go_to_next_slide, present_lesson};
+use super::{THURSDAY, current_slide, go_to_next_slide, present_markdown};
 use crate::learner::Learner;
 
 const DECK: &str = include_str!("deck.md");
@@ -32,15 +32,15 @@ fn collect_screens(teacher: &mut Learner, width: u16, height: u16) -> Vec<String
 }
 
 /// Opens `lesson` from a share code, as a student would.
-fn open_as_student(folder: &std::path::Path, lesson: &str) -> Learner {
-    Learner::from_opening(folder, Opening::Code(pack_lesson(lesson).unwrap()), None)
+fn open_as_student(folder: &std::path::Path, lecture: &str) -> Learner {
+    Learner::from_opening(folder, Opening::Code(pack_lesson(lecture).unwrap()), None)
 }
 
 #[test]
 fn an_unmodified_deck_plays_at_two_sizes() {
     for (width, height) in [(80, 24), (100, 30)] {
         let folder = tempfile::tempdir().unwrap();
-        let mut teacher = present_lesson(folder.path(), DECK);
+        let mut teacher = present_markdown(folder.path(), DECK);
         assert_eq!(teacher.toast(), "");
 
         let screens =
@@ -89,7 +89,7 @@ fn a_clicker_shows_every_word_at_every_size() {
         let (width, height) = random.one_of(&[(40, 12), (60, 20), (80, 24), (100, 30), (200, 50)]);
 
         let folder = tempfile::tempdir().unwrap();
-        let mut teacher = present_lesson(
+        let mut teacher = present_markdown(
             folder.path(),
             format!("---\nmarp: true\n---\n## Title\n{cluster}\n\n{slide}"),
         );
@@ -110,8 +110,8 @@ fn a_clicker_shows_every_word_at_every_size() {
 fn a_long_slide_is_paged_before_its_block_plays_and_the_lecturer_is_warned() {
     let folder = tempfile::tempdir().unwrap();
     let items: Vec<String> = (1..=30).map(|number| format!("- item {number}.\n")).collect();
-    let lesson = format!("## Long\n{}\n```raft\nelect 1\n```\nNext $x$", items.concat());
-    let mut teacher = present_lesson(folder.path(), &lesson);
+    let lecture = format!("## Long\n{}\n```raft\nelect 1\n```\nNext $x$", items.concat());
+    let mut teacher = present_markdown(folder.path(), &lecture);
     teacher.assert_shows(&[
         "1 item can't be shown. 1 slide needs more than one screen",
         "item 1.",
@@ -128,7 +128,7 @@ fn a_long_slide_is_paged_before_its_block_plays_and_the_lecturer_is_warned() {
         .press("PgUp")
         .assert_shows(&["item 1."]);
 
-    assert_eq!(open_as_student(folder.path(), &lesson).toast(), "");
+    assert_eq!(open_as_student(folder.path(), &lecture).toast(), "");
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn the_instruments_appear_when_the_lecturer_touches_the_cluster() {
     const INSTRUMENTS: [&str; 3] = ["PAUSED", "c crash", "S1's copies"];
 
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let mut teacher = present_markdown(folder.path(), THURSDAY);
     let visible_instruments =
         |teacher: &Learner| INSTRUMENTS.map(|text| teacher.screen_words().contains(text));
     assert_eq!(visible_instruments(&teacher), [false; 3]);
@@ -147,7 +147,7 @@ fn the_instruments_appear_when_the_lecturer_touches_the_cluster() {
     assert_eq!(visible_instruments(teacher.press("PgUp")), [false; 3]);
 
     // A slide without a cluster gets one, too.
-    let mut teacher = present_lesson(folder.path(), DECK);
+    let mut teacher = present_markdown(folder.path(), DECK);
     assert!(!teacher.screen_words().contains("follower"));
     teacher
         .press("c")
@@ -157,7 +157,7 @@ fn the_instruments_appear_when_the_lecturer_touches_the_cluster() {
 #[test]
 fn text_after_a_block_waits_for_it() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(
+    let mut teacher = present_markdown(
         folder.path(),
         "---\n## Q\nWho wins?\n```raft\nelect 2\n```\nS2 does.\n",
     );
@@ -194,7 +194,7 @@ fn a_student_can_choose_an_answer_and_sees_the_verdict() {
         .assert_shows(&["✓ A) Yes", "✗ B) Only"]);
 
     // A lecturer's keys keep their meaning, because some clickers send `b`.
-    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let mut teacher = present_markdown(folder.path(), THURSDAY);
     assert!(teacher.press("b").app.scene().view.overlay.is_some());
 }
 
@@ -226,7 +226,7 @@ fn assert_each_slide_has_a_link(opening: &Opening) {
 }
 
 #[test]
-fn the_slides_of_a_shared_lesson_have_links() {
+fn the_slides_of_a_shared_lecture_have_links() {
     assert_each_slide_has_a_link(&Opening::Code(pack_lesson(THURSDAY).unwrap()));
 }
 
@@ -234,7 +234,7 @@ fn the_slides_of_a_shared_lesson_have_links() {
 #[ignore = "slow; ./check runs it"]
 fn each_slide_has_a_link() {
     let lecture = || Opening::Lecture("election,figure-8".to_owned(), (1, 1));
-    let code = |lesson| Opening::Code(pack_lesson(lesson).unwrap());
+    let code = |lecture| Opening::Code(pack_lesson(lecture).unwrap());
 
     for opening in [code(DECK), code(THURSDAY), lecture()] {
         assert_each_slide_has_a_link(&opening);
@@ -246,7 +246,7 @@ fn entries_are_not_folded_while_their_terms_fit() {
     let folder = tempfile::tempdir().unwrap();
     let writes =
         "write a=1\nwrite b=2\nwrite c=3\ncrash 1\nwrite d=4\nwrite e=5\nwrite f=6\nwrite g=7\nwrite h=8";
-    let teacher = present_lesson(
+    let teacher = present_markdown(
         folder.path(),
         format!("```raft\nnodes 3\nelect 1\n{writes}\n```\nText"),
     );
@@ -257,7 +257,7 @@ fn entries_are_not_folded_while_their_terms_fit() {
 #[test]
 fn editing_only_the_formatting_shows_the_edited_slide() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), DECK);
+    let mut teacher = present_markdown(folder.path(), DECK);
     fs::write(
         folder.path().join("test.md"),
         DECK.replace("is enough", "is **enough**"),
@@ -275,7 +275,7 @@ fn a_clicker_plays_the_answer_to_a_question_and_then_the_lecture_goes_on() {
         ("possible S3 leads next", false),
         ("possible", false),
     ] {
-        let mut teacher = present_lesson(
+        let mut teacher = present_markdown(
             folder.path(),
             "```raft\nlogs 1 1 / 1 2 / 1 2\n```\nFirst\n\nSecond",
         );
@@ -313,7 +313,7 @@ fn a_clicker_plays_the_answer_to_a_question_and_then_the_lecture_goes_on() {
 #[test]
 fn a_very_long_heading_is_shown_whole() {
     let folder = tempfile::tempdir().unwrap();
-    present_lesson(folder.path(), format!("## {}last\n\nText", "word ".repeat(100)))
+    present_markdown(folder.path(), format!("## {}last\n\nText", "word ".repeat(100)))
         .assert_shows(&["last Text"]);
 }
 
@@ -321,15 +321,15 @@ fn a_very_long_heading_is_shown_whole() {
 fn a_narrow_table_keeps_its_words_whole() {
     let folder = tempfile::tempdir().unwrap();
     let row = format!("|reproducibility|{}", "a few short words here|".repeat(5));
-    present_lesson(folder.path(), format!("## T\n{row}\n|-|-|-|-|-|-|")).assert_shows(&["reproducibility"]);
+    present_markdown(folder.path(), format!("## T\n{row}\n|-|-|-|-|-|-|")).assert_shows(&["reproducibility"]);
 }
 
 #[test]
 fn an_unrelated_slide_hides_the_earlier_cluster() {
-    let lesson = "## A\n```raft\nnodes 3\n```\nFirst\n\nNext\n- new logs\n```raft\nlogs 1 / 1\n```\n\
+    let lecture = "## A\n```raft\nnodes 3\n```\nFirst\n\nNext\n- new logs\n```raft\nlogs 1 / 1\n```\n\
                   ## B\nA caption\n\n### C\nA question\n\n## D\n- a list";
     let folder = tempfile::tempdir().unwrap();
-    let screens = collect_screens(&mut present_lesson(folder.path(), lesson), 100, 30);
+    let screens = collect_screens(&mut present_markdown(folder.path(), lecture), 100, 30);
     let has_cluster: Vec<bool> = screens.iter().map(|screen| screen.contains("follower")).collect();
     assert_eq!(has_cluster, [true, false, true, true, true, false]);
 }

@@ -2,7 +2,7 @@
 
 use raft_play_screen::state::opening::Opening;
 
-use super::{current_slide, go_to_next_slide, present_lesson};
+use super::{current_slide, go_to_next_slide, present_markdown};
 use crate::learner::Learner;
 
 const LECTURE: &str =
@@ -11,7 +11,7 @@ const LECTURE: &str =
 #[test]
 fn jumping_to_a_number_gives_the_same_slide_as_paging() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), LECTURE);
+    let mut teacher = present_markdown(folder.path(), LECTURE);
     let first = current_slide(&teacher);
     let second = go_to_next_slide(&mut teacher, true);
 
@@ -23,7 +23,7 @@ fn jumping_to_a_number_gives_the_same_slide_as_paging() {
 #[test]
 fn jumping_to_an_invalid_number_keeps_the_slide() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), LECTURE);
+    let mut teacher = present_markdown(folder.path(), LECTURE);
 
     for (line, error) in [("notes 2.2", "has 1 note."), ("notes 7.1", "has 2 scenes")] {
         let toast = teacher.send_command(line).toast();
@@ -43,7 +43,7 @@ fn jumping_to_an_invalid_number_keeps_the_slide() {
 #[test]
 fn the_help_begins_with_the_keys_of_the_lecture() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), LECTURE);
+    let mut teacher = present_markdown(folder.path(), LECTURE);
 
     teacher
         .press("?")
@@ -54,7 +54,7 @@ fn the_help_begins_with_the_keys_of_the_lecture() {
 #[test]
 fn a_slide_with_only_text_does_not_run_the_earlier_cluster() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), LECTURE);
+    let mut teacher = present_markdown(folder.path(), LECTURE);
     let before = current_slide(teacher.send_command("notes 2.1"));
 
     teacher.press("Space").assert_shows(&["This slide has only text"]);

@@ -48,14 +48,14 @@ impl SlideState {
 }
 
 /// Compiles the Markdown `text` as if it were a file in an empty folder.
-fn compile_lesson(text: &str) -> CompiledLecture {
+fn compile_markdown(text: &str) -> CompiledLecture {
     let folder = tempfile::tempdir().unwrap();
     let name = folder.path().join("test.md");
     read_file(&Shelf::new(folder.path(), None), name.to_str().unwrap(), text)
 }
 
 /// Writes `text` to `test.md` in `folder`, and presents that file from its first slide.
-fn present_lesson(folder: &Path, text: impl AsRef<[u8]>) -> Learner {
+fn present_markdown(folder: &Path, text: impl AsRef<[u8]>) -> Learner {
     let path = folder.join("test.md");
     fs::write(&path, text).unwrap();
     present_file(&path)
@@ -100,9 +100,9 @@ fn collect_slides(teacher: &mut Learner, should_watch: bool) -> Vec<SlideState> 
 }
 
 #[test]
-fn the_released_example_lesson_plays_unchanged() {
+fn the_released_example_lecture_plays_unchanged() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let mut teacher = present_markdown(folder.path(), THURSDAY);
     teacher.assert_shows(&["S1 ★ leader 1", "A) Yes, S1 is the leader B) No"]);
     assert!(!teacher.screen_words().contains("vote first"));
 
@@ -127,8 +127,8 @@ fn the_released_example_lesson_plays_unchanged() {
 #[test]
 fn a_slide_has_the_same_cluster_however_it_is_reached() {
     let folder = tempfile::tempdir().unwrap();
-    let watched = collect_slides(&mut present_lesson(folder.path(), THURSDAY), true);
-    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let watched = collect_slides(&mut present_markdown(folder.path(), THURSDAY), true);
+    let mut teacher = present_markdown(folder.path(), THURSDAY);
     assert_eq!(collect_slides(&mut teacher, false), watched);
 
     for slide in watched.iter().rev().skip(1) {
@@ -145,7 +145,7 @@ fn a_slide_has_the_same_cluster_however_it_is_reached() {
 #[test]
 fn encoding_and_markdown_variants_give_the_same_slides() {
     let folder = tempfile::tempdir().unwrap();
-    let clean = collect_slides(&mut present_lesson(folder.path(), THURSDAY), false);
+    let clean = collect_slides(&mut present_markdown(folder.path(), THURSDAY), false);
 
     let utf16 = format!("\u{feff}{THURSDAY}")
         .encode_utf16()
@@ -171,7 +171,7 @@ fn encoding_and_markdown_variants_give_the_same_slides() {
     for bytes in texts.map(String::into_bytes).into_iter().chain([utf16]) {
         let text = String::from_utf8_lossy(&bytes).into_owned();
         assert_eq!(
-            collect_slides(&mut present_lesson(folder.path(), bytes), false),
+            collect_slides(&mut present_markdown(folder.path(), bytes), false),
             clean,
             "{text}"
         );
@@ -221,7 +221,7 @@ fn a_block_runs_until_its_commands_have_had_their_effect() {
         // If the effect has already happened, `until` takes no time.
         let text =
             format!("```raft\n{start}\n```\nA\n```raft\n{block}\n```\nB\n```raft\nuntil {effect}\n```");
-        let lecture = compile_lesson(&text);
+        let lecture = compile_markdown(&text);
         assert_eq!(lecture.findings, [], "{block}");
         assert_eq!(lecture.parts[0].slides[1].run, None, "{block}");
     }
@@ -252,7 +252,7 @@ fn until_stops_at_the_described_event() {
             "S2 ● follower",
         ),
     ] {
-        let mut teacher = present_lesson(
+        let mut teacher = present_markdown(
             folder.path(),
             format!("```raft\n{start}\n```\nA\n```raft\n{block}\n```\nB"),
         );
@@ -265,8 +265,8 @@ fn until_stops_at_the_described_event() {
 fn a_slide_about_a_copied_entry_shows_it_on_the_disk() {
     let folder = tempfile::tempdir().unwrap();
     for goal in ["entry 2 at S2", "logs match", "S2 catches up", "x=1 everywhere"] {
-        let lesson = format!("```raft\nnodes 2\nelect 1\n```\nA\n```raft\nwrite x=1\nuntil {goal}\n```\nB");
-        let mut teacher = present_lesson(folder.path(), lesson);
+        let lecture = format!("```raft\nnodes 2\nelect 1\n```\nA\n```raft\nwrite x=1\nuntil {goal}\n```\nB");
+        let mut teacher = present_markdown(folder.path(), lecture);
         go_to_next_slide(&mut teacher, true);
 
         let cluster = teacher.app.scene().snapshot;
@@ -278,7 +278,7 @@ fn a_slide_about_a_copied_entry_shows_it_on_the_disk() {
 fn the_manuals_split_vote_ties_and_each_slide_shows_its_number() {
     let folder = tempfile::tempdir().unwrap();
     let split = "nodes 4\nelect S1\nelect S2\ndrop 1>4\ndrop 2>3";
-    let mut teacher = present_lesson(
+    let mut teacher = present_markdown(
         folder.path(),
         format!("## A\n```raft\n{split}\n```\nTie\n## B\nEnd"),
     );
@@ -296,7 +296,7 @@ fn the_manuals_split_vote_ties_and_each_slide_shows_its_number() {
 
 /// Compiles a lesson whose only command is `line`, e.g. `open election`.
 fn assert_line_plays_and_fits(line: &str) {
-    let lecture = compile_lesson(&format!("```raft\n{line}\n```"));
+    let lecture = compile_markdown(&format!("```raft\n{line}\n```"));
     assert_eq!(
         (&lecture.findings, find_overflowing_slides(&lecture)),
         (&Vec::new(), Vec::new()),
@@ -323,10 +323,10 @@ fn all_scenes_and_stories_play_and_fit() {
 
 /// The rehearsal must stop at the same events as the player. Otherwise the commands typed in a
 /// scene would have a different meaning.
-fn assert_same_slides_in_lesson_and_lecture(name: &str) {
+fn assert_same_slides_in_markdown_and_scene_list(name: &str) {
     let folder = tempfile::tempdir().unwrap();
     let mut lecturer = present_lecture(folder.path(), name);
-    let mut teacher = present_lesson(folder.path(), format!("```raft\nopen {name}\n```"));
+    let mut teacher = present_markdown(folder.path(), format!("```raft\nopen {name}\n```"));
     assert_eq!(
         collect_slides(&mut teacher, false),
         collect_slides(&mut lecturer, false),
@@ -335,15 +335,15 @@ fn assert_same_slides_in_lesson_and_lecture(name: &str) {
 }
 
 #[test]
-fn the_election_scene_has_the_same_slides_in_a_lesson() {
-    assert_same_slides_in_lesson_and_lecture("election");
+fn the_election_scene_has_the_same_slides_in_markdown() {
+    assert_same_slides_in_markdown_and_scene_list("election");
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn a_scene_has_the_same_slides_in_a_lesson_and_in_a_lecture() {
+fn a_scene_has_the_same_slides_in_markdown_and_in_a_scene_list() {
     for name in presentable_scenes() {
-        assert_same_slides_in_lesson_and_lecture(name);
+        assert_same_slides_in_markdown_and_scene_list(name);
     }
 }
 
@@ -359,13 +359,13 @@ fn a_saved_counterexample_has_the_slides_of_its_rule_until_it_is_edited() {
     let mut scene = Story::of(Rule::OneVotePerTerm).scene().unwrap();
     save(&scene);
     let rule_slides = collect_slides(
-        &mut present_lesson(folder.path(), "```raft\nwithout one-vote-per-term\n```"),
+        &mut present_markdown(folder.path(), "```raft\nwithout one-vote-per-term\n```"),
         false,
     );
     assert_eq!(collect_slides(&mut present_file(&path), false), rule_slides);
     assert_eq!(
         collect_slides(
-            &mut present_lesson(folder.path(), "```raft\nopen vote.ron\n```"),
+            &mut present_markdown(folder.path(), "```raft\nopen vote.ron\n```"),
             false
         ),
         rule_slides
@@ -377,27 +377,27 @@ fn a_saved_counterexample_has_the_slides_of_its_rule_until_it_is_edited() {
 }
 
 #[test]
-fn the_view_follows_the_lesson_in_both_directions() {
+fn the_view_follows_the_lecture_in_both_directions() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), "A\n```raft\nfields\n```\nB");
+    let mut teacher = present_markdown(folder.path(), "A\n```raft\nfields\n```\nB");
     teacher.press("PgDn").assert_shows(&["currentTerm"]);
     assert!(!teacher.press("PgUp").screen_words().contains("currentTerm"));
 }
 
 #[test]
-fn a_lesson_accepts_the_server_names_from_its_logs() {
+fn a_lecture_accepts_the_server_names_from_its_logs() {
     let text = "```raft\nlogs Al: 1 / Bo: 1 / Cy: 1\nelect Bo\nuntil Bo leads\nwrite Bo x=Al\n```\nA";
     let folder = tempfile::tempdir().unwrap();
-    present_lesson(folder.path(), text).assert_shows(&["Bo ★ leader 2"]);
+    present_markdown(folder.path(), text).assert_shows(&["Bo ★ leader 2"]);
 
-    let run = compile_lesson(text).parts.remove(0).setup.unwrap().run;
+    let run = compile_markdown(text).parts.remove(0).setup.unwrap().run;
     assert!(format!("{:?}", run.commands[1]).contains("x=Al"));
 }
 
 #[test]
 fn saving_in_an_editor_shows_the_changed_slide_within_a_second() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let mut teacher = present_markdown(folder.path(), THURSDAY);
     let save_and_wait = |teacher: &mut Learner, text: &str| {
         fs::write(folder.path().join("test.md"), text).unwrap();
         assert!(teacher.app.rests_for().is_some());
@@ -424,9 +424,9 @@ fn saving_in_an_editor_shows_the_changed_slide_within_a_second() {
 }
 
 #[test]
-fn a_student_gets_the_whole_lesson_from_a_code_or_a_file() {
+fn a_student_gets_the_whole_lecture_from_a_code_or_a_file() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let mut teacher = present_markdown(folder.path(), THURSDAY);
     let presented = collect_slides(&mut teacher, false);
     let Some(AppRequest::Copy(code)) = teacher.press("y").app.take_request() else {
         panic!("{}", teacher.toast());
@@ -442,13 +442,13 @@ fn a_student_gets_the_whole_lesson_from_a_code_or_a_file() {
 }
 
 #[test]
-fn the_included_lesson_can_be_copied() {
+fn the_included_lecture_can_be_copied() {
     let folder = tempfile::tempdir().unwrap();
     let mut teacher = present_lecture(folder.path(), "log-repair");
     let path = folder.path().join("mine.md");
     teacher.send_command(&format!("save {}", path.display()));
 
-    let lecture = compile_lesson(&fs::read_to_string(&path).unwrap());
+    let lecture = compile_markdown(&fs::read_to_string(&path).unwrap());
     assert_eq!(
         (&lecture.findings, find_overflowing_slides(&lecture)),
         (&Vec::new(), Vec::new())
@@ -462,7 +462,7 @@ fn the_included_lesson_can_be_copied() {
 #[test]
 fn a_story_during_a_lecture_has_its_choices_and_returns_to_the_slide() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let mut teacher = present_markdown(folder.path(), THURSDAY);
     let slide = go_to_next_slide(&mut teacher, false);
 
     teacher.send_command("without one-vote-per-term");
