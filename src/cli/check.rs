@@ -161,7 +161,7 @@ fn read_scene_text(shelf: &Shelf, name: &str) -> String {
     }
 }
 
-/// Checks a lecture, which is either one Markdown lesson or a list of scenes.
+/// Checks a lecture, which is either one Markdown file or a list of scenes.
 fn check_lecture(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<DocumentFindings>, CliError> {
     if let Some(markdown) = lesson::text_of(shelf, name) {
         let markdown = markdown.map_err(CliError::Usage)?;
@@ -181,7 +181,7 @@ fn check_lecture(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<
     Ok(documents)
 }
 
-/// Checks a Markdown lesson. Prints the list of its slides if it has no mistakes.
+/// Checks a Markdown lecture. Prints the list of its slides if it has no mistakes.
 fn check_markdown_lecture(
     shelf: &Shelf,
     name: &str,
@@ -245,7 +245,7 @@ fn find_overlong_bookmarks(run: &SavedRun, past: &Past, name: &str) -> Result<Ve
         .map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
     let lecture = lesson::compile_exported_lecture(&exported_lecture, name).map_err(CliError::Usage)?;
 
-    // The line numbers of the generated lesson mean nothing in the scene's file.
+    // The line numbers of the generated lecture mean nothing in the scene's file.
     let first_line = 1;
     let findings = lesson::find_overflowing_slides(&lecture)
         .into_iter()
@@ -318,7 +318,7 @@ fn check_script_file(
         ScriptForm::Plain(script) => {
             lesson::with_compile_host(shelf, &name, |host| script.play(rehearsal, host)).findings
         }
-        ScriptForm::Exact(_) => unreachable!("a lesson and a share code take no script"),
+        ScriptForm::Exact(_) => unreachable!("a lecture and a share code take no script"),
     };
     Ok(DocumentFindings { name, findings })
 }

@@ -170,7 +170,7 @@ pub(super) fn run_headless<M: Inspect + Default>(
         writeln!(stderr, "warning: {remark}")?;
     }
 
-    // A lesson can have several clusters. Each one then gets a heading.
+    // A lecture can have several clusters. Each one then gets a heading.
     let cluster_count = clusters.len();
     let prints_titles = cluster_count > 1 && args.format == Format::Text;
     let mut total = RunOutcome::default();

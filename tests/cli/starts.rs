@@ -1,4 +1,4 @@
-//! Plain scripts, lessons and other files as the start of a run, and the starts that are refused.
+//! Plain scripts, lectures and other files as the start of a run, and the starts that are refused.
 
 use super::run::run_with_arguments;
 use crate::common::program::{ROOT, folder_with, run};

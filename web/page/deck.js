@@ -1,4 +1,4 @@
-// The slides of a lecture or a lesson: their title, their text, and printing them.
+// The slides of a lecture: their title, their text, and printing them.
 
 /** @import { Lab, Slide } from "./stage.js" */
 /**
@@ -86,7 +86,7 @@ export class Deck {
         if (isNew) {
             this.#version = slide?.version;
             this.#text.hidden = !slide?.version;
-            // The program has written every tag, and escaped the lesson: see export/html.rs in the crate `screen`.
+            // The program has written every tag, and escaped the lecture: see export/html.rs in the crate `screen`.
             this.#text.innerHTML = slide?.version ? slideText(lab) : "";
             this.#text.scrollTop = 0;
         }

@@ -1,4 +1,4 @@
-// Pictures as files: those that a lesson shows, and PNG for other slides.
+// Pictures as files: those that a lecture shows, and PNG for other slides.
 
 /** Pixels of a PNG file for each unit of its SVG, so that it is sharp on a projector. */
 const SCALE = 2;

@@ -21,7 +21,7 @@
 //! lab.isError()              true if that message is an error
 //! lab.message()              that message, for inputs that return something else
 //! lab.addFile(name, text)    adds a file from the user's computer. Returns true if it is a lecture
-//! lab.openFile(name)         opens an added file: a save, a task, a lecture or a lesson. Returns the message
+//! lab.openFile(name)         opens an added file: a save, a task or a lecture. Returns the message
 //! lab.saveAutomatically()    from now on, keeps the cluster in the browser after each action
 //! lab.changedRun()           the run as a save for `PageStartOptions::resume`, if the user has changed it
 //! lab.leave()                keeps the cluster in the browser, because the page may be closed
@@ -147,7 +147,7 @@ enum PageActionRequest {
     Copy {
         /// The share code.
         code: String,
-        /// True if it contains a lesson, whose link names the current slide.
+        /// True if it contains a Markdown lecture, whose link names the current slide.
         #[serde(rename = "isLesson", skip_serializing_if = "std::ops::Not::not")]
         is_markdown: bool,
     },
@@ -298,7 +298,7 @@ impl Lab {
     /// Opens a file from `addFile`, and returns the message that the screen shows.
     #[wasm_bindgen(js_name = openFile)]
     pub fn open_file(&mut self, name: String) -> String {
-        // A lesson is presented at once, so that the teacher can give its link to the class.
+        // Markdown is presented at once, so that the teacher can give its link to the class.
         let is_markdown_file = self
             .uploads
             .borrow()

@@ -178,7 +178,7 @@ impl Store for BrowserStore {
         Some(parse_result)
     }
 
-    /// Returns the text of the uploaded file with this name, if it is a lesson.
+    /// Returns the text of the uploaded file with this name, if it is a Markdown lecture.
     fn __private_lesson(&self, name: &str) -> Option<Result<String, String>> {
         self.read_upload(name)
             .filter(|text| is_lesson(name, text))

@@ -1,4 +1,4 @@
-// Lessons as slides: their text, their links, and their way onto paper and into other slides.
+// Markdown lectures as slides: their text, their links, and their way onto paper and into other slides.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
@@ -9,7 +9,7 @@ import { LAPTOP, PHONE, drop, open, site, visit } from "./browser.mjs";
 const DECK = await readFile(new URL("../../crates/screen/tests/markdown/deck.md", import.meta.url), "utf8");
 const PICTURE = '<svg xmlns="http://www.w3.org/2000/svg" width="40" height="30"><image href="other.png"/></svg>';
 
-/** Drops a lesson with its other files, and waits for its first slide. */
+/** Drops a lecture with its other files, and waits for its first slide. */
 async function presents(lecture, options = LAPTOP, ...others) {
     const person = await open("#seed=1", options);
     await drop(person, ["deck.md", lecture], ...others);
@@ -102,7 +102,7 @@ test("a link opens its slide, a student chooses an answer, and a reload stays th
     await teacher.leaves();
 });
 
-test("a lesson shows the pictures that were dropped, and fetches and runs nothing", async () => {
+test("a lecture shows the pictures that were dropped, and fetches and runs nothing", async () => {
     const markup = `<img src=x onerror="document.title=1"> <iframe src="${site}a"></iframe> \`:save x.ron\` \`<b>\``;
     const person = await open("#seed=1");
     const { page } = person;

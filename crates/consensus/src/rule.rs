@@ -1,4 +1,4 @@
-//! The rules of Raft that guarantee safety or progress. Each can be disabled by name, for lessons
+//! The rules of Raft that guarantee safety or progress. Each can be disabled by name, for teaching
 //! and for tests of the checks.
 
 pub(crate) mod pitfall;

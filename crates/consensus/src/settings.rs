@@ -30,7 +30,7 @@ pub struct Settings {
     pub drift_ppm: u32,
     /// Limits for messages, memory and the log.
     pub limits: Limits,
-    /// Rules that the server follows. Only lessons and tests disable rules.
+    /// Rules that the server follows. Rules are disabled only for teaching and in tests.
     pub rules: RuleSet,
 }
 

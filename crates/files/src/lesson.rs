@@ -1,8 +1,9 @@
-//! Guided notes: explanations next to a cluster, step by step.
+//! The notes of a scene: explanations next to a cluster. Despite its name, this module is not
+//! about the lessons of the course.
 //!
-//! A step is a sentence or two. It can ask a question and hold back the answer until the user
-//! continues, so that a class can predict what happens. Or it can wait until a [`Condition`] about
-//! the cluster or the user's actions is met. The user can always skip a waiting step.
+//! A note is a [`Step`] of a sentence or two. It can ask a question and hold back the answer until
+//! the user continues, so that a class can predict what happens. Or it can wait until a
+//! [`Condition`] about the cluster or the user's actions is met. The user can always skip it.
 
 pub(crate) mod guide;
 mod lecture_note;

@@ -1,6 +1,6 @@
 //! The loop that executes timed commands and advances a cluster until it reaches a goal.
 //!
-//! The screen, lessons, `run`, grading, experiments, counterexamples, levels and the lab all use
+//! The screen, lectures, `run`, grading, experiments, counterexamples, levels and the lab all use
 //! this loop, so a condition stops at the same event everywhere. Callers differ only in their
 //! options, and in how they handle a [`PlayerStopReason`].
 //!

@@ -16,6 +16,7 @@ pub type TaskError = crate::save::DocumentError;
 #[deprecated = "use `CommandKind`"]
 pub type Deed = crate::lesson::CommandKind;
 
-/// The conditions that only lessons know. The list is empty, and the tests of 0.1.5 name it.
+/// The conditions that only Markdown lectures know. The list is empty, and the tests of 0.1.5
+/// name it.
 #[deprecated(note = "`homework::CONDITIONS` lists all conditions")]
 pub const SIGNS: &[(&str, &str)] = &[];

@@ -1,4 +1,4 @@
-//! Custom server names in lessons and saves.
+//! Custom server names in lectures and saves.
 
 use raft_consensus::types::NodeId;
 use raft_play_files::__private::language::{CanonicalLine, CommandLookupEntry, CommandVocabulary};
@@ -35,7 +35,7 @@ impl LectureCompileHost for NoScreen {
     }
 }
 
-/// Compiles a lesson, and returns the run that leads up to its first slide.
+/// Compiles a lecture, and returns the run that leads up to its first slide.
 fn compile_first_setup(text: &str) -> SlideClusterSetup {
     let mut lecture = CompiledLecture::compile(text, "lesson.md", &NoScreen);
     assert_eq!(lecture.mistakes().next(), None, "{text}");

@@ -3,7 +3,7 @@
 //! Five nodes run at speed 1×, once without clients and once with clients. The benchmark then
 //! measures the memory, jumps to random moments, and frames of 200×50 cells, also with about 200
 //! messages in flight. It takes a few minutes. Memory is measured only on Linux, and each case runs
-//! in a separate process for that purpose. With `-- lesson`, it measures only how long a lesson
+//! in a separate process for that purpose. With `-- lecture`, it measures only how long a lecture
 //! takes to open.
 
 use std::fmt::Display;
@@ -54,7 +54,7 @@ fn main() {
     }
 
     measure_lecture_opening();
-    if std::env::args().any(|argument| argument == "lesson") {
+    if std::env::args().any(|argument| argument == "lecture") {
         return;
     }
 
@@ -66,9 +66,9 @@ fn main() {
     }
 }
 
-/// Measures how long it takes to open a lesson of 100 slides that share one cluster.
+/// Measures how long it takes to open a lecture of 100 slides that share one cluster.
 ///
-/// Each lesson opens at its last slide, so that all its slides are rehearsed and played.
+/// Each lecture opens at its last slide, so that all its slides are rehearsed and played.
 fn measure_lecture_opening() {
     const BLOCKS: [&str; 4] = [
         "write x=1",
@@ -95,7 +95,7 @@ fn measure_lecture_opening() {
             let opening = Opening::Lecture(path.display().to_string(), last_slide);
 
             let started = Instant::now();
-            App::showing(opening, (desk, None), None, Start::default()).expect("the lesson plays");
+            App::showing(opening, (desk, None), None, Start::default()).expect("the lecture plays");
             started.elapsed()
         };
         report_durations(

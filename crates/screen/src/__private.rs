@@ -1,6 +1,7 @@
 //! Items for the other crates of raft-play. They are not public API and can change in any release.
 
-/// Functions that read lessons in the same way as the screen does.
+/// Functions that read Markdown lectures in the same way as the screen does. The tests of earlier
+/// releases import the module by this name.
 pub mod lesson {
     pub use crate::store::markdown::{
         compile_exported_lecture, compile_shared_lesson, describe_note_overflow, find_overflowing_slides,

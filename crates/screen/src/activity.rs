@@ -72,7 +72,7 @@ impl UserActivity {
         }
     }
 
-    /// Returns the time until the lesson file must be polled for edits, or `None` if no file is
+    /// Returns the time until the lecture file must be polled for edits, or `None` if no file is
     /// watched.
     pub(crate) fn time_until_file_poll(&self) -> Option<Duration> {
         match self {

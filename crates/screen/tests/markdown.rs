@@ -1,4 +1,4 @@
-//! A teacher writes, presents, edits and shares lessons, at 80×24.
+//! A teacher writes, presents, edits and shares Markdown lectures, at 80×24.
 
 #[path = "common/actions.rs"]
 mod actions;
@@ -294,7 +294,7 @@ fn the_manuals_split_vote_ties_and_each_slide_shows_its_number() {
     );
 }
 
-/// Compiles a lesson whose only command is `line`, e.g. `open election`.
+/// Compiles a lecture whose only command is `line`, e.g. `open election`.
 fn assert_line_plays_and_fits(line: &str) {
     let lecture = compile_markdown(&format!("```raft\n{line}\n```"));
     assert_eq!(

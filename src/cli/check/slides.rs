@@ -1,4 +1,4 @@
-//! Lists the slides of a lesson, and exports them as files.
+//! Lists the slides of a lecture, and exports them as files.
 
 use std::io::Write;
 use std::path::Path;

@@ -35,7 +35,7 @@ pub(super) struct RunTimeline {
     pub(super) end: VirtualTime,
     /// The number of events that are executed at `end`. `u32::MAX` means all.
     pub(super) events_at_end: u32,
-    /// False for a lesson, a plain script and a share code, whose authors have watched the run
+    /// False for a lecture, a plain script and a share code, whose authors have watched the run
     /// continue after the violation.
     pub(super) stops_at_violations: bool,
     /// The number of typed commands and `status` lines that were dropped because they follow the

@@ -80,7 +80,7 @@ impl ScreenStartupPlan {
         }
 
         // A new cluster gets a random seed and the configured size. A plain script gets neither,
-        // because it must give the same run everywhere, as it does in a lesson.
+        // because it must give the same run everywhere, as it does in a lecture.
         if matches!(start.subject, RunSubject::New) && !start.has_plain_script {
             start.seed.get_or_insert_with(drawn_seed);
             if args.data_dir.is_none() {
@@ -295,7 +295,7 @@ fn opening_for_unmodified_subject(start: &RunStartSpec, args: &ScreenArgs) -> Op
         RunSubject::Task(text) => Opening::Task(text),
         RunSubject::Code(code) => Opening::Code(code),
         RunSubject::Slides(name) => {
-            // Without `--lecture`, a lesson opens for a student who goes through it alone.
+            // Without `--lecture`, a Markdown lecture opens for a student who goes through it alone.
             let is_scene_list = find_included_lesson_text(&name).is_none() && !Path::new(&name).exists();
             if args.lecture.is_some() || is_scene_list {
                 Opening::Lecture(name, args.from.unwrap_or(SlideAddress::FIRST.numbers))

@@ -60,7 +60,7 @@ impl From<WorldSource> for PreparedCluster {
 }
 
 impl RunStartSpec {
-    /// Prepares the clusters of the run, in order. Only a lesson or a lecture has several.
+    /// Prepares the clusters of the run, in order. Only a lecture has several.
     ///
     /// The last cluster gets the data folder, and the script is moved out of `self` into it.
     pub(crate) fn prepare_clusters<M: Inspect + Default>(
@@ -91,7 +91,9 @@ impl RunStartSpec {
         };
 
         let script = self.commands.take();
-        let last = clusters.last_mut().expect("a lesson without mistakes has a part");
+        let last = clusters
+            .last_mut()
+            .expect("a lecture without mistakes has a part");
         if last.commands.is_none() {
             last.commands = script;
         }
@@ -99,8 +101,7 @@ impl RunStartSpec {
         Ok(clusters)
     }
 
-    /// Prepares the clusters of a lesson or a lecture, and adds its warnings about file names to
-    /// `remarks`.
+    /// Prepares the clusters of a lecture, and adds its warnings about file names to `remarks`.
     fn prepare_lecture_clusters(
         &mut self,
         save_store: &Shelf,
@@ -202,7 +203,7 @@ impl RunStartSpec {
         self.prepare_with_seed_and_rules(ClusterOrigin::Logs(with_implied_votes(state)))
     }
 
-    /// Builds the cluster of `origin` as a lesson would, with the user's seed and rules.
+    /// Builds the cluster of `origin` as a lecture would, with the user's seed and rules.
     fn prepare_with_seed_and_rules(&self, origin: ClusterOrigin) -> Result<PreparedCluster, CliError> {
         let recipe = RunRecipe {
             seed: self.seed,
@@ -309,7 +310,7 @@ impl RunStartSpec {
     }
 }
 
-/// Prepares the clusters of the lesson in a share code, or the cluster whose script leads to the
+/// Prepares the clusters of the lecture in a share code, or the cluster whose script leads to the
 /// shared moment.
 fn prepare_share_code_clusters(code: &str) -> Result<Vec<PreparedCluster>, CliError> {
     const NAME_IN_MESSAGES: &str = "the share code";

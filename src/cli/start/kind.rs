@@ -13,7 +13,9 @@ pub(super) enum FileKind {
     /// A save or a scene.
     Save,
     Task,
+    /// A lecture in Markdown.
     Markdown,
+    /// A lecture that is a list of scenes.
     SceneList,
     /// Timed commands, or plain lines.
     Script,

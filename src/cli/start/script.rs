@@ -36,7 +36,7 @@ pub(crate) enum ScriptForm {
     Timed(WrittenScript),
     /// A script in RON, for a run that ends where its recording did.
     Recorded(WrittenScript),
-    /// The commands of a lesson or a share code, which already have their moments and their end.
+    /// The commands of a lecture or a share code, which already have their moments and their end.
     Exact(Script),
     /// A script with one command per line, such as `isolate leader`.
     Plain(ParsedCommandScript),

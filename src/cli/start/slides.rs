@@ -1,5 +1,5 @@
-//! Prepares the clusters of a lesson or a lecture. They use the commands of the screen, so only a
-//! build with the screen can read them.
+//! Prepares the clusters of a lecture. They use the commands of the screen, so only a build with
+//! the screen can read them.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use super::cluster::PreparedCluster;
 use super::script::{ScriptCommands, ScriptForm, fail_on_mistakes_or_get_remarks, segment_to_script};
 use crate::error::CliError;
 
-/// A cluster that a lesson starts, with everything that the slides play on it.
+/// A cluster that a lecture starts, with everything that the slides play on it.
 #[derive(PartialEq)]
 struct LectureCluster {
     /// The title of the part that starts it.
@@ -49,7 +49,7 @@ impl LectureCluster {
     }
 }
 
-/// Prepares each cluster that a lesson starts, with a script of what its slides play on it.
+/// Prepares each cluster that a lecture starts, with a script of what its slides play on it.
 pub(super) fn prepare_lecture_clusters(
     lecture: CompiledLecture,
     name: &str,
@@ -137,13 +137,13 @@ mod with_screen {
         Ok(lesson::with_compile_host(shelf, name, callback))
     }
 
-    /// Compiles the Markdown of a lesson from a share code.
+    /// Compiles the Markdown of a lecture from a share code.
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
     pub(crate) fn compile_shared_lesson(text: &str) -> Result<CompiledLecture, CliError> {
         Ok(lesson::compile_shared_lesson(text))
     }
 
-    /// Loads the lesson `name`. If `name` is a list of scenes, returns a lesson for each scene.
+    /// Loads the lecture `name`. If it is a list of scenes, returns a lecture for each scene.
     pub(crate) fn load_lectures(shelf: &Shelf, name: &str) -> Result<Vec<CompiledLecture>, CliError> {
         if let Some(text) = lesson::text_of(shelf, name) {
             let text = text.map_err(CliError::Usage)?;
@@ -165,7 +165,7 @@ mod with_screen {
         Ok(lectures)
     }
 
-    /// Loads a scene or a save, writes a lesson in Markdown for it, and compiles that lesson.
+    /// Loads a scene or a save, writes a Markdown lecture for it, and compiles that lecture.
     fn load_scene_as_lecture(shelf: &Shelf, name: &str) -> Result<CompiledLecture, CliError> {
         let run = shelf.load_run(name)?;
         let title = run.save.title.clone().unwrap_or_else(|| name.to_owned());
@@ -177,7 +177,7 @@ mod with_screen {
                 export_run_as_lesson(past, labels_in(&run), name, FirstSlideMoment::Start)
                     .map_err(|error| invalid_scene(error.to_string()))?
             }
-            // Otherwise, the lesson only opens the scene.
+            // Otherwise, the lecture only opens the scene.
             _ => ExportedLecture {
                 text: "## Scene\n```raft\nopen scene.ron\n```\n".to_owned(),
                 start_save: Some((String::new(), run)),

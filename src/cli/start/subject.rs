@@ -37,7 +37,7 @@ pub(crate) enum RunSubject {
     /// A save that a script has opened, or one from a pipe, which can be read only once.
     Loaded(Box<SavedRun>),
     Task(TaskText),
-    /// A lesson or a lecture, by its name.
+    /// A Markdown lecture or a list of scenes, by its name.
     Slides(String),
     /// A share code.
     Code(String),
@@ -156,7 +156,7 @@ fn resolve_piped_input(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument
 
     let subject = match FileKind::detect(shelf, name, &text) {
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
-        // A piped lesson has no folder, so it is treated like a lesson from a link.
+        // A piped lecture has no folder, so it is treated like a lecture from a link.
         FileKind::Markdown => {
             let code = pack_lesson(&text).map_err(|error| CliError::Share(error.to_string()))?;
             RunSubject::Code(code)

@@ -1,4 +1,4 @@
-//! The material of a class: exams with their keys, lessons, and progress in the course.
+//! The material of a class: exams with their keys, lectures, and progress in the course.
 
 use std::collections::BTreeMap;
 use std::fs;

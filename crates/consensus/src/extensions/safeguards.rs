@@ -1,4 +1,4 @@
-//! Precautions of real servers. Raft is safe without them, and lessons show what happens then.
+//! Precautions of real servers. Raft is safe without them, and scenes show what happens then.
 //!
 //! This file has their state, and [`Raft::enable_safeguards`], which turns them on.
 //!

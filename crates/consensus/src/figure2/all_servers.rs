@@ -76,7 +76,7 @@ impl Raft {
         }
     }
 
-    /// True unless a lesson has switched off the rule of [`Self::adopt_term`].
+    /// True unless the user has switched off the rule of [`Self::adopt_term`].
     pub(crate) fn adopts_higher_terms(&self) -> bool {
         self.rules().keeps(Rule::StepDownOnHigherTerm)
     }

@@ -27,7 +27,7 @@ pub(crate) fn unparse_command(command: &Command, context: &ParseContext<'_>) -> 
         .unwrap_or_else(|| format_as_ron(command))
 }
 
-/// True if a lesson can hold this line. In a lesson, ` #` starts a comment, and the only
+/// True if a Markdown lecture can hold this line. There, ` #` starts a comment, and the only
 /// whitespace in a line is the space.
 fn is_safe_in_lecture(line: &str) -> bool {
     let is_unusual_whitespace = |character: char| character.is_whitespace() && character != ' ';

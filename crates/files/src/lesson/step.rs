@@ -1,4 +1,4 @@
-//! Steps of guided notes. In a save they are `"a sentence"`,
+//! The notes of a scene. In a save they are `"a sentence"`,
 //! `(text: "who wins?", answer: "S3 does")`, or `(text: "crash the leader", until: "you crash")`.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -9,7 +9,7 @@ use super::short_form::deserialize_text_or_fields;
 use crate::language::condition::{Condition, ConditionError, WrittenCondition};
 use crate::language::{ServerNameResolver, StoredCommand};
 
-/// A step of guided notes. It can have an answer or wait for a condition, but not both.
+/// A note of a scene. It can have an answer or wait for a condition, but not both.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
     /// The text, which can be a question.

@@ -1,7 +1,7 @@
-//! Lessons: lecture notes in Markdown, with blocks of typed commands. To users, a lesson is a
-//! "lecture".
+//! Lectures in Markdown, with blocks of typed commands. Names such as `is_lesson` come from earlier
+//! releases. They mean such a lecture, and not a lesson of the course.
 //!
-//! Compiling a lesson [rehearses](crate::rehearsal) it. That finds its mistakes, and produces
+//! Compiling a lecture [rehearses](crate::rehearsal) it. That finds its mistakes, and produces
 //! [`LectureSlide`]s whose commands have exact moments. The lecture player shows these slides.
 //!
 //! | module | job |
@@ -10,8 +10,8 @@
 //! | `compile` | turns those into slides, and a plain script into a run |
 //! | `recipe` | converts between lines such as `nodes 5` and a cluster |
 //! | `included` | turns a scene or a story into slides |
-//! | `write` | exports a run as a lesson, with a `stamp` on each block that waits for a time |
-//! | `link` | converts between a lesson's text and its share code |
+//! | `write` | exports a run as a lecture, with a `stamp` on each block that waits for a time |
+//! | `link` | converts between a lecture's text and its share code |
 //! | `transcript` | extracts the plain text of each slide, for the search |
 //! | `check` | finds the same kinds of mistakes in scenes and scripts |
 
@@ -73,7 +73,7 @@ const LINES_MAX: usize = 10_000;
 /// Checking stops after this number of mistakes, because later ones mostly follow from them.
 const REPORTED_MISTAKES_LIMIT: usize = 20;
 
-/// The lessons that are part of the program: the name and the text of each.
+/// The Markdown lectures that are part of the program: the name and the text of each.
 pub const INCLUDED_MARKDOWN_LECTURES: [(&str, &str); 3] = [
     ("raft-basics", crate::included!("assets/lectures/raft-basics.md")),
     (
@@ -83,7 +83,7 @@ pub const INCLUDED_MARKDOWN_LECTURES: [(&str, &str); 3] = [
     ("log-repair", crate::included!("assets/lectures/log-repair.md")),
 ];
 
-/// A rehearsed lesson. It can be presented if no finding is a mistake.
+/// A rehearsed lecture. It can be presented if no finding is a mistake.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CompiledLecture {
     /// The title.
@@ -108,22 +108,22 @@ pub trait LectureCompileHost {
     /// It must change only the view.
     fn validate_view_command(&self, line: &str, cluster: &ClusterView) -> Result<(), String>;
 
-    /// Loads a save from the lesson's folder.
+    /// Loads a save from the lecture's folder.
     fn load_save(&self, name: &str) -> Result<SavedRun, String>;
 
-    /// Returns a warning if this save is loaded from another folder than the lesson's.
+    /// Returns a warning if this save is loaded from another folder than the lecture's.
     fn check_save_location(&self, _name: &str) -> Option<String> {
         None
     }
 
-    /// Reads a picture by its path within the lesson's folder.
+    /// Reads a picture by its path within the lecture's folder.
     fn read_picture(&self, _path: &Path) -> Result<Vec<u8>, PictureError> {
         Err(PictureError::Missing)
     }
 }
 
 impl CompiledLecture {
-    /// Parses and rehearses the Markdown of a lesson. `default_title` is used if it has no title.
+    /// Parses and rehearses the Markdown of a lecture. `default_title` is used if it has no title.
     pub fn compile(text: &str, default_title: &str, host: &dyn LectureCompileHost) -> Self {
         compile::compile_lecture(text, default_title, host)
     }
@@ -134,7 +134,7 @@ impl CompiledLecture {
     }
 }
 
-/// Returns the Markdown of the included lesson with this name.
+/// Returns the text of the included Markdown lecture with this name.
 pub fn find_included_lesson_text(name: &str) -> Option<&'static str> {
     INCLUDED_MARKDOWN_LECTURES
         .iter()
@@ -164,7 +164,7 @@ pub fn has_markdown_extension(file_name: &str) -> bool {
     is_saved_as_lecture(file_name) || has_extension(file_name, "qmd")
 }
 
-/// True if `:save` writes a lesson under this name, and not a save. We don't write for Quarto.
+/// True if `:save` writes a lecture under this name, and not a save. We don't write for Quarto.
 pub fn is_saved_as_lecture(file_name: &str) -> bool {
     has_extension(file_name, "md") || has_extension(file_name, "markdown")
 }
@@ -174,7 +174,7 @@ fn has_extension(file_name: &str, extension: &str) -> bool {
     actual_extension.eq_ignore_ascii_case(extension)
 }
 
-/// True if a file is a lesson.
+/// True if a file is a Markdown lecture.
 ///
 /// The name alone can't decide this. Earlier releases wrote saves under any name, and some editors
 /// add `.txt`.

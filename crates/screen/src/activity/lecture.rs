@@ -23,7 +23,7 @@ use crate::store::markdown::{LectureOrigin, OpenMarkdownLecture};
 use crate::store::open::lecture::{PreparedLecture, find_slide_indices};
 use crate::store::typed_path::quote_typed_path;
 
-/// A lecture that is being presented, or a lesson that a student works through alone.
+/// A lecture that is being presented, or that a student works through alone.
 #[derive(Clone, Debug)]
 pub(crate) struct LectureActivity {
     pub(super) playback: ScenePlayback<Lecture>,
@@ -187,14 +187,14 @@ impl LectureActivity {
         self.markdown.as_ref().map(|markdown| &markdown.origin)
     }
 
-    /// True if a student works through the lesson, without presenter mode and speaker notes.
+    /// True if a student works through the lecture, without presenter mode and speaker notes.
     fn is_self_study(&self) -> bool {
         self.markdown
             .as_ref()
             .is_some_and(|markdown| markdown.is_self_study)
     }
 
-    /// Returns the time until the lesson file must be read again, or `None` if no file is watched.
+    /// Returns the time until the lecture file must be read again, or `None` if no file is watched.
     pub(super) fn time_until_file_poll(&self) -> Option<Duration> {
         self.watched_file
             .as_ref()
@@ -261,7 +261,7 @@ impl LectureActivity {
         }
     }
 
-    /// Advances the lecture's clock, reloads an edited lesson file, and refreshes the slide.
+    /// Advances the lecture's clock, reloads an edited lecture file, and refreshes the slide.
     /// `wall_time` is the duration of a tick, or `None` after a user action.
     pub(super) fn update<W: Playable>(
         &mut self,

@@ -434,7 +434,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Applies the view commands of the slide at `position`, such as `zoom` and `speed`. If no slide
-    /// of the lesson has any, the lecturer's settings stay.
+    /// of the lecture has any, the lecturer's settings stay.
     fn apply_view_settings<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
         let mut slides = self.scenes.iter().flat_map(|scene| &scene.slides);
         if slides.all(|slide| slide.view_commands.is_empty()) {

@@ -21,7 +21,7 @@ use crate::store::files::{RunToReplay, Screenshot};
 /// consequences.
 const DEFAULT_DIAGRAM_NANOS: u64 = 300_000_000;
 
-/// A run or a lesson, encoded as text that others can open.
+/// A run or a Markdown lecture, encoded as text that others can open.
 struct ShareCode {
     text: String,
     /// True if the run was too long to encode, so that the code has only the current state.
@@ -76,7 +76,8 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Encodes the open lesson, or else the run. If the run is too long, encodes only its state.
+    /// Encodes the open Markdown lecture, or else the run. If the run is too long, encodes only its
+    /// state.
     fn create_share_code(&mut self) -> Result<ShareCode, String> {
         let pose = self.activity_context().prepare_plain_save();
         if let Some(lecture_code) = self.encode_lecture_for_sharing() {

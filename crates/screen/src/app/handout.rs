@@ -1,4 +1,4 @@
-//! Exports a lecture or a lesson as a printable page, and as pictures for a teacher's slides.
+//! Exports a lecture as a printable page, and as pictures for a teacher's slides.
 
 use raft_play_files::__private::slides::{find_included_lesson_text, pack_lesson};
 use raft_play_files::lecture::Lecture;
@@ -19,13 +19,13 @@ use crate::store::open::lecture::PreparedLecture;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{Desk, Store};
 
-/// Builds the handout of a lecture or a lesson by playing all its slides without a screen.
+/// Builds the handout of a lecture by playing all its slides without a screen.
 ///
 /// The slides link to the web page at `page_url`.
 ///
 /// # Errors
 ///
-/// Fails if `opening` can't be opened, or is not a lecture or a lesson.
+/// Fails if `opening` can't be opened, or is not a lecture.
 pub fn handout<S: Store + 'static>(
     opening: Opening,
     desk: Desk<S>,
@@ -93,7 +93,7 @@ fn choose_slide_link_base(prepared: &PreparedLecture, page_url: &str) -> SlideLi
 
 /// Returns the URL fragment that opens a lecture: `lecture=NAME` or `share=CODE`.
 ///
-/// A link can contain a lesson or name included scenes, but it can't reach the author's other
+/// A link can contain Markdown or name included scenes, but it can't reach the author's other
 /// files. Returns `None` if the lecture needs such a file, or is too large for a link.
 fn format_url_fragment(prepared: &PreparedLecture) -> Option<String> {
     let lecture = &prepared.lecture;

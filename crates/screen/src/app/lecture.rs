@@ -1,4 +1,4 @@
-//! Adds slides to a run while the user plays, and saves or shares a lesson.
+//! Adds slides to a run while the user plays, and saves or shares a Markdown lecture.
 
 use std::path::PathBuf;
 
@@ -46,7 +46,7 @@ impl<W: Playable> App<W> {
             self.view.notes = Notes::default();
         }
 
-        // A recorded lesson has only one part, so all its slides are numbered `1.N`.
+        // A recorded lecture has only one part, so all its slides are numbered `1.N`.
         let number = self.session.journey().bookmarks.len();
         self.show_notice(format!(
             "Slide 1.{number}: {} · :save NAME.md writes the lecture",
@@ -54,7 +54,7 @@ impl<W: Playable> App<W> {
         ));
     }
 
-    /// Returns the open lesson, or `None` if there is none or the user has changed its cluster.
+    /// Returns the open Markdown lecture, if there is one and the user has not changed its cluster.
     pub(super) fn unchanged_markdown_lecture(&self) -> Option<&OpenMarkdownLecture> {
         match &self.activity {
             UserActivity::Lecture(lecture) if self.session.user_action_count() == 0 => lecture.markdown(),
@@ -62,7 +62,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Returns the slide at which a shared lesson should open, or `None` if no lesson is shared.
+    /// Returns the slide at which a shared lecture should open, or `None` if no Markdown is shared.
     pub(super) fn slide_to_share(&self) -> Option<SlideAddress> {
         match self.unchanged_markdown_lecture() {
             Some(_) => self
@@ -73,7 +73,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Writes the open lesson to a file. If there is none, converts the current branch to a lesson.
+    /// Writes the open Markdown lecture to a file. If there is none, converts the current branch.
     pub(super) fn save_lecture(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
         if self.machine_vtable().is_custom_machine() {
             return Err(UnsupportedError::CustomMachine.into());
@@ -89,7 +89,7 @@ impl<W: Playable> App<W> {
         self.files.get_mut().write_lecture(name, &exported, overwrite)
     }
 
-    /// Converts the current branch and its slides to a lesson, and checks that it can be read back.
+    /// Converts the current branch and its slides to a lecture, and checks that it can be read back.
     fn convert_run_to_lecture(&mut self, name: &str) -> Result<ExportedLecture, FileError> {
         if self.view.assignment.is_some() {
             return Err(TaskActionError::NoLecture.into());
@@ -107,14 +107,14 @@ impl<W: Playable> App<W> {
             FirstSlideMoment::Bookmark,
         )?;
 
-        // A run that exceeds the limits of a lesson must fail here, and not in front of the class.
+        // A run that exceeds the limits of a lecture must fail here, and not in front of the class.
         compile_exported_lecture(&exported, name).map_err(FileError::Invalid)?;
         Ok(exported)
     }
 
-    /// Returns the share code of the open lesson, or a message that says why it can't be shared.
+    /// Returns the share code of the open lecture, or a message that says why it can't be shared.
     ///
-    /// Returns `None` if no unchanged lesson is open.
+    /// Returns `None` if no unchanged Markdown lecture is open.
     pub(super) fn encode_lecture_for_sharing(&self) -> Option<Result<String, String>> {
         let markdown = self.unchanged_markdown_lecture()?;
         if let Some(line_number) = markdown.first_line_opening_file {

@@ -72,7 +72,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Writes a lesson file, and shows how to present it or why it was not written.
+    /// Writes a Markdown lecture, and shows how to present it or why it was not written.
     fn save_lecture_and_report(&mut self, name: &str, overwrite: Overwrite) {
         let save_result = self.save_lecture(name, overwrite);
         let saved_path = save_result.as_ref().ok().cloned();
@@ -172,7 +172,7 @@ impl<W: Playable> App<W> {
     /// Tells the user how a save has ended, and records that the work is saved.
     ///
     /// `saved_work` is the session's work counter at the time of the save. It is `None` for a
-    /// lesson, and for a cluster that has been replaced since.
+    /// Markdown lecture, and for a cluster that has been replaced since.
     ///
     /// This closes no dialog: when a slow save ends, an open dialog belongs to the next save.
     fn report_save(&mut self, name: &str, saved_work: Option<u64>, save_result: Result<PathBuf, FileError>) {

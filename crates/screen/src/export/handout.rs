@@ -44,13 +44,13 @@ struct PrintedSlides {
     sections_html: String,
 }
 
-/// The exported slides of a lecture or a lesson.
+/// The exported slides of a lecture.
 pub struct LectureHandout {
     title: String,
     link_base: SlideLinkBase,
     printed_slides: Vec<PrintedSlides>,
     slide_svgs: Vec<String>,
-    /// The lesson's Markdown, if it needs no other file.
+    /// The lecture's Markdown, if it needs no other file.
     pub source: Option<String>,
     /// True if slides contain images. An SVG shows only their descriptions.
     pub describes_pictures: bool,

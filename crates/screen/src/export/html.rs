@@ -1,7 +1,7 @@
 //! Renders the text of a slide as HTML, for the web page and for printing.
 //!
-//! A lesson is untrusted input. All tags and attributes come from this module, all text of the
-//! lesson is escaped, and the only URLs are `data:` URLs of pictures.
+//! A lecture is untrusted input. All tags and attributes come from this module, all text of the
+//! lecture is escaped, and the only URLs are `data:` URLs of pictures.
 
 use std::fmt::Write as _;
 
@@ -198,7 +198,7 @@ impl SlideHtmlWriter {
 fn tags_for_style(style: &TextStyle) -> Vec<String> {
     let mut tags = Vec::new();
 
-    // A lesson is untrusted, so a link only shows its URL as a tooltip.
+    // A lecture is untrusted, so a link only shows its URL as a tooltip.
     if let Some(address) = &style.link_url {
         let address = encode_double_quoted_attribute(address);
         tags.push(format!("u title=\"{address}\""));

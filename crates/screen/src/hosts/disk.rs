@@ -171,7 +171,7 @@ impl Store for Shelf {
         let name = expand_typed_path(name);
         let path = Path::new(&name);
 
-        // A missing file counts if it is named like a lesson, so that the user gets the read error.
+        // A missing file counts if it is named like Markdown, so that the user gets the read error.
         let may_be_markdown = path.is_file() || (!path.exists() && has_markdown_extension(&name));
         if !may_be_markdown {
             return None;
@@ -179,7 +179,7 @@ impl Store for Shelf {
 
         match read_text(path, LECTURE_BYTES_MAX) {
             Ok(text) if is_lesson(&name, &text) => Some(Ok(text)),
-            // The file may be too large for a lesson because an earlier release wrote a save
+            // The file may be too large for a lecture because an earlier release wrote a save
             // under this name. So report the error only if it doesn't load as a save either.
             Err(error) if has_markdown_extension(&name) && self.load(&name).is_err() => {
                 Some(Err(format!("{name}: {error}")))
@@ -210,7 +210,7 @@ impl Store for Shelf {
             return !real_path.starts_with(real_folder);
         }
 
-        // Judge a missing file by its path alone, so that a lesson can't probe which files exist.
+        // Judge a missing file by its path alone, so that a lecture can't probe which files exist.
         let Ok(relative_path) = path.strip_prefix(folder) else {
             return true;
         };

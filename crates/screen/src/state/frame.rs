@@ -31,7 +31,7 @@ pub(crate) struct FrameInput<'a> {
     pub(crate) compared_branches: Option<&'a [ComparedBranch; 2]>,
     /// True if the run comes from a failed test of the Go lab.
     pub(crate) is_failed_lab_test: bool,
-    /// The slide of a lecture or a lesson. It takes the place of the notes.
+    /// The slide of a lecture. It takes the place of the notes.
     pub(crate) slide: Option<&'a ShownSlide>,
     /// The search in the help or in the list of saves.
     pub(crate) search: Option<&'a SearchSession>,

@@ -36,7 +36,7 @@ pub(crate) struct ChosenAnswer {
     pub(crate) choice: usize,
 }
 
-/// All slides of a lecture or a lesson.
+/// All slides of a lecture.
 #[derive(Clone, Copy)]
 pub(crate) struct LectureSlides<'a> {
     pub(crate) title: &'a str,

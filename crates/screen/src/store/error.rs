@@ -72,7 +72,7 @@ pub(crate) enum FileError {
         note: usize,
         count: usize,
     },
-    /// The mistakes of a lesson, each with its file and line.
+    /// The mistakes of a lecture, each with its file and line.
     #[error("{}", .0.join("\n"))]
     Mistakes(Vec<String>),
     #[error("This program can't open this kind of code")]

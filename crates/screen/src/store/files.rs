@@ -143,12 +143,12 @@ pub(crate) trait SaveFiles<W> {
         None
     }
 
-    /// Returns the text of the lesson with this name, or `None` if the name means something else.
+    /// Returns the Markdown lecture with this name, or `None` if the name means something else.
     fn load_markdown_text(&self, _name: &str) -> Option<Result<String, FileError>> {
         None
     }
 
-    /// Compiles the text of a lesson file. By default, the lesson can open only included scenes.
+    /// Compiles the text of a Markdown file. By default, the lecture can open only included scenes.
     fn compile_markdown(&self, _name: &str, text: &str) -> CompiledLecture {
         super::markdown::compile_shared_lesson(text)
     }
@@ -241,7 +241,7 @@ pub(crate) trait ExportFiles<W> {
         Err(UnsupportedError::Writing.into())
     }
 
-    /// Writes a lesson, and the save that it starts from.
+    /// Writes a Markdown lecture, and the save that it starts from.
     fn write_lecture(
         &mut self,
         _name: &str,
@@ -338,7 +338,7 @@ impl<W> OpenedCluster<W> {
 pub(crate) struct RunToReplay<'a> {
     pub(crate) recording: Recording<'a>,
     pub(crate) labels: Option<&'a LogTableLabels>,
-    /// The slide of a lecture or a lesson.
+    /// The slide of a lecture.
     pub(crate) slide: Option<&'a ShownSlide>,
 }
 

@@ -106,13 +106,13 @@ pub trait Store {
         None
     }
 
-    /// Returns the text of the lesson in this file, or `None` if it is something else. Not public API.
+    /// Returns the Markdown lecture in this file, or `None` if it is something else. Not public API.
     #[doc(hidden)]
     fn __private_lesson(&self, _name: &str) -> Option<Result<String, String>> {
         None
     }
 
-    /// Reads a picture of a lesson. Not public API.
+    /// Reads a picture of a lecture. Not public API.
     #[doc(hidden)]
     fn __private_picture(&self, _path: &Path) -> Result<Vec<u8>, PictureError> {
         Err(PictureError::Missing)

@@ -42,7 +42,7 @@ pub(super) fn resolve_included_name_or_logs_file(store: &impl Store, name: &str)
         return Some(Opening::Name(format!("{TASK_NAME_PREFIX}{name}")));
     }
 
-    // An included lesson is opened by its plain name, for a student.
+    // An included Markdown lecture is opened by its plain name, for a student.
     if find_included_lesson_text(name).is_some() {
         return None;
     }

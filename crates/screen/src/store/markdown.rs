@@ -1,5 +1,5 @@
-//! Compiles lessons. This module gives the lesson compiler the screen's commands and the author's
-//! saves, and checks that the slides fit on a screen.
+//! Compiles Markdown lectures. This module gives the compiler the screen's commands and the
+//! author's saves, and checks that the slides fit on a screen.
 
 use std::path::{Path, PathBuf};
 
@@ -29,7 +29,7 @@ use crate::state::servers::Servers;
 use crate::state::slide::{LectureSlides, ShownSlide, SlidePosition};
 use crate::state::view::{Host, Selection, View};
 
-/// The text of an open lesson.
+/// The text of an open Markdown lecture.
 #[derive(Clone, Debug)]
 pub(crate) struct OpenMarkdownLecture {
     pub(crate) origin: LectureOrigin,
@@ -38,26 +38,26 @@ pub(crate) struct OpenMarkdownLecture {
     pub(crate) is_self_study: bool,
     /// See [`CompiledLecture::first_file_opening_line`].
     pub(crate) first_line_opening_file: Option<usize>,
-    /// True if the lesson shows pictures.
+    /// True if the lecture shows pictures.
     pub(crate) reads_pictures: bool,
 }
 
-/// Where a lesson comes from.
+/// Where a lecture comes from.
 #[derive(Clone, Debug)]
 pub(crate) enum LectureOrigin {
-    /// A file, or the included lesson, by its name.
+    /// A file, or the included lecture, by its name.
     Name(String),
     /// A share code.
     Code(String),
 }
 
-/// Loads a save by the name that a lesson has for it.
+/// Loads a save by the name that a lecture has for it.
 type LoadSaveFn<'a> = &'a dyn Fn(&str) -> Result<SavedRun, String>;
 
-/// Reads a picture by its path within the lesson's folder.
+/// Reads a picture by its path within the lecture's folder.
 type ReadPictureFn<'a> = &'a dyn Fn(&Path) -> Result<Vec<u8>, PictureError>;
 
-/// The lesson compiler's access to files.
+/// The lecture compiler's access to files.
 struct LectureCompileEnvironment<'a> {
     load_save: LoadSaveFn<'a>,
     read_picture: ReadPictureFn<'a>,
@@ -98,10 +98,10 @@ impl LectureCompileHost for LectureCompileEnvironment<'_> {
     }
 }
 
-/// Applies a view command of a lesson, such as `fields` or `node 2`, to `view`.
+/// Applies a view command of a lecture, such as `fields` or `node 2`, to `view`.
 pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterView) -> Result<(), String> {
     let scope = CommandScope {
-        // The lesson compiler has already replaced custom server names with the usual ones.
+        // The lecture compiler has already replaced custom server names with the usual ones.
         names: ServerNames::usual(),
         machine_vtable: MachineVtable::key_value(),
         cluster,
@@ -126,7 +126,7 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
     Ok(())
 }
 
-/// Returns the text of the lesson with this name, or `None` if the name means something else.
+/// Returns the Markdown lecture with this name, or `None` if the name means something else.
 pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>> {
     if let Some(file_text) = store.__private_lesson(name) {
         return Some(file_text);
@@ -140,8 +140,8 @@ pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>>
     Some(Ok(text.to_owned()))
 }
 
-/// Compiles `text`, the lesson in the file `name`. Like a task, the lesson can open any save. But it
-/// can only show pictures from its folder.
+/// Compiles `text`, the lecture in the file `name`. Like a task, the lecture can open any save.
+/// But it can only show pictures from its folder.
 pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture {
     let folder = find_lecture_folder(store, name);
     let read_picture = |relative_path: &Path| {
@@ -175,13 +175,13 @@ pub fn with_compile_host<T>(
     })
 }
 
-/// Returns the folder that contains the lesson file `name`.
+/// Returns the folder that contains the lecture file `name`.
 fn find_lecture_folder(store: &impl Store, name: &str) -> PathBuf {
     let path = store.path(name, "md");
     path.parent().map(Path::to_owned).unwrap_or_default()
 }
 
-/// Returns the path of the save that a lesson in `folder` calls `save_name`.
+/// Returns the path of the save that a lecture in `folder` calls `save_name`.
 fn resolve_save_path(store: &impl Store, folder: &Path, save_name: &str) -> String {
     let path = store.path(&folder.join(save_name).to_string_lossy(), "ron");
     path.to_string_lossy().into_owned()
@@ -193,7 +193,7 @@ fn check_save_location(store: &impl Store, folder: &Path, save_name: &str) -> Op
     find_distant_save_warning(shelf, &resolve_save_path(store, folder, save_name))
 }
 
-/// Loads the save that a lesson in `folder` calls `save_name`.
+/// Loads the save that a lecture in `folder` calls `save_name`.
 fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Result<SavedRun, String> {
     let path = resolve_save_path(store, folder, save_name);
     store.check_ready(&path)?;
@@ -211,17 +211,17 @@ fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Re
     Err(name_error.unwrap_or(path_error))
 }
 
-/// Compiles the lesson in a share code. It can't open files, because its author must not be able to
-/// read the files of its readers.
+/// Compiles the Markdown in a share code. It can't open files, because its author must not be able
+/// to read the files of its readers.
 pub fn compile_shared_lesson(text: &str) -> CompiledLecture {
     compile_without_files(text, "lesson", &|_| {
         Err("A lecture from a link can open only included scenes".to_owned())
     })
 }
 
-/// Compiles a lesson that was just exported from a run. Fails with its first mistake, if it has any.
+/// Compiles a lecture that was just exported from a run. Fails with its first mistake, if any.
 pub fn compile_exported_lecture(exported: &ExportedLecture, name: &str) -> Result<CompiledLecture, String> {
-    // The only save that such a lesson opens is its start, which is not in a file yet.
+    // The only save that such a lecture opens is its start, which is not in a file yet.
     let load_start = |_: &str| match &exported.start_save {
         Some((_, start)) => Ok(start.clone()),
         None => Err(String::new()),
@@ -234,7 +234,7 @@ pub fn compile_exported_lecture(exported: &ExportedLecture, name: &str) -> Resul
     Ok(lecture)
 }
 
-/// Compiles a lesson that has no folder. It gets its saves from `load_save`, and has no pictures.
+/// Compiles a lecture that has no folder. It gets its saves from `load_save`, and has no pictures.
 fn compile_without_files(text: &str, name: &str, load_save: LoadSaveFn<'_>) -> CompiledLecture {
     let environment = LectureCompileEnvironment {
         load_save,
@@ -244,7 +244,7 @@ fn compile_without_files(text: &str, name: &str, load_save: LoadSaveFn<'_>) -> C
     compile_markdown(text, name, &environment)
 }
 
-/// Parses and rehearses a lesson. Its default title is the stem of `file_name`.
+/// Parses and rehearses a lecture. Its default title is the stem of `file_name`.
 fn compile_markdown(text: &str, file_name: &str, host: &dyn LectureCompileHost) -> CompiledLecture {
     let title = Path::new(file_name)
         .file_stem()
@@ -253,7 +253,7 @@ fn compile_markdown(text: &str, file_name: &str, host: &dyn LectureCompileHost) 
     CompiledLecture::compile(text, &title, host)
 }
 
-/// Fails with all mistakes of a lesson, if it has any. Each one is prefixed with the lesson's `name`.
+/// Fails with all mistakes of a lecture, if it has any. Each one is prefixed with `name`.
 pub(crate) fn require_no_mistakes(lecture: &CompiledLecture, name: &str) -> Result<(), FileError> {
     let name = neutralised(name);
     let mistakes: Vec<String> = lecture

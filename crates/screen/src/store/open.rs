@@ -143,7 +143,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
         let markdown = self.load_markdown_lecture(&opening);
 
-        // Lessons, tasks, share codes and the course only work with the key-value store.
+        // Lectures, tasks, share codes and the course only work with the key-value store.
         let is_plain_cluster =
             markdown.is_none() && matches!(opening, Opening::New(..) | Opening::Name(_) | Opening::Run(_));
         if self.state_machine_vtable().is_custom_machine() && !is_plain_cluster {
@@ -207,7 +207,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         Ok(ResolvedOpenRequest::for_play(self.open_cluster(source)?, opening))
     }
 
-    /// Loads the lesson that `opening` names or contains. Returns `None` if it asks for something else.
+    /// Loads the Markdown lecture that `opening` names or contains. Returns `None` for anything else.
     fn load_markdown_lecture(&self, opening: &Opening) -> Option<Result<OpenMarkdownLecture, FileError>> {
         let (origin, text) = match opening {
             Opening::Name(name) | Opening::Lecture(name, _) => {
@@ -222,7 +222,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         };
         let is_presented = matches!(opening, Opening::Lecture(..));
 
-        // The use of files and pictures is only known after the lesson is compiled.
+        // The use of files and pictures is only known after the lecture is compiled.
         Some(text.map(|text| OpenMarkdownLecture {
             origin,
             text,

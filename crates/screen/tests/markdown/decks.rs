@@ -1,4 +1,4 @@
-//! Decks written for other tools keep their slides, and lessons can't leak files or inject markup.
+//! Decks written for other tools keep their slides, and lectures can't leak files or inject markup.
 
 use std::fs;
 
@@ -14,7 +14,7 @@ use crate::learner::Learner;
 
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 
-/// Compiles a lesson without mistakes, and summarizes each part as `title: text (speaker notes)`.
+/// Compiles a lecture without mistakes, and summarizes each part as `title: text (speaker notes)`.
 ///
 /// ` / ` separates lines and ` // ` separates slides, e.g. `One: a / b // d (Say this.)`.
 fn summarize_parts(text: &str) -> Vec<String> {
@@ -110,7 +110,7 @@ fn in_lecture_notes_a_paragraph_begins_a_slide_and_a_quotation_is_for_the_speake
     );
 }
 
-/// Compiles a lesson, and returns the line number of each finding.
+/// Compiles a lecture, and returns the line number of each finding.
 fn finding_lines(text: &str) -> Vec<usize> {
     compile_markdown(text)
         .findings

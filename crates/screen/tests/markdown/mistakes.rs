@@ -1,4 +1,4 @@
-//! Each mistake in a lesson is reported with its line, and an untrusted lesson can do no harm.
+//! Each mistake in a lecture is reported with its line, and an untrusted lecture can do no harm.
 
 use raft_play_files::__private::language::{CommandVocabulary, verbs};
 use raft_play_files::__private::slides::pack_lesson;
@@ -9,7 +9,7 @@ use raft_play_screen::state::opening::Opening;
 use super::{compile_markdown, current_slide, present_markdown};
 use crate::learner::Learner;
 
-/// Compiles a lesson, and returns a message for each finding and each slide that doesn't fit.
+/// Compiles a lecture, and returns a message for each finding and each slide that doesn't fit.
 /// Messages that are not about mistakes start with `(remark)`.
 fn list_findings(text: &str) -> Vec<String> {
     let lecture = compile_markdown(text);
@@ -165,7 +165,7 @@ fn a_shared_lecture_opens_no_file_and_slide_text_is_sanitized() {
     let error = student.app.open(Opening::Code(code)).unwrap_err();
     assert!(error.contains("only included scenes"), "{error}");
 
-    // A lesson on disk can open the save, but then it can't be shared as a link.
+    // A lecture on disk can open the save, but then it can't be shared as a link.
     let mut teacher = present_markdown(folder.path(), "```raft\nopen mine\n```");
     assert_eq!(current_slide(&teacher).text, "Press :quit.");
     assert!(teacher.press("y").toast().contains("Line 2 opens a file"));

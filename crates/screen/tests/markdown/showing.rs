@@ -31,7 +31,7 @@ fn collect_screens(teacher: &mut Learner, width: u16, height: u16) -> Vec<String
     }
 }
 
-/// Opens `lesson` from a share code, as a student would.
+/// Opens `lecture` from a share code, as a student would.
 fn open_as_student(folder: &std::path::Path, lecture: &str) -> Learner {
     Learner::from_opening(folder, Opening::Code(pack_lesson(lecture).unwrap()), None)
 }

@@ -1,4 +1,4 @@
-//! A run on the screen becomes a lesson that plays the same run.
+//! A run on the screen becomes a lecture that plays the same run.
 
 use std::fs;
 
@@ -153,7 +153,7 @@ fn the_short_forms_of_notes_keep_their_meaning() {
     assert!(!teacher.send_command("not show").app.scene().view.notes.hidden);
 }
 
-/// Records a lesson, and returns its Markdown. Its second slide is in the middle of routine
+/// Records a lecture, and returns its Markdown. Its second slide is in the middle of routine
 /// messages, at a moment that no `until` condition can describe.
 fn record_lecture_between_heartbeats() -> String {
     let folder = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! Compiles the Markdown elements of a lesson into slides, and rehearses its command blocks.
+//! Compiles the Markdown elements of a lecture into slides, and rehearses its command blocks.
 
 mod block;
 mod fillers;
@@ -45,7 +45,7 @@ pub(super) struct LectureCompiler<'a, M = KeyValue> {
     limit_enforcer: Option<Box<TaskLimitEnforcer>>,
 }
 
-/// The current cluster of a lesson.
+/// The current cluster of a lecture.
 pub(super) struct LectureClusterState<M = KeyValue> {
     pub(super) recipe: RunRecipe,
     initial_state: Arc<InitialClusterState>,
@@ -94,7 +94,7 @@ impl LectureClusterState {
     }
 }
 
-/// Parses and rehearses the Markdown of a lesson. Errors are returned as the lecture's findings.
+/// Parses and rehearses the Markdown of a lecture. Errors are returned as the lecture's findings.
 pub(super) fn compile_lecture(
     text: &str,
     default_title: &str,

@@ -19,7 +19,7 @@ pub struct AuthorFinding {
     pub content_problem: Option<SlideContentProblem>,
 }
 
-/// A difference between a lesson and what its audience sees.
+/// A difference between a lecture and what its audience sees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SlideContentProblem {
     /// Something is left out, or appears as its source.
@@ -55,7 +55,7 @@ impl AuthorFinding {
         }
     }
 
-    /// Creates a remark on a difference between a lesson and what its audience sees.
+    /// Creates a remark on a difference between a lecture and what its audience sees.
     pub fn from_content_problem(problem: SlideContentProblem, line: usize, text: impl fmt::Display) -> Self {
         Self {
             content_problem: Some(problem),

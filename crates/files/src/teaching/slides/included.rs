@@ -1,4 +1,4 @@
-//! Builds the slides of a scene or a story that a lesson opens.
+//! Builds the slides of a scene or a story that a lecture opens.
 
 use raft_consensus::__private::AnyRule;
 
@@ -25,7 +25,7 @@ impl LectureCompiler<'_> {
     /// Adds the slides that come with the cluster that has just started.
     ///
     /// A scene shows its notes only if its block is the last element of the part. Otherwise, the
-    /// lesson has its own text for the scene.
+    /// lecture has its own text for the scene.
     pub(super) fn add_scene_or_story_slides(
         &mut self,
         source: ClusterSlideSource,

@@ -1,19 +1,19 @@
-//! Share codes of lessons, and links to slides. A share code contains the lesson's whole text, so
+//! Share codes of lectures, and links to slides. A share code contains the whole Markdown, so
 //! the recipient's program rehearses it again.
 
 use std::fmt;
 
 use crate::save::share::{SHARE_PREFIX, ShareError, decode_share_code, encode_share_code};
 
-/// The prefix of a lesson's share code. Earlier releases ask for an upgrade when they see it.
+/// The prefix of a lecture's share code. Earlier releases ask for an upgrade when they see it.
 const LECTURE_PREFIX: &str = "rp2.";
 
-/// Encodes the text of a lesson as a share code.
+/// Encodes a Markdown lecture as a share code.
 pub fn pack_lesson(text: &str) -> Result<String, ShareError> {
     encode_share_code(LECTURE_PREFIX, text)
 }
 
-/// Decodes the text of a lesson from a share code. Returns `None` if the code is not for a lesson.
+/// Decodes a Markdown lecture from a share code. Returns `None` for other kinds of code.
 pub fn unpack_lesson(code: &str) -> Option<Result<String, ShareError>> {
     let is_lecture = code.contains(LECTURE_PREFIX) && !code.contains(SHARE_PREFIX);
     is_lecture.then(|| decode_share_code(LECTURE_PREFIX, code))

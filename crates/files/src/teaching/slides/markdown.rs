@@ -1,4 +1,4 @@
-//! Parses the Markdown of a lesson into a flat list of elements.
+//! Parses the Markdown of a lecture into a flat list of elements.
 //!
 //! | module | job |
 //! |---|---|
@@ -37,7 +37,7 @@ const PARSER_OPTIONS: Options = Options::ENABLE_TASKLISTS
     .union(Options::ENABLE_FOOTNOTES)
     .union(Options::ENABLE_MATH);
 
-/// An element at the top level of a lesson.
+/// An element at the top level of a lecture.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum MarkdownElement {
     /// The boundary before a slide in a deck.
@@ -84,7 +84,7 @@ pub(super) struct CommandBlockLine {
     pub(super) text: String,
 }
 
-/// The result of parsing a lesson's Markdown.
+/// The result of parsing a lecture's Markdown.
 #[derive(Debug, Default)]
 pub(super) struct ParsedMarkdown {
     /// True if rules end the slides.
@@ -96,7 +96,7 @@ pub(super) struct ParsedMarkdown {
     pub(super) findings: Vec<AuthorFinding>,
 }
 
-/// Parses a lesson into its elements. `read_file` loads its pictures.
+/// Parses a lecture into its elements. `read_file` loads its pictures.
 ///
 /// For example, `"## Votes\n\nWho wins?"` becomes a heading in line 1 and a paragraph in line 3.
 pub(super) fn parse_markdown(text: &str, read_file: ReadFileFn<'_>) -> ParsedMarkdown {
@@ -164,7 +164,7 @@ pub(super) fn extract_numbered_commands(content: &str, first_line: usize) -> Vec
 
 /// Returns `text` as one trimmed line that is safe to show, with single spaces between its words.
 pub(super) fn sanitize_line(text: &str) -> String {
-    // In a note, backticks mark keys, and the web page turns those into buttons. A lesson must not
+    // In a note, backticks mark keys, and the web page turns those into buttons. A lecture must not
     // get any buttons.
     let text = text.replace('`', "'");
     let words: Vec<&str> = text.split_whitespace().collect();

@@ -1,4 +1,4 @@
-//! Loads the pictures of a lesson. A lesson is untrusted, so its pictures come only from its text
+//! Loads the pictures of a lecture. A lecture is untrusted, so its pictures come only from its text
 //! and its folder.
 
 use std::collections::BTreeMap;
@@ -36,7 +36,7 @@ pub enum PictureError {
     /// Its URL points to the web.
     #[error("a lecture fetches nothing from the web. Put the file beside the lecture")]
     Remote,
-    /// Its path leaves the folder of the lesson.
+    /// Its path leaves the folder of the lecture.
     #[error("it is outside the lecture's folder. Copy it there")]
     Outside,
     /// The host has no such file.
@@ -48,7 +48,7 @@ pub enum PictureError {
     /// It is beyond [`PICTURE_BYTES_MAX`].
     #[error("it has more than {} MiB. Scale it down", PICTURE_BYTES_MAX >> 20)]
     TooLarge,
-    /// The lesson has too many bytes of pictures.
+    /// The lecture has too many bytes of pictures.
     #[error("the pictures of a lecture can have up to {} MiB. Scale them down", ALL_BYTES_MAX >> 20)]
     TooMany,
     /// Browsers can't show its format.
@@ -56,10 +56,10 @@ pub enum PictureError {
     Format,
 }
 
-/// Reads a file by its path within the lesson's folder.
+/// Reads a file by its path within the lecture's folder.
 pub(super) type ReadFileFn<'a> = &'a dyn Fn(&Path) -> Result<Vec<u8>, PictureError>;
 
-/// Loads each picture of a lesson once.
+/// Loads each picture of a lecture once.
 pub(super) struct PictureCache<'a> {
     read_file: ReadFileFn<'a>,
     results_by_url: BTreeMap<String, Result<Arc<PictureData>, PictureError>>,
@@ -91,7 +91,7 @@ impl PictureData {
 
     /// Detects the picture's format from its first bytes.
     ///
-    /// The file's name is ignored, so that a lesson can't copy a secret file into a page.
+    /// The file's name is ignored, so that a lecture can't copy a secret file into a page.
     fn from_bytes(bytes: Vec<u8>) -> Result<Self, PictureError> {
         const SVG_SEARCH_BYTES: usize = 4096;
 
@@ -118,7 +118,7 @@ impl<'a> PictureCache<'a> {
         }
     }
 
-    /// Returns the picture at `url`, and counts it towards the lesson's size limit.
+    /// Returns the picture at `url`, and counts it towards the lecture's size limit.
     pub(super) fn load_picture(&mut self, url: &str) -> Result<Arc<PictureData>, PictureError> {
         if self.used_bytes > ALL_BYTES_MAX {
             return Err(PictureError::TooMany);
@@ -138,7 +138,7 @@ impl<'a> PictureCache<'a> {
         Ok(picture)
     }
 
-    /// Reads the content of a `data:` URL, or of a file in the lesson's folder.
+    /// Reads the content of a `data:` URL, or of a file in the lecture's folder.
     fn read_data_url_or_file(&self, url: &str) -> Result<Vec<u8>, PictureError> {
         if url.starts_with("data:") {
             return data_in(url);
@@ -170,7 +170,7 @@ pub fn data_in(url: &str) -> Result<Vec<u8>, PictureError> {
     Ok(bytes)
 }
 
-/// Parses a relative path such as `img/log.png`. Returns `None` if it can leave the lesson's
+/// Parses a relative path such as `img/log.png`. Returns `None` if it can leave the lecture's
 /// folder, as `../log.png` does. The result is the same on every operating system.
 pub fn parse_path_within_folder(path: &str) -> Option<PathBuf> {
     let path = PathBuf::from(path.replace('\\', "/"));

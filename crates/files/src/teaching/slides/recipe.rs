@@ -12,9 +12,9 @@ use crate::teaching::possible::State;
 use crate::teaching::possible::typed::{fill_unknown_logs, table_labels_of, with_labels};
 use crate::teaching::possible::votes::with_implied_votes;
 
-/// The default seed of `nodes`. It must never change, or existing lessons would play differently.
+/// The default seed of `nodes`. It must never change, or existing lectures would play differently.
 const DEFAULT_SEED: u64 = 1;
-/// The number of servers if a lesson does not start a cluster.
+/// The number of servers if a lecture does not start a cluster.
 const DEFAULT_NODE_COUNT: u64 = 5;
 
 /// The origin of a cluster.
@@ -190,7 +190,7 @@ fn load_included_scene(name: &str, seed: Option<u64>) -> Result<Save, String> {
     save.map_err(|error| error.to_string())
 }
 
-/// Builds a new cluster. It is returned as a save, so that a lesson never runs a student's programs.
+/// Builds a new cluster. It is returned as a save, so that a lecture never runs a student's programs.
 pub(super) fn build_fresh_cluster(node_count: u64, seed: u64) -> Result<Save, String> {
     let options = WorldOptions {
         nodes: node_count,
@@ -209,7 +209,7 @@ pub(super) fn build_fresh_cluster(node_count: u64, seed: u64) -> Result<Save, St
     })
 }
 
-/// Rebuilds the initial cluster of a run with another seed, as `seed` in a lesson does.
+/// Rebuilds the initial cluster of a run with another seed, as `seed` in a lecture does.
 ///
 /// `scene_name` is the included scene that the run has started from, if any.
 pub fn reseed_initial_cluster(

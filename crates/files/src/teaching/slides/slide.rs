@@ -10,7 +10,7 @@ use crate::lesson::{LectureNote, Step};
 use crate::rehearsal::RunSegment;
 use crate::save::Save;
 
-/// A scene of a lecture, a part of a lesson, or a chapter of the course.
+/// A scene in a list of scenes, a part of a Markdown lecture, or a chapter of the course.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LecturePart {
     /// The title.
@@ -18,7 +18,7 @@ pub struct LecturePart {
     /// The heading that the audience sees. A scene has none, because its title could give an
     /// answer away.
     pub heading: Option<PartHeading>,
-    /// The text of all its slides, in a lesson.
+    /// The text of all its slides, in a Markdown lecture.
     pub blocks: Vec<TextBlock>,
     /// At least one slide.
     pub slides: Vec<LectureSlide>,
@@ -84,9 +84,9 @@ pub struct LectureSlide {
     pub answer: Option<String>,
     /// The view commands that apply to this slide, such as `speed 2`.
     pub view_commands: Vec<String>,
-    /// The line of its text in a lesson, from 1.
+    /// The line of its text in a Markdown lecture, from 1.
     pub line: usize,
-    /// In a lesson, a short description of the cluster when the slide appears.
+    /// In a Markdown lecture, a short description of the cluster when the slide appears.
     pub cluster_summary: String,
     /// A short description of the cluster after the slide's command block.
     pub final_cluster_summary: Option<String>,

@@ -1,4 +1,4 @@
-//! Exports a run as a lesson. Each bookmark of the run becomes a slide.
+//! Exports a run as a Markdown lecture. Each bookmark of the run becomes a slide.
 
 mod outcome;
 
@@ -23,13 +23,13 @@ use crate::save::{Past, SavedRun};
 /// Keeps a block from waiting for the effect of a command.
 const ZERO_WAIT: WaitCommand = WaitCommand::For(Duration::ZERO);
 
-/// A run that was exported as a lesson.
+/// A run that was exported as a lecture.
 #[derive(Clone, Debug)]
 pub struct ExportedLecture {
     /// The Markdown.
     pub text: String,
-    /// The file name and the content of a save that must be stored next to the lesson. `None` if
-    /// the lesson's commands can describe the initial cluster.
+    /// The file name and the content of a save that must be stored next to the lecture. `None` if
+    /// the lecture's commands can describe the initial cluster.
     pub start_save: Option<(String, SavedRun)>,
 }
 
@@ -42,7 +42,7 @@ pub enum FirstSlideMoment {
     Start,
 }
 
-/// Why a run can't become a lesson.
+/// Why a run can't become a lecture.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LectureExportError {
@@ -71,7 +71,7 @@ struct ExportedRunBranch {
     commands: Vec<TimedCommand>,
     /// Sorted by moment.
     bookmarks: Vec<ExportedBookmark>,
-    /// The moment at which the lesson ends.
+    /// The moment at which the lecture ends.
     end: Moment,
 }
 
@@ -150,9 +150,9 @@ pub fn has_exportable_bookmarks(past: &Past) -> bool {
     !ExportedRunBranch::from_past(past).bookmarks.is_empty()
 }
 
-/// Returns a lesson that replays the branch on the screen, with one slide per bookmark.
+/// Returns a Markdown lecture that replays the branch on the screen, with one slide per bookmark.
 ///
-/// The stem of `file_name` becomes the lesson's title.
+/// The stem of `file_name` becomes the lecture's title.
 pub fn export_run_as_lesson(
     past: &Past,
     labels: Option<&LogTableLabels>,
@@ -172,7 +172,7 @@ pub fn export_run_as_lesson(
         end,
     } = ExportedRunBranch::from_past(past);
 
-    // Add a slide with the title if the lesson must begin before its first bookmark, or has none.
+    // Add a slide with the title if the lecture must begin before its first bookmark, or has none.
     let (at, after) = rehearsal.current_moment();
     let start_moment = Moment {
         at,
@@ -298,7 +298,7 @@ impl LectureWriter {
         let mut previous_command: Option<&Command> = None;
 
         for timed in commands {
-            // A lesson would let the previous command take effect first, if this one builds on it.
+            // A lecture would let the previous command take effect first, if this one builds on it.
             let kind = CommandKind::of(&timed.command);
             let would_settle =
                 previous_command.is_some_and(|previous| must_finish_before_next(previous, kind));
@@ -310,14 +310,14 @@ impl LectureWriter {
             previous_command = Some(&timed.command);
         }
 
-        // At the end of a block, a lesson would let all its commands take effect.
+        // At the end of a block, a lecture would let all its commands take effect.
         let would_settle = !commands.is_empty();
         has_timed_wait |= self.run_and_write_wait_lines(end.at, end.after, would_settle)?;
         Ok(has_timed_wait)
     }
 
     /// Runs up to `time` and the first `events_at_time` events there, and writes the lines that do
-    /// the same. `would_settle` says that a lesson would let time run here by itself.
+    /// the same. `would_settle` says that a lecture would let time run here by itself.
     ///
     /// Returns true if the lines wait for a time or a number of events, and not for a condition.
     fn run_and_write_wait_lines(

@@ -1,4 +1,4 @@
-//! Reloads a lesson while its author edits it.
+//! Reloads a Markdown lecture while its author edits it.
 //!
 //! The file is polled a few times per second. Polling also works on network drives, and with
 //! editors that replace the file.
@@ -18,7 +18,7 @@ use crate::store::markdown::{LectureOrigin, OpenMarkdownLecture};
 /// Wall time between two reads of the file.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The file of a lesson, with the result of its last read.
+/// The file of a lecture, with the result of its last read.
 #[derive(Clone, Debug)]
 pub(super) struct WatchedLectureFile {
     name: String,
@@ -30,7 +30,7 @@ pub(super) struct WatchedLectureFile {
 }
 
 impl WatchedLectureFile {
-    /// Starts watching the file of `lesson`. Returns `None` if it has no file that can change.
+    /// Starts watching the file of `markdown`. Returns `None` if it has no file that can change.
     pub(super) fn from_markdown(markdown: &OpenMarkdownLecture, host: Host) -> Option<Self> {
         let LectureOrigin::Name(name) = &markdown.origin else {
             return None;
@@ -80,7 +80,7 @@ impl WatchedLectureFile {
 }
 
 impl LectureActivity {
-    /// Polls the lesson file, and shows the slide that the author has changed. If the new text has a
+    /// Polls the lecture file, and shows the slide that the author has changed. If the new text has a
     /// mistake, the last good version stays.
     pub(super) fn reload_markdown_if_edited<W: Playable>(
         &mut self,
@@ -105,7 +105,7 @@ impl LectureActivity {
         }
     }
 
-    /// Compiles the edited `text` of the lesson, and jumps to the first slide that has changed.
+    /// Compiles the edited `text` of the lecture, and jumps to the first slide that has changed.
     fn replace_markdown<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
@@ -169,7 +169,7 @@ fn find_last_added_warning<'a>(
         .rfind(|warning| count_text(new_warnings, &warning.text) > count_text(old_warnings, &warning.text))
 }
 
-/// Returns the first slide that differs between two versions of a lesson. If only its commands or
+/// Returns the first slide that differs between two versions of a lecture. If only its commands or
 /// its answer differ, the position is the one after the slide has been played.
 fn find_first_changed_slide(old_parts: &[LecturePart], new_parts: &[LecturePart]) -> Option<SlidePosition> {
     for scene in 0..old_parts.len().max(new_parts.len()) {

@@ -639,7 +639,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns a time from now on that is a round duration after the last bookmark or command, so
-    /// that a lesson can say `wait 431ms`. Between two events, the exact time does not matter.
+    /// that a lecture can say `wait 431ms`. Between two events, the exact time does not matter.
     /// Returns `None` if time can't move there without changing the run.
     fn find_round_time_for_slide(&self) -> Option<VirtualTime> {
         /// The units to round up to, in nanoseconds, best first.
@@ -652,7 +652,7 @@ impl<W: Playable> Session<W> {
             return None;
         }
 
-        // The lesson's wait begins at the last bookmark or command, or else with the run.
+        // The lecture's wait begins at the last bookmark or command, or else with the run.
         let bookmark_times = self
             .time_travel
             .bookmarks

@@ -1,4 +1,4 @@
-//! `until` and `wait`: time runs as in a lesson, without frames in between.
+//! `until` and `wait`: time runs as in a lecture, without frames in between.
 
 use std::time::Duration;
 

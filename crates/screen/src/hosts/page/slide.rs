@@ -1,4 +1,4 @@
-//! The slide of a lecture or a lesson, as data for a page.
+//! The slide of a lecture, as data for a page.
 
 use raft_play_files::__private::slides::ClusterVisibility;
 use raft_play_files::digest::digest;

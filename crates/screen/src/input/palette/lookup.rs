@@ -156,7 +156,7 @@ pub(crate) fn canonicalize_line(
     }
 }
 
-/// Resolves the alias, abbreviation or synonym in a line without a cluster, e.g. in a lesson file.
+/// Resolves the alias, abbreviation or synonym in a line without a cluster, e.g. in a lecture file.
 ///
 /// `advice` is appended to the error for an unknown command.
 pub(crate) fn canonicalize_line_without_scope(typed: &str, advice: &str) -> Result<CanonicalLine, String> {

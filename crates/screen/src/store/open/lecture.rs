@@ -1,4 +1,4 @@
-//! Turns a lecture, a lesson or a save with bookmarks into slides.
+//! Turns a list of scenes, a Markdown lecture or a save with bookmarks into slides.
 
 use raft_play_files::__private::slides::{
     AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem, export_run_as_lesson,
@@ -15,7 +15,7 @@ use crate::store::error::FileError;
 use crate::store::files::{ClusterSource, OpenedCluster, ScreenFiles};
 use crate::store::markdown::{self, LectureOrigin, OpenMarkdownLecture};
 
-/// A lecture or a lesson that is ready to begin.
+/// A lecture that is ready to begin.
 pub(crate) struct PreparedLecture {
     pub(crate) lecture: Lecture,
     pub(crate) parts: Vec<LecturePart>,
@@ -24,7 +24,7 @@ pub(crate) struct PreparedLecture {
     /// The first part and slide to show, by index.
     pub(crate) start_indices: (usize, usize),
     pub(crate) markdown: Option<OpenMarkdownLecture>,
-    /// The compiler's remarks on a lesson, and the warnings about slides that are too long.
+    /// The compiler's remarks on the Markdown, and the warnings about slides that are too long.
     pub(crate) warnings: Vec<AuthorFinding>,
 }
 
@@ -36,7 +36,7 @@ pub(crate) fn open_cluster_of_lecture_part<W: Playable>(
     parts: &[LecturePart],
     (part, played_count): (usize, usize),
 ) -> Result<OpenedCluster<W>, FileError> {
-    // A compiled lesson contains its clusters. For other parts, the source knows where they are.
+    // Compiled Markdown contains its clusters. For other parts, the source knows where they are.
     let Some(setup) = parts[part].find_latest_cluster_setup(played_count) else {
         return source.open_part_cluster(files, part, played_count);
     };
@@ -88,7 +88,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             .map_err(|error| add_lecture_suggestions(error, lecture))?;
         let title = opened.title.unwrap_or_else(|| scene.name.clone());
 
-        // The saved story of a rule gets the same slides as `without RULE` in a lesson.
+        // The saved story of a rule gets the same slides as `without RULE` in Markdown.
         let first_note_waits = opened.notes.first().is_some_and(|note| note.until.is_some());
         if first_note_waits && let Some(rule) = self.find_story_rule(&scene.name) {
             let compiled = markdown::compile_shared_lesson(&format!("```raft\nwithout {rule}\n```"));
@@ -98,7 +98,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             });
         }
 
-        // A run with bookmarks is exported as a lesson of one part.
+        // A run with bookmarks is exported as a Markdown lecture of one part.
         let past = opened.world.replace_past(None);
         if let Some(past) = past.filter(has_exportable_bookmarks) {
             let labels = log_table_labels_of(&mut opened.world);
@@ -120,7 +120,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         Ok(LecturePart::from_notes(title, notes))
     }
 
-    /// Compiles a lesson, and opens the cluster of the slide that `opening` names.
+    /// Compiles a Markdown lecture, and opens the cluster of the slide that `opening` names.
     pub(super) fn open_markdown_lecture(
         &mut self,
         file: OpenMarkdownLecture,
@@ -130,7 +130,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         self.open_prepared_lecture(prepared, opening)
     }
 
-    /// Compiles a lesson into slides, and collects its warnings. Fails if it has mistakes.
+    /// Compiles a Markdown lecture into slides, and collects its warnings. Fails if it has mistakes.
     pub(crate) fn prepare_markdown_lecture(
         &self,
         mut file: OpenMarkdownLecture,
@@ -229,7 +229,7 @@ pub(crate) fn find_slide_indices(
 
 fn into_first_part(lecture: CompiledLecture) -> LecturePart {
     let first_part = lecture.parts.into_iter().next();
-    first_part.expect("a lesson without mistakes has a part")
+    first_part.expect("a lecture without mistakes has a part")
 }
 
 /// Improves the error for a scene that can't be opened. If the user typed only that one name, it may

@@ -1,4 +1,4 @@
-//! How a [`Desk`] makes share codes, scripts, lessons and pictures.
+//! How a [`Desk`] makes share codes, scripts, lectures and pictures.
 
 use std::path::{Path, PathBuf};
 
@@ -120,7 +120,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         let path = self.store.path(name, "md");
         let written_path = self.store.write(&path, &exported.text, overwrite)?;
 
-        // If the lesson starts from a save, that save must be next to it.
+        // If the lecture starts from a save, that save must be next to it.
         if let Some((save_name, start)) = &exported.start_save {
             let save_text = start.text(BYTES_MAX)?;
             self.store

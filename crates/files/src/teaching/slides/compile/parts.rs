@@ -243,7 +243,7 @@ impl LectureCompiler<'_> {
         slide.previous_solution = solution;
     }
 
-    /// Adds a slide that shows the cluster, and a text that the lesson's author has not written.
+    /// Adds a slide that shows the cluster, and a text that the lecture's author has not written.
     pub(in crate::teaching::slides) fn add_generated_slide(&mut self, text: &str, line: usize) {
         self.begin_slide_with(TextBlock::Paragraph(vec![TextSpan::plain(text)]), line);
 

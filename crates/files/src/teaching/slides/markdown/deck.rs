@@ -1,4 +1,4 @@
-//! Splits a lesson into slides. Each presentation tool has its own rule:
+//! Splits a lecture into slides. Each presentation tool has its own rule:
 //!
 //! | tool | recognized by | a slide ends at | `---` directly below text |
 //! |---|---|---|---|
@@ -43,7 +43,7 @@ pub(super) enum BlockquoteRole {
     Shown,
 }
 
-/// A lesson, split into sections, with what is known about the tool that it was written for.
+/// A lecture, split into sections, with what is known about the tool that it was written for.
 #[expect(
     clippy::struct_excessive_bools,
     reason = "a file can have the marks of several tools"
@@ -72,10 +72,10 @@ pub(super) struct DeckSection<'a> {
     pub(super) is_notes: bool,
 }
 
-/// The settings between two `---` at the very top of a lesson.
+/// The settings between two `---` at the very top of a lecture.
 #[derive(Default)]
 pub(super) struct FrontMatter<'a> {
-    /// Includes both `---`. Empty if the lesson has no front matter.
+    /// Includes both `---`. Empty if the lecture has no front matter.
     pub(super) text: &'a str,
 }
 
@@ -116,7 +116,7 @@ impl SectionBreak {
 }
 
 impl<'a> SlideDeck<'a> {
-    /// Detects the tool that a lesson was written for, and splits the lesson by that tool's rule.
+    /// Detects the tool that a lecture was written for, and splits the lecture by that tool's rule.
     ///
     /// For example, `"One\n\n---\n\nTwo"` becomes two sections.
     pub(super) fn parse(text: &'a str) -> Self {

@@ -1,4 +1,4 @@
-//! Interprets the HTML in a lesson. No tag ever reaches a screen or a page as markup.
+//! Interprets the HTML in a lecture. No tag ever reaches a screen or a page as markup.
 
 use std::collections::BTreeSet;
 

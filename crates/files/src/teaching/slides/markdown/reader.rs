@@ -1,4 +1,4 @@
-//! Reads one section of a lesson: its headings, its text blocks and its command blocks.
+//! Reads one section of a lecture: its headings, its text blocks and its command blocks.
 
 use std::iter::Peekable;
 use std::ops::Range;
@@ -144,7 +144,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
         }
     }
 
-    /// Returns the lesson's line number for a byte offset in the section.
+    /// Returns the lecture's line number for a byte offset in the section.
     fn line_number_at(&self, offset: usize) -> usize {
         let earlier_line_count = self.line_ends.partition_point(|line_end| *line_end < offset);
         self.section.first_line + earlier_line_count

@@ -1,4 +1,4 @@
-//! The whole text of a lesson, for the checks that run before it is split into slides.
+//! The whole text of a lecture, for the checks that run before it is split into slides.
 
 use std::ops::Range;
 
@@ -6,7 +6,7 @@ use pulldown_cmark::{Event, Parser, Tag};
 
 use super::PARSER_OPTIONS;
 
-/// A lesson below its front matter.
+/// A lecture below its front matter.
 pub(super) struct MarkdownSource<'a> {
     pub(super) text: &'a str,
     pub(super) events: Vec<(Event<'a>, Range<usize>)>,
@@ -25,7 +25,7 @@ impl<'a> MarkdownSource<'a> {
         }
     }
 
-    /// Returns the lesson's line number for a byte offset in `text`.
+    /// Returns the lecture's line number for a byte offset in `text`.
     pub(super) fn line_number_at(&self, offset: usize) -> usize {
         self.first_line + self.line_index_at(offset)
     }

@@ -33,7 +33,7 @@ impl From<WaitCommand> for WaitLine {
 
 /// Runs up to `time`, and executes the first `events_at_time` events there.
 ///
-/// Returns the lines that make a lesson stop at exactly that moment, e.g. `until S2 leads`. Returns
+/// Returns the lines that make a lecture stop at exactly that moment, e.g. `until S2 leads`. Returns
 /// no lines if the run is already there.
 pub(super) fn run_and_describe_wait(
     rehearsal: &mut Rehearsal,
@@ -70,7 +70,7 @@ pub(super) fn run_and_describe_wait(
     }
 
     // If the user has stopped at an event, prefer a condition that this event makes true. Unlike a
-    // time, a condition survives an edit of the lesson.
+    // time, a condition survives an edit of the lecture.
     let end_checkpoint = rehearsal.create_checkpoint();
     if final_instant_events > 0
         && let Some(start_checkpoint) = start_checkpoint
