@@ -211,6 +211,36 @@ fn file_with_typed_logs_opens_everywhere() {
     assert_ne!(run_in(&home, "--repl --seed 1", "open script.txt").code, 0);
 }
 
+/// The command line detects the kind of a file. `open` takes each of these names for a save.
+#[test]
+fn command_line_accepts_more_than_open() {
+    let home = folder_with(&[
+        ("script.txt", "crash 2\nelect 1\n"),
+        ("pairs.txt", "(1,x=3) (2,y=1) / (1,x=3)"),
+        ("numbered.txt", "1 1 1 2\n2 1 1\n3 1 1\n"),
+    ]);
+    let assert_open_fails = |name: &str, error: &str| {
+        let opened = run_in(&home, "--repl --seed 1", &format!("open {name}"));
+        assert_ne!(opened.code, 0, "{name}");
+        assert!(opened.error.contains(error), "{name}: {}", opened.error);
+    };
+
+    for (name, error_of_open) in [
+        ("script.txt", "it should begin with `(`"),
+        ("pairs.txt", "the name of a field belongs here"),
+        ("election,figure-8", "there is no scene or save"),
+    ] {
+        let started = run_in(&home, &format!("--repl {name}"), "");
+        assert_eq!(started.code, 0, "{name}: {}", started.error);
+        assert_open_fails(name, error_of_open);
+    }
+
+    // Both refuse ambiguous logs, but only the command line recognizes them as logs.
+    let error = run_in(&home, "--repl numbered.txt", "").error;
+    assert!(error.contains("Begin each row with a name"), "{error}");
+    assert_open_fails("numbered.txt", "it should begin with `(`");
+}
+
 #[test]
 fn scenes_in_the_source_folder_are_not_called_your_saves() {
     let scene = include_str!("../../saves/election.ron");
