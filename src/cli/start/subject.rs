@@ -1,9 +1,12 @@
 //! Finds out what a name on the command line means.
+//!
+//! Built-in names mean the same as after `open` on the screen. But only the command line detects
+//! the [`FileKind`] of every file.
 
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::lookup::{
-    find_ambiguous_name_warning, find_included_task, is_included_lecture_or_task,
+    Included, find_ambiguous_name_warning, find_included, is_included_lecture_or_task,
 };
 use raft_play_files::__private::slides::{has_markdown_extension, lecture_names, pack_lesson};
 use raft_play_files::__private::{
@@ -86,11 +89,9 @@ pub(super) fn resolve_file_argument(shelf: &Shelf, name: &str) -> Result<Resolve
         return resolve_piped_input(shelf, name);
     }
 
-    if is_included_lecture_or_task(shelf, name) {
-        return resolve_name_without_file(shelf, name);
-    }
-    let Some(shelf_path) = shelf.file_of(name) else {
-        return resolve_name_without_file(shelf, name);
+    let shelf_path = match shelf.file_of(name) {
+        Some(path) if !is_included_lecture_or_task(shelf, name) => path,
+        _ => return resolve_name_without_file(shelf, name),
     };
 
     // Prefer the path as the user typed it, because messages repeat it.
@@ -246,21 +247,21 @@ fn unknown_file_error(file: &str, text: &str) -> CliError {
 /// Resolves a name without reading a file: something included, a share code, or a list of scenes.
 /// Any other name is taken for a save.
 fn resolve_name_without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
-    let subject = if let Some(task) = find_included_task(name) {
-        RunSubject::Task(task)
-    } else if lecture_names().any(|lecture| lecture == name) || has_markdown_extension(name) {
-        RunSubject::Slides(name.to_owned())
-    } else if contains_share_code(name) {
-        RunSubject::Code(name.to_owned())
-    } else if name.contains(',') && !Path::new(name).exists() {
+    let subject = match find_included(name) {
+        Some(Included::Task(task)) => RunSubject::Task(task),
+        Some(Included::Markdown | Included::SceneList) => RunSubject::Slides(name.to_owned()),
+        None if has_markdown_extension(name) => RunSubject::Slides(name.to_owned()),
+        None if contains_share_code(name) => RunSubject::Code(name.to_owned()),
         // A lecture can be a list of scenes.
-        RunSubject::Slides(name.to_owned())
-    } else if names_only_an_experiment(shelf, name) {
-        let resolved = resolve_file_contents(FileKind::Experiment, name.to_owned(), String::new())?;
-        return Ok(resolved.expect("an experiment has a reader"));
-    } else {
-        require_existing_save(shelf, name)?;
-        RunSubject::Save(name.to_owned())
+        None if name.contains(',') && !Path::new(name).exists() => RunSubject::Slides(name.to_owned()),
+        None if names_only_an_experiment(shelf, name) => {
+            let resolved = resolve_file_contents(FileKind::Experiment, name.to_owned(), String::new())?;
+            return Ok(resolved.expect("an experiment has a reader"));
+        }
+        None => {
+            require_existing_save(shelf, name)?;
+            RunSubject::Save(name.to_owned())
+        }
     };
     Ok(ResolvedFileArgument::Subject(subject))
 }

@@ -7,8 +7,8 @@
 use std::path::Path;
 
 use super::homework::TaskText;
-use super::lecture::Lecture;
-use super::slides::{AuthorFinding, LECTURE_BYTES_MAX, SlideContentProblem, lecture_names};
+use super::lecture::{self, Lecture};
+use super::slides::{AuthorFinding, LECTURE_BYTES_MAX, SlideContentProblem, find_included_lesson_text};
 use crate::save::document::path_named;
 use crate::save::locate::{SaveProblemLocation, find_line_and_column};
 use crate::save::run::machine_of_shelf;
@@ -17,10 +17,30 @@ use crate::save::shelf::is_path;
 use crate::save::text::read_text;
 use crate::save::{Shelf, shipped_text};
 
-/// Looks up a built-in task by its name, e.g. `two-down`. Also accepts `task two-down`, as the list
-/// of saves shows it.
-pub fn find_included_task(name: &str) -> Option<TaskText> {
-    TaskText::included(name.strip_prefix("task ").unwrap_or(name))
+/// The prefix of a built-in task's name in the list of saves.
+pub const TASK_NAME_PREFIX: &str = "task ";
+
+/// Built-in content that a [`Shelf`] doesn't know.
+#[derive(Debug)]
+pub enum Included {
+    /// A piece of homework.
+    Task(TaskText),
+    /// A lecture in Markdown.
+    Markdown,
+    /// A lecture that is a list of scenes.
+    SceneList,
+}
+
+/// Looks up a built-in task or lecture by its name, e.g. `two-down`, `task two-down` or
+/// `raft-basics`. Ignores files that hide it: see [`is_included_lecture_or_task`].
+pub fn find_included(name: &str) -> Option<Included> {
+    if let Some(task) = TaskText::included(name.strip_prefix(TASK_NAME_PREFIX).unwrap_or(name)) {
+        return Some(Included::Task(task));
+    }
+    if lecture::shipped_names().any(|scene_list| scene_list == name) {
+        return Some(Included::SceneList);
+    }
+    find_included_lesson_text(name).map(|_| Included::Markdown)
 }
 
 /// Returns `"task"` or `"lecture"` if a built-in task or lecture has this name.
@@ -30,12 +50,9 @@ fn find_built_in_task_or_lecture_kind(shelf: &Shelf, name: &str) -> Option<&'sta
         return None;
     }
 
-    if find_included_task(name).is_some() {
-        Some("task")
-    } else if lecture_names().any(|lecture| lecture == name) {
-        Some("lecture")
-    } else {
-        None
+    match find_included(name)? {
+        Included::Task(_) => Some("task"),
+        Included::Markdown | Included::SceneList => Some("lecture"),
     }
 }
 

@@ -2,13 +2,11 @@
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::Rule;
+use raft_play_files::__private::lookup::TASK_NAME_PREFIX;
 use raft_play_files::homework::TaskText;
 use raft_play_files::possible::{Question, State};
 use raft_play_files::quiz::Plan;
 use raft_play_files::save::SavedRun;
-
-/// The prefix of an included task's name in the list of saves.
-pub(crate) const TASK_NAME_PREFIX: &str = "task ";
 
 /// Something that replaces the cluster on the screen.
 #[derive(Clone, Debug)]

@@ -1,13 +1,16 @@
-//! Resolves `open NAME` for names that are not saves, in the same way as the command line.
+//! Resolves `open NAME` for names that are not saves.
+//!
+//! [`lookup`] decides what a built-in name means, here and on the command line. The command line
+//! also accepts scripts, lists such as `election,figure-8`, and logs that begin like a save.
 
-use raft_play_files::__private::lookup;
-use raft_play_files::__private::slides::{ParsedCommandScript, find_included_lesson_text};
+use raft_play_files::__private::lookup::{self, Included, TASK_NAME_PREFIX};
+use raft_play_files::__private::slides::ParsedCommandScript;
 use raft_play_files::__private::typed::is_text_of_typed_logs;
 use raft_play_files::save::text::read_text;
 
 use super::host::Store;
 use super::markdown::with_compile_host;
-use crate::state::opening::{Opening, TASK_NAME_PREFIX};
+use crate::state::opening::Opening;
 
 /// Maximum size of a file with typed logs, in bytes.
 const LOGS_BYTES_MAX: u64 = 1 << 20;
@@ -34,19 +37,14 @@ pub(super) fn resolve_included_name_or_logs_file(store: &impl Store, name: &str)
         return opening_from_typed_logs_file(store, name);
     }
 
-    if lookup::find_included_task(name).is_some() {
+    match lookup::find_included(name)? {
         // A name with the task prefix is already resolved.
-        if name.starts_with(TASK_NAME_PREFIX) {
-            return None;
-        }
-        return Some(Opening::Name(format!("{TASK_NAME_PREFIX}{name}")));
+        Included::Task(_) if name.starts_with(TASK_NAME_PREFIX) => None,
+        Included::Task(_) => Some(Opening::Name(format!("{TASK_NAME_PREFIX}{name}"))),
+        // A Markdown lecture is opened by its plain name, for a student.
+        Included::Markdown => None,
+        Included::SceneList => Some(Opening::Lecture(name.to_owned(), (1, 1))),
     }
-
-    // An included Markdown lecture is opened by its plain name, for a student.
-    if find_included_lesson_text(name).is_some() {
-        return None;
-    }
-    Some(Opening::Lecture(name.to_owned(), (1, 1)))
 }
 
 /// Returns the opening for the file `name` if it contains typed logs, and is neither a script nor a

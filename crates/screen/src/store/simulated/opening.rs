@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use raft_play_files::__private::lookup::TASK_NAME_PREFIX;
 use raft_play_files::__private::{labels_in, labels_of_task};
 use raft_play_files::homework as tasks;
 use raft_play_files::homework::TaskText;
@@ -19,7 +20,6 @@ use super::{Desk, Homework, Store};
 use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
-use crate::state::opening::TASK_NAME_PREFIX;
 use crate::store::begin::{ClusterDataFolder, format_headless_command, restore_cluster};
 use crate::store::error::{FileError, TaskActionError};
 use crate::store::files::OpenedCluster;

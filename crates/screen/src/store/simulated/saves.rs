@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::identify_story_rule;
-use raft_play_files::__private::lookup::{find_ambiguous_name_warning, find_ambiguous_scene_files};
+use raft_play_files::__private::lookup::{self, TASK_NAME_PREFIX};
 use raft_play_files::__private::slides::{AuthorFinding, CompiledLecture};
 use raft_play_files::homework as tasks;
 use raft_play_files::lecture::Lecture;
@@ -24,7 +24,7 @@ use super::{Desk, Homework, Store, recording_to_script};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
-use crate::state::opening::{Opening, TASK_NAME_PREFIX};
+use crate::state::opening::Opening;
 use crate::state::view::OpenRow;
 use crate::store::begin::{create_cluster_at_start, format_headless_command};
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
@@ -230,12 +230,12 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn warning_about_name(&self, name: &str) -> Option<String> {
-        find_ambiguous_name_warning(self.store.__private_shelf()?, name)
+        lookup::find_ambiguous_name_warning(self.store.__private_shelf()?, name)
     }
 
     fn check_scene_files(&self, lecture: &Lecture) -> Vec<AuthorFinding> {
         match self.store.__private_shelf() {
-            Some(folders) => find_ambiguous_scene_files(folders, lecture),
+            Some(folders) => lookup::find_ambiguous_scene_files(folders, lecture),
             None => Vec::new(),
         }
     }
