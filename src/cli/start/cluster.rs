@@ -91,9 +91,7 @@ impl RunStartSpec {
         };
 
         let script = self.commands.take();
-        let last = clusters
-            .last_mut()
-            .expect("a lecture without mistakes has a part");
+        let last = clusters.last_mut().expect("a valid lecture has a part");
         if last.commands.is_none() {
             last.commands = script;
         }

@@ -150,17 +150,15 @@ mod with_screen {
             return Ok(vec![lesson::read_file(shelf, name, &text)]);
         }
 
-        let scene_list = Lecture::named(name)?;
+        let list = Lecture::named(name)?;
         let mut lectures = Vec::new();
-        for scene in &scene_list.scenes {
-            lectures.push(load_scene_as_lecture(shelf, &scene_list.source_of(scene))?);
+        for scene in &list.scenes {
+            lectures.push(load_scene_as_lecture(shelf, &list.source_of(scene))?);
         }
 
         // The findings about the whole lecture are reported once, with its first scene.
         if let Some(first) = lectures.first_mut() {
-            first
-                .findings
-                .extend(find_ambiguous_scene_files(shelf, &scene_list));
+            first.findings.extend(find_ambiguous_scene_files(shelf, &list));
         }
         Ok(lectures)
     }

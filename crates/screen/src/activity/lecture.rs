@@ -8,7 +8,7 @@ use std::time::Duration;
 use raft_play_files::__private::slides::{AuthorFinding, SlideAddress, SlideContentProblem};
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 
-use self::editing::WatchedLectureFile;
+use self::editing::WatchedFile;
 pub(crate) use self::showing::play_and_visit_each_slide;
 use super::context::ActivityContext;
 use super::pace::SlidePace;
@@ -33,7 +33,7 @@ pub(crate) struct LectureActivity {
     has_reported_speaker_error: bool,
     /// `None` if the lecture is a list of scenes.
     markdown: Option<OpenMarkdownLecture>,
-    watched_file: Option<WatchedLectureFile>,
+    watched_file: Option<WatchedFile>,
     /// The audience must not see these. The author sees each one that an edit adds.
     warnings: Vec<AuthorFinding>,
     /// True if the audience counts each part as one slide.
@@ -49,7 +49,7 @@ impl LectureActivity {
     pub(crate) fn begin<W: Playable>(cx: &mut ActivityContext<'_, W>, prepared: PreparedLecture) -> Self {
         let playback = ScenePlayback::begin(cx, prepared.lecture, prepared.parts, prepared.start_indices);
         let watched_file = match &prepared.markdown {
-            Some(markdown) => WatchedLectureFile::from_markdown(markdown, cx.view.host),
+            Some(markdown) => WatchedFile::from_markdown(markdown, cx.view.host),
             None => None,
         };
         let mut lecture = Self {
@@ -189,16 +189,12 @@ impl LectureActivity {
 
     /// True if a student works through the lecture, without presenter mode and speaker notes.
     fn is_self_study(&self) -> bool {
-        self.markdown
-            .as_ref()
-            .is_some_and(|markdown| markdown.is_self_study)
+        self.markdown.as_ref().is_some_and(|file| file.is_self_study)
     }
 
     /// Returns the time until the lecture file must be read again, or `None` if no file is watched.
     pub(super) fn time_until_file_poll(&self) -> Option<Duration> {
-        self.watched_file
-            .as_ref()
-            .map(WatchedLectureFile::time_until_poll)
+        self.watched_file.as_ref().map(WatchedFile::time_until_poll)
     }
 
     /// Returns a copy of the lecture that can continue after the user has looked at another cluster.

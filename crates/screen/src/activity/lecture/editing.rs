@@ -20,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The file of a lecture, with the result of its last read.
 #[derive(Clone, Debug)]
-pub(super) struct WatchedLectureFile {
+pub(super) struct WatchedFile {
     name: String,
     /// The text of the file, or the reason why it could not be read.
     last_content: Result<String, String>,
@@ -29,7 +29,7 @@ pub(super) struct WatchedLectureFile {
     time_since_poll: Duration,
 }
 
-impl WatchedLectureFile {
+impl WatchedFile {
     /// Starts watching the file of `markdown`. Returns `None` if it has no file that can change.
     pub(super) fn from_markdown(markdown: &OpenMarkdownLecture, host: Host) -> Option<Self> {
         let LectureOrigin::Name(name) = &markdown.origin else {
