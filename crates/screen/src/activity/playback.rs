@@ -1,8 +1,48 @@
-//! Plays notes: `PgDn` goes through all notes of all scenes, and plays what each note is about.
+//! Plays a lecture or the course: `PgDn` goes through all notes of all scenes, and plays what each
+//! note is about. Here, a *scene* is any [`LecturePart`], and a *note* is any of its slides.
 //!
-//! Each position determines one state of the cluster: the start of the scene, followed by the
-//! commands and the time of all earlier notes. So the user can try anything, and the next `PgDn`
-//! continues as planned. `PgUp` restores the state of the previous position.
+//! # Invariants
+//!
+//! - Each [`SlidePosition`] has one planned cluster: the latest start of its scene, followed by the
+//!   commands and the time of the notes that were played since.
+//! - The playback never undoes anything. To go back, it opens that start again, and replays the
+//!   notes without animation. The simulation is deterministic, so the cluster is the same.
+//! - `planned_point` has the time and the trace hash at which the playback left the cluster. If
+//!   they have changed, the next `PgDn` or `PgUp` restores the plan, so the user can try anything. A
+//!   scene without a script is the exception: it keeps the user's changes.
+//! - While a note plays, `goal_deadline` is set, and `position` stays at that note. Another `PgDn`
+//!   skips to its end.
+//! - The end of a note is the start of the next one. Paging stops at a position with `is_played`
+//!   only if the note has a text for afterwards, or is the last one of its scene, fillers aside.
+//!
+//! # Example
+//!
+//! ````text
+//! ```raft
+//! nodes 3
+//! elect S1
+//! ```
+//! S1 leads.
+//! ```raft
+//! write x=1
+//! ```
+//! All servers have x=1.
+//! ```raft
+//! crash S1
+//! ```
+//! ````
+//!
+//! This lecture is one scene with two notes. Its first block is the setup, which the audience does
+//! not watch. Each other block belongs to the note above it. Paging stops at three positions:
+//!
+//! | stop | `note` | `is_played` | text | planned cluster |
+//! |---|---|---|---|---|
+//! | A | 0 | false | S1 leads. | after the setup |
+//! | B | 1 | false | All servers have x=1. | A, then `write x=1` |
+//! | C | 1 | true | All servers have x=1. | B, then `crash S1` and the election of S2 |
+//!
+//! At B, the lecturer crashes S2, which changes the trace hash. `PgUp` now restores B, and only a
+//! second `PgUp` goes to A. `PgDn` would also restore B, and then play `crash S1` with S2 running.
 
 use std::iter;
 use std::sync::Arc;

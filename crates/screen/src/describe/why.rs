@@ -1,7 +1,8 @@
 //! Explains a row of the Story with a few steps that lead from a command to the outcome.
 //!
 //! Each step is a line of the Story, so the user can go to its moment. The steps come from the
-//! recorded causes of the lines, and never from their text.
+//! recorded causes of the lines, and never from their text. [`chain`] has the invariants of the
+//! search, and an example.
 
 mod chain;
 mod elections;

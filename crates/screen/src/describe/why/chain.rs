@@ -1,7 +1,38 @@
 //! Collects the steps of an explanation by following the causes of lines.
 //!
 //! A *line* is an index into the Story. Causes are recorded as [`StoryLineId`]s, and the Story can
-//! have dropped the line of an ID.
+//! have dropped the line of an ID. A *command* is a user's action or a client's request.
+//!
+//! The other modules of `why` choose the lines from which a chain starts, and add steps that no
+//! cause leads to, such as the end of a fault.
+//!
+//! # Invariants
+//!
+//! - A line has at most one step. All user actions in one row share a step.
+//! - The search only goes from a line to earlier lines, so it ends. It skips dropped lines.
+//! - A command ends a path. The first command that the search adds gets the blame, so the order of
+//!   the calls matters. A command that already was a step, such as the explained request, is never
+//!   blamed.
+//! - At [`DEPTH_MAX`], and at the win of an earlier election, the search leaves out the steps in
+//!   between. It follows only the main causes, and adds the command at their end, if there is one.
+//! - The result is in chronological order, and has 1 to [`STEPS_MAX`] steps, or up to
+//!   [`VIOLATION_STEPS_MAX`] for a violation. If there are more, the last, the deciding, the blamed
+//!   and the essential steps have priority. Other commands and failed servers come next.
+//!
+//! # Example
+//!
+//! Start `raft-play --nodes 3 --seed 1 --paused`, and type `until leader`, `wait 200ms`,
+//! `crash leader`, `wait 2s` and `why`. The search starts at the win, and goes back in time:
+//!
+//! | depth | time | line | what the search does |
+//! |---|---|---|---|
+//! | 0 | 0.598 s | S2 wins term 2 | follows its cause, the campaign |
+//! | 1 | 0.567 s | S2 times out | follows its cause, the fault that stopped the heartbeats |
+//! | 2 | 0.401 s | You crash S1 | blames this command, and stops |
+//!
+//! The pane lists these steps in the opposite order. No step was set as deciding, so the last one
+//! is, and the explanation opens on the win. S3's vote gets no step, because the win does not name
+//! it as a cause.
 
 use std::collections::BTreeSet;
 
