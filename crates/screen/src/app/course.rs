@@ -1,14 +1,19 @@
-//! Opens the course, a quiz or a drill, and passes the learner's actions to it.
+//! Opens the course, a quiz or a drill, passes the learner's actions to it, and leaves it.
 
 use raft_play_files::__private::{plan_with_latest_generator, to_drill_plan};
 use raft_play_files::quiz;
 
 use super::App;
 use crate::activity::UserActivity;
-use crate::activity::course::CourseAppRequest;
+use crate::activity::course::{CourseAppRequest, restore_default_rules_and_timers};
 use crate::cluster::session::Playable;
+use crate::describe::word::CourseWord;
 use crate::state::course::Learn;
 use crate::state::opening::Opening;
+use crate::state::view::{Host, Notes};
+
+/// Size of the new cluster that opens if the playground can't continue with the course's cluster.
+const SERVERS_AFTER_COURSE: u64 = 3;
 
 impl<W: Playable> App<W> {
     /// Opens the course, a quiz or a drill, or passes the action to the one that is open.
@@ -47,5 +52,67 @@ impl<W: Playable> App<W> {
             Ok(None) => {}
             Err(message) => self.show_error(message),
         }
+    }
+
+    /// Leaves the course, a quiz or a story, and continues with its cluster in the playground.
+    ///
+    /// A story that has interrupted a lecture returns to that lecture instead.
+    fn leave_course_quiz_or_story(&mut self) {
+        self.session.forget_goal();
+
+        let interrupted_lecture = match &mut self.activity {
+            UserActivity::Story(story) => story.lecture.take(),
+            _ => None,
+        };
+        if let Some(mut lecture) = interrupted_lecture {
+            lecture.resume(&mut self.activity_context());
+            self.activity = UserActivity::Lecture(lecture);
+            return;
+        }
+
+        let was_story = matches!(self.activity, UserActivity::Story(_));
+        // The playground would contradict the course by showing these servers as learners.
+        let needs_new_cluster = self.shows_learners_as_followers();
+
+        if matches!(self.activity, UserActivity::Course(_)) {
+            restore_default_rules_and_timers(&mut self.activity_context());
+        }
+        self.activity_context().pause();
+        self.activity = UserActivity::default();
+        self.view.course = None;
+        self.view.notes = Notes::default();
+        self.view.violation = self.session.violation();
+
+        if self.is_unchanged_search_result() && self.view.host == Host::Terminal && !needs_new_cluster {
+            let undo_key = self.toast_state.key_or_command_for("undo");
+            return self.show_notice(format!(
+                "This is the playground. {undo_key} returns to where you were"
+            ));
+        }
+        if was_story {
+            return self.show_notice("This is the playground, with the cluster of the counterexample.");
+        }
+
+        if needs_new_cluster {
+            self.open_or_show_error(Opening::New(Some(SERVERS_AFTER_COURSE), None));
+        }
+        self.show_notice_with_keys(
+            "The playground, with ordinary timers. ? lists its keys. H returns to the course",
+            "This is the playground, with ordinary timers. “Learn” returns to the course.",
+        );
+    }
+
+    /// True if the cluster has learners that the course shows as followers. The level without
+    /// majorities does so, because it has not introduced voters yet.
+    fn shows_learners_as_followers(&self) -> bool {
+        let nodes = &self.session.snapshot().nodes;
+        let has_learners = nodes
+            .iter()
+            .any(|node| !node.log.configuration().learners.is_empty());
+        has_learners
+            && self
+                .view
+                .course_vocabulary()
+                .is_some_and(|vocabulary| !vocabulary.has(CourseWord::Voter))
     }
 }

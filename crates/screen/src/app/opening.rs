@@ -1,4 +1,4 @@
-//! Replaces the cluster on the screen, and returns to the previous one on undo.
+//! Replaces the cluster on the screen, and begins its activity.
 //!
 //! The command line, a link and the palette only build an `Opening`. `ScreenFiles::find` resolves
 //! it to a cluster. `App::open` then saves the user's work, changes the `UserActivity`, and reports
@@ -6,6 +6,8 @@
 //! A new kind of exercise needs one variant in each of the two enums.
 
 mod look_up;
+mod notices;
+mod undo;
 
 use raft_play_files::__private::plan_with_latest_generator;
 use raft_play_files::quiz::Plan;
@@ -15,27 +17,17 @@ use raft_play_files::save::{BYTES_MAX, SavedRun};
 use self::look_up::{SearchResultReturnPath, SearchResultVisitStage};
 use super::App;
 use super::homework::ReplacedAnswer;
-use super::replay::PendingRunReplay;
 use crate::activity::UserActivity;
-use crate::activity::course::{CourseActivity, CourseActivityKind, restore_default_rules_and_timers};
+use crate::activity::course::{CourseActivity, CourseActivityKind};
 use crate::activity::free::FreePlay;
 use crate::activity::lecture::LectureActivity;
 use crate::cluster::session::{DataFolderSyncTarget, Playable};
-use crate::describe::word::CourseWord;
-use crate::state::action::Action;
 use crate::state::opening::{Opening, UrlFragmentParams};
-use crate::state::overlay::Mode;
 use crate::state::view::{Host, Notes, Pace, Selection};
 use crate::store::error::FileError;
 use crate::store::files::{ScreenFiles, UserNamedSave};
 use crate::store::history::{SaveHash, Slots};
 use crate::store::open::{ActivityAfterOpen, ResolvedOpenRequest};
-
-/// Maximum number of consecutive log edits that `u` can undo.
-const MAX_UNDOABLE_EDITS: usize = 200;
-
-/// Size of the new cluster that opens if the playground can't continue with the course's cluster.
-const SERVERS_AFTER_COURSE: u64 = 3;
 
 /// Reports that the user has opened something else. A web page adds it to the browser's history.
 #[derive(Debug)]
@@ -152,20 +144,6 @@ impl<W: Playable> App<W> {
         Ok(())
     }
 
-    /// Shows a warning about the file that was just opened, in front of any current message.
-    fn show_file_warning(&mut self, warning: String) {
-        if self.toast_state.is_at_prompt {
-            self.toast_state.file_warnings.push(warning);
-            return;
-        }
-
-        match &mut self.view.toast {
-            Some(toast) => toast.text = format!("{warning}. {}", toast.text),
-            None => self.show_notice(warning),
-        }
-        self.activity_context().prolong_toast();
-    }
-
     /// Like [`open`](Self::open), but shows an error to the user instead of returning it.
     pub(super) fn open_or_show_error(&mut self, opening: Opening) {
         let open_result = self.open(opening);
@@ -250,33 +228,6 @@ impl<W: Playable> App<W> {
         Ok(())
     }
 
-    /// Tells the user what has become of the cluster that was just replaced.
-    ///
-    /// `previous_save_result` is `None` if the cluster had no work to save as `previous`.
-    /// `loses_data_folder` is true if undo can't reach the cluster in the data folder any more.
-    fn report_closed_cluster(
-        &mut self,
-        previous_save_result: Option<Result<(), String>>,
-        loses_data_folder: bool,
-    ) {
-        if self.navigation_history.is_in_data_folder {
-            self.show_notice(format!(
-                "This cluster runs without files, and your data folder stays as it is. {} returns to it",
-                self.format_return_keys()
-            ));
-        } else if loses_data_folder {
-            self.show_notice(
-                "This cluster runs without files. To go on in your data folder, start the program again",
-            );
-        } else if previous_save_result == Some(Ok(())) {
-            self.append_previous_save_notice();
-        }
-
-        if let Some(Err(message)) = previous_save_result {
-            self.show_error(message);
-        }
-    }
-
     /// Asks the web page to add the current address to the browser's history. Does nothing in a
     /// terminal.
     fn add_browser_history_entry(&mut self, previous_run: Option<SavedRun>) {
@@ -286,17 +237,6 @@ impl<W: Playable> App<W> {
                 left: previous_run,
             });
         }
-    }
-
-    /// Returns the keys that return to the previous screen, e.g. `u` or `x and then u`.
-    fn format_return_keys(&self) -> String {
-        // In the course, `u` undoes a move, so the user must leave the course first.
-        let prefix = if self.view.course.is_some() {
-            "x and then "
-        } else {
-            ""
-        };
-        format!("{prefix}{}", self.toast_state.key_or_command_for("undo"))
     }
 
     /// True if `opening` only moves from the course or a quiz to another step or quiz. A search
@@ -313,62 +253,6 @@ impl<W: Playable> App<W> {
                 Opening::Course(_) | Opening::Quiz(..)
             )
         )
-    }
-
-    /// Ends the activity, remembers the screen for undo, and resets the state that belongs to it.
-    ///
-    /// `run` is `None` if the cluster can't be saved. Undo can't return to it then.
-    fn leave_screen(&mut self, run: Option<SavedRun>, kind: Option<NavigationKind>) {
-        self.activity.stop_playback();
-        self.navigation_history.redo_screens.clear();
-        self.navigation_history.slide_command_count = 0;
-        if self.navigation_history.search_visit == Some(SearchResultVisitStage::Shown) {
-            self.navigation_history.search_visit = None;
-        }
-
-        // An unrelated cluster starts a new undo stack, and an edit adds to the current one.
-        let screen = run.map(|run| self.suspend_screen(run));
-        let is_undoable = match kind {
-            None => {
-                self.navigation_history.undo_screens.clear();
-                true
-            }
-            Some(NavigationKind::NextEdit) => self.navigation_history.undo_screens.len() < MAX_UNDOABLE_EDITS,
-            Some(NavigationKind::Return) => false,
-        };
-        if is_undoable && let Some(screen) = screen {
-            self.navigation_history.undo_screens.push(screen);
-        }
-
-        self.activity = UserActivity::default();
-        self.pending_run_replay = PendingRunReplay::default();
-        self.navigation_history.action_count = 0;
-        self.navigation_history.replaced_answers.clear();
-
-        // A save that is still being written must not count as a save of the next cluster.
-        if let Some(background_save) = &mut self.background_save {
-            background_save.work = None;
-        }
-    }
-
-    /// Captures the current screen, so that undo can restore it. Takes the activity out of `self`.
-    fn suspend_screen(&mut self, run: SavedRun) -> SuspendedScreen {
-        SuspendedScreen {
-            run,
-            has_work: self.activity_context().has_work(),
-            activity: std::mem::take(&mut self.activity),
-            address: self.navigation_history.address.clone(),
-            title: self.view.title.clone(),
-            notes: self.view.notes.clone(),
-            note_to_save: self.autosave.note_to_save,
-            is_presenting: self.view.presents,
-            selection: self.view.selection,
-            saved_version: self.autosave.saver.continued_version,
-            user_named_save: self.autosave.user_named_save.clone(),
-            data_folder_sync_target: self.session.sync_target_after_reopening(),
-            is_in_data_folder: self.navigation_history.is_in_data_folder,
-            return_path: None,
-        }
     }
 
     /// Begins the activity for a cluster that has just been opened.
@@ -474,319 +358,6 @@ impl<W: Playable> App<W> {
             _ => {}
         }
     }
-
-    /// Confirms that a cluster was opened, and says how to go on, e.g. `Opened. Space starts it`.
-    fn show_opened_notice(&mut self) {
-        let text = if self.toast_state.is_at_prompt || self.view.pace != Pace::Paused {
-            "Opened"
-        } else if self.view.notes.steps.is_empty() {
-            "Opened. Space starts it"
-        } else {
-            "Opened. Follow the notes"
-        };
-        self.show_notice_with_keys(text, "");
-    }
-
-    /// Adds to the toast that the replaced cluster is saved as `previous`.
-    fn append_previous_save_notice(&mut self) {
-        const NOTICE_FOR_BUTTONS: &str = "Your cluster is saved as “previous” in the list of scenes";
-
-        // In the course, `u` undoes a move instead of returning.
-        let undo_hint = if self.view.course.is_none() {
-            format!(
-                ", and {} returns to it",
-                self.toast_state.key_or_command_for("undo")
-            )
-        } else {
-            String::new()
-        };
-        let notice_for_keys = format!("Your cluster is saved as `previous`{undo_hint}");
-
-        // Create an empty toast if there is none to append to.
-        if self.view.toast.is_none() {
-            self.show_notice("");
-        }
-        if let Some(toast) = &mut self.view.toast {
-            let text_for_buttons = toast.for_buttons.as_ref().unwrap_or(&toast.text);
-            toast.for_buttons = Some(join_sentences(text_for_buttons, NOTICE_FOR_BUTTONS));
-            toast.text = join_sentences(&toast.text, &notice_for_keys);
-        }
-        if let Some(verdict) = &mut self.toast_state.verdict {
-            verdict.reason = join_sentences(&verdict.reason, NOTICE_FOR_BUTTONS);
-        }
-    }
-
-    /// Counts an action as user activity on this screen, and returns true if it was counted.
-    ///
-    /// Actions that only type, close a dialog or lead to another action are not counted.
-    pub(super) fn count_action_unless_passive(&mut self, action: &Action) -> bool {
-        let is_passive = match action {
-            Action::Confirm | Action::Choose(_) | Action::Complete => self.mode() == Mode::Palette,
-            Action::Resize(_)
-            | Action::Leave(_)
-            | Action::Suspend
-            | Action::Repaint
-            | Action::Help
-            | Action::Back
-            | Action::Unbound(_)
-            | Action::Ask(_)
-            | Action::Edit(_)
-            | Action::Paste(_)
-            | Action::Words(_) => true,
-            _ => false,
-        };
-        if !is_passive {
-            self.navigation_history.action_count += 1;
-        }
-
-        // Until the user changes the cluster of a lecture, all its commands are the lecture's.
-        if matches!(self.activity, UserActivity::Lecture(_)) && self.session.user_action_count() == 0 {
-            let (_, shown_moment, _) = self.session.position_and_branch_end();
-            self.navigation_history.slide_command_count = shown_moment.commands;
-        }
-
-        !is_passive
-    }
-
-    /// True if undo should return to the previous screen, instead of undoing a command on this one.
-    ///
-    /// It should if the user has just left a screen with work, or if there is nothing to undo here.
-    pub(super) fn should_undo_return_to_previous_screen(&self) -> bool {
-        if self.is_unchanged_search_result() || self.has_undone_changes_to_search_result() {
-            return true;
-        }
-        let Some(previous_screen) = self.navigation_history.undo_screens.last() else {
-            return false;
-        };
-
-        // The undo itself has already been counted as an action.
-        let is_first_action = self.navigation_history.action_count <= 1;
-        if self.has_commands_in_history() {
-            is_first_action && previous_screen.has_work
-        } else {
-            is_first_action || self.session.user_action_count() == 0 || self.is_editing_logs()
-        }
-    }
-
-    /// True if the current branch, or a past that is still being recovered, has a command.
-    fn has_commands_in_history(&self) -> bool {
-        let (_, _, branch_end) = self.session.position_and_branch_end();
-        if branch_end.commands > 0 {
-            return true;
-        }
-
-        let Some(recovery) = &self.recovery else {
-            return false;
-        };
-        recovery
-            .past()
-            .branches
-            .iter()
-            .any(|branch| !branch.commands.is_empty())
-    }
-
-    /// Returns to the screen that the user has left most recently, or undoes the latest log edit.
-    pub(super) fn return_to_previous_screen(&mut self) {
-        let Some(previous_screen) = self.navigation_history.undo_screens.pop() else {
-            return;
-        };
-
-        // Only a series of edits leaves more than one screen on the stack.
-        let is_edit = !self.navigation_history.undo_screens.is_empty();
-        match self.reopen_screen(previous_screen, is_edit) {
-            Ok(replaced_screen) => {
-                if let Some(screen) = replaced_screen {
-                    self.navigation_history.redo_screens.push(screen);
-                }
-                self.show_notice(if is_edit {
-                    "The edit is undone · U redoes it"
-                } else {
-                    "Back at what you left"
-                });
-            }
-            Err(unopened_screen) => self.navigation_history.undo_screens.push(*unopened_screen),
-        }
-    }
-
-    /// True if a log edit was undone, and the user has given no command since.
-    pub(super) fn can_redo_edit(&self) -> bool {
-        if self.navigation_history.redo_screens.is_empty() {
-            return false;
-        }
-
-        let (_, _, branch_end) = self.session.position_and_branch_end();
-        branch_end.commands == 0
-    }
-
-    /// Redoes the log edit that was undone most recently.
-    pub(super) fn redo_edit(&mut self) {
-        let Some(edited_screen) = self.navigation_history.redo_screens.pop() else {
-            return;
-        };
-
-        match self.reopen_screen(edited_screen, true) {
-            Ok(replaced_screen) => {
-                if let Some(screen) = replaced_screen {
-                    self.navigation_history.undo_screens.push(screen);
-                }
-                self.show_notice("The edit is redone");
-            }
-            Err(unopened_screen) => self.navigation_history.redo_screens.push(*unopened_screen),
-        }
-    }
-
-    /// Opens a suspended screen again. If `is_edit` is true, returns the screen that it replaces.
-    ///
-    /// On failure, shows the error and gives `screen` back to the caller.
-    fn reopen_screen(
-        &mut self,
-        screen: SuspendedScreen,
-        is_edit: bool,
-    ) -> Result<Option<SuspendedScreen>, Box<SuspendedScreen>> {
-        let run_for_browser_history = self.changed_run();
-        let opening = Opening::Run(Box::new(screen.run.clone()));
-        let kind = if is_edit {
-            NavigationKind::NextEdit
-        } else {
-            NavigationKind::Return
-        };
-
-        // Opening clears the redo stack, and can push to the undo stack. So set both aside.
-        let undo_screens = std::mem::take(&mut self.navigation_history.undo_screens);
-        let redo_screens = std::mem::take(&mut self.navigation_history.redo_screens);
-        let open_result = self.replace_cluster(
-            |files| files.open_cluster_and_choose_activity(opening),
-            Some(kind),
-        );
-        let replaced_screen = self.navigation_history.undo_screens.pop();
-
-        // Put the stacks back. The redo stack is dropped once the user has left the edited logs.
-        self.navigation_history.undo_screens = undo_screens;
-        if is_edit || open_result.is_err() {
-            self.navigation_history.redo_screens = redo_screens;
-        }
-
-        if let Err(message) = open_result {
-            self.show_error(message);
-            return Err(Box::new(screen));
-        }
-
-        self.restore_screen_state(screen, is_edit);
-        if !is_edit {
-            self.add_browser_history_entry(run_for_browser_history);
-        }
-        Ok(replaced_screen)
-    }
-
-    /// Restores everything of a suspended screen except its run, which must be open already.
-    fn restore_screen_state(&mut self, screen: SuspendedScreen, is_edit: bool) {
-        // Restore the activity and the view.
-        self.activity = match screen.activity {
-            UserActivity::Task(_) => UserActivity::Task(Box::default()),
-            activity => activity,
-        };
-        self.view.title = screen.title;
-        self.view.notes = screen.notes;
-        self.view.presents = screen.is_presenting;
-        self.view.selection = screen.selection;
-        if self.activity.is_scripted() {
-            self.view.pace = Pace::Paused;
-        }
-
-        // Reconnect the run to its data folder and its saves.
-        self.navigation_history.is_in_data_folder = screen.is_in_data_folder;
-        self.session
-            .set_data_folder_sync_target(screen.data_folder_sync_target);
-        let saved_version = if is_edit {
-            self.autosave.saver.continued_version
-        } else {
-            screen.saved_version
-        };
-        self.activity_context().reset_autosave(saved_version);
-        self.autosave.note_to_save = screen.note_to_save;
-        self.autosave.user_named_save = screen.user_named_save;
-        if screen.has_work {
-            self.session.count_user_action();
-        }
-
-        self.navigation_history.address = match self.activity.opening_at_current_position() {
-            Some(position) => position.to_url_params(),
-            None => screen.address,
-        };
-
-        // Unless more edits remain to be undone, count the return as an action. A further `u` then
-        // undoes a command of this run.
-        self.navigation_history.action_count = 0;
-        if self.navigation_history.undo_screens.is_empty() {
-            self.navigation_history.action_count += 1;
-        }
-
-        if let Some(return_path) = screen.return_path {
-            self.navigation_history.resume_search_visit(return_path);
-        }
-    }
-
-    /// Leaves the course, a quiz or a story, and continues with its cluster in the playground.
-    ///
-    /// A story that has interrupted a lecture returns to that lecture instead.
-    pub(super) fn leave_course_quiz_or_story(&mut self) {
-        self.session.forget_goal();
-
-        let interrupted_lecture = match &mut self.activity {
-            UserActivity::Story(story) => story.lecture.take(),
-            _ => None,
-        };
-        if let Some(mut lecture) = interrupted_lecture {
-            lecture.resume(&mut self.activity_context());
-            self.activity = UserActivity::Lecture(lecture);
-            return;
-        }
-
-        let was_story = matches!(self.activity, UserActivity::Story(_));
-        // The playground would contradict the course by showing these servers as learners.
-        let needs_new_cluster = self.shows_learners_as_followers();
-
-        if matches!(self.activity, UserActivity::Course(_)) {
-            restore_default_rules_and_timers(&mut self.activity_context());
-        }
-        self.activity_context().pause();
-        self.activity = UserActivity::default();
-        self.view.course = None;
-        self.view.notes = Notes::default();
-        self.view.violation = self.session.violation();
-
-        if self.is_unchanged_search_result() && self.view.host == Host::Terminal && !needs_new_cluster {
-            let undo_key = self.toast_state.key_or_command_for("undo");
-            return self.show_notice(format!(
-                "This is the playground. {undo_key} returns to where you were"
-            ));
-        }
-        if was_story {
-            return self.show_notice("This is the playground, with the cluster of the counterexample.");
-        }
-
-        if needs_new_cluster {
-            self.open_or_show_error(Opening::New(Some(SERVERS_AFTER_COURSE), None));
-        }
-        self.show_notice_with_keys(
-            "The playground, with ordinary timers. ? lists its keys. H returns to the course",
-            "This is the playground, with ordinary timers. “Learn” returns to the course.",
-        );
-    }
-
-    /// True if the cluster has learners that the course shows as followers. The level without
-    /// majorities does so, because it has not introduced voters yet.
-    fn shows_learners_as_followers(&self) -> bool {
-        let nodes = &self.session.snapshot().nodes;
-        let has_learners = nodes
-            .iter()
-            .any(|node| !node.log.configuration().learners.is_empty());
-        has_learners
-            && self
-                .view
-                .course_vocabulary()
-                .is_some_and(|vocabulary| !vocabulary.has(CourseWord::Voter))
-    }
 }
 
 /// Returns whether `opening` is a quiz, the story of a broken rule, or the course itself.
@@ -798,15 +369,6 @@ fn choose_course_kind(opening: &Opening) -> CourseActivityKind {
     match opening.disabled_rule() {
         Some(rule) => CourseActivityKind::Story(rule),
         None => CourseActivityKind::Course,
-    }
-}
-
-/// Joins two sentences with one period: `Opened.` and `Saved` give `Opened. Saved`. If `first` is
-/// empty, returns only `second`.
-fn join_sentences(first: &str, second: &str) -> String {
-    match first.trim_end_matches('.') {
-        "" => second.to_owned(),
-        first => format!("{first}. {second}"),
     }
 }
 

@@ -173,7 +173,7 @@ impl<W: Playable> App<W> {
     }
 
     /// True if the screen shows a search result, and the user has changed nothing in it.
-    pub(super) fn is_unchanged_search_result(&self) -> bool {
+    pub(in crate::app) fn is_unchanged_search_result(&self) -> bool {
         self.navigation_history.search_visit.is_some() && self.session.user_action_count() == 0
     }
 

@@ -1,0 +1,285 @@
+//! Remembers the screen that the user leaves, and returns to it on undo.
+
+use raft_play_files::save::SavedRun;
+
+use super::look_up::SearchResultVisitStage;
+use super::{NavigationKind, SuspendedScreen};
+use crate::activity::UserActivity;
+use crate::app::App;
+use crate::app::replay::PendingRunReplay;
+use crate::cluster::session::Playable;
+use crate::state::action::Action;
+use crate::state::opening::Opening;
+use crate::state::overlay::Mode;
+use crate::state::view::Pace;
+
+/// Maximum number of consecutive log edits that `u` can undo.
+const MAX_UNDOABLE_EDITS: usize = 200;
+
+impl<W: Playable> App<W> {
+    /// Ends the activity, remembers the screen for undo, and resets the state that belongs to it.
+    ///
+    /// `run` is `None` if the cluster can't be saved. Undo can't return to it then.
+    pub(super) fn leave_screen(&mut self, run: Option<SavedRun>, kind: Option<NavigationKind>) {
+        self.activity.stop_playback();
+        self.navigation_history.redo_screens.clear();
+        self.navigation_history.slide_command_count = 0;
+        if self.navigation_history.search_visit == Some(SearchResultVisitStage::Shown) {
+            self.navigation_history.search_visit = None;
+        }
+
+        // An unrelated cluster starts a new undo stack, and an edit adds to the current one.
+        let screen = run.map(|run| self.suspend_screen(run));
+        let is_undoable = match kind {
+            None => {
+                self.navigation_history.undo_screens.clear();
+                true
+            }
+            Some(NavigationKind::NextEdit) => self.navigation_history.undo_screens.len() < MAX_UNDOABLE_EDITS,
+            Some(NavigationKind::Return) => false,
+        };
+        if is_undoable && let Some(screen) = screen {
+            self.navigation_history.undo_screens.push(screen);
+        }
+
+        self.activity = UserActivity::default();
+        self.pending_run_replay = PendingRunReplay::default();
+        self.navigation_history.action_count = 0;
+        self.navigation_history.replaced_answers.clear();
+
+        // A save that is still being written must not count as a save of the next cluster.
+        if let Some(background_save) = &mut self.background_save {
+            background_save.work = None;
+        }
+    }
+
+    /// Captures the current screen, so that undo can restore it. Takes the activity out of `self`.
+    fn suspend_screen(&mut self, run: SavedRun) -> SuspendedScreen {
+        SuspendedScreen {
+            run,
+            has_work: self.activity_context().has_work(),
+            activity: std::mem::take(&mut self.activity),
+            address: self.navigation_history.address.clone(),
+            title: self.view.title.clone(),
+            notes: self.view.notes.clone(),
+            note_to_save: self.autosave.note_to_save,
+            is_presenting: self.view.presents,
+            selection: self.view.selection,
+            saved_version: self.autosave.saver.continued_version,
+            user_named_save: self.autosave.user_named_save.clone(),
+            data_folder_sync_target: self.session.sync_target_after_reopening(),
+            is_in_data_folder: self.navigation_history.is_in_data_folder,
+            return_path: None,
+        }
+    }
+
+    /// Counts an action as user activity on this screen, and returns true if it was counted.
+    ///
+    /// Actions that only type, close a dialog or lead to another action are not counted.
+    pub(in crate::app) fn count_action_unless_passive(&mut self, action: &Action) -> bool {
+        let is_passive = match action {
+            Action::Confirm | Action::Choose(_) | Action::Complete => self.mode() == Mode::Palette,
+            Action::Resize(_)
+            | Action::Leave(_)
+            | Action::Suspend
+            | Action::Repaint
+            | Action::Help
+            | Action::Back
+            | Action::Unbound(_)
+            | Action::Ask(_)
+            | Action::Edit(_)
+            | Action::Paste(_)
+            | Action::Words(_) => true,
+            _ => false,
+        };
+        if !is_passive {
+            self.navigation_history.action_count += 1;
+        }
+
+        // Until the user changes the cluster of a lecture, all its commands are the lecture's.
+        if matches!(self.activity, UserActivity::Lecture(_)) && self.session.user_action_count() == 0 {
+            let (_, shown_moment, _) = self.session.position_and_branch_end();
+            self.navigation_history.slide_command_count = shown_moment.commands;
+        }
+
+        !is_passive
+    }
+
+    /// True if undo should return to the previous screen, instead of undoing a command on this one.
+    ///
+    /// It should if the user has just left a screen with work, or if there is nothing to undo here.
+    pub(in crate::app) fn should_undo_return_to_previous_screen(&self) -> bool {
+        if self.is_unchanged_search_result() || self.has_undone_changes_to_search_result() {
+            return true;
+        }
+        let Some(previous_screen) = self.navigation_history.undo_screens.last() else {
+            return false;
+        };
+
+        // The undo itself has already been counted as an action.
+        let is_first_action = self.navigation_history.action_count <= 1;
+        if self.has_commands_in_history() {
+            is_first_action && previous_screen.has_work
+        } else {
+            is_first_action || self.session.user_action_count() == 0 || self.is_editing_logs()
+        }
+    }
+
+    /// True if the current branch, or a past that is still being recovered, has a command.
+    fn has_commands_in_history(&self) -> bool {
+        let (_, _, branch_end) = self.session.position_and_branch_end();
+        if branch_end.commands > 0 {
+            return true;
+        }
+
+        let Some(recovery) = &self.recovery else {
+            return false;
+        };
+        recovery
+            .past()
+            .branches
+            .iter()
+            .any(|branch| !branch.commands.is_empty())
+    }
+
+    /// Returns to the screen that the user has left most recently, or undoes the latest log edit.
+    pub(in crate::app) fn return_to_previous_screen(&mut self) {
+        let Some(previous_screen) = self.navigation_history.undo_screens.pop() else {
+            return;
+        };
+
+        // Only a series of edits leaves more than one screen on the stack.
+        let is_edit = !self.navigation_history.undo_screens.is_empty();
+        match self.reopen_screen(previous_screen, is_edit) {
+            Ok(replaced_screen) => {
+                if let Some(screen) = replaced_screen {
+                    self.navigation_history.redo_screens.push(screen);
+                }
+                self.show_notice(if is_edit {
+                    "The edit is undone · U redoes it"
+                } else {
+                    "Back at what you left"
+                });
+            }
+            Err(unopened_screen) => self.navigation_history.undo_screens.push(*unopened_screen),
+        }
+    }
+
+    /// True if a log edit was undone, and the user has given no command since.
+    pub(in crate::app) fn can_redo_edit(&self) -> bool {
+        if self.navigation_history.redo_screens.is_empty() {
+            return false;
+        }
+
+        let (_, _, branch_end) = self.session.position_and_branch_end();
+        branch_end.commands == 0
+    }
+
+    /// Redoes the log edit that was undone most recently.
+    pub(in crate::app) fn redo_edit(&mut self) {
+        let Some(edited_screen) = self.navigation_history.redo_screens.pop() else {
+            return;
+        };
+
+        match self.reopen_screen(edited_screen, true) {
+            Ok(replaced_screen) => {
+                if let Some(screen) = replaced_screen {
+                    self.navigation_history.undo_screens.push(screen);
+                }
+                self.show_notice("The edit is redone");
+            }
+            Err(unopened_screen) => self.navigation_history.redo_screens.push(*unopened_screen),
+        }
+    }
+
+    /// Opens a suspended screen again. If `is_edit` is true, returns the screen that it replaces.
+    ///
+    /// On failure, shows the error and gives `screen` back to the caller.
+    fn reopen_screen(
+        &mut self,
+        screen: SuspendedScreen,
+        is_edit: bool,
+    ) -> Result<Option<SuspendedScreen>, Box<SuspendedScreen>> {
+        let run_for_browser_history = self.changed_run();
+        let opening = Opening::Run(Box::new(screen.run.clone()));
+        let kind = if is_edit {
+            NavigationKind::NextEdit
+        } else {
+            NavigationKind::Return
+        };
+
+        // Opening clears the redo stack, and can push to the undo stack. So set both aside.
+        let undo_screens = std::mem::take(&mut self.navigation_history.undo_screens);
+        let redo_screens = std::mem::take(&mut self.navigation_history.redo_screens);
+        let open_result = self.replace_cluster(
+            |files| files.open_cluster_and_choose_activity(opening),
+            Some(kind),
+        );
+        let replaced_screen = self.navigation_history.undo_screens.pop();
+
+        // Put the stacks back. The redo stack is dropped once the user has left the edited logs.
+        self.navigation_history.undo_screens = undo_screens;
+        if is_edit || open_result.is_err() {
+            self.navigation_history.redo_screens = redo_screens;
+        }
+
+        if let Err(message) = open_result {
+            self.show_error(message);
+            return Err(Box::new(screen));
+        }
+
+        self.restore_screen_state(screen, is_edit);
+        if !is_edit {
+            self.add_browser_history_entry(run_for_browser_history);
+        }
+        Ok(replaced_screen)
+    }
+
+    /// Restores everything of a suspended screen except its run, which must be open already.
+    fn restore_screen_state(&mut self, screen: SuspendedScreen, is_edit: bool) {
+        // Restore the activity and the view.
+        self.activity = match screen.activity {
+            UserActivity::Task(_) => UserActivity::Task(Box::default()),
+            activity => activity,
+        };
+        self.view.title = screen.title;
+        self.view.notes = screen.notes;
+        self.view.presents = screen.is_presenting;
+        self.view.selection = screen.selection;
+        if self.activity.is_scripted() {
+            self.view.pace = Pace::Paused;
+        }
+
+        // Reconnect the run to its data folder and its saves.
+        self.navigation_history.is_in_data_folder = screen.is_in_data_folder;
+        self.session
+            .set_data_folder_sync_target(screen.data_folder_sync_target);
+        let saved_version = if is_edit {
+            self.autosave.saver.continued_version
+        } else {
+            screen.saved_version
+        };
+        self.activity_context().reset_autosave(saved_version);
+        self.autosave.note_to_save = screen.note_to_save;
+        self.autosave.user_named_save = screen.user_named_save;
+        if screen.has_work {
+            self.session.count_user_action();
+        }
+
+        self.navigation_history.address = match self.activity.opening_at_current_position() {
+            Some(position) => position.to_url_params(),
+            None => screen.address,
+        };
+
+        // Unless more edits remain to be undone, count the return as an action. A further `u` then
+        // undoes a command of this run.
+        self.navigation_history.action_count = 0;
+        if self.navigation_history.undo_screens.is_empty() {
+            self.navigation_history.action_count += 1;
+        }
+
+        if let Some(return_path) = screen.return_path {
+            self.navigation_history.resume_search_visit(return_path);
+        }
+    }
+}
