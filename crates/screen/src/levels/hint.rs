@@ -2,8 +2,31 @@
 //!
 //! Trying all sequences of four moves would take too long. So the search first tries the tools of
 //! the level's solution in their order, on any servers and starting anywhere in the solution. Then
-//! it allows more and more other moves. Its budgets count turns, not time, so a position gets the
-//! same hint on every machine.
+//! it allows more and more other moves.
+//!
+//! # Invariants
+//!
+//! - The result is always a win: its moves are legal, and the harm comes at the last one. If the
+//!   search finds none, it returns the win that it already knew. So there is always a hint.
+//! - The search starts at the learner's position, and then at each earlier one. It stops at the
+//!   first win, which therefore needs the least undo among the wins that it can find.
+//! - The search is incomplete. A hint may say that no win is in sight, but never that none exists.
+//! - Budgets count turns, not time, and moves of equal cost are tried oldest first. So a position
+//!   gets the same hint on every machine.
+//! - While the learner follows a hinted win, no search runs. So the hints can't go in circles.
+//!
+//! # Example
+//!
+//! The level `one-vote` has the solution `g1 p1 g2`: S1's timer expires, S1 is cut off, and S2's
+//! timer expires. The learner begins with `g2` instead, and asks for a hint.
+//!
+//! | moves after `g2` | match in the solution | cost | result |
+//! |---|---|---|---|
+//! | `p1`, `p2` or `p3` | its second tool | 0 | no win yet: queue each timer, the third tool |
+//! | `c1` | none | [`EXTRA_MOVE_COST`] | waits until all free moves are tried |
+//! | `p2 g1` | its last two tools | 0 | S1 wins the term that S2 has won |
+//!
+//! The win is `g2 p2 g1`. It keeps the learner's move, so the hint is to cut off S2.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Write as _;
