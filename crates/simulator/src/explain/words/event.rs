@@ -4,7 +4,10 @@ use raft_consensus::Event;
 use raft_consensus::types::NodeId;
 
 use super::line_draft::LineDraft;
-use super::{election, forwarding, membership, protection, reads, replication, session, snapshots};
+use super::{
+    commit, election, forwarding, ignored, membership, protection, reads, refusals, replication, session,
+    snapshots,
+};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::playground::names::ServerName;
@@ -120,7 +123,7 @@ fn draft_event_line(
             replication::describe_leader_append(memory, wording, server, *index, *proposal)
         }
         Event::ProposalRefused { reason, .. } => {
-            replication::describe_proposal_refused(memory, wording, server, *reason)
+            refusals::describe_proposal_refused(memory, wording, server, *reason)
         }
         Event::Stored { leader, first, last } => {
             replication::describe_follower_append(memory, wording, server, name(leader), *first, *last)
@@ -166,14 +169,7 @@ fn draft_event_line(
             copies,
             voters,
             outgoing,
-        } => replication::describe_leader_commit(
-            memory,
-            wording,
-            server,
-            *through,
-            (*copies, *voters),
-            *outgoing,
-        ),
+        } => commit::describe_leader_commit(memory, wording, server, *through, (*copies, *voters), *outgoing),
         Event::ConfigurationAppended {
             index,
             before,
@@ -268,26 +264,21 @@ fn draft_event_line(
             snapshots::describe_snapshot_not_needed(server, name(leader), *last, *commit)
         }
         Event::CommitWithheld { position } => {
-            return replication::describe_withheld_commit(memory, wording, server, *position);
+            return commit::describe_withheld_commit(memory, wording, server, *position);
         }
         Event::CommitLearned {
             leader,
             through,
             leaders: leader_commit,
-        } => replication::describe_follower_commit(
-            memory,
-            wording,
-            server,
-            name(leader),
-            *through,
-            *leader_commit,
-        ),
+        } => {
+            commit::describe_follower_commit(memory, wording, server, name(leader), *through, *leader_commit)
+        }
         Event::Flushed { through, .. } => {
             return replication::describe_flush(memory, wording, server, *through);
         }
         Event::Ignored { from, what, reason } => {
             let received = memory.node(server.id).last_received.as_ref();
-            replication::describe_ignored_input(server, from.as_ref().map(name), *what, received, *reason)
+            ignored::describe_ignored_input(server, from.as_ref().map(name), *what, received, *reason)
         }
     };
 

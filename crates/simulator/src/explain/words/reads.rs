@@ -7,7 +7,7 @@ use raft_consensus::{ProposalRefusal, Rule};
 
 use super::forwarding::format_refusal_reason;
 use super::line_draft::LineDraft;
-use super::replication::describe_non_member_refusal;
+use super::refusals::describe_non_member_refusal;
 use super::{format_label, format_nanos, format_servers_or_count, format_trailing_label};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
