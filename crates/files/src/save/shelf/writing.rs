@@ -1,0 +1,97 @@
+//! Writes saves atomically, and only if they can be loaded again.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use super::Shelf;
+use crate::save::place::{RealFolder, put};
+use crate::save::{BYTES_MAX, Save, SaveError, SavedRun, render_for_machine, text_of};
+
+/// Whether to replace an existing file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Overwrite {
+    /// Don't replace it, and return [`SaveError::Exists`].
+    Ask,
+    /// Replace it.
+    Replace,
+}
+
+impl Shelf {
+    /// Writes a save with its past. Replaces only a file that is empty, or a save that can be read.
+    ///
+    /// # Errors
+    ///
+    /// The same as [`write()`].
+    pub fn write_run(&self, path: &Path, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
+        let would_replace_content = overwrite == Overwrite::Replace
+            && fs::symlink_metadata(path).is_ok_and(|metadata| metadata.is_file() && metadata.len() > 0);
+        if would_replace_content && let Err(error) = self.read_run(path) {
+            let reason = format!(
+                "it would replace a file that can't be read as a save. Choose another name ({error})"
+            );
+            return Err(SaveError::Write {
+                path: path.to_owned(),
+                source: io::Error::other(reason),
+            });
+        }
+
+        write_text(path, &self.render_run(run)?, overwrite)
+    }
+
+    /// Like [`write()`], with the size limit and the state machine of this shelf.
+    ///
+    /// # Errors
+    ///
+    /// The same as [`write()`].
+    pub fn write(&self, path: &Path, save: &Save, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
+        let text = render_for_machine(save, self.bytes_max, self.machine_vtable)?;
+        write_text(path, &text, overwrite)
+    }
+
+    /// Serializes a run. Fails if this shelf could not load it again, because it is too large or
+    /// has another state machine.
+    pub(super) fn render_run(&self, run: &SavedRun) -> Result<String, SaveError> {
+        self.machine_vtable
+            .check_name(run.machine_vtable.name)
+            .map_err(|error| SaveError::Unsavable(error.to_string()))?;
+        run.text(self.bytes_max)
+    }
+}
+
+/// Writes a save atomically, and returns its absolute path. A symbolic link with this name is
+/// replaced, not followed.
+///
+/// # Errors
+///
+/// [`SaveError::Exists`] if the file exists and must not be replaced. Otherwise the reason why it
+/// can't be written. The previous file is then unchanged.
+pub fn write(path: &Path, save: &Save, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
+    write_text(path, &text_of(save, BYTES_MAX)?, overwrite)
+}
+
+/// Writes any text atomically, like [`write()`].
+///
+/// # Errors
+///
+/// The same as [`write()`].
+pub fn write_text(path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
+    let path = std::path::absolute(path).map_err(|source| SaveError::Write {
+        path: path.to_owned(),
+        source,
+    })?;
+
+    match write_atomically(&path, text, overwrite) {
+        Ok(()) => Ok(path),
+        Err(error) if error.kind() == ErrorKind::AlreadyExists && overwrite == Overwrite::Ask => {
+            Err(SaveError::Exists { path })
+        }
+        Err(source) => Err(SaveError::Write { path, source }),
+    }
+}
+
+fn write_atomically(path: &Path, text: &str, overwrite: Overwrite) -> io::Result<()> {
+    let folder = path.parent().ok_or(ErrorKind::InvalidInput)?;
+    let name = path.file_name().ok_or(ErrorKind::InvalidInput)?;
+    put(&mut RealFolder::at(folder), name, text, overwrite)
+}
