@@ -58,8 +58,10 @@ mod from_file;
 pub(crate) mod joined;
 pub(crate) mod locate;
 mod migration;
+mod numbers;
 mod outline;
 pub(crate) mod overview;
+mod parse_file;
 #[doc(hidden)]
 pub mod past;
 pub mod place;
@@ -75,30 +77,29 @@ pub mod share;
 pub mod shelf;
 pub(crate) mod start;
 pub(crate) mod start_labels;
+mod template;
 #[doc(hidden)]
 pub mod text;
 mod to_file;
 #[doc(hidden)]
 pub mod topic;
 mod typed;
+mod validate;
 pub(crate) mod wrong_kind;
 
-use std::sync::Arc;
-
-use raft_play_syntax::{past, position};
 use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{COUNT_MAX, Command, CommandError, NODES_MAX, TimedCommand, WorldImage};
+use raft_simulator::playground::{TimedCommand, WorldImage};
 use ron::error::SpannedError;
-use ron::value::RawValue;
 use serde::de::DeserializeOwned;
 
 pub use self::document::DocumentError;
 pub use self::error::{SaveError, SyntaxError};
 pub use self::fingerprint::Fingerprint;
-use self::format::{PastFile, SaveFile, SaveHeader};
-use self::from_file::LocatedSaveProblem;
+use self::format::{PastFile, SaveFile};
 use self::locate::{SaveProblemLocation, find_line_and_column};
+use self::numbers::reject_oversized_numbers;
 use self::overview::SaveOverview;
+use self::parse_file::{parse_save_file, parse_save_header};
 pub use self::past::{Past, SavedRun};
 use self::run::parse_run;
 use self::scalar::neutralised;
@@ -109,10 +110,11 @@ pub use self::shelf::{
 };
 #[doc(hidden)]
 pub use self::shelf::{SCENES, shipped, shipped_names, shipped_text};
+pub use self::template::Template;
 pub use self::text::TextError;
+use self::validate::validate_and_build_save;
 use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::Step;
-use crate::notation::{extract_with_position_padding, find_subslice_range};
 #[doc(hidden)]
 pub use crate::notation::{ron_options, scalar, seconds};
 
@@ -130,8 +132,6 @@ const POSE_VERSION: u64 = 4;
 const PAST_VERSION: u64 = 3;
 /// Version of a save without a past, which earlier programs can read.
 const STATE_VERSION: u64 = 2;
-/// The shortest valid save.
-const SHORTEST_SAVE: &str = "(nodes: 5)";
 /// Maximum size of a save in bytes, for writing and reading. `--save-limit` changes it.
 pub const BYTES_MAX: u64 = 128 << 20;
 
@@ -260,419 +260,6 @@ fn whole_save_error(name: &str, problem: impl Into<String>) -> SaveError {
     }
 }
 
-/// Parses a text such as `(nodes: 5)` into the stored format. Does not check whether its cluster
-/// is possible.
-fn parse_save_file(text: &str, name: &str) -> Result<SaveFile, SaveError> {
-    // The header tells whether the text is a save at all.
-    let header = parse_save_header(text, name).map_err(|error| match error {
-        SaveError::Syntax(_) if text.contains("```raft") => whole_save_error(
-            name,
-            "this is a lecture, not a save. `raft-play --lecture` presents it, and `raft-play check` plays it",
-        ),
-        error => error,
-    })?;
-    let has_nodes = header.nodes.is_some();
-    if !has_nodes && let Some(wrong_kind) = wrong_kind::RonFileKind::Save.diagnose_other_kind(text) {
-        return Err(whole_save_error(name, wrong_kind.problem));
-    }
-
-    // Try the current format first, then version 1.
-    let file = match typed::deserialize_save_file(text) {
-        Ok(file) => file,
-        Err(error) => match try_parse_as_version_1(&header, text, name)? {
-            Some(file) => file,
-            None => return Err(SyntaxError::of(&error, text, name, SHORTEST_SAVE).into()),
-        },
-    };
-
-    if let Err(OversizedNumber { offset, problem }) = reject_oversized_numbers(text) {
-        let (line, column) = position(text, offset);
-        return Err(SaveError::Scene {
-            name: name.to_owned(),
-            place: format!("line {line}, column {column}: "),
-            problem,
-        });
-    }
-    if !has_nodes {
-        return Err(whole_save_error(
-            name,
-            "it has no `nodes`. The shortest save is (nodes: 5)",
-        ));
-    }
-    Ok(file)
-}
-
-/// Parses a text as a save of version 1. Returns `None` if it is in another format.
-///
-/// Scenes of both releases state version 1 or no version, so only parsing can tell them apart.
-fn try_parse_as_version_1(
-    header: &SaveHeader,
-    text: &str,
-    name: &str,
-) -> Result<Option<SaveFile>, SaveError> {
-    if header.version.is_some_and(|version| version > 1) {
-        return Ok(None);
-    }
-
-    let is_written_by_program = header.version.is_some() && header.trace.is_some();
-    match migrate_version_1(text, name) {
-        Ok(file) => Ok(Some(file)),
-        // The current parser would blame the first line that differs between the versions.
-        Err(problem) if is_written_by_program => Err(whole_save_error(
-            name,
-            format!("this save of version 1 is damaged: {problem}"),
-        )),
-        Err(_) => Ok(None),
-    }
-}
-
-/// Rewrites a text of version 1 in the current format, and parses the result.
-fn migrate_version_1(text: &str, name: &str) -> Result<SaveFile, String> {
-    let Some(migrated) = migration::save_1::migrate_to_version_2(text) else {
-        return Err("a part has the wrong form".to_owned());
-    };
-    reject_oversized_numbers(&migrated).map_err(|number| number.problem)?;
-    typed::deserialize_save_file(&migrated)
-        .map_err(|error| SyntaxError::of(&error, &migrated, name, SHORTEST_SAVE).problem)
-}
-
-/// A number above [`COUNT_MAX`] in the text of a save.
-struct OversizedNumber {
-    /// Position in the text, in bytes.
-    offset: usize,
-    /// Message for the user.
-    problem: String,
-}
-
-/// Rejects numbers above [`COUNT_MAX`] in RON text, so that incrementing them can't overflow.
-///
-/// Seeds and the numbers in commands may be larger. The number of `nodes` has a separate limit.
-fn reject_oversized_numbers(text: &str) -> Result<(), OversizedNumber> {
-    let is_word_character = |character: char| character.is_ascii_alphanumeric() || character == '_';
-
-    let mut rest = text;
-    let mut previous_word = "";
-    let mut bracket_depth = 0_usize;
-    // The bracket depth of the enclosing `then` or `do` field, while the scan is inside one.
-    let mut command_field_depth: Option<usize> = None;
-
-    while let Some(character) = rest.chars().next() {
-        // Skip strings, comments and punctuation, but keep track of the nesting.
-        let after_token = past(rest, character);
-        let is_string_or_comment = after_token.len() + character.len_utf8() < rest.len();
-        if is_string_or_comment || !is_word_character(character) {
-            match character {
-                '(' | '[' | '{' => bracket_depth += 1,
-                ')' | ']' | '}' => bracket_depth = bracket_depth.saturating_sub(1),
-                _ => {}
-            }
-            let ends_command_field = command_field_depth
-                .is_some_and(|depth| bracket_depth < depth || bracket_depth == depth && character == ',');
-            if ends_command_field {
-                command_field_depth = None;
-            }
-            rest = after_token;
-            continue;
-        }
-
-        // A word is an identifier or a number.
-        let word_length = rest.find(|next| !is_word_character(next)).unwrap_or(rest.len());
-        let (word, after_word) = rest.split_at(word_length);
-        if command_field_depth.is_none() && ["then", "do"].contains(&word) {
-            command_field_depth = Some(bracket_depth);
-        }
-
-        let is_exempt =
-            command_field_depth.is_some() || ["seed", "nodes", "servers"].contains(&previous_word);
-        if !is_exempt && parse_ron_integer(word).is_some_and(|number| number > COUNT_MAX) {
-            return Err(OversizedNumber {
-                offset: text.len() - rest.len(),
-                problem: format!("{word} is too large. The maximum is {COUNT_MAX}"),
-            });
-        }
-        previous_word = word;
-        rest = after_word;
-    }
-    Ok(())
-}
-
-/// Parses an integer literal such as `12`, `0x1f` or `1_000u64`.
-fn parse_ron_integer(literal: &str) -> Option<u64> {
-    let (unprefixed, radix) = match literal.split_at_checked(2) {
-        Some(("0x", rest)) => (rest, 16),
-        Some(("0o", rest)) => (rest, 8),
-        Some(("0b", rest)) => (rest, 2),
-        _ => (literal, 10),
-    };
-
-    // Drop the separators, and a type suffix such as `u64`.
-    let digits: String = unprefixed
-        .chars()
-        .filter(|character| *character != '_')
-        .take_while(|character| character.is_digit(radix))
-        .collect();
-    u64::from_str_radix(&digits, radix).ok()
-}
-
-/// Whether the cluster of a save must be started once, to check that it is possible.
-#[derive(Clone, Copy)]
-enum ClusterStartValidation {
-    Needed,
-    /// The cluster has already started with another seed. A seed only affects random times, and a
-    /// start costs as much as a short run.
-    Done,
-}
-
-/// Validates a parsed file, and converts it to a save. Errors point into `text`, its source.
-fn validate_and_build_save(
-    file: SaveFile,
-    text: &str,
-    name: &str,
-    vtable: &MachineVtable,
-) -> Result<Save, SaveError> {
-    build_save(file, text, name, vtable, ClusterStartValidation::Needed)
-}
-
-/// Like [`validate_and_build_save`], but the caller decides whether to start the cluster as a check.
-fn build_save(
-    file: SaveFile,
-    text: &str,
-    name: &str,
-    vtable: &MachineVtable,
-    validation: ClusterStartValidation,
-) -> Result<Save, SaveError> {
-    let error_at = |location: Option<SaveProblemLocation>, problem: String| SaveError::Scene {
-        name: name.to_owned(),
-        place: format_error_position(text, location),
-        problem,
-    };
-    let error_at_note =
-        |index: usize, problem: String| error_at(Some(SaveProblemLocation::Element("notes", index)), problem);
-
-    check_machine_name(&file, name, vtable)?;
-
-    // Notes and scheduled commands may be typed commands, which need the cluster. Set them aside.
-    let mut unresolved = typed::UnresolvedSaveParts::from_save_file(&file);
-    unresolved
-        .resolve_server_names()
-        .map_err(|(index, error)| error_at_note(index, error.to_string()))?;
-    if vtable.is_custom_machine() && unresolved.has_typed_commands() {
-        return Err(whole_save_error(
-            name,
-            "only raft-play itself reads typed commands in a save. Use a script",
-        ));
-    }
-
-    let title = file.title.as_deref().map(neutralised);
-    let solution = file.solution.clone();
-    let is_running_cluster = file.trace.is_some();
-
-    // Build the cluster. Starting it shows that it is possible, and yields a command validator.
-    let image = from_file::build_world_image(file)
-        .map_err(|LocatedSaveProblem { location, problem }| error_at(location, problem.0))?;
-    let command_validator = match validation {
-        ClusterStartValidation::Needed => {
-            let validator = (vtable.try_image)(image.clone()).map_err(|source| SaveError::Image {
-                name: name.to_owned(),
-                place: format_error_position(text, source.node().map(SaveProblemLocation::Node)),
-                source: Box::new(source),
-            })?;
-            Some(validator)
-        }
-        ClusterStartValidation::Done => None,
-    };
-
-    let (notes, scheduled_commands) =
-        unresolved
-            .resolve_typed_commands(&image)
-            .map_err(|error| SaveError::Scene {
-                name: name.to_owned(),
-                place: format!("line {}: ", error.line),
-                problem: error.problem,
-            })?;
-
-    // The notes of a running cluster can be about servers that joined or will join.
-    if !is_running_cluster
-        && let Some(validator) = command_validator
-        && let Some((index, problem)) = find_impossible_note(&notes, &validator, image.nodes.len() as u64)
-    {
-        return Err(error_at_note(index, problem));
-    }
-
-    if let Some(earliest) = scheduled_commands.first()
-        && earliest.at < image.now
-    {
-        let problem = format!(
-            "the save is at {} s, but `then` contains a command for {} s. Delete it",
-            image.now, earliest.at
-        );
-        return Err(error_at(Some(SaveProblemLocation::Field("then")), problem));
-    }
-
-    Ok(Save {
-        title,
-        notes,
-        image,
-        then: scheduled_commands,
-        solution,
-    })
-}
-
-/// Fails if `file` was saved with another state machine than that of `vtable`.
-fn check_machine_name(file: &SaveFile, name: &str, vtable: &MachineVtable) -> Result<(), SaveError> {
-    vtable
-        .check_name(file.machine.as_deref())
-        .map_err(|error| whole_save_error(name, error.to_string()))
-}
-
-/// Finds the first note that waits for a server that can't exist, or that has a command that can
-/// never be executed. Returns its index and a description of the problem.
-fn find_impossible_note(
-    notes: &[Step],
-    validate_command: &dyn Fn(&Command) -> Option<CommandError>,
-    node_count: u64,
-) -> Option<(usize, String)> {
-    let can_cluster_grow = notes.iter().any(Step::adds_servers);
-    for (index, note) in notes.iter().enumerate() {
-        if let Some(problem) = find_problem_in_note(note, validate_command, node_count, can_cluster_grow) {
-            return Some((index, problem));
-        }
-    }
-    None
-}
-
-/// Returns why a note is impossible, or `None`. `can_cluster_grow` is true if any note of the save
-/// adds servers.
-fn find_problem_in_note(
-    note: &Step,
-    validate_command: &dyn Fn(&Command) -> Option<CommandError>,
-    node_count: u64,
-    can_cluster_grow: bool,
-) -> Option<String> {
-    // On the screen, the user can add servers while a note waits.
-    if let Some(condition) = &note.until
-        && let Some(problem) = condition.impossible_with(&(node_count..=NODES_MAX))
-    {
-        return Some(problem);
-    }
-
-    // In a lecture, only the notes add servers.
-    let lecture = note.lecture.as_ref()?;
-    let max_node_count = if can_cluster_grow { NODES_MAX } else { node_count };
-    if let Some(condition) = &lecture.until
-        && let Some(problem) = condition.impossible_with(&(node_count..=max_node_count))
-    {
-        return Some(problem);
-    }
-
-    let error = lecture.commands.iter().find_map(validate_command)?;
-    let may_server_join_later = can_cluster_grow && matches!(error, CommandError::NoSuchNode(..));
-    if may_server_join_later {
-        return None;
-    }
-    Some(format!("a command of this note can't be executed: {error}"))
-}
-
-/// A save that can start with any seed.
-#[derive(Clone, Debug)]
-pub struct Template {
-    file: Arc<SaveFile>,
-    name: String,
-}
-
-impl Template {
-    /// Parses a save, e.g. `(nodes: 5)`. `name` identifies the file in errors.
-    ///
-    /// # Errors
-    ///
-    /// The same as [`parse`].
-    pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
-        check_text_size(text, name, BYTES_MAX)?;
-        let file = parse_save_file(text, name)?;
-
-        // Validate the cluster once, so that `with_seed` does not have to start it.
-        validate_and_build_save(file.clone(), text, name, MachineVtable::key_value())?;
-        Ok(Self {
-            file: Arc::new(file),
-            name: name.to_owned(),
-        })
-    }
-
-    /// Parses the `start` field of a larger file: a save such as `(nodes: 5)`, the name of a
-    /// built-in scene such as `"figure-8"`, or typed logs such as `"1 1 2 / 1"`.
-    ///
-    /// `start` must be a slice of `text`, so that errors contain its position.
-    ///
-    /// # Errors
-    ///
-    /// If the save is invalid or does not exist.
-    #[doc(hidden)]
-    pub fn parse_start(start: &RawValue, text: &str, name: &str) -> Result<Self, SaveError> {
-        let start = start.trim().get_ron();
-        if let Ok(shorthand) = ron::from_str::<String>(start) {
-            return Self::parse_start_shorthand(&shorthand, text, name);
-        }
-        match find_subslice_range(text, start) {
-            Some(range) => Self::parse(&extract_with_position_padding(text, range), name),
-            None => Self::parse(start, name),
-        }
-    }
-
-    /// Parses a start that is written as a string, e.g. `figure-8`, `nodes 5` or `1 1 2 / 1`.
-    /// Errors point to the `start` field of `text`.
-    fn parse_start_shorthand(shorthand: &str, text: &str, name: &str) -> Result<Self, SaveError> {
-        if let Some(scene_text) = shipped_text(shorthand) {
-            return Self::parse(scene_text, shorthand);
-        }
-        if let Some(save_text) = typed::shorthand_to_save_text(shorthand) {
-            return Self::parse(&save_text, name)
-                .map_err(|error| typed::replace_error_position(error, place_of(text, "start")));
-        }
-
-        Err(SaveError::Scene {
-            name: name.to_owned(),
-            place: place_of(text, "start"),
-            problem: format!(
-                "`{}` is not a scene. The scenes are {}",
-                scalar::brief(shorthand),
-                shipped_names().collect::<Vec<_>>().join(", ")
-            ),
-        })
-    }
-
-    /// Builds the save with the seed from its file.
-    ///
-    /// # Errors
-    ///
-    /// None in practice, because parsing the template has already built the same save.
-    pub fn save(&self) -> Result<Save, SaveError> {
-        self.with_seed(self.file.seed)
-    }
-
-    /// Builds the save with another seed. All random values depend on the seed, including the
-    /// timers of new nodes.
-    ///
-    /// # Errors
-    ///
-    /// If the cluster is impossible with this seed.
-    pub fn with_seed(&self, seed: u64) -> Result<Save, SaveError> {
-        let file = SaveFile {
-            seed,
-            ..(*self.file).clone()
-        };
-
-        // A template does not keep its source text, so errors have no position.
-        let source_text = "";
-        build_save(
-            file,
-            source_text,
-            &self.name,
-            MachineVtable::key_value(),
-            ClusterStartValidation::Done,
-        )
-    }
-}
-
 /// Serializes a save as RON. Equal saves produce equal texts.
 ///
 /// # Panics
@@ -721,20 +308,6 @@ fn render_within_limits(
     let name = file.title.as_deref().unwrap_or("the cluster");
     check_text_size(&text, name, max_bytes)?;
     Ok(text)
-}
-
-/// Parses only the header fields of a save, e.g. `(version: 2, nodes: 5)`, and rejects versions
-/// that are newer than this build.
-fn parse_save_header(text: &str, name: &str) -> Result<SaveHeader, SaveError> {
-    let header: SaveHeader =
-        from_ron(text).map_err(|error| SyntaxError::of(&error, text, name, SHORTEST_SAVE))?;
-    match header.version {
-        Some(version) if version > SAVE_VERSION => Err(SaveError::Version {
-            name: name.to_owned(),
-            found: version,
-        }),
-        Some(_) | None => Ok(header),
-    }
 }
 
 fn check_text_size(text: &str, name: &str, max_bytes: u64) -> Result<(), SaveError> {

@@ -14,7 +14,8 @@ use super::format::{NodeFile, NodesFile, SaveFile};
 use super::joined::JoinedCommandPositions;
 use super::past::{Begun, Past, Position};
 use super::scalar::neutralised;
-use super::{Save, SaveError, check_machine_name, parse_save_file, shipped, take_and_validate_past};
+use super::validate::check_machine_name;
+use super::{Save, SaveError, parse_save_file, shipped, take_and_validate_past};
 use crate::language::RunCommandFormatter;
 use crate::language::typed_logs::LogTableLabels;
 
