@@ -134,7 +134,7 @@ fn leader_counts_flushed_only_is_found() {
     is_found(
         Rule::LeaderCountsFlushedOnly,
         Cluster::new(fresh(), bounds(1, 1, 0, 0)),
-        &["Commit On DurabilityProof Quorum"],
+        &["Commit On Durable Quorum"],
     );
 }
 
@@ -143,7 +143,7 @@ fn persist_entries_before_acknowledging_is_found() {
     is_found(
         Rule::PersistEntriesBeforeAcknowledging,
         Cluster::new(fresh(), bounds(1, 1, 0, 0)),
-        &["Acknowledged DurabilityProof", "Commit On DurabilityProof Quorum"],
+        &["Acknowledged Durable", "Commit On Durable Quorum"],
     );
 }
 
@@ -201,7 +201,7 @@ fn truncate_only_on_conflict_is_found() {
     is_found(
         Rule::TruncateOnlyOnConflict,
         Cluster::new(fresh(), again),
-        &["Commit On DurabilityProof Quorum"],
+        &["Commit On Durable Quorum"],
     );
 }
 

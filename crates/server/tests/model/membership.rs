@@ -72,7 +72,7 @@ fn joint_needs_both_majorities_is_found() {
     is_missed(
         Rule::JointNeedsBothMajorities,
         down_to_one(),
-        &["Commit On DurabilityProof Quorum", "Leader Completeness"],
+        &["Commit On Durable Quorum", "Leader Completeness"],
     );
 }
 
@@ -88,7 +88,7 @@ fn configuration_at_append_is_found() {
     is_found(
         Rule::ConfigurationAtAppend,
         cluster,
-        &["Commit On DurabilityProof Quorum", "Leader Completeness"],
+        &["Commit On Durable Quorum", "Leader Completeness"],
     );
 }
 
@@ -99,11 +99,7 @@ fn learners_do_not_count_is_found() {
         candidates: vec![1],
         ..changing(genesis, fresh(3), bounds(1, 1, 0), &[])
     };
-    is_found(
-        Rule::LearnersDoNotCount,
-        cluster,
-        &["Commit On DurabilityProof Quorum"],
-    );
+    is_found(Rule::LearnersDoNotCount, cluster, &["Commit On Durable Quorum"]);
 }
 
 /// The bug of 2015 in single-server changes. S1 appends {1 2 3 4 5} in term 1, but no other server

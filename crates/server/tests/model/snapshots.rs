@@ -168,7 +168,7 @@ fn an_install_is_on_disk_before_it_is_acknowledged() {
     is_found(
         Rule::PersistEntriesBeforeAcknowledging,
         behind(crash),
-        &["Acknowledged DurabilityProof"],
+        &["Acknowledged Durable"],
     );
 }
 

@@ -214,7 +214,7 @@ impl World {
         let is_left = joint.is_joint() && !latest.is_joint();
         let is_backed = !is_left || self.is_on_disks(&log, *joint_at, joint);
         if !is_backed || !self.is_on_disks(&log, commit, latest) {
-            self.breaks("Commit On DurabilityProof Quorum");
+            self.breaks("Commit On Durable Quorum");
         }
     }
 
@@ -271,7 +271,7 @@ impl World {
             && disk.metadata.term == term
             && disk.log.last_index() < *through
         {
-            self.breaks("Acknowledged DurabilityProof");
+            self.breaks("Acknowledged Durable");
         }
     }
 
