@@ -1,10 +1,41 @@
 //! The [`Model`] of a single key of a key-value store.
 //!
-//! Appends can create very many long values. But only texts that a client saw or compared with are
-//! relevant. Two values that are not a prefix of any such text can't be distinguished. So the
-//! relevant texts are sorted, and a value is stored as the range of texts that begin with it, and
-//! its length. These numbers are equal exactly if the values are. An append continues the
-//! comparison at this length.
+//! # Invariants
+//!
+//! A text is *relevant* if an answer returns it, or if a compare-and-set expects it. Appends can
+//! create very many long values, so the search stores an [`AbstractKeyValue`] instead of a text.
+//!
+//! - A value is only ever compared with a relevant text, or with "no value". So all values that are
+//!   not a prefix of a relevant text behave alike, and are stored as `Irrelevant`.
+//! - An append never makes an irrelevant value relevant. Only a write or a delete ends that state.
+//! - The relevant texts are sorted, so those that begin with a value are adjacent. A `Prefix` is
+//!   their range, which is never empty, and the length of the value.
+//! - Two `Prefix` values are equal exactly if their texts are.
+//! - [`Model::after`] alone defines which orders are legal. The methods that prune the search must
+//!   never change whether it finds one.
+//!
+//! # Example
+//!
+//! The key starts without a value, and the first two operations overlap:
+//!
+//! ```text
+//! client 1:  |---- append a ----|  |- get: ab -|                  |- get: abc -|
+//! client 2:     |- append b -|                    |- append c -|
+//! ```
+//!
+//! The relevant texts are `["ab", "abc"]`. An append compares only the bytes after `length`, and
+//! only within the current range:
+//!
+//! | appends, in order | texts that begin with the value | stored as |
+//! |---|---|---|
+//! | `a` | `ab`, `abc` | `Prefix { first: 0, end: 2, length: 1 }` |
+//! | `a`, `b` | `ab`, `abc` | `Prefix { first: 0, end: 2, length: 2 }` |
+//! | `a`, `b`, `c` | `abc` | `Prefix { first: 1, end: 2, length: 3 }` |
+//! | `b` | none | `Irrelevant` |
+//!
+//! The two reads are encoded like the second and third row, so the order `a`, `b`, `c` explains
+//! both. The history is linearizable. An order that begins with `b` is a dead end at once:
+//! [`Model::leads_to`] finds that no appends can turn `Irrelevant` into `ab`.
 
 use std::cmp::Ordering;
 use std::ops::Range;

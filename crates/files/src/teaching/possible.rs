@@ -1,5 +1,15 @@
 //! "Can this happen?": answers a question about logs with a run, or with a proof that none exists.
 //!
+//! # Invariants
+//!
+//! - A run counts only after the simulator has replayed it with the real algorithm. If the replay
+//!   fails, the answer is "unknown".
+//! - A "never" needs a proof. The searches leave out some runs, so a failed search means "unknown".
+//! - A proof may allow for more than Raft can do, but never for less.
+//! - The work is limited by a count of steps, not by time. So every machine gives the same answer.
+//!
+//! # The search
+//!
 //! The search does not try single messages, because interesting runs have dozens. It tries
 //! *rounds*, one per term: a server wins, appends entries, and gives some followers a prefix of its
 //! log. A server is identified by its *position* in [`State::servers`].
@@ -10,6 +20,25 @@
 //! | What can happen next? | `future` | `proof` |
 //!
 //! `play` replays each run that was found in the simulator.
+//!
+//! # Example
+//!
+//! S1, S2 and S3 are followers in term 3. Their logs are `1 2 / 1 / 1 3`, where each number is the
+//! term of an entry.
+//!
+//! **Can this state occur?** `obstacle` finds no contradiction, so `past` chooses leaders, the
+//! latest first. S3 led term 3, and needed the log `1` to win. S1 led term 2, and sent it that log.
+//! S1 also led term 1. `play` replays these three rounds from empty logs, so the answer is yes.
+//!
+//! **Can entry 2 of term 2 be lost?** `proof` gives up, because S3 can win without that entry.
+//! `future` then tries runs with no election, with one, and so on. One is enough: S3 wins term 4,
+//! and sends `1 3 4` to both followers. `play` replays this round, so the answer is yes.
+//!
+//! **Can S2 lead next?** `proof` collects the logs that each server can have before the next
+//! election. There is no leader that could change them, and S1 and S3 are more up-to-date than S2.
+//! So the answer is never, and no search runs.
+//!
+//! # Tests
 //!
 //! Tests compare the search with a separate model of single steps, for all states of three servers
 //! with up to three terms and two entries. An ignored test does that for four terms and three
