@@ -353,10 +353,10 @@ pub enum DriverError<E: std::error::Error> {
     #[error("the disk failed: {0}")]
     Store(#[source] E),
     /// An earlier write or sync failed.
-    #[error("the disk failed before; the server must be started anew")]
+    #[error("the disk failed earlier; restart the server")]
     Failed,
     /// The writes are not numbered consecutively.
-    #[error("write {found} came where {expected} was due")]
+    #[error("expected write {expected}, but got write {found}")]
     OutOfOrder {
         /// Expected sequence number.
         expected: WriteSequence,

@@ -317,7 +317,7 @@ fn rejects_impossible_clusters() {
         ),
         (
             "(nodes: 3, settings: (limits: (entries: 0)))",
-            "limits must let something through",
+            "the limits for replication must not be 0",
         ),
         (
             "(nodes: 3, partition: [[1, 2], [2]])",
@@ -384,7 +384,19 @@ fn rejects_an_impossible_server_and_names_it() {
         ),
         (
             "(nodes: [(role: Leader, peers: [(node: 1)]), ()])",
-            "S1: its peers are the other nodes, each once, so not S1",
+            "S1: it lists itself in `peers`",
+        ),
+        (
+            "(nodes: [(role: Leader, peers: [(node: 2), (node: 2)]), ()])",
+            "S1: it lists S2 twice in `peers`",
+        ),
+        (
+            r#"(nodes: [(routes: [(node: 1, address: "a", version: (1, 0), noted: 0)]), ()])"#,
+            "S1: it lists itself in `routes`",
+        ),
+        (
+            r#"(nodes: [(routes: [(node: 2, address: "a", version: (1, 0), age: 90000, noted: 0)]), ()])"#,
+            "S1: a number in its routes is too large",
         ),
         (
             "(nodes: [(peers: [(node: 2)]), ()])",

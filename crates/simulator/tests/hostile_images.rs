@@ -1,6 +1,8 @@
 //! Invalid world images. Each must be refused, because running it would cause panics or wrong
 //! results.
 
+mod errors;
+
 use std::time::Duration;
 
 use raft_consensus::types::{
@@ -13,6 +15,8 @@ use raft_simulator::playground::{
     BacklogImage, Command, HostKind, MessageId, ProcessImage, Settings, Timer, World, WorldImage,
     WorldOptions,
 };
+
+use self::errors::assert_error;
 
 type Lab = World<KeyValue>;
 
@@ -274,9 +278,9 @@ fn what_a_node_has_passed_on_was_passed_on_once_in_order_and_not_in_the_future()
     let mut sound = image();
     put(&[passed_on(7, 1, 5), passed_on(8, 1, 5)])(&mut sound);
     Lab::restore(sound, HostKind::Inline, None).unwrap();
-    refused(put(&[passed_on(7, 1, 5), passed_on(7, 1, 6)]));
-    refused(put(&[passed_on(7, 1, 5), passed_on(8, 1, 4)]));
-    refused(put(&[passed_on(7, 3, 5)]));
+    assert_error("twice", put(&[passed_on(7, 1, 5), passed_on(7, 1, 6)]));
+    assert_error("out of order", put(&[passed_on(7, 1, 5), passed_on(8, 1, 4)]));
+    assert_error("to itself", put(&[passed_on(7, 3, 5)]));
     refused(put(&[passed_on(7, 1, u64::MAX)]));
 }
 

@@ -24,8 +24,8 @@ use crate::raft::Raft;
 use crate::rule::Rule;
 use crate::state::{Confirmed, Leader, Lease, Reading, Role, Transfer, WaitingRead};
 use crate::types::{
-    Caller, ClientRequest, Entry, LocalTime, LogIndex, LogPosition, NodeId, ProposalOutcome, ProposalRefusal,
-    ReadWay, Round,
+    Caller, ClientRequest, Entry, LocalTime, LogPosition, NodeId, ProposalOutcome, ProposalRefusal, ReadWay,
+    Round,
 };
 
 const MILLION: u64 = 1_000_000;
@@ -413,21 +413,4 @@ fn thin_out_open_rounds(open: &mut VecDeque<(Round, LocalTime)>) {
             is_kept
         });
     }
-}
-
-/// True if a leader's read state is valid for a log that ends at `last`: rounds are in order and have
-/// started, and no read index is past the end.
-pub(crate) fn is_valid_read_state(reading: &Reading, last: LogIndex) -> bool {
-    let confirmed_round = reading.confirmed.map(|confirmed| confirmed.round);
-    let open_rounds = reading.open.iter().map(|(round, _)| *round);
-    let is_in_order = confirmed_round
-        .into_iter()
-        .chain(open_rounds)
-        .is_sorted_by(|earlier, later| earlier < later);
-
-    let has_started = |round: Round| round <= reading.round;
-    let newest_round = reading.open.back().map(|(round, _)| *round).or(confirmed_round);
-    let is_valid_read =
-        |read: &WaitingRead| has_started(read.round) && read.index.is_none_or(|index| index <= last);
-    is_in_order && newest_round.is_none_or(has_started) && reading.waiting.iter().all(is_valid_read)
 }

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Durability, Follower, Incoming, Leader, Persistent, Role, State, StateError, Volatile};
-use crate::extensions::reads;
+use super::{Durability, Follower, Incoming, Leader, Persistent, Reading, Role, State, StateError, Volatile};
 use crate::extensions::snapshots::{MAX_LOG_INDEX, MAX_SNAPSHOT_INDEX};
 use crate::log::Log;
 use crate::progress::{Progress, ReplicationState};
@@ -36,7 +35,7 @@ impl State {
             Role::Follower(follower) => {
                 ensure(
                     follower.leader != Some(own_id),
-                    "a follower's leader is another node of the cluster",
+                    "it is a follower, but names itself as the leader",
                 )?;
                 match &follower.incoming {
                     Some(incoming) => self.validate_incoming(follower, incoming),
@@ -45,11 +44,11 @@ impl State {
             }
             Role::PreCandidate(candidate) => validate_votes(&candidate.granted, &candidate.refused),
             Role::Candidate(candidate) => {
-                ensure(has_voted, "a candidate has voted")?;
+                ensure(has_voted, "it is a candidate, but has not voted")?;
                 validate_votes(&candidate.granted, &candidate.refused)
             }
             Role::Leader(leader) => {
-                ensure(has_voted, "a leader has voted")?;
+                ensure(has_voted, "it is a leader, but has not voted")?;
                 self.validate_leader(own_id, leader)
             }
         }
@@ -62,12 +61,21 @@ impl State {
         let has_possible_term =
             incoming.last.term > Term::default() && incoming.last.term <= self.persistent.metadata.term;
         ensure(
-            is_new && has_possible_term && follower.leader.is_some(),
-            "it receives a snapshot without a leader, or a snapshot that can't exist",
+            follower.leader.is_some(),
+            "it receives a snapshot without a leader",
+        )?;
+        ensure(is_new, "the last index of its incoming snapshot is out of range")?;
+        ensure(
+            has_possible_term,
+            "the term of its incoming snapshot is out of range",
         )?;
         ensure(
-            incoming.received() < incoming.total && !incoming.configuration.voters.is_empty(),
+            incoming.received() < incoming.total,
             "it has received a complete snapshot, but has not installed it",
+        )?;
+        ensure(
+            !incoming.configuration.voters.is_empty(),
+            "its incoming snapshot has no voters",
         )
     }
 
@@ -87,7 +95,7 @@ impl State {
 
         ensure(
             leader.peers.values().all(|peer| self.has_data_to_send(peer)),
-            "a leader must send entries that it no longer has, or a snapshot that it does not have",
+            "a leader lacks the data that it must send to a follower next",
         )?;
 
         let current_round = leader.reading.round;
@@ -103,10 +111,7 @@ impl State {
             leader.catching_up.values().all(|round| round.goal <= last),
             "a learner must catch up with entries that do not exist",
         )?;
-        ensure(
-            reads::is_valid_read_state(&leader.reading, last),
-            "a leader's rounds of heartbeats are out of order, or a read waits for one that has not begun",
-        )?;
+        validate_reads(&leader.reading, last)?;
         ensure(
             leader.uncommitted == self.weight_past(self.volatile.commit),
             "a leader's size of the uncommitted entries is wrong",
@@ -192,7 +197,7 @@ impl Persistent {
             log.last_index() <= MAX_LOG_INDEX,
             "the last index of its log is too large",
         )?;
-        ensure(metadata.term < Term::LAST, "its term is past all that can be")?;
+        ensure(metadata.term < Term::LAST, "its term is too large")?;
         ensure(log.terms().is_sorted(), "terms in its log go down")?;
         ensure(
             log.last_position().term <= metadata.term,
@@ -207,13 +212,15 @@ impl Persistent {
 
 impl Volatile {
     fn validate(&self, own_id: NodeId, last: LogIndex) -> Result<(), StateError> {
-        let ids: BTreeSet<_> = self.passed_on.iter().map(|request| request.id).collect();
-        ensure(
-            ids.len() == self.passed_on.len()
-                && self.passed_on.iter().all(|request| request.to != own_id)
-                && self.passed_on.iter().is_sorted_by_key(|request| request.since),
-            "it has forwarded a request twice, to itself, or out of order",
-        )?;
+        let mut ids = BTreeSet::new();
+        for request in &self.passed_on {
+            let is_new = ids.insert(request.id);
+            ensure(is_new, "it has forwarded a request twice")?;
+            ensure(request.to != own_id, "it has forwarded a request to itself")?;
+        }
+        let is_in_order = self.passed_on.iter().is_sorted_by_key(|request| request.since);
+        ensure(is_in_order, "its forwarded requests are out of order")?;
+
         ensure(self.commit <= last, "its commit index is past the end of its log")?;
         ensure(self.applied <= self.commit, "it applied more than is committed")?;
         self.durability.validate(last)
@@ -223,9 +230,10 @@ impl Volatile {
 impl Durability {
     fn validate(&self, last: LogIndex) -> Result<(), StateError> {
         ensure(
-            self.flushed <= self.begun && self.begun.number() < u64::MAX,
-            "its disk has more writes than it has started",
+            self.flushed <= self.begun,
+            "it has finished more writes than it has started",
         )?;
+        ensure(self.begun.number() < u64::MAX, "it has started too many writes")?;
 
         let sequences = self.under_way.iter().map(|(sequence, _)| sequence.number());
         ensure(
@@ -236,11 +244,13 @@ impl Durability {
         // The last index on disk now, and after each write in progress.
         let after_each_write = self.under_way.iter().map(|(_, index)| *index);
         let mut last_indices = std::iter::once(self.through).chain(after_each_write);
-        ensure(last_indices.clone().is_sorted(), "its writes under way go back")?;
         ensure(
-            last_indices.next_back() == Some(last),
-            "its log has entries that were never written, or its disk has more entries than its log",
+            last_indices.clone().is_sorted(),
+            "the last index decreases from one of its writes to the next",
         )?;
+        let written = last_indices.next_back().unwrap_or(self.through);
+        ensure(written >= last, "its log has entries that were never written")?;
+        ensure(written <= last, "its disk has more entries than its log")?;
         ensure(
             self.metadata <= self.begun && self.installed <= self.begun,
             "its term or snapshot belongs to a write that has not started",
@@ -264,6 +274,24 @@ fn validate_snapshot(snapshot: Option<&Snapshot>, log: &Log) -> Result<(), State
         *log.configuration_at(snapshot.last.index) == snapshot.configuration,
         "its snapshot and its log have different configurations for the same entry",
     )
+}
+
+/// A leader's rounds of heartbeats must be in order and must have begun. `last` ends its log.
+fn validate_reads(reading: &Reading, last: LogIndex) -> Result<(), StateError> {
+    let confirmed_round = reading.confirmed.map(|confirmed| confirmed.round);
+    let open_rounds = reading.open.iter().map(|(round, _)| *round);
+    let mut rounds = confirmed_round.into_iter().chain(open_rounds);
+    let is_in_order = rounds.clone().is_sorted_by(|earlier, later| earlier < later);
+    ensure(is_in_order, "its rounds of heartbeats are out of order")?;
+    let have_begun = rounds.all(|round| round <= reading.round);
+    ensure(have_begun, "it lists a round of heartbeats that has not begun")?;
+
+    for read in &reading.waiting {
+        let is_within_log = read.index.is_none_or(|index| index <= last);
+        ensure(read.round <= reading.round, "a read waits for a future round")?;
+        ensure(is_within_log, "a read's index is past the end of its log")?;
+    }
+    Ok(())
 }
 
 fn validate_votes(granted: &BTreeSet<NodeId>, refused: &BTreeSet<NodeId>) -> Result<(), StateError> {

@@ -111,7 +111,9 @@ impl KeyValue {
         // Valid keys and values give a text that parses, with one line for each.
         let parsed = parse_snapshot(&mut text.as_bytes(), &ValueMap::new());
         if !parsed.is_ok_and(|parsed| parsed.len() == values.len()) {
-            return Err(RestoreError::Malformed("no key or value holds white space"));
+            return Err(RestoreError::Malformed(
+                "keys and values must not contain white space",
+            ));
         }
         Ok(Bytes::from(text))
     }
@@ -186,7 +188,8 @@ fn parse_snapshot(text: &mut dyn BufRead, old_values: &ValueMap) -> Result<Value
     let mut values = ValueMap::new();
     let mut line = Vec::new();
     while text.read_until(b'\n', &mut line)? > 0 {
-        let line_text = std::str::from_utf8(&line).map_err(|_| RestoreError::Malformed("it is no text"))?;
+        let line_text =
+            std::str::from_utf8(&line).map_err(|_| RestoreError::Malformed("it is not UTF-8 text"))?;
         let line_text = line_text.strip_suffix('\n').ok_or_else(malformed)?;
         let (key, value) = line_text.split_once(' ').ok_or_else(malformed)?;
         let is_ascending = values

@@ -149,13 +149,14 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
         // A held message must be from this node, and wait for a write that is begun but not durable.
         let held = held.into_iter().map(|(waits_for, envelope)| {
             let is_outgoing = envelope.from == id && envelope.to != id;
-            let pending = restore_held_value(id, incarnation, waits_for, begun, envelope)?;
-            (is_outgoing && waits_for > flushed).then_some(pending)
+            ensure(is_outgoing, "a held message must go from this node to another")?;
+            restore_held_value(id, incarnation, waits_for, begun, envelope)
+                .filter(|pending| pending.waits_for() > flushed)
+                .ok_or(StartError::Image(
+                    "a held message waits for a write that is not pending",
+                ))
         });
-        let held = held.collect::<Option<Vec<_>>>();
-        let held = held.ok_or(StartError::Image(
-            "a held message has a wrong sender or receiver, or waits for a write that is not running",
-        ))?;
+        let held = held.collect::<Result<Vec<_>, _>>()?;
         let (driver, _) = restore_driver(wal, id, incarnation, begun, flushed);
 
         let (machine, snapshot_in_progress) = rebuild_machine(raft.state(), taking, &executed_again)?;
@@ -200,13 +201,10 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
 /// Checks that the memory of the node matches its disk.
 fn check_memory_matches_disk(recovered: &Recovered, memory: &Persistent) -> Result<(), StartError> {
     let same_log = recovered.base == memory.log.base() && recovered.entries.iter().eq(memory.log.iter());
-    if recovered.metadata == memory.metadata && same_log && recovered.snapshot == memory.snapshot {
-        Ok(())
-    } else {
-        Err(StartError::Image(
-            "the term, vote, snapshot or log in memory differs from the one on disk",
-        ))
-    }
+    ensure(
+        recovered.metadata == memory.metadata && same_log && recovered.snapshot == memory.snapshot,
+        "the term, vote, snapshot or log in memory differs from the one on disk",
+    )
 }
 
 fn import_proposals(
@@ -216,12 +214,9 @@ fn import_proposals(
     let mut proposals = OpenProposals::default();
     for (index, term, id) in saved_proposals {
         let is_open = index > state.volatile.applied;
-        let was_added = is_open && proposals.insert(LogPosition::new(index, term), id);
-        if !was_added {
-            return Err(StartError::Image(
-                "a proposal waits for an applied entry, or two proposals wait for the same entry",
-            ));
-        }
+        ensure(is_open, "a proposal waits for an entry that is already applied")?;
+        let was_added = proposals.insert(LogPosition::new(index, term), id);
+        ensure(was_added, "two proposals wait for the same entry")?;
     }
     Ok(proposals)
 }
@@ -248,13 +243,19 @@ fn check_each_read_awaits_one_event(
     let is_read = |id: &ProposalId| reads.iter().any(|(read, _, _)| read == id);
     let has_ascending_ids = reads.is_sorted_by(|(earlier, ..), (later, ..)| earlier < later);
 
-    if reads.iter().all(waits_for_one_event) && reads_in_rounds.iter().all(is_read) && has_ascending_ids {
-        Ok(())
-    } else {
-        Err(StartError::Image(
-            "each read must wait for exactly one event that can still happen",
-        ))
-    }
+    ensure(
+        reads.iter().all(waits_for_one_event),
+        "each read must wait for exactly one event that can still happen",
+    )?;
+    ensure(
+        reads_in_rounds.iter().all(is_read),
+        "an unknown read waits for a round of heartbeats",
+    )?;
+    ensure(has_ascending_ids, "the IDs of its reads must be ascending")
+}
+
+fn ensure(condition: bool, problem: &'static str) -> Result<(), StartError> {
+    condition.then_some(()).ok_or(StartError::Image(problem))
 }
 
 /// Returns the reads of this server's own clients that wait for a round of heartbeats. Only a leader has any.

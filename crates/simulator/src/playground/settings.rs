@@ -110,17 +110,17 @@ impl Settings {
             || limits.in_flight.weight == 0
             || limits.chunk_bytes == 0;
         if blocks_replication {
-            return Err("limits must let something through");
+            return Err("the limits for replication must not be 0");
         }
         if limits.compaction.entries == Some(0) || limits.compaction.weight == Some(0) {
-            return Err("snapshots are at least one entry apart");
+            return Err("the interval between snapshots must not be 0");
         }
 
         if self.heartbeat.is_zero() {
-            return Err("heartbeats must be some time apart");
+            return Err("the heartbeat interval must not be 0");
         }
         if self.election_timeout.max().is_zero() {
-            return Err("election timeouts must take some time");
+            return Err("the longest election timeout must not be 0");
         }
         Ok(())
     }

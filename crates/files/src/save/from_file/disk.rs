@@ -83,7 +83,7 @@ fn check_disk_contents(
 ) -> Result<(), SaveProblem> {
     let settings = world.node_settings(id, Incarnation::default());
     let restored_disk = SimulatedDisk::restore(disk.clone())
-        .map_err(|error| SaveProblem(format!("its disk can't be: {error}")))?;
+        .map_err(|error| SaveProblem(format!("its disk is invalid: {error}")))?;
 
     match node::inspect(&settings, &restored_disk) {
         Ok(recovered) => ensure(

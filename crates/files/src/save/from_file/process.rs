@@ -126,7 +126,10 @@ impl NodeProcessImageBuilder<'_> {
     /// Checks that a leadership transfer goes to an existing node other than this one.
     fn check_transfer_target(&self, transfer: Transfer) -> Result<(), SaveProblem> {
         self.members.check_id(transfer.target)?;
-        ensure(transfer.target != self.id, "it can't hand over to itself")
+        ensure(
+            transfer.target != self.id,
+            "it transfers its leadership to itself",
+        )
     }
 
     /// Returns `id` if that node exists, or is a configured member that has not started yet.
@@ -194,7 +197,7 @@ impl NodeProcessImageBuilder<'_> {
 
         let current_term = self.persistent.metadata.term;
         for request in file.passed_on.iter() {
-            ensure(request.to != self.id, "it can't pass anything on to itself")?;
+            ensure(request.to != self.id, "it has forwarded a request to itself")?;
             ensure(
                 request.term <= current_term,
                 format!(
@@ -279,15 +282,12 @@ impl NodeProcessImageBuilder<'_> {
             .map(|peer| (peer, Progress::new(past_log_end, self.now)))
             .collect();
 
-        // The set starts with the leader, so that it can't be listed as its own follower.
-        let mut listed_ids = BTreeSet::from([self.id]);
+        let mut listed_ids = BTreeSet::new();
         for follower in followers {
             let peer = self.check_peer_id(follower.node)?;
+            ensure(peer != self.id, "it lists itself in `peers`")?;
             let is_new = listed_ids.insert(peer);
-            ensure(
-                is_new,
-                format!("its peers are the other nodes, each once, so not {peer}"),
-            )?;
+            ensure(is_new, format!("it lists {peer} twice in `peers`"))?;
 
             let progress = Progress {
                 matched: follower.matched,

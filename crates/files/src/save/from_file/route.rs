@@ -30,9 +30,9 @@ pub(super) fn build_routes(id: NodeId, file: &NodeFile, image: &WorldImage) -> R
         Some(routes) => index_routes_by_node(routes)?,
     };
 
-    Routes::of(id, route_to_self, peer_routes).ok_or_else(|| {
-        SaveProblem::new("its `routes` lead to other nodes, and tell of no version or age that can't be")
-    })
+    ensure(!peer_routes.contains_key(&id), "it lists itself in `routes`")?;
+    Routes::of(id, route_to_self, peer_routes)
+        .ok_or_else(|| SaveProblem::new("a number in its routes is too large"))
 }
 
 /// Collects routes into a map. Rejects impossible node IDs, and two routes to the same node.

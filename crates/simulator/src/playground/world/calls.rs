@@ -283,7 +283,7 @@ impl<M: Inspect + Default> World<M> {
                 .any(|message| has_snapshot_after(message, applied))
         {
             return Err(CommandError::Setting(
-                "what clients see can't be kept from here on: no node that runs has applied all that a snapshot holds",
+                "a history can't start here, because a snapshot has entries that no running node has applied",
             ));
         }
 

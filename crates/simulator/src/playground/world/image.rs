@@ -234,7 +234,7 @@ pub enum ImageError {
         problem: &'static str,
     },
     /// A disk image is invalid.
-    #[error("{node}: its disk can't be: {source}")]
+    #[error("{node}: its disk is invalid: {source}")]
     Disk {
         /// The node.
         node: NodeId,

@@ -321,10 +321,10 @@ impl<M: Inspect + Default> World<M> {
             ..server.settings.clone()
         };
 
+        let node_error = |problem| ImageError::Node { node: id, problem };
         let is_in_future = |since: LocalTime| since > server.clock.at(self.now);
         if memory.waiting_since.is_some_and(is_in_future) {
-            let problem = "its callers have waited since a time that is to come";
-            return Err(ImageError::Node { node: id, problem });
+            return Err(node_error("its clients began to wait in the future"));
         }
 
         let node = restore_node::<M, _>(settings, disk, memory);
@@ -337,14 +337,14 @@ impl<M: Inspect + Default> World<M> {
         })?;
 
         let backlog = frozen.as_deref().unwrap_or_default();
-        check_pending_writes(id, state, &writes, backlog)?;
-        check_pending_snapshot(id, node.taking(), snapshot_due, backlog)?;
+        check_pending_writes(state, &writes, backlog).map_err(node_error)?;
+        check_pending_snapshot(node.taking(), snapshot_due, backlog).map_err(node_error)?;
         self.checks.on_restored::<M>(id, state);
         self.reference_machine
             .catch_up_with_node(&state.persistent, state.volatile.applied);
         server.term = state.persistent.metadata.term;
         server.role = state.role.name();
-        check_timer(id, server.role, timer.as_ref(), backlog)?;
+        check_timer(server.role, timer.as_ref(), backlog).map_err(node_error)?;
 
         // Requests that wait at this node count as asked, because their answers will be counted.
         let is_proposal = |event: &&BacklogImage| matches!(event, BacklogImage::Proposal(..));

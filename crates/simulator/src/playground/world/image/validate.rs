@@ -11,15 +11,16 @@ use super::super::super::network::LinkId;
 use super::super::super::record::Timer;
 use super::super::routes::address_of;
 use super::super::start::NODES_MAX;
-use super::{
-    BacklogImage, ImageError, MessageImage, NodeImage, ProcessImage, TimerImage, WorldImage, WriteImage,
-};
+use super::{BacklogImage, ImageError, MessageImage, ProcessImage, TimerImage, WorldImage, WriteImage};
 
 /// Maximum of all counters, and of the time in nanoseconds, in an image.
 pub const COUNT_MAX: u64 = 1 << 63;
 /// The same maximum for a world without a trace. No run is long enough to get from here past
 /// [`COUNT_MAX`], so every image of it can be restored.
 const FIRST_COUNT_MAX: u64 = 1 << 62;
+
+/// The error describes the problem to the user.
+type CheckResult = Result<(), &'static str>;
 
 impl WorldImage {
     pub(super) fn validate(&self) -> Result<(), ImageError> {
@@ -28,28 +29,32 @@ impl WorldImage {
         if !(1..=NODES_MAX).contains(&count) || !ids.eq(first_nodes(count)) {
             return Err(ImageError::Nodes);
         }
+        self.validate_parts(count).map_err(ImageError::World)
+    }
+
+    /// Checks the rest of an image whose nodes are numbered from 1 to `count`.
+    fn validate_parts(&self, count: u64) -> CheckResult {
         ensure(
             (1..=count).contains(&self.founders),
-            "a cluster begins with 1 node at least, and with no more than there are",
+            "`founders` must be between 1 and the number of nodes",
         )?;
         self.validate_node_ids()?;
 
         let exists = |id: &NodeId| (1..=count).contains(&id.number());
         let link_exists = |(from, to): &LinkId| exists(from) && exists(to) && from != to;
-        self.settings.check().map_err(ImageError::World)?;
-        let workload_receiver = self.settings.load.and_then(|load| load.at);
-        let is_request_scheduled = self.asking.next.is_some();
-        let has_workload = self.settings.load.is_some();
-        ensure(
-            is_request_scheduled == has_workload && workload_receiver.iter().all(exists),
-            "clients wait to ask where none do, or do not where they do; or they ask a node that there is not",
-        )?;
-        ensure(
-            self.nodes
-                .iter()
-                .all(|node| node.clock.is_valid() && node.clock.since <= self.now),
-            "a clock runs off by nine tenths at most, and was not set in the future",
-        )?;
+        self.settings.check()?;
+        match (self.settings.load, self.asking.next) {
+            (Some(_), None) => return Err("the workload has no next request"),
+            (None, Some(_)) => return Err("a request is scheduled, but there is no workload"),
+            (Some(load), Some(_)) => {
+                ensure(load.at.iter().all(exists), "the workload's server does not exist")?;
+            }
+            (None, None) => {}
+        }
+        for clock in self.nodes.iter().map(|node| node.clock) {
+            ensure(clock.is_valid(), "a clock drifts by more than 90 %")?;
+            ensure(clock.since <= self.now, "a clock was set in the future")?;
+        }
 
         self.validate_links(link_exists)?;
         self.validate_partition(exists)?;
@@ -66,24 +71,24 @@ impl WorldImage {
         };
         ensure(
             self.counters().all(|count| count <= counter_limit),
-            "a number is larger than any world counts to",
+            "a counter is too large, and could overflow",
         )
     }
 
     /// Checks the node IDs in the nodes' memories. They can belong to future nodes, because a
     /// joining server gets its ID before it starts.
-    fn validate_node_ids(&self) -> Result<(), ImageError> {
+    fn validate_node_ids(&self) -> CheckResult {
         let mut states = self.processes().map(|(_, process)| &process.memory.state);
         ensure(
             states.all(names_only_possible_nodes),
-            "a node speaks of one that can't exist",
+            "a node's state contains an impossible server ID",
         )
     }
 
-    fn validate_links(&self, exists: impl Fn(&LinkId) -> bool) -> Result<(), ImageError> {
+    fn validate_links(&self, exists: impl Fn(&LinkId) -> bool) -> CheckResult {
         ensure(
             self.links.keys().all(exists),
-            "a link leads to or from a node that does not exist",
+            "a link must connect two different nodes of the cluster",
         )?;
         let mut settings = self.links.values().filter_map(|link| link.settings);
         ensure(
@@ -92,7 +97,7 @@ impl WorldImage {
         )
     }
 
-    fn validate_partition(&self, exists: impl Fn(&NodeId) -> bool) -> Result<(), ImageError> {
+    fn validate_partition(&self, exists: impl Fn(&NodeId) -> bool) -> CheckResult {
         let named: Vec<NodeId> = self.partition.iter().flatten().copied().collect();
         let distinct: BTreeSet<NodeId> = named.iter().copied().collect();
         let covers_all_nodes = named.is_empty() || distinct.len() == self.nodes.len();
@@ -102,87 +107,82 @@ impl WorldImage {
         )
     }
 
-    fn validate_messages(&self, link_exists: impl Fn(&LinkId) -> bool) -> Result<(), ImageError> {
-        let ids: BTreeSet<MessageId> = self.messages.iter().map(|message| message.id).collect();
+    fn validate_messages(&self, link_exists: impl Fn(&LinkId) -> bool) -> CheckResult {
+        let mut ids = BTreeSet::new();
+        for message in &self.messages {
+            let is_new = ids.insert(message.id);
+            ensure(is_new, "two messages have the same number")?;
+            ensure(message.id < self.next_message, "a message's number is too high")?;
+
+            if let Some(held_since) = message.held {
+                ensure(message.order.is_none(), "a message is both held and scheduled")?;
+                ensure(held_since <= message.due, "a message was held after it arrived")?;
+                ensure(held_since <= self.now, "a message was held in the future")?;
+            }
+        }
+
+        let mut in_flight = self.messages.iter().map(|message| &message.envelope);
         ensure(
-            ids.len() == self.messages.len() && ids.iter().all(|id| *id < self.next_message),
-            "two messages have one number, or one has a number that was never given",
+            in_flight.all(|envelope| link_exists(&(envelope.from, envelope.to))),
+            "a message must travel between two different nodes of the cluster",
+        )?;
+        ensure(
+            self.unsent_envelopes()
+                .all(|envelope| is_possible_node(envelope.to)),
+            "an unsent message is addressed to an impossible server ID",
         )?;
 
-        let has_valid_hold = |message: &MessageImage| {
-            let Some(held_since) = message.held else {
-                return true;
-            };
-            let is_scheduled = message.order.is_some();
-            !is_scheduled && held_since <= message.due && held_since <= self.now
-        };
-        ensure(
-            self.messages.iter().all(has_valid_hold),
-            "a message is held that is due, was held when it had arrived, or will be held",
-        )?;
-
-        let envelopes = || self.messages.iter().map(|message| &message.envelope);
-        ensure(
-            envelopes().all(|envelope| link_exists(&(envelope.from, envelope.to))),
-            "a message travels from or to a node that does not exist",
-        )?;
-
-        // Messages that their senders keep back until a write is durable.
-        let unsent = || self.processes().flat_map(|(_, process)| &process.memory.held);
-        ensure(
-            unsent().all(|(_, envelope)| is_possible_node(envelope.to)),
-            "a message waits for a write that is to a node that does not exist",
-        )?;
-
-        let has_valid_indices = |envelope: &Envelope| match &envelope.message {
-            Message::AppendEntries(request) => request.is_contiguous(),
-            Message::InstallSnapshot(request) => request.end().is_some(),
-            _ => true,
-        };
-        ensure(
-            envelopes()
-                .chain(unsent().map(|(_, envelope)| envelope))
-                .all(has_valid_indices),
-            "the entries of a message do not follow the one before them, or a piece of a snapshot is longer than that",
-        )
+        self.all_envelopes()
+            .try_for_each(|envelope| match &envelope.message {
+                Message::AppendEntries(request) => ensure(
+                    request.is_contiguous(),
+                    "the entries of an AppendEntries do not follow its previous index",
+                ),
+                Message::InstallSnapshot(request) => ensure(
+                    request.end().is_some(),
+                    "a piece of a snapshot goes past the end of the snapshot",
+                ),
+                _ => Ok(()),
+            })
     }
 
     /// Checks that each node has its own table of addresses, and that exactly the running nodes
     /// gossip if gossip is on.
-    fn validate_routes(&self, exists: impl Fn(&NodeId) -> bool) -> Result<(), ImageError> {
-        let has_consistent_routes = |node: &NodeImage| {
-            let should_gossip = self.settings.gossip && node.process.is_some();
-            node.routes.id() == node.id
-                && node.routes.own().address == address_of(node.id, node.moves)
-                && node.gossip.is_some() == should_gossip
-        };
-        ensure(
-            self.nodes.iter().all(has_consistent_routes),
-            "a node's routes are not its own, or it gossips where nodes do not",
-        )?;
+    fn validate_routes(&self, exists: impl Fn(&NodeId) -> bool) -> CheckResult {
+        for node in &self.nodes {
+            let has_own_address = node.routes.own().address == address_of(node.id, node.moves);
+            ensure(node.routes.id() == node.id, "a node has another node's routes")?;
+            ensure(has_own_address, "a node's own route has the wrong address")?;
 
-        let unsent = self.processes().flat_map(|(_, process)| &process.memory.held);
-        let unsent = unsent.map(|(_, envelope)| envelope);
-        let envelopes = self
-            .messages
-            .iter()
-            .map(|message| &message.envelope)
-            .chain(unsent);
-        let gossiped_news = envelopes.flat_map(|envelope| match &envelope.message {
+            let should_gossip = self.settings.gossip && node.process.is_some();
+            match node.gossip {
+                None => ensure(!should_gossip, "a running node has no next round of gossip")?,
+                Some(_) => ensure(
+                    should_gossip,
+                    "only running nodes gossip, and only if gossip is on",
+                )?,
+            }
+        }
+
+        let gossiped_news = self.all_envelopes().flat_map(|envelope| match &envelope.message {
             Message::Gossip(gossip) => gossip.news(),
             _ => &[],
         });
         let known_ids = self.nodes.iter().flat_map(|node| node.routes.known().keys());
         let mut named_ids = known_ids.copied().chain(gossiped_news.map(|news| news.node));
         ensure(
-            named_ids.all(is_possible_node) && self.joining.values().all(exists),
-            "a route leads to a node that can't exist, or a new server has asked such a node",
+            named_ids.all(is_possible_node),
+            "a route leads to an impossible server ID",
+        )?;
+        ensure(
+            self.joining.values().all(exists),
+            "a new server has asked to join at a node that does not exist",
         )
     }
 
     /// Checks that each message that has arrived is exactly once in the backlog of its frozen
     /// receiver.
-    fn validate_backlogs(&self) -> Result<(), ImageError> {
+    fn validate_backlogs(&self) -> CheckResult {
         // A message that is neither scheduled nor held has arrived.
         let has_arrived = |message: &&MessageImage| message.order.is_none() && message.held.is_none();
         let arrived = self.messages.iter().filter(has_arrived);
@@ -204,12 +204,12 @@ impl WorldImage {
         in_backlogs.sort_unstable();
         ensure(
             in_backlogs.into_iter().eq(expected),
-            "a message must be due, or wait once for its frozen receiver",
+            "the backlogs must list exactly the messages that wait for frozen nodes",
         )
     }
 
     /// Checks that each scheduled event has its own order, below `next_order`, and is not in the past.
-    fn validate_queue_slots(&self) -> Result<(), ImageError> {
+    fn validate_queue_slots(&self) -> CheckResult {
         // The order comes first in each pair, so that sorting puts equal orders next to each other.
         let messages = self.messages.iter();
         let mut slots: Vec<(u64, VirtualTime)> = messages
@@ -231,11 +231,12 @@ impl WorldImage {
 
         slots.sort_unstable();
         let are_orders_distinct = slots.is_sorted_by(|(earlier, _), (later, _)| earlier < later);
-        let is_valid_slot = |(order, at): &(u64, VirtualTime)| *order < self.next_order && *at >= self.now;
-        ensure(
-            are_orders_distinct && slots.iter().all(is_valid_slot),
-            "something is due in the past, or at a place that was never given or is taken",
-        )
+        ensure(are_orders_distinct, "two scheduled events have the same order")?;
+        for (order, at) in slots {
+            ensure(order < self.next_order, "an event's order is too high")?;
+            ensure(at >= self.now, "an event is scheduled in the past")?;
+        }
+        Ok(())
     }
 
     /// Returns everything that must be at most [`COUNT_MAX`].
@@ -274,6 +275,17 @@ impl WorldImage {
             .chain(messages)
             .chain(nodes)
             .chain(processes)
+    }
+
+    /// Returns the messages that their senders keep back until a write is durable.
+    fn unsent_envelopes(&self) -> impl Iterator<Item = &Envelope> {
+        let held = self.processes().flat_map(|(_, process)| &process.memory.held);
+        held.map(|(_, envelope)| envelope)
+    }
+
+    fn all_envelopes(&self) -> impl Iterator<Item = &Envelope> {
+        let in_flight = self.messages.iter().map(|message| &message.envelope);
+        in_flight.chain(self.unsent_envelopes())
     }
 
     fn processes(&self) -> impl Iterator<Item = (NodeId, &ProcessImage)> {
@@ -316,28 +328,28 @@ fn names_only_possible_nodes(state: &State) -> bool {
     members.chain(ids_in_role).chain(vote).all(is_possible_node)
 }
 
-fn ensure(condition: bool, problem: &'static str) -> Result<(), ImageError> {
-    if condition {
-        Ok(())
-    } else {
-        Err(ImageError::World(problem))
-    }
+fn ensure(condition: bool, problem: &'static str) -> CheckResult {
+    if condition { Ok(()) } else { Err(problem) }
 }
 
 /// Checks that a node's saved writes agree with its Raft state and, if it is frozen, with its backlog.
 pub(super) fn check_pending_writes(
-    node: NodeId,
-    state: &raft_consensus::State,
+    state: &State,
     writes: &[WriteImage],
     backlog: &[BacklogImage],
-) -> Result<(), ImageError> {
+) -> CheckResult {
     // The writes must be exactly those that the algorithm waits for.
     let under_way = &state.volatile.durability.under_way;
     let awaited = under_way.iter().map(|(sequence, _)| *sequence);
     let matches_raft_state = writes.iter().map(|write| write.sequence).eq(awaited);
+    ensure(
+        matches_raft_state,
+        "its pending writes are not the ones that it waits for",
+    )?;
 
     // They must complete in order. Completed writes have no due time, so they sort first.
     let is_in_order = writes.is_sorted_by_key(|write| write.due);
+    ensure(is_in_order, "its pending writes complete out of order")?;
 
     // The backlog must report exactly the completed writes.
     let completed = writes
@@ -352,61 +364,49 @@ pub(super) fn check_pending_writes(
         | BacklogImage::Proposal(..) => None,
     });
 
-    if matches_raft_state && is_in_order && completed.eq(in_backlog) {
-        Ok(())
-    } else {
-        Err(ImageError::Node {
-            node,
-            problem: "its writes under way are not those that it waits for",
-        })
-    }
+    ensure(
+        completed.eq(in_backlog),
+        "its backlog must list exactly its completed writes",
+    )
 }
 
 /// Checks that the snapshot that a node is taking completes exactly once: at a scheduled time, or
 /// when the node is thawed.
 pub(super) fn check_pending_snapshot(
-    node: NodeId,
     taking: Option<LogIndex>,
     due: Option<(VirtualTime, u64)>,
     backlog: &[BacklogImage],
-) -> Result<(), ImageError> {
+) -> CheckResult {
     let mut in_backlog = backlog.iter().filter_map(|event| match event {
         BacklogImage::Snapshot(index) => Some(*index),
         _ => None,
     });
-    let is_scheduled = due.is_some();
-    let is_consistent = match taking {
-        None => !is_scheduled && in_backlog.next().is_none(),
-        Some(_) if is_scheduled => in_backlog.next().is_none(),
-        Some(index) => in_backlog.eq([index]),
-    };
-
-    if is_consistent {
-        Ok(())
-    } else {
-        let problem = "the snapshot that it takes is never finished, or twice";
-        Err(ImageError::Node { node, problem })
+    let completions = usize::from(due.is_some()) + in_backlog.clone().count();
+    match (taking, completions) {
+        (None, 0) => Ok(()),
+        (None, _) => Err("it completes a snapshot that it is not taking"),
+        (Some(_), 0) => Err("the snapshot that it is taking never completes"),
+        (Some(index), 1) => ensure(
+            in_backlog.all(|completed| completed == index),
+            "its backlog completes the wrong snapshot",
+        ),
+        (Some(_), _) => Err("the snapshot that it is taking completes more than once"),
     }
 }
 
 /// Checks that a node has the timer of its role. The timer of a frozen node can be in its backlog.
 pub(super) fn check_timer(
-    node: NodeId,
     role: RoleName,
     timer: Option<&TimerImage>,
     backlog: &[BacklogImage],
-) -> Result<(), ImageError> {
+) -> CheckResult {
     let expired = backlog.iter().filter_map(|event| match event {
         BacklogImage::Timer(timer) => Some(*timer),
         _ => None,
     });
     let timers = timer.map(|timer| timer.timer).into_iter().chain(expired);
-    if timers.eq([Timer::of(role)]) {
-        Ok(())
-    } else {
-        Err(ImageError::Node {
-            node,
-            problem: "its timer is not that of its role",
-        })
-    }
+    ensure(
+        timers.eq([Timer::of(role)]),
+        "it must have exactly one timer, the one for its role",
+    )
 }
