@@ -60,6 +60,7 @@ pub mod phrases {
     pub use crate::explain::phrases::{
         choose_form, format_count, format_entry_range, join_with_and, shorten,
     };
+    pub use crate::explain::wordings::Wordings;
 }
 
 /// The rows of the Story, and their words.

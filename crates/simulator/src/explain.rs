@@ -28,4 +28,5 @@ pub(crate) mod phrases;
 pub(crate) mod story;
 mod story_events;
 mod vanishing;
+pub(crate) mod wordings;
 pub(crate) mod words;

@@ -1,6 +1,7 @@
 //! The texts on a server's card. They only say what that server knows. In the course, they only use
 //! words that have been introduced.
 
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::playground::{ClusterView, NodeView};
 
 use super::beginner::{IntroducedVocabulary, ServerActivity, find_refused_candidate};
@@ -9,22 +10,22 @@ use super::word::CourseWord;
 
 pub(crate) struct ServerCardTexts {
     pub(crate) status: ServerStatus,
-    /// The name of the server's role in several lengths, longest first.
-    pub(crate) role_names: Vec<&'static str>,
+    /// The name of the server's role.
+    pub(crate) role_names: Wordings<&'static str>,
     /// True if the server is joining, leaving, a learner or no member. Its role then matters more
     /// than its values.
     pub(crate) has_special_membership: bool,
     /// The term. `None` if the course has not introduced terms.
     pub(crate) term: Option<String>,
-    /// The activity of the server, or else its values, in several lengths.
-    pub(crate) details: Vec<String>,
+    /// The activity of the server, or else its values.
+    pub(crate) details: Wordings,
     /// The time until the election timer expires, in thousandths of the longest timeout.
     pub(crate) timer_permille: Option<u64>,
 }
 
 impl ServerCardTexts {
     /// Builds the texts of a card outside the course.
-    pub(crate) fn new(node: &NodeView, cluster: &ClusterView, details: Vec<String>) -> Self {
+    pub(crate) fn new(node: &NodeView, cluster: &ClusterView, details: Wordings) -> Self {
         let status = ServerStatus::as_believed_by(node, cluster);
         let membership_names = server::membership_role_names(node, cluster);
         let term = if node.unknown.term {
@@ -35,7 +36,7 @@ impl ServerCardTexts {
 
         Self {
             status,
-            role_names: membership_names.unwrap_or(status.long_and_short_name()).to_vec(),
+            role_names: membership_names.unwrap_or(status.long_and_short_name()).into(),
             has_special_membership: membership_names.is_some(),
             term: Some(term),
             details,
@@ -56,7 +57,7 @@ impl ServerCardTexts {
         let mut texts = Self::new(node, cluster, details);
 
         let role_name = vocabulary.role_name(node, cluster);
-        texts.role_names = vec![role_name];
+        texts.role_names = Wordings::from([role_name]);
         texts.has_special_membership = false;
         if role_name.is_empty() || role_name == "follower" {
             texts.status = ServerStatus::Follower;
@@ -81,7 +82,7 @@ fn list_course_card_detail_texts(
     cluster: &ClusterView,
     vocabulary: &IntroducedVocabulary,
     electors_text: Option<String>,
-) -> Vec<String> {
+) -> Wordings {
     let activity = vocabulary.classify_activity(node, cluster);
     let (activity_text, [shorter, shortest]) = match electors_text {
         Some(text) => (text.clone(), [text.clone(), text]),
@@ -106,8 +107,7 @@ fn list_course_card_detail_texts(
     }
 
     details.push(values);
-    details.retain(|text| !text.is_empty());
-    details
+    details.into_iter().filter(|text| !text.is_empty()).collect()
 }
 
 /// Returns two texts for ever narrower cards, e.g. `2 votes: S1 S3` and `2 votes`.

@@ -6,6 +6,7 @@ use raft_server::machine::{KeyValueCommand, plain};
 use raft_simulator::__private::explain::{
     format_entry_content, format_membership_change, format_range_with_terms,
 };
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::NodeView;
 
@@ -45,10 +46,10 @@ fn format_truncated_pair(key: &str, value: &str) -> String {
     chars.into_iter().collect()
 }
 
-/// Formats the state of a custom state machine for a card, longest form first, e.g. `count=3`,
-/// `applied 7` and an empty text. The state has a pane, so a card shows all of it or nothing.
-pub(crate) fn format_custom_state_for_card(node: &NodeView) -> Vec<String> {
-    let mut forms = Vec::new();
+/// Formats the state of a custom state machine for a card, e.g. `count=3`, `applied 7` and an empty
+/// text. The state has a pane, so a card shows all of it or nothing.
+pub(crate) fn format_custom_state_for_card(node: &NodeView) -> Wordings {
+    let mut forms = Wordings::default();
 
     let may_fit = (1..=MAX_CUSTOM_STATE_VALUES).contains(&node.contents.len());
     let has_empty_map = node.contents.iter().any(|(_, value)| value == EMPTY_MAP);

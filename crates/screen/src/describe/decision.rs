@@ -9,7 +9,7 @@ use raft_simulator::__private::ServerName;
 use raft_simulator::__private::explain::{
     ConsistencyCheck, ConsistencyCheckResult, ServerDecision, format_range_with_terms,
 };
-use raft_simulator::__private::phrases::format_entry_range;
+use raft_simulator::__private::phrases::{Wordings, format_entry_range};
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 use serde::Serialize;
 
@@ -23,7 +23,7 @@ use crate::cluster::story::Story;
 pub(crate) struct DecisionAnnotations {
     /// The decision and its reason in several lengths, longest first.
     #[serde(skip)]
-    pub(crate) sentences: Vec<String>,
+    pub(crate) sentences: Wordings,
     /// The servers whose logs matter. The names of the others are dimmed.
     pub(crate) servers: BTreeSet<NodeId>,
     /// The log slots that the decision depended on. A slot can lie past the end of its log.
@@ -44,8 +44,8 @@ pub(crate) struct LogMark {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct LogComparisonLabel {
     pub(crate) server: NodeId,
-    /// The result in several lengths, longest first, e.g. `term 4 ≠ 5` and `4 ≠ 5`.
-    pub(crate) texts: Vec<String>,
+    /// The result, e.g. `term 4 ≠ 5` and `4 ≠ 5`.
+    pub(crate) texts: Wordings,
     pub(crate) is_refusal: bool,
 }
 
@@ -230,7 +230,7 @@ impl<'a> AnnotationBuilder<'a> {
     fn set_comparison_label(&mut self, subject: &str, result: String, is_refusal: bool) {
         self.annotations.comparison = Some(LogComparisonLabel {
             server: self.node.id,
-            texts: vec![format!("{subject} {result}"), result],
+            texts: Wordings::from([format!("{subject} {result}"), result]),
             is_refusal,
         });
     }
@@ -314,7 +314,7 @@ impl<'a> AnnotationBuilder<'a> {
             ),
             None => format!("{server} refuses: it has no entry {index}."),
         };
-        self.annotations.sentences = vec![sentence];
+        self.annotations.sentences = Wordings::from([sentence]);
     }
 
     /// Explains a passed consistency check, e.g. `S2 accepts after entry 3, and appends entry 4.`
@@ -333,7 +333,7 @@ impl<'a> AnnotationBuilder<'a> {
         let entries = format_entry_range(*range.start(), *range.end());
         let previous_index = check.previous.index;
 
-        let mut sentences = Vec::new();
+        let mut sentences = Wordings::default();
         let is_single_entry = range.start() == range.end();
         if is_single_entry && let Some(entry_name) = first_entry_name {
             sentences.push(format!("{acceptance} It {verb} {entry_name}."));
@@ -365,12 +365,12 @@ impl<'a> AnnotationBuilder<'a> {
         let server = self.server_name(self.node.id);
         let request_end = kept_range.start().previous();
         let kept_entries = format_entry_range(*kept_range.start(), *kept_range.end());
-        self.annotations.sentences = vec![
+        self.annotations.sentences = Wordings::from([
             format!(
                 "{server} accepts a late request that ends at entry {request_end}. It keeps {kept_entries}."
             ),
             format!("{server} keeps {kept_entries}."),
-        ];
+        ]);
     }
 
     /// Explains a leader's retry after a refusal, e.g. `S1 lowers nextIndex for S2 to 4.`
@@ -385,7 +385,7 @@ impl<'a> AnnotationBuilder<'a> {
         let follower_name = self.server_name(follower);
         let decision = format!("{leader_name} lowers nextIndex for {follower_name} to {next_index}");
 
-        let mut sentences = Vec::new();
+        let mut sentences = Wordings::default();
         if let Some(previous_term) = self.node.log.term_at(previous_index) {
             sentences.push(format!(
                 "{decision}, and sends prevLogIndex {previous_index}, prevLogTerm {previous_term}."
@@ -419,13 +419,13 @@ impl<'a> AnnotationBuilder<'a> {
         };
         let sentence =
             format!("{leader_name} lowers nextIndex for {follower_name} to {next_index}: {reason}.");
-        self.annotations.sentences.insert(0, sentence);
+        self.annotations.sentences.push_front(sentence);
     }
 
-    /// Formats a follower's hint in several lengths, longest first, e.g. `hint: entry 5, term 2`.
-    fn format_hint_labels(&self, follower: NodeId, hint: LogPosition) -> Vec<String> {
+    /// Formats a follower's hint, e.g. `hint: entry 5, term 2`.
+    fn format_hint_labels(&self, follower: NodeId, hint: LogPosition) -> Wordings {
         let LogPosition { index, term } = hint;
-        let mut labels = Vec::new();
+        let mut labels = Wordings::default();
 
         // Lectures that follow §5.3 ask for the first index of the conflicting term.
         if let Some(follower) = self.cluster.node(follower)
@@ -468,16 +468,16 @@ impl<'a> AnnotationBuilder<'a> {
         };
 
         self.annotations.sentences = if is_granted {
-            vec![
+            Wordings::from([
                 format!("{voter_name} votes for {candidate_name}{connector} {reason}."),
                 format!("{voter_name} votes for {candidate_name}."),
-            ]
+            ])
         } else {
-            vec![
+            Wordings::from([
                 format!("{voter_name} denies {candidate_name} its vote{connector} {reason}."),
                 format!("{voter_name} denies {candidate_name}{connector} {reason}."),
                 format!("{voter_name} denies {candidate_name} its vote."),
-            ]
+            ])
         };
     }
 
@@ -513,12 +513,12 @@ impl<'a> AnnotationBuilder<'a> {
 
         let server = self.server_name(self.node.id);
         let sender = self.server_name(sender);
-        self.annotations.sentences = vec![
+        self.annotations.sentences = Wordings::from([
             format!(
                 "{server} refuses: {sender}'s request has the old term {request_term}. It replies with term {term}."
             ),
             format!("{server} refuses {sender}: old term."),
-        ];
+        ]);
     }
 
     /// Explains the refusal of a second vote in one term, e.g. `S2 denies S3: it voted for S1.`
@@ -534,12 +534,12 @@ impl<'a> AnnotationBuilder<'a> {
         let voter = self.server_name(self.node.id);
         let candidate = self.server_name(candidate);
         let term = self.node.term;
-        self.annotations.sentences = vec![
+        self.annotations.sentences = Wordings::from([
             format!(
                 "{voter} denies {candidate} its vote: it has already voted for {recipient} in term {term}."
             ),
             format!("{voter} denies {candidate}: it voted for {recipient}."),
-        ];
+        ]);
     }
 
     /// Returns the configuration by which the leader has counted the copies of the entry at
@@ -599,7 +599,7 @@ impl<'a> AnnotationBuilder<'a> {
             (false, _) => ("can't commit", "but it has an earlier term"),
         };
 
-        let mut sentences = Vec::new();
+        let mut sentences = Wordings::default();
         if let Some(entry_name) = self.name_entry_at(index) {
             sentences.push(format!(
                 "{leader} {verb} {entry_name}: {copies} confirmed it, {reason}."

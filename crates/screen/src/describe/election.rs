@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{Message, NodeId};
 use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::playground::{
     ClusterView, MessageId, MessageView, NodeView, Place, RoleView, Whereabouts,
 };
@@ -149,25 +150,23 @@ impl VoteTally {
 
     /// Lists the voters for a label beside the card, in two lengths, e.g. `✓S1 S3` and `✓1,3`. A
     /// single vote is not worth a label.
-    pub(crate) fn format_voter_list_variants(&self, names: &ServerNames) -> Vec<String> {
+    pub(crate) fn format_voter_list_variants(&self, names: &ServerNames) -> Wordings {
         match self.format_voter_names(names) {
-            Some(voter_names) if self.voters.len() > 1 => {
-                vec![
-                    format!("✓{voter_names}"),
-                    format!("✓{}", self.format_voter_numbers()),
-                ]
-            }
-            _ => Vec::new(),
+            Some(voter_names) if self.voters.len() > 1 => Wordings::from([
+                format!("✓{voter_names}"),
+                format!("✓{}", self.format_voter_numbers()),
+            ]),
+            _ => Wordings::default(),
         }
     }
 
-    /// Describes the votes in several lengths, longest first, e.g. from `2 of 5 votes: S1 S3` to
-    /// `2/5`. The count is shortened before the list of voters is.
-    pub(crate) fn format_votes_longest_first(&self, names: &ServerNames) -> Vec<String> {
+    /// Describes the votes, e.g. from `2 of 5 votes: S1 S3` to `2/5`. The count is shortened before
+    /// the list of voters is.
+    pub(crate) fn format_votes(&self, names: &ServerNames) -> Wordings {
         if self.is_saving_own_vote {
             return ["saves its own vote", "saving vote", "saving"]
                 .map(str::to_owned)
-                .to_vec();
+                .into();
         }
 
         let short_count = self.count.format_compact();
@@ -178,19 +177,19 @@ impl VoteTally {
             format!("{medium_count} votes")
         };
         let Some(voter_names) = self.format_voter_names(names) else {
-            return vec![
+            return Wordings::from([
                 long_count,
                 self.count.format_with_noun("vote", "votes"),
                 short_count,
-            ];
+            ]);
         };
 
-        let mut forms = vec![
+        let mut forms = Wordings::from([
             format!("{long_count}: {voter_names}"),
             format!("{medium_count}: {voter_names}"),
             format!("{short_count}: {voter_names}"),
             format!("✓{voter_names}"),
-        ];
+        ]);
 
         // If the servers have custom names, a bare number would look like a count.
         let has_default_names = names.is_empty();

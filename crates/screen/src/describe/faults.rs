@@ -6,6 +6,7 @@ use raft_consensus::types::NodeId;
 use raft_play_files::__private::language::DiskOverrides;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::is_slower_than_usual;
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::playground::{
     ClusterView, DiskSettings, LinkSettings, NodeView, Settings, Span, Whereabouts,
 };
@@ -28,8 +29,8 @@ pub(crate) enum FaultSite {
 pub(crate) struct FaultLabel {
     #[serde(flatten)]
     pub(crate) site: FaultSite,
-    /// The name of the fault in several lengths, longest first.
-    pub(crate) words: Vec<String>,
+    /// The name of the fault.
+    pub(crate) words: Wordings,
     /// True if the affected server can't notice the fault. A remark beside its card then names the
     /// fault, and the card does not.
     pub(crate) is_hidden: bool,
@@ -39,14 +40,14 @@ impl FaultLabel {
     fn new<const N: usize>(site: FaultSite, words: [&str; N]) -> Self {
         Self {
             site,
-            words: words.map(str::to_owned).to_vec(),
+            words: words.map(str::to_owned).into(),
             is_hidden: false,
         }
     }
 
     /// Returns the longest name of the fault after its link or server, e.g. `S1→S4 loss 30 %`.
     pub(crate) fn format_with_site(&self, names: &ServerNames) -> String {
-        let fault_name = &self.words[0];
+        let fault_name = self.words.longest();
         match self.site {
             FaultSite::AllLinks | FaultSite::AllDisks => fault_name.clone(),
             FaultSite::Link(from, to) => format!("{}→{} {fault_name}", names.of(from), names.of(to)),

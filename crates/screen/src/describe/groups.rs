@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::playground::{ClusterView, NodeView};
 use serde::Serialize;
 
@@ -85,10 +86,9 @@ impl PartitionGroup {
         }
     }
 
-    /// Returns the group's title in several lengths, longest first, e.g. from `3 of 5: a majority`
-    /// to `3/5`.
-    pub(crate) fn format_titles_longest_first(&self) -> Vec<String> {
-        let mut titles = Vec::new();
+    /// Returns the group's title, e.g. from `3 of 5: a majority` to `3/5`.
+    pub(crate) fn format_title(&self) -> Wordings {
+        let mut titles = Wordings::default();
         if let Some(verdict) = self.verdict {
             titles.push(format!("{}: {verdict}", self.share));
             titles.push(format!("{}: {verdict}", self.short));

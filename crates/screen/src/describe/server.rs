@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term, VirtualTime};
 use raft_simulator::__private::explain::strip_log_file_name;
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::{ServerName, ServerNames};
 use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView};
 use serde::Serialize;
@@ -130,11 +131,11 @@ pub(crate) fn is_stale(leader: &NodeView, cluster: &ClusterView) -> bool {
     current_leader.is_none_or(|current_leader| current_leader.term > leader.term)
 }
 
-/// Describes what a server is doing or why it has stopped, in several lengths, longest first, e.g.
-/// `transfers to S2`. Returns no texts if nothing matters more than the server's values.
-pub(crate) fn describe_activity(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> Vec<String> {
+/// Describes what a server is doing or why it has stopped, e.g. `transfers to S2`. Returns no texts
+/// if nothing matters more than the server's values.
+pub(crate) fn describe_activity(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> Wordings {
     if let Some(error) = node.unreachable.as_ref().or(node.failure.as_ref()) {
-        let mut forms = vec![error.clone(), strip_log_file_name(error).to_owned()];
+        let mut forms = Wordings::from([error.clone(), strip_log_file_name(error).to_owned()]);
         let has_disk_fault = node.disk.syncs_fail || node.disk.room.is_some();
         if node.failure.is_some() && has_disk_fault {
             forms.push("disk failed".to_owned());
@@ -143,45 +144,47 @@ pub(crate) fn describe_activity(node: &NodeView, cluster: &ClusterView, names: &
     }
 
     match (node.condition, &node.role) {
-        (Condition::Down, _) => vec![format!("log up to {}", node.durable), "down".to_owned()],
-        (Condition::Frozen, RoleView::Leader { .. }) => vec!["as leader".to_owned(), "leader".to_owned()],
-        (Condition::Frozen, _) => Vec::new(),
-        (_, RoleView::Leader { transfer, .. }) => {
-            transfer.map_or_else(Vec::new, |target| describe_leadership_transfer(names.of(target)))
+        (Condition::Down, _) => Wordings::from([format!("log up to {}", node.durable), "down".to_owned()]),
+        (Condition::Frozen, RoleView::Leader { .. }) => {
+            Wordings::from(["as leader".to_owned(), "leader".to_owned()])
         }
+        (Condition::Frozen, _) => Wordings::default(),
+        (_, RoleView::Leader { transfer, .. }) => transfer.map_or_else(Wordings::default, |target| {
+            describe_leadership_transfer(names.of(target))
+        }),
         (_, RoleView::Candidate { .. } | RoleView::PreCandidate { .. }) => {
             VoteTally::for_candidate(node, cluster)
-                .map_or_else(Vec::new, |tally| tally.format_votes_longest_first(names))
+                .map_or_else(Wordings::default, |tally| tally.format_votes(names))
         }
         (_, RoleView::Follower { .. }) => describe_incoming_snapshot(node, cluster),
     }
 }
 
 /// Returns several lengths, e.g. from `transfers to S2` to `to S2`.
-fn describe_leadership_transfer(target: ServerName<'_>) -> Vec<String> {
-    vec![
+fn describe_leadership_transfer(target: ServerName<'_>) -> Wordings {
+    Wordings::from([
         format!("transfers to {target}"),
         format!("transfer: {target}"),
         format!("to {target}"),
-    ]
+    ])
 }
 
-/// Describes how many chunks of a snapshot a follower has received, in several lengths, e.g. from
+/// Describes how many chunks of a snapshot a follower has received, e.g. from
 /// `snapshot: piece 3 of 8` to `3 of 8`. Returns no texts if it is not receiving a snapshot.
-fn describe_incoming_snapshot(follower: &NodeView, cluster: &ClusterView) -> Vec<String> {
+fn describe_incoming_snapshot(follower: &NodeView, cluster: &ClusterView) -> Wordings {
     let Some((snapshot, received_bytes)) = follower.incoming else {
-        return Vec::new();
+        return Wordings::default();
     };
 
     let chunk_bytes = cluster.settings.limits.chunk_bytes.max(1);
     let received_chunks = received_bytes.div_ceil(chunk_bytes);
     let total_chunks = snapshot.bytes.div_ceil(chunk_bytes);
     let fraction = format!("{received_chunks} of {total_chunks}");
-    vec![
+    Wordings::from([
         format!("snapshot: piece {fraction}"),
         format!("piece {fraction}"),
         fraction,
-    ]
+    ])
 }
 
 /// Returns the other server that `node` has voted for, as long as that vote can decide an election.
@@ -253,8 +256,8 @@ pub(crate) fn election_timer_permille(node: &NodeView, cluster: &ClusterView) ->
     u64::try_from(permille.min(FULL_SCALE)).ok()
 }
 
-/// Describes the copies of the entry that a leader waits for, or else its lease, in several
-/// lengths, longest first. Returns e.g. `x=1 has 2 copies, but S1 knows of only 1, and needs 3`.
+/// Describes the copies of the entry that a leader waits for, or else its lease. Returns e.g.
+/// `x=1 has 2 copies, but S1 knows of only 1, and needs 3`.
 ///
 /// The number of copies is the one in the row below the logs. The leader's count follows if it
 /// differs. While a note asks the user a question, the text does not say why the entry waits.
@@ -263,7 +266,7 @@ pub(crate) fn describe_commit_progress_or_lease(
     cluster: &ClusterView,
     story: &Story,
     is_question_open: bool,
-) -> Option<Vec<String>> {
+) -> Option<Wordings> {
     let RoleView::Leader { lease_end, .. } = leader.role else {
         return None;
     };
@@ -298,20 +301,20 @@ pub(crate) fn describe_commit_progress_or_lease(
             format!("{entry_name}: {copies_text}"),
         ),
     };
-    Some(vec![
+    Some(Wordings::from([
         format!("{medium_form}{wait_reason}"),
         medium_form,
         short_form,
-    ])
+    ]))
 }
 
-/// Returns e.g. `S1's lease: 80 ms left`, longest form first, or `None` if the lease has expired.
+/// Returns e.g. `S1's lease: 80 ms left`, or `None` if the lease has expired.
 fn describe_lease(
     leader: &NodeView,
     leader_name: ServerName<'_>,
     lease_end: VirtualTime,
     now: VirtualTime,
-) -> Option<Vec<String>> {
+) -> Option<Wordings> {
     if lease_end <= now {
         return None;
     }
@@ -321,11 +324,11 @@ fn describe_lease(
         lease_end.since(now).as_millis()
     );
     if leader.clock.drift_ppm == 0 {
-        return Some(vec![text]);
+        return Some(Wordings::from([text]));
     }
 
     // A leader whose clock drifts would report another number.
-    Some(vec![format!("{text}, in real time"), text])
+    Some(Wordings::from([format!("{text}, in real time"), text]))
 }
 
 /// Describes the copies of an entry, and the leader's count as a clause that can follow directly,

@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{ClusterOutlook, WaitReason, WaitReasonKind};
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::{
     RequestStatus, RowContent, RowEventKind, StoryRow, TrackedRequest, unstyled_sentence_text,
 };
@@ -36,8 +37,8 @@ pub(crate) struct RowExplanation {
     pub(crate) row: usize,
     /// The row is explained as it is after this number of lines.
     pub(crate) passed_lines: usize,
-    /// The text of the row in several lengths, longest first.
-    pub(crate) titles: Vec<String>,
+    /// The text of the row.
+    pub(crate) titles: Wordings,
     /// True if the row is a command without an outcome, such as a crash. It has no cause to ask
     /// for.
     pub(crate) is_command: bool,
@@ -58,8 +59,8 @@ pub(crate) struct CauseStep {
     pub(crate) line: usize,
     /// A sentence without a full stop.
     pub(crate) text: String,
-    /// For a command, its texts for a narrow pane, longest first.
-    pub(crate) short_texts: Vec<String>,
+    /// For a command, its texts for a narrow pane.
+    pub(crate) short_texts: Wordings,
     /// The first source of the rule behind the step, such as `§5.2`. Empty for a command.
     pub(crate) section: String,
     /// The rule behind the step, and the values that neither `text` nor the picture shows.
@@ -132,7 +133,7 @@ impl RowExplanation {
         Self {
             row: row_index,
             passed_lines,
-            titles: format_row_titles_longest_first(row, passed_lines),
+            titles: format_row_title(row, passed_lines),
             is_command: matches!(row.latest_content(), RowContent::Actions(_)),
             steps,
             deciding_line,
@@ -240,14 +241,14 @@ fn describe_why_stuck(
     is_stuck.then(|| wait.kind.format_reason(names))
 }
 
-/// Returns the title of a row's explanation in several lengths, longest first.
-fn format_row_titles_longest_first(row: &StoryRow, passed_lines: usize) -> Vec<String> {
+/// Returns the title of a row's explanation.
+fn format_row_title(row: &StoryRow, passed_lines: usize) -> Wordings {
     // A closed row names the copies at its own moment, but the explanation is about the present.
     if let RowContent::Request(request) = row.content_after(passed_lines)
         && request.status() == RequestStatus::Pending
         && !row.is_open_after(passed_lines)
     {
-        return vec![format!("{}: pending", row.describe_command())];
+        return Wordings::from([format!("{}: pending", row.describe_command())]);
     }
 
     // Skip the longest form of a failure, which begins with a file name.

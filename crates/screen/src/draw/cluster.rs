@@ -202,7 +202,7 @@ fn draw_partition_group_frame(group: &PartitionGroup, theme: &Theme, area: Rect,
     pane::draw_border(pane::DASHED, style.remove_modifier(Modifier::BOLD), area, buffer);
 
     // The title leaves room for a corner and a space on each side.
-    let title = choose_longest_fitting(&group.format_titles_longest_first(), area.width.saturating_sub(4));
+    let title = choose_longest_fitting(&group.format_title(), area.width.saturating_sub(4));
     if !title.is_empty() {
         Pen::new(buffer, area, 0)
             .skip(1)

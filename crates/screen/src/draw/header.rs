@@ -2,7 +2,7 @@
 
 use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::phrases::format_count;
+use raft_simulator::__private::phrases::{Wordings, format_count};
 use raft_simulator::playground::{ClusterView, Condition};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -37,8 +37,7 @@ const RANK_SEED: u8 = 9;
 
 /// A part of the header, with wordings of several lengths.
 struct HeaderPart {
-    /// Its wordings, longest first. An empty one hides the part.
-    forms: Vec<String>,
+    forms: Wordings,
     /// The index of the form that is drawn.
     form_index: usize,
     style: Style,
@@ -48,9 +47,9 @@ struct HeaderPart {
 
 impl HeaderPart {
     /// Returns a part that is always shown, at least in its shortest form.
-    fn new_required(rank: u8, style: Style, forms: impl IntoIterator<Item = String>) -> Self {
+    fn new_required(rank: u8, style: Style, forms: impl Into<Wordings>) -> Self {
         Self {
-            forms: forms.into_iter().collect(),
+            forms: forms.into(),
             form_index: 0,
             style,
             rank,
@@ -58,7 +57,7 @@ impl HeaderPart {
     }
 
     /// Returns a part that is hidden if none of its forms fits.
-    fn new_optional(rank: u8, style: Style, forms: impl IntoIterator<Item = String>) -> Self {
+    fn new_optional(rank: u8, style: Style, forms: impl Into<Wordings>) -> Self {
         let mut part = Self::new_required(rank, style, forms);
         part.forms.push(String::new());
         part
@@ -226,8 +225,8 @@ fn build_time_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
     let (pace, pace_style) = choose_pace_label(input, theme);
     let now = format!("{} s", input.snapshot.now);
     let time_forms = match input.journey.past {
-        Some(past) => vec![format!("{now} of {}", past.end), now],
-        None => vec![now],
+        Some(past) => Wordings::from([format!("{now} of {}", past.end), now]),
+        None => Wordings::from([now]),
     };
     let mut parts = vec![
         HeaderPart::new_required(RANK_ESSENTIAL, pace_style, [pace.to_owned()]),
@@ -293,7 +292,7 @@ fn build_fault_parts(faults: &[FaultLabel], names: &ServerNames, theme: &Theme) 
     let labels: Vec<String> = faults.iter().map(|fault| fault.format_with_site(names)).collect();
 
     // Each form lists one fault fewer than the one before, and counts the others: `a, b +2`.
-    let mut forms = vec![format!(" {} ", labels.join(", "))];
+    let mut forms = Wordings::from([format!(" {} ", labels.join(", "))]);
     for listed_count in (1..labels.len()).rev() {
         let omitted_count = labels.len() - listed_count;
         forms.push(format!(
@@ -302,7 +301,7 @@ fn build_fault_parts(faults: &[FaultLabel], names: &ServerNames, theme: &Theme) 
         ));
     }
     forms.push(match faults.len() {
-        1 => format!(" {} ", first_fault.words[0]),
+        1 => format!(" {} ", first_fault.words.longest()),
         count => format!(" {count} faults "),
     });
 
@@ -343,8 +342,8 @@ fn build_settings_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart>
 
     let cut_link_style = with_screen_background(theme.wall, theme);
     let mut parts = vec![
-        HeaderPart::new_optional(RANK_REMARK, cut_link_style, format_cut_links_longest_first(input)),
-        HeaderPart::new_optional(RANK_RULES, theme.bad, format_broken_rules_longest_first(cluster)),
+        HeaderPart::new_optional(RANK_REMARK, cut_link_style, format_cut_links(input)),
+        HeaderPart::new_optional(RANK_RULES, theme.bad, format_broken_rules(cluster)),
     ];
     if is_plain_figure_2(cluster.settings.rules) {
         let forms = ["plain Figure 2", "Figure 2"].map(str::to_owned);
@@ -367,7 +366,7 @@ fn build_settings_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart>
 
 /// Returns a long and a short form, e.g. `cut: S1–S2 S3→S4` and `cut links: 2`, or nothing if no
 /// link is cut.
-fn format_cut_links_longest_first(input: &PaneInput<'_>) -> Vec<String> {
+fn format_cut_links(input: &PaneInput<'_>) -> Wordings {
     let names = input.story.names();
     let mut links = Vec::new();
     for link in input.cut_links() {
@@ -376,27 +375,27 @@ fn format_cut_links_longest_first(input: &PaneInput<'_>) -> Vec<String> {
     }
 
     if links.is_empty() {
-        return Vec::new();
+        return Wordings::default();
     }
-    vec![
+    Wordings::from([
         format!("cut: {}", links.join(" ")),
         format!("cut links: {}", links.len()),
-    ]
+    ])
 }
 
 /// Returns a long and a short form, e.g. `rule broken: up-to-date-check` and `rule broken`, or
 /// nothing if all rules are kept.
-fn format_broken_rules_longest_first(cluster: &ClusterView) -> Vec<String> {
+fn format_broken_rules(cluster: &ClusterView) -> Wordings {
     let rules: Vec<&str> = AnyRule::broken_in(cluster.settings.rules)
         .map(AnyRule::word)
         .collect();
     match rules[..] {
-        [] => vec![],
-        [rule] => vec![format!("rule broken: {rule}"), "rule broken".to_owned()],
-        [..] => vec![
+        [] => Wordings::default(),
+        [rule] => Wordings::from([format!("rule broken: {rule}"), "rule broken".to_owned()]),
+        [..] => Wordings::from([
             format!("rules broken: {}", rules.join(", ")),
             format!("{} rules broken", rules.len()),
-        ],
+        ]),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use raft_play_files::__private::language::format_condition_with_names;
 use raft_play_files::__private::slides::CHOICE_GAP;
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::unstyled_sentence_text;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -127,7 +128,7 @@ pub(super) fn draw_event_or_situation_headline(
     buffer: &mut Buffer,
 ) {
     let sentences = frame.pane_input.headline_forms();
-    let wordings: Vec<String> = frame
+    let wordings: Wordings = frame
         .headline_of_explained_step()
         .into_iter()
         .chain(sentences.iter().map(|sentence| unstyled_sentence_text(sentence)))

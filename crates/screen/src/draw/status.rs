@@ -1,6 +1,7 @@
 //! The requests of clients in a line of text, for places without room for the client's card.
 
 use raft_consensus::types::LogPosition;
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::RequestStatus;
 use raft_simulator::playground::{BarEnd, ClientBar};
 use ratatui::buffer::Buffer;
@@ -51,8 +52,8 @@ pub(super) fn draw_status_on_pane_edge(
     if lines.len() > 1 && total_width > edge.width + 1 {
         let free_width = edge.width.saturating_sub(width_on_edge(&lines[0]) + 2);
         let progress_forms = describe_leader_progress(input).unwrap_or_default();
-        if let Some(short_form) = progress_forms.into_iter().find(|form| width(form) <= free_width) {
-            lines[1] = vec![(short_form, theme.base)];
+        if let Some(short_form) = progress_forms.iter().find(|form| width(form) <= free_width) {
+            lines[1] = vec![(short_form.clone(), theme.base)];
         } else {
             lines.remove(0);
         }
@@ -92,9 +93,9 @@ fn build_status_lines(input: &PaneInput<'_>, theme: &Theme, max_width: u16) -> V
     lines.split_off(first_kept)
 }
 
-/// Describes the copies that the leader still waits for, or else its lease, in several lengths.
-/// Returns `None` if that would distract or mislead.
-pub(super) fn describe_leader_progress(input: &PaneInput<'_>) -> Option<Vec<String>> {
+/// Describes the copies that the leader still waits for, or else its lease. Returns `None` if that
+/// would distract or mislead.
+pub(super) fn describe_leader_progress(input: &PaneInput<'_>) -> Option<Wordings> {
     let view = input.view;
     let cluster = input.snapshot;
     let leader = cluster.node(view.proposal_goal(cluster)?)?;

@@ -8,6 +8,7 @@ mod window;
 use std::ops::Range;
 
 use raft_simulator::__private::explain::LifelineServerState;
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::{
     RowContent, SentencePart, SentenceTone, StoryRow, StyledSentence, line_sentence_variants,
 };
@@ -330,9 +331,8 @@ fn choose_sentence_style(
 }
 
 /// Draws the first of `wordings` that fits into `max_width`, or else the last one, shortened.
-/// `wordings` are ordered from longest to shortest.
 fn draw_longest_fitting_wording(
-    wordings: &[StyledSentence],
+    wordings: &Wordings<StyledSentence>,
     max_width: u16,
     plain_style: Style,
     is_future: bool,
@@ -340,8 +340,7 @@ fn draw_longest_fitting_wording(
     pen: &mut Pen<'_>,
 ) {
     let total_width = |parts: &[SentencePart]| parts.iter().map(|part| width(&part.text)).sum::<u16>();
-    let longest_fitting = wordings.iter().find(|wording| total_width(wording) <= max_width);
-    let Some(sentence) = longest_fitting.or(wordings.last()) else {
+    let Some(sentence) = wordings.choose(|wording| total_width(wording) <= max_width) else {
         return;
     };
 

@@ -1,6 +1,7 @@
 //! Finds the event at which time is stopped, and the headline and marks that describe it.
 
 use raft_simulator::__private::explain::EventReason;
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::{StyledSentence, line_sentence_variants, plain_part};
 
 use super::view::{Overlay, Pace, PaneInput};
@@ -117,25 +118,21 @@ impl PaneInput<'_> {
         DecisionAnnotations::from_story_line(line, self.snapshot, self.story)
     }
 
-    /// Returns the headline in several lengths, longest first, and at least one. It describes the
-    /// decision or event at which time is stopped, or else the cluster's situation.
-    pub(crate) fn headline_forms(&self) -> Vec<StyledSentence> {
+    /// Returns the headline, and at least one. It describes the decision or event at which time is
+    /// stopped, or else the cluster's situation.
+    pub(crate) fn headline_forms(&self) -> Wordings<StyledSentence> {
         if let Some(decision) = self.decision_annotations()
             && !decision.sentences.is_empty()
         {
-            return decision
-                .sentences
-                .into_iter()
-                .map(|text| vec![plain_part(text)])
-                .collect();
+            return decision.sentences.map(|text| vec![plain_part(text)]);
         }
 
         let Some(line) = self.visible_event_line_while_stopped() else {
-            return vec![self.describe_situation()];
+            return Wordings::from([self.describe_situation()]);
         };
 
         let facts = self.story.line_facts(line);
-        let mut forms = line_sentence_variants(&self.story[line], facts);
+        let mut forms = line_sentence_variants(&self.story[line], facts).to_vec();
         if let Some(EventReason::Violation(violation)) = facts.cause.reason.as_deref() {
             // If the longest form does not fit, name the violated property.
             forms.insert(1, vec![plain_part(format!("Violated: {}", violation.title))]);
@@ -143,6 +140,6 @@ impl PaneInput<'_> {
         for form in &mut forms {
             form.push(plain_part("."));
         }
-        forms
+        forms.into_iter().collect()
     }
 }

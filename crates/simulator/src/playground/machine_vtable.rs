@@ -114,7 +114,7 @@ impl MachineVtable {
         }
     }
 
-    /// True for a user's state machine. Scenes, lessons, tasks and the course need the key-value store
+    /// True for a user's state machine. Scenes, lectures, tasks and the course need the key-value store
     /// instead.
     pub fn is_custom_machine(&self) -> bool {
         self.name.is_some()

@@ -42,6 +42,7 @@ use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
     AppendPurpose, EventReason, StoryEvent, StoryLineId, format_server_list,
 };
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::{
     RowContent, StoryRow, line_sentence_variants, unstyled_sentence_text,
 };
@@ -367,20 +368,17 @@ impl<'a> CauseChain<'a> {
         Some(&self.story.rows().all()[row_index])
     }
 
-    /// For a command in a row of user actions, returns that row's text in several lengths, longest
-    /// first. Returns no texts for other lines.
-    fn format_action_texts(&self, line: usize) -> Vec<String> {
+    /// For a command in a row of user actions, returns that row's text. Returns no texts for other
+    /// lines.
+    fn format_action_texts(&self, line: usize) -> Wordings {
         if self.is_command(line)
             && let Some(row) = self.row_containing(line)
             && matches!(row.latest_content(), RowContent::Actions(_))
         {
             let final_sentences = row.sentence_variants(usize::MAX);
-            return final_sentences
-                .iter()
-                .map(|sentence| unstyled_sentence_text(sentence))
-                .collect();
+            return final_sentences.map(|sentence| unstyled_sentence_text(sentence));
         }
-        Vec::new()
+        Wordings::default()
     }
 
     /// Returns the first source that a line cites for its rule, e.g. `§5.2`. A command has none.
@@ -440,7 +438,8 @@ impl<'a> CauseChain<'a> {
             // The long text begins with a file name, which would hide the reason.
             (StoryEvent::Failed, _) => story_line.short.clone(),
             _ => {
-                let longest_text = unstyled_sentence_text(&line_sentence_variants(story_line, facts)[0]);
+                let longest_text =
+                    unstyled_sentence_text(line_sentence_variants(story_line, facts).longest());
                 strip_section_reference(&longest_text).to_owned()
             }
         }

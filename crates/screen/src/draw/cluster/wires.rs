@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{Message, NodeId};
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::playground::MessageView;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -207,13 +208,13 @@ fn choose_detail_level(
     }
 }
 
-/// Returns the wordings of a message's label, longest first, e.g. ` x=1 ▸`, `x=1▸` and `▸`.
+/// Returns the wordings of a message's label, e.g. ` x=1 ▸`, `x=1▸` and `▸`.
 fn format_message_label_variants(
     input: &PaneInput<'_>,
     message: &MessageView,
     detail: MessageDetailLevel,
     direction: Direction,
-) -> Vec<String> {
+) -> Wordings {
     let content = input.message_label(message);
     let arrow = direction.message_arrow();
     // Returns a padded and a compact wording.
@@ -225,10 +226,10 @@ fn format_message_label_variants(
         }
     };
 
-    let mut wordings = Vec::new();
+    let mut wordings = Wordings::default();
     if detail == MessageDetailLevel::SenderAndContent {
         let sender = input.story.names().of(message.envelope.from);
-        wordings.extend(with_arrow(&format!("{sender}: {content}")));
+        wordings = with_arrow(&format!("{sender}: {content}")).into();
     }
 
     if detail != MessageDetailLevel::OneCharacter {

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 
 use raft_consensus::ReadWay;
 use raft_consensus::types::VirtualTime;
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::{ServerNames, detail_with_names};
 use raft_simulator::check::Property;
 use raft_simulator::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
@@ -77,10 +78,8 @@ fn draw_linearizability_verdict(
     buffer: &mut Buffer,
 ) {
     let (symbol, wordings, style) = describe_linearizability(clients, input, theme);
-    let longest_fitting = wordings
-        .iter()
-        .find(|wording| width(wording) + VERDICT_SYMBOL_WIDTH <= inner.width);
-    let text = longest_fitting.or(wordings.last()).map_or("", String::as_str);
+    let fits = |wording: &String| width(wording) + VERDICT_SYMBOL_WIDTH <= inner.width;
+    let text = wordings.choose(fits).map_or("", String::as_str);
 
     let mut pen = Pen::new(buffer, inner, 0);
     pen.skip(1).put(symbol, style).write(" ", style);
@@ -102,13 +101,13 @@ pub(in crate::draw) fn list_requests_newest_first(clients: &ClientsView) -> Vec<
 /// Describes the results of two checks: the search for a linearizable order, and the comparison
 /// with the reference machine.
 ///
-/// Returns a symbol, the wordings from longest to shortest, and a style. A wording is e.g.
+/// Returns a symbol, the wordings, and a style. A wording is e.g.
 /// `linearizable so far   (3 requests)`.
 pub(in crate::draw) fn describe_linearizability(
     clients: &ClientsView,
     input: &PaneInput<'_>,
     theme: &Theme,
-) -> (char, Vec<String>, Style) {
+) -> (char, Wordings, Style) {
     let counts = format_request_counts(clients, input);
     let log_mismatch = clients
         .witness
@@ -116,11 +115,15 @@ pub(in crate::draw) fn describe_linearizability(
         .map(|detail| detail_with_names(Property::ClientsSeeOneLog, detail, input.story.names()));
 
     match (&clients.verdict, log_mismatch) {
-        (ClientsVerdict::NotKept(reason), None) => (glyph::DOT, vec![reason.clone()], theme.warn),
-        (ClientsVerdict::Nothing, None) => (glyph::DOT, vec![NO_REQUESTS_HINT.to_owned()], theme.base),
+        (ClientsVerdict::NotKept(reason), None) => (glyph::DOT, Wordings::from([reason.clone()]), theme.warn),
+        (ClientsVerdict::Nothing, None) => (
+            glyph::DOT,
+            Wordings::from([NO_REQUESTS_HINT.to_owned()]),
+            theme.base,
+        ),
         (ClientsVerdict::NotLinearizable(reason), _) => (
             glyph::DOWN,
-            vec![format!("not linearizable: {reason}   ({counts})")],
+            Wordings::from([format!("not linearizable: {reason}   ({counts})")]),
             theme.bad,
         ),
         (
@@ -131,30 +134,30 @@ pub(in crate::draw) fn describe_linearizability(
             Some(mismatch),
         ) => (
             glyph::DOWN,
-            vec![format!("clients do not see one log: {mismatch}   ({counts})")],
+            Wordings::from([format!("clients do not see one log: {mismatch}   ({counts})")]),
             theme.bad,
         ),
         (ClientsVerdict::Linearizable, None) => (
             glyph::CHECK,
-            vec![
+            Wordings::from([
                 format!("linearizable so far: one order explains all answers   ({counts})"),
                 format!("linearizable so far   ({counts})"),
-            ],
+            ]),
             theme.good,
         ),
         (ClientsVerdict::Undecided, None) if input.story.machine_vtable().is_custom_machine() => (
             glyph::CHECK,
-            vec![format!("all answers agree with the log   ({counts})")],
+            Wordings::from([format!("all answers agree with the log   ({counts})")]),
             theme.good,
         ),
         (ClientsVerdict::Undecided, None) => (
             glyph::CHECK,
-            vec![
+            Wordings::from([
                 format!(
                     "all answers agree with the log (too many requests to search for an order)   ({counts})"
                 ),
                 format!("all answers agree with the log   ({counts})"),
-            ],
+            ]),
             theme.base,
         ),
     }

@@ -2,6 +2,7 @@
 //! are brackets and text, so they work without colours.
 
 use raft_consensus::types::LogIndex;
+use raft_simulator::__private::phrases::Wordings;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -87,9 +88,7 @@ pub(super) fn draw_comparison_on_edge(
     }
 
     let name = table.heading.format_name(comparison.server, input);
-    let wordings: Vec<String> = comparison_wordings(comparison, theme)
-        .map(|text| format!(" {name}: {text} "))
-        .collect();
+    let wordings = comparison_wordings(comparison, theme).map(|text| format!(" {name}: {text} "));
     let text = choose_longest_fitting(&wordings, edge.width.saturating_sub(2));
     Pen::new(buffer, edge, 0)
         .skip(1)
@@ -123,9 +122,10 @@ fn place_comparison_in_lane(
 
     // Only the headline of an event says what a bare `2 > 1` compares.
     let wording_count = if table.shown.events { usize::MAX } else { 1 };
-    for text in comparison_wordings(comparison, theme).take(wording_count) {
+    for text in comparison_wordings(comparison, theme).iter().take(wording_count) {
         for offset in [offset_after_table, offset_after_log] {
-            if offset + width(&text) <= max_end {
+            if offset + width(text) <= max_end {
+                let text = text.clone();
                 return Some(PlacedComparison { offset, text });
             }
         }
@@ -167,11 +167,11 @@ fn column_end_offset(table: &LogTableLayout<'_>, column: Option<&LogColumn>) -> 
     }
 }
 
-/// Returns the wordings of a comparison, longest first. In ASCII mode, `4 ≠ 5` becomes `4 != 5`.
-fn comparison_wordings(comparison: &LogComparisonLabel, theme: &Theme) -> impl Iterator<Item = String> {
+/// Returns the wordings of a comparison. In ASCII mode, `4 ≠ 5` becomes `4 != 5`.
+fn comparison_wordings(comparison: &LogComparisonLabel, theme: &Theme) -> Wordings {
     let not_equal = if theme.is_ascii { "!=" } else { "≠" };
-    let texts = comparison.texts.iter();
-    texts.map(move |text| theme.spelled(&text.replace('≠', not_equal)).to_string())
+    let texts = &comparison.texts;
+    texts.map(|text| theme.spelled(&text.replace('≠', not_equal)).to_string())
 }
 
 fn comparison_style(comparison: &LogComparisonLabel, theme: &Theme) -> Style {

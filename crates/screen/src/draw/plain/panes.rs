@@ -136,8 +136,7 @@ fn print_requests_and_linearizability(input: &PaneInput<'_>, out: &mut PlainPrin
     }
 
     let (_, wordings, _) = clients::describe_linearizability(history, input, &Theme::of(input.view));
-    let longest_wording = &wordings[0];
-    out.push_text(longest_wording);
+    out.push_text(wordings.longest());
 }
 
 /// Returns the current note, with hints on how to continue. It is empty if no note is shown.

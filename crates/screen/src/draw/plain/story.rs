@@ -99,8 +99,7 @@ fn describe_event(story: &Story, line_index: usize) -> String {
         );
     }
 
-    let longest_wording = &line_sentence_variants(line, meaning)[0];
-    unstyled_sentence_text(longest_wording)
+    unstyled_sentence_text(line_sentence_variants(line, meaning).longest())
 }
 
 /// Prints all that a single step has caused: its events, the sent messages and the lost requests.
@@ -279,7 +278,7 @@ fn describe_row_change(
     // A new row is described in full, and an older one only by its new state.
     let (time, mut text) = if is_new_row {
         let (time, _) = row.time_and_server(end);
-        (time, unstyled_sentence_text(&row.sentence_variants(end)[0]))
+        (time, unstyled_sentence_text(row.sentence_variants(end).longest()))
     } else {
         // A refusal can come long after the last step of its request.
         let refusal_line = match row.content_after(end) {

@@ -2,6 +2,7 @@
 
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::__private::explain::{LifelineRole, LifelineServerState, StoryEvent};
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::{
     RowContent, StyledSentence, line_sentence_variants, plain_part, unstyled_sentence_text,
 };
@@ -68,12 +69,8 @@ struct PageCauseStep {
 
 impl PageCauseChain {
     fn from_explanation(explanation: &RowExplanation, story: &Story) -> Self {
-        let title_forms = explanation
-            .titles
-            .iter()
-            .map(|title| vec![plain_part(title)])
-            .collect();
-        let title = choose_longest_fitting(title_forms, LINE_LENGTH);
+        let title_forms = explanation.titles.map(|title| vec![plain_part(title)]);
+        let title = choose_longest_fitting(&title_forms, LINE_LENGTH);
 
         let convert_step = |step: &why::CauseStep| {
             let line = &story[step.line];
@@ -170,7 +167,7 @@ impl PageStory {
             match row.content_after(line_count) {
                 // In Figure 8, the entry is older than the level, so its commit has no other row.
                 RowContent::Event(..) if is_commit && row.weight() == Weight::Turn => {
-                    let shortest_sentence = row.sentence_variants(line_count).pop();
+                    let shortest_sentence = row.sentence_variants(line_count).last().cloned();
                     if let Some(sentence) = shortest_sentence {
                         rows.push(PageStoryRow {
                             sentence,
@@ -321,7 +318,7 @@ impl PageStoryRow {
             id: row.head_line.ordinal,
             part: row_index - history.count_begun_rows(row.first_line_index),
             decided_by: story[deciding_line].ordinal,
-            sentence: choose_longest_fitting(row.sentence_variants_for_list(past_line_count), max_length),
+            sentence: choose_longest_fitting(&row.sentence_variants_for_list(past_line_count), max_length),
             reason: None,
             weight: weight_name(row.weight(), &row.head_line),
             is_future,
@@ -339,7 +336,7 @@ impl PageStoryRow {
         Self {
             id: line.ordinal,
             decided_by: line.ordinal,
-            sentence: choose_longest_fitting(line_sentence_variants(line, facts), SINGLE_EVENT_LENGTH),
+            sentence: choose_longest_fitting(&line_sentence_variants(line, facts), SINGLE_EVENT_LENGTH),
             reason: None,
             weight: weight_name(line.weight, line),
             part: 0,
@@ -353,13 +350,10 @@ impl PageStoryRow {
 }
 
 /// Returns the longest form of a sentence that has up to `max_length` characters, or else the
-/// shortest form. `forms` must be ordered longest first.
-fn choose_longest_fitting(mut forms: Vec<StyledSentence>, max_length: usize) -> StyledSentence {
+/// shortest form.
+fn choose_longest_fitting(forms: &Wordings<StyledSentence>, max_length: usize) -> StyledSentence {
     let fits = |form: &StyledSentence| unstyled_sentence_text(form).chars().count() <= max_length;
-    match forms.iter().position(fits) {
-        Some(index) => forms.swap_remove(index),
-        None => forms.pop().unwrap_or_default(),
-    }
+    forms.choose(fits).cloned().unwrap_or_default()
 }
 
 /// Returns the name by which the page knows the importance of a row that begins with `line`.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{Entry, LogIndex, NodeId, Payload, Term};
 use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::{
     RequestStatus, SentenceTone, StyledSentence, plain_part, styled_part,
 };
@@ -76,8 +77,8 @@ pub(super) struct PageClusterDiagram {
 struct PageServer {
     id: NodeId,
     standing: ServerStatus,
-    /// The name of the status in several lengths, longest first.
-    words: Vec<&'static str>,
+    /// The name of the status.
+    words: Wordings<&'static str>,
     /// The status and its names according to the server itself. The page draws these.
     role: PageRole,
     /// A fact about the server's role that the server does not know.
@@ -89,8 +90,8 @@ struct PageServer {
     /// The commit index. `None` if the server has none, or if it is hidden.
     commit: Option<LogIndex>,
     is_saving: bool,
-    /// What the server is waiting for or has decided, in several lengths.
-    remark: Vec<String>,
+    /// What the server is waiting for or has decided.
+    remark: Wordings,
     tally: Option<PageQuorumTally>,
     /// The values that the server has applied. Empty if they don't matter.
     values: String,
@@ -102,14 +103,14 @@ struct PageRole {
     /// True if the server is not simply a voter.
     is_changing: bool,
     standing: ServerStatus,
-    words: Vec<&'static str>,
+    words: Wordings<&'static str>,
 }
 
 /// The description of the votes that a candidate counts, or of the copies that a leader counts.
 #[derive(Default)]
 struct VoteOrCopyCount {
-    /// The text in several lengths, longest first.
-    remark: Vec<String>,
+    /// The text.
+    remark: Wordings,
     tally: Option<PageQuorumTally>,
     /// The real number, if it differs from the one that the server knows.
     verdict: Option<HiddenFactRemark>,
@@ -129,8 +130,7 @@ struct PageQuorumTally {
 #[derive(Serialize)]
 struct PagePartitionGroup {
     servers: Vec<NodeId>,
-    /// Longest first.
-    titles: Vec<String>,
+    titles: Wordings,
 }
 
 /// The facts about a request that the stage lacks.
@@ -141,8 +141,8 @@ struct PageRequestCard {
     term: Option<Term>,
     is_committed: bool,
     is_lost: bool,
-    /// What became of the request, in several lengths. Empty if its answer already says that.
-    fate: Vec<String>,
+    /// What became of the request. Empty if its answer already says that.
+    fate: Wordings,
     /// Why the answer is wrong, if it is.
     mistake: Option<String>,
     /// The fate or the mistake, as the page writes it outside the card.
@@ -155,7 +155,7 @@ impl PageClusterDiagram {
         let leaders = input.snapshot.leaders();
         for server in &mut self.servers {
             if leaders.iter().any(|leader| leader.id == server.id) {
-                server.remark.clear();
+                server.remark = Wordings::default();
                 server.tally = None;
             }
         }
@@ -178,7 +178,7 @@ impl PageClusterDiagram {
         let islands = groups
             .into_iter()
             .map(|group| PagePartitionGroup {
-                titles: group.format_titles_longest_first(),
+                titles: group.format_title(),
                 servers: group.servers.into_iter().collect(),
             })
             .collect();
@@ -319,8 +319,7 @@ fn build_headline(input: &PaneInput<'_>) -> StyledSentence {
     let text = match shown.headline {
         Headline::ServerCount => format!("{}.", situation::format_server_count(cluster.nodes.len())),
         Headline::Leaders => situation::describe_who_leads(cluster, input.story.names(), shown.terms),
-        // The first headline is the longest.
-        Headline::Situation => return input.headline_forms().swap_remove(0),
+        Headline::Situation => return input.headline_forms().longest().clone(),
     };
     vec![plain_part(text)]
 }
@@ -341,7 +340,7 @@ impl PageServer {
 
         let (status, status_names) = if input.view.shown().observer_facts {
             let status = ServerStatus::from_node(node, input.snapshot);
-            (status, status.long_and_short_name().to_vec())
+            (status, status.long_and_short_name().into())
         } else {
             (card.status, card.role_names.clone())
         };
@@ -423,7 +422,7 @@ fn describe_candidate_votes(
     // A candidate's vote for itself counts only once it is on disk.
     if vote_count == 0 && matches!(node.role, RoleView::Candidate { .. }) {
         return Some(VoteOrCopyCount {
-            remark: vec!["saves its own vote".to_owned(), "saving…".to_owned()],
+            remark: Wordings::from(["saves its own vote".to_owned(), "saving…".to_owned()]),
             ..VoteOrCopyCount::default()
         });
     }
@@ -542,7 +541,7 @@ impl VoteOrCopyCount {
             format!(", {}", count.format_needed_majority())
         };
 
-        let mut remark = vec![format!("{long}{suffix}"), format!("{short}{suffix}"), short];
+        let mut remark = Wordings::from([format!("{long}{suffix}"), format!("{short}{suffix}"), short]);
         if shown.tallies {
             remark.push(count.format_compact());
         }
@@ -581,25 +580,27 @@ impl PageRequestCard {
     }
 }
 
-/// Describes what became of a request in several lengths, e.g. `lost, no answer` and `lost`. The
-/// list is empty if that adds nothing to what the client knows.
-fn describe_request_fate(bar: &ClientBar, status: Option<RequestStatus>) -> Vec<String> {
+/// Describes what became of a request, e.g. `lost, no answer` and `lost`. The list is empty if that
+/// adds nothing to what the client knows.
+fn describe_request_fate(bar: &ClientBar, status: Option<RequestStatus>) -> Wordings {
     let Some(status) = status else {
-        return Vec::new();
+        return Wordings::default();
     };
 
     let word = status.styled_label().text;
     match (&bar.end, status) {
         (BarEnd::Answered { .. }, RequestStatus::Lost) => {
-            vec![format!("{}, but {word}", request::describe_outcome(bar)), word]
+            Wordings::from([format!("{}, but {word}", request::describe_outcome(bar)), word])
         }
         // `committed` alone would look like an answer.
         (BarEnd::Waiting | BarEnd::Unknown(_), RequestStatus::Committed) => {
-            vec![format!("{word}, no answer"), "no answer".to_owned()]
+            Wordings::from([format!("{word}, no answer"), "no answer".to_owned()])
         }
         (BarEnd::Waiting | BarEnd::Unknown(_), RequestStatus::Doomed | RequestStatus::Lost)
-        | (BarEnd::Unknown(_), RequestStatus::Pending) => vec![format!("{word}, no answer"), word],
-        (BarEnd::Refused(_), RequestStatus::Doomed | RequestStatus::Lost) => vec![word],
-        _ => Vec::new(),
+        | (BarEnd::Unknown(_), RequestStatus::Pending) => {
+            Wordings::from([format!("{word}, no answer"), word])
+        }
+        (BarEnd::Refused(_), RequestStatus::Doomed | RequestStatus::Lost) => Wordings::from([word]),
+        _ => Wordings::default(),
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::explain::{StoryEvent, format_server_list};
+use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::playground::{Condition, NodeView, RoleView};
 
 use crate::describe::beginner::{IntroducedVocabulary, ServerActivity};
@@ -29,17 +30,16 @@ impl<'a> PaneInput<'a> {
             Some(vocabulary) => {
                 let electors_text = self
                     .describe_voters_of_rival_leader(node)
-                    .and_then(|forms| forms.into_iter().next());
+                    .map(|forms| forms.longest().clone());
                 ServerCardTexts::for_course(node, self.snapshot, vocabulary, electors_text)
             }
             None => ServerCardTexts::new(node, self.snapshot, self.server_card_detail_wordings(node)),
         }
     }
 
-    /// Returns the detail line of a server's card in several lengths, longest first. It shows the
-    /// first of these that applies: a rival leader's voters, the server's activity, its vote, or
-    /// its values.
-    pub(crate) fn server_card_detail_wordings(&self, node: &NodeView) -> Vec<String> {
+    /// Returns the detail line of a server's card. It shows the first of these that applies: a
+    /// rival leader's voters, the server's activity, its vote, or its values.
+    pub(crate) fn server_card_detail_wordings(&self, node: &NodeView) -> Wordings {
         if let Some(forms) = self.describe_voters_of_rival_leader(node) {
             return forms;
         }
@@ -58,20 +58,20 @@ impl<'a> PaneInput<'a> {
             return content::format_custom_state_for_card(node);
         }
         if self.view.shown().values {
-            return vec![content::format_applied_values(node)];
+            return Wordings::from([content::format_applied_values(node)]);
         }
-        Vec::new()
+        Wordings::default()
     }
 
-    /// Describes a vote in several lengths, e.g. `voted for S1`, `voted S1` and `for S1`.
-    fn describe_vote(&self, candidate: NodeId) -> Vec<String> {
+    /// Describes a vote, e.g. `voted for S1`, `voted S1` and `for S1`.
+    fn describe_vote(&self, candidate: NodeId) -> Wordings {
         let names = self.story.names();
         let name = names.of(candidate);
-        let mut forms = vec![
+        let mut forms = Wordings::from([
             format!("voted for {name}"),
             format!("voted {name}"),
             format!("for {name}"),
-        ];
+        ]);
 
         // On a small card, `for` would leave room for only one letter of a custom name. The check
         // mark is the symbol that a vote has on a link.
@@ -101,14 +101,16 @@ impl<'a> PaneInput<'a> {
 
     /// Describes what a server is doing, for the page, e.g. `voted for S1` and `for S1`. The list
     /// is empty if there is nothing to say.
-    pub(crate) fn describe_server_activity(&self, node: &NodeView) -> Vec<String> {
+    pub(crate) fn describe_server_activity(&self, node: &NodeView) -> Wordings {
         if let Some(vocabulary) = self.view.course_vocabulary() {
             let activity = vocabulary.classify_activity(node, self.snapshot);
             return match (self.describe_voters_of_rival_leader(node), activity) {
                 // The course doesn't shorten `elected by S2`.
-                (Some(electors), _) => vec![electors[0].clone(); 2],
-                (None, ServerActivity::Idle) => Vec::new(),
-                (None, activity) => vec![activity.to_long_text(), activity.to_short_text()],
+                (Some(electors), _) => {
+                    Wordings::from([electors.longest().clone(), electors.longest().clone()])
+                }
+                (None, ServerActivity::Idle) => Wordings::default(),
+                (None, activity) => Wordings::from([activity.to_long_text(), activity.to_short_text()]),
             };
         }
 
@@ -123,19 +125,19 @@ impl<'a> PaneInput<'a> {
         if let Some(candidate_id) = server::find_vote_in_open_election(node, cluster) {
             let candidate = names.of(candidate_id);
             return if is_saving {
-                vec![
+                Wordings::from([
                     format!("voted for {candidate}, saving…"),
                     "saving vote…".to_owned(),
-                ]
+                ])
             } else {
-                vec![format!("voted for {candidate}"), format!("for {candidate}")]
+                Wordings::from([format!("voted for {candidate}"), format!("for {candidate}")])
             };
         }
 
         // A server that is down gets a remark only if it has failed.
         let is_down = ServerStatus::from_node(node, cluster) == ServerStatus::Down;
         if is_down && node.failure.is_none() {
-            return Vec::new();
+            return Wordings::default();
         }
 
         let activity = server::describe_activity(node, cluster, names);
@@ -144,11 +146,11 @@ impl<'a> PaneInput<'a> {
         if !activity.is_empty() {
             activity
         } else if is_saving {
-            vec!["saving…".to_owned()]
+            Wordings::from(["saving…".to_owned()])
         } else if has_lease {
-            vec!["has a lease".to_owned(), "lease".to_owned()]
+            Wordings::from(["has a lease".to_owned(), "lease".to_owned()])
         } else {
-            Vec::new()
+            Wordings::default()
         }
     }
 
@@ -159,10 +161,8 @@ impl<'a> PaneInput<'a> {
         node: &NodeView,
         vocabulary: &IntroducedVocabulary,
     ) -> String {
-        if let Some(forms) = self.describe_voters_of_rival_leader(node)
-            && let Some(longest_form) = forms.into_iter().next()
-        {
-            return longest_form;
+        if let Some(forms) = self.describe_voters_of_rival_leader(node) {
+            return forms.longest().clone();
         }
         vocabulary.classify_activity(node, self.snapshot).to_long_text()
     }
@@ -195,11 +195,11 @@ impl<'a> PaneInput<'a> {
         remarks.into_iter().flatten().collect()
     }
 
-    /// If a term has two leaders, names the other servers that elected this one, in several
-    /// lengths, e.g. `elected by S2`, `by S2` and `✓S2`.
+    /// If a term has two leaders, names the other servers that elected this one, e.g.
+    /// `elected by S2`, `by S2` and `✓S2`.
     ///
     /// The servers' current votes would mislead, because a voter remembers only its last vote.
-    pub(crate) fn describe_voters_of_rival_leader(&self, node: &NodeView) -> Option<Vec<String>> {
+    pub(crate) fn describe_voters_of_rival_leader(&self, node: &NodeView) -> Option<Wordings> {
         let voters = self.voters_of_rival_leader(node)?;
         let other_voters: Vec<&NodeId> = voters.iter().filter(|voter| **voter != node.id).collect();
         if other_voters.is_empty() {
@@ -207,11 +207,11 @@ impl<'a> PaneInput<'a> {
         }
 
         let names = format_server_list(self.story.names(), other_voters.iter().copied());
-        Some(vec![
+        Some(Wordings::from([
             format!("elected by {names}"),
             format!("by {names}"),
             format!("✓{names}"),
-        ])
+        ]))
     }
 
     /// Returns the servers whose votes elected `node`. Returns `None` unless it is one of several

@@ -1,7 +1,4 @@
 //! Turns a row of the Story into sentences.
-//!
-//! Most functions return several variants of one sentence, longest first, so that a view can choose
-//! one that fits.
 
 mod closed;
 mod request;
@@ -20,6 +17,7 @@ use super::row_content::{
 use crate::explain::cause::ExplainedViolation;
 use crate::explain::line_facts::{LabelledLogEntry, LineFacts, RequestContent, StoryEvent};
 use crate::explain::phrases::{format_count, join_with_and};
+use crate::explain::wordings::Wordings;
 use crate::explain::words::format_server_list;
 use crate::explain::words::naming::format_range_with_terms;
 use crate::playground::names::ServerNames;
@@ -83,14 +81,14 @@ fn entry_part(entry: &LabelledLogEntry, is_committed: bool) -> SentencePart {
     styled_part(&entry.name, SentenceTone::Entry { term, is_committed })
 }
 
-fn to_plain_sentences(texts: Vec<String>) -> Vec<StyledSentence> {
-    texts.into_iter().map(|text| vec![plain_part(text)]).collect()
+fn to_plain_sentences(texts: &Wordings) -> Wordings<StyledSentence> {
+    texts.map(|text| vec![plain_part(text)])
 }
 
 impl StoryRow {
-    /// Describes the row after `line_count` lines in several lengths, longest first, e.g.
-    /// `S1 wins term 3, after a failed election` and `S1 wins term 3`.
-    pub fn sentence_variants(&self, line_count: usize) -> Vec<StyledSentence> {
+    /// Describes the row after `line_count` lines, e.g. `S1 wins term 3, after a failed election`
+    /// and `S1 wins term 3`.
+    pub fn sentence_variants(&self, line_count: usize) -> Wordings<StyledSentence> {
         let names = &*self.names;
         let texts = match self.content_after(line_count) {
             // These rows have styled parts.
@@ -101,33 +99,31 @@ impl StoryRow {
 
             // All others are plain text.
             RowContent::Event(RowEventKind::NewServer(id), _) => {
-                vec![format!("{} starts as a new server", names.of(*id))]
+                Wordings::from([format!("{} starts as a new server", names.of(*id))])
             }
-            RowContent::Event(_, 1) => capitalized_line_texts(&self.head_line, names).to_vec(),
+            RowContent::Event(_, 1) => capitalized_line_texts(&self.head_line, names).into(),
             RowContent::Event(_, count) => capitalized_line_texts(&self.head_line, names)
                 .map(|text| format!("{text} ({count} times)"))
-                .to_vec(),
+                .into(),
             RowContent::Actions(commands) => describe_commands(commands, self),
             RowContent::Election(election) => match &election.winner {
                 Some(winner) => describe_won_election(election, winner, names),
                 None => describe_election_without_winner(election, names),
             },
-            RowContent::Omitted(count) => vec![
+            RowContent::Omitted(count) => Wordings::from([
                 format!("{count} rows are left out here, to save memory"),
                 format!("{count} rows are left out"),
-            ],
+            ]),
             RowContent::Workload(workload) => describe_workload(*workload),
-            RowContent::Snapshots(servers) => {
-                vec![format_servers_with_verb(
-                    names,
-                    servers,
-                    "takes a snapshot",
-                    "take snapshots",
-                )]
-            }
+            RowContent::Snapshots(servers) => Wordings::from([format_servers_with_verb(
+                names,
+                servers,
+                "takes a snapshot",
+                "take snapshots",
+            )]),
             RowContent::Violation(violation) => describe_violation(violation),
         };
-        to_plain_sentences(texts)
+        to_plain_sentences(&texts)
     }
 
     /// Describes the row after `line_count` lines for a reader who has already seen its command,
@@ -141,7 +137,7 @@ impl StoryRow {
             },
             _ => self.sentence_variants(line_count),
         };
-        unstyled_sentence_text(&sentences[0])
+        unstyled_sentence_text(sentences.longest())
     }
 
     /// Returns why the row has gone wrong after `line_count` lines, if the row itself knows that,
@@ -207,13 +203,13 @@ impl StoryRow {
             RowContent::Request(request) => describe_request_command(request, self),
             _ => self.sentence_variants(usize::MAX),
         };
-        unstyled_sentence_text(&sentences[0])
+        unstyled_sentence_text(sentences.longest())
     }
 
     /// Describes the row's final state in full, with the reason if something went wrong, e.g.
     /// `S2 fails to win term 3 (S2 can't reach any other voter)`.
     pub fn describe_final_state(&self) -> String {
-        let longest_text = unstyled_sentence_text(&self.sentence_variants(usize::MAX)[0]);
+        let longest_text = unstyled_sentence_text(self.sentence_variants(usize::MAX).longest());
 
         // A violation is followed by whole sentences about the step and the rule that led to it.
         if let RowContent::Violation(violation) = self.latest_content() {
@@ -266,12 +262,12 @@ fn join_parts_with_and(items: Vec<SentencePart>) -> StyledSentence {
     sentence
 }
 
-/// Describes the commands that share a row, longest first, e.g. `You crash S1 and S2`.
-fn describe_commands(commands: &[Command], row: &StoryRow) -> Vec<String> {
+/// Describes the commands that share a row, e.g. `You crash S1 and S2`.
+fn describe_commands(commands: &[Command], row: &StoryRow) -> Wordings {
     let actor = if row.is_scripted { "Script:" } else { "You" };
     match commands {
         [Command::Partition(groups)] => return describe_partition(actor, groups, row),
-        [_] => return capitalized_line_texts(&row.head_line, &row.names).to_vec(),
+        [_] => return capitalized_line_texts(&row.head_line, &row.names).into(),
         _ => {}
     }
 
@@ -286,22 +282,17 @@ fn describe_commands(commands: &[Command], row: &StoryRow) -> Vec<String> {
 }
 
 /// Returns e.g. `You crash S1 and S2`, `You crash S1 S2` and `You crash 2 servers`.
-fn describe_command_on_servers(
-    actor: &str,
-    verb: &str,
-    servers: &[NodeId],
-    names: &ServerNames,
-) -> Vec<String> {
+fn describe_command_on_servers(actor: &str, verb: &str, servers: &[NodeId], names: &ServerNames) -> Wordings {
     let objects = [
         join_with_and(servers.iter().map(|id| names.of(*id))),
         format_server_list(names, servers),
         format!("{} servers", servers.len()),
     ];
-    objects.map(|object| format!("{actor} {verb} {object}")).to_vec()
+    objects.map(|object| format!("{actor} {verb} {object}")).into()
 }
 
 /// Returns e.g. `You heal the network and restart S1`, and `You make 2 repairs`.
-fn describe_fault_repairs(actor: &str, commands: &[Command], row: &StoryRow) -> Vec<String> {
+fn describe_fault_repairs(actor: &str, commands: &[Command], row: &StoryRow) -> Wordings {
     // Name each kind of repair once, in the order of the commands.
     let mut repairs: Vec<String> = Vec::new();
     for command in commands {
@@ -322,10 +313,10 @@ fn describe_fault_repairs(actor: &str, commands: &[Command], row: &StoryRow) -> 
     }
 
     let all_repairs = format!("{actor} {}", join_with_and(&repairs));
-    let mut variants = vec![
+    let mut variants = Wordings::from([
         all_repairs.clone(),
         format!("{actor} make {} repairs", commands.len()),
-    ];
+    ]);
 
     // `heal` alone leaves the settings of links as they are.
     let resets_links = commands
@@ -335,14 +326,14 @@ fn describe_fault_repairs(actor: &str, commands: &[Command], row: &StoryRow) -> 
         && !resets_links
         && let Some(remaining_fault) = row.faults.describe_remaining_fault(&Command::Heal)
     {
-        variants.insert(0, format!("{all_repairs}, but {remaining_fault}"));
+        variants.push_front(format!("{all_repairs}, but {remaining_fault}"));
     }
     variants
 }
 
-/// Describes a partition command, longest first, e.g. `You partition S1 S2 | S3 S4 | S5`,
+/// Describes a partition command, e.g. `You partition S1 S2 | S3 S4 | S5`,
 /// `You make groups of 2 | 2 | 1` and `You make 3 groups`.
-fn describe_partition(actor: &str, named_groups: &[Vec<NodeId>], row: &StoryRow) -> Vec<String> {
+fn describe_partition(actor: &str, named_groups: &[Vec<NodeId>], row: &StoryRow) -> Wordings {
     // Each server that the command doesn't name forms a group by itself.
     let is_named = |id: NodeId| named_groups.iter().any(|group| group.contains(&id));
     let unnamed_servers = row.lifelines.iter().filter(|server| !is_named(server.id));
@@ -359,11 +350,11 @@ fn describe_partition(actor: &str, named_groups: &[Vec<NodeId>], row: &StoryRow)
     // More than two groups, or a single one, can only be listed or counted.
     let [first, second] = groups[..] else {
         let sizes: Vec<String> = groups.iter().map(|group| group.len().to_string()).collect();
-        return vec![
+        return Wordings::from([
             listing_all_groups,
             format!("{actor} make groups of {}", sizes.join(" | ")),
             format!("{actor} make {} groups", groups.len()),
-        ];
+        ]);
     };
 
     // Of two groups, the smaller one is cut off.
@@ -377,47 +368,47 @@ fn describe_partition(actor: &str, named_groups: &[Vec<NodeId>], row: &StoryRow)
     // Isolating one server from several others needs no list of the groups.
     let isolates_one_server = smaller.len() == 1 && first.len() != second.len();
     if !isolates_one_server {
-        variants.insert(0, listing_all_groups);
+        variants.push_front(listing_all_groups);
         variants.push(format!("{actor} cut {} servers off", smaller.len()));
     }
     variants
 }
 
-/// Describes a partition that cuts `group` off from the rest, longest first, e.g.
+/// Describes a partition that cuts `group` off from the rest, e.g.
 /// `You cut S2 off, which reconnects S1` and `You cut S2 off`.
-fn describe_cutting_off(actor: &str, group: &[NodeId], row: &StoryRow) -> Vec<String> {
+fn describe_cutting_off(actor: &str, group: &[NodeId], row: &StoryRow) -> Wordings {
     let cut_off = format!("{actor} cut {} off", format_server_list(&row.names, group));
     let Some(side_effect) = row.repartition_side_effect() else {
-        return vec![cut_off];
+        return Wordings::from([cut_off]);
     };
 
     let reconnected = format_server_list(&row.names, &side_effect.servers);
-    vec![
+    Wordings::from([
         format!("{cut_off}, which reconnects {reconnected}"),
         format!("{cut_off}, reconnect {reconnected}"),
         cut_off,
-    ]
+    ])
 }
 
-/// Describes a violation, longest first. The shortest is e.g. `Violated: Leader Completeness`.
-fn describe_violation(violation: &ExplainedViolation) -> Vec<String> {
+/// Describes a violation. The shortest is e.g. `Violated: Leader Completeness`.
+fn describe_violation(violation: &ExplainedViolation) -> Wordings {
     let ExplainedViolation { title, detail, .. } = violation;
     if violation.is_side_effect {
-        return vec![
+        return Wordings::from([
             format!("Violated, but no harm yet: {title}. {detail}"),
             "An unsafe step, but no harm yet".to_owned(),
             "An unsafe step".to_owned(),
-        ];
+        ]);
     }
-    vec![
+    Wordings::from([
         format!("Violated: {title}. {detail}"),
         format!("Violated: {title}"),
-    ]
+    ])
 }
 
 /// Returns the long and the short text of a single line, with the names of entries styled, e.g.
 /// `x=4` in `S3 appends entry 6 (x=4) and sends it`.
-pub fn line_sentence_variants(line: &StoryLine, facts: &LineFacts) -> Vec<StyledSentence> {
+pub fn line_sentence_variants(line: &StoryLine, facts: &LineFacts) -> Wordings<StyledSentence> {
     let entries = match &facts.event {
         StoryEvent::Appended { entry, .. } => std::slice::from_ref(entry),
         StoryEvent::ReplicationStep(range)
@@ -431,7 +422,7 @@ pub fn line_sentence_variants(line: &StoryLine, facts: &LineFacts) -> Vec<Styled
 
     capitalized_line_texts(line, &facts.names)
         .map(|text| style_entry_names(&text, entries, are_committed))
-        .to_vec()
+        .into()
 }
 
 /// Splits `text` into plain parts and styled names of `entries`, which it looks for in order.
@@ -502,48 +493,48 @@ fn format_servers_with_verb<'n>(
     }
 }
 
-/// Describes an election with a winner, longest first, e.g.
-/// `S1 wins term 3, after a failed election` and `S1 wins term 3`.
+/// Describes an election with a winner, e.g. `S1 wins term 3, after a failed election` and
+/// `S1 wins term 3`.
 fn describe_won_election(
     election: &ElectionSummary,
     winner: &ElectionWinner,
     names: &ServerNames,
-) -> Vec<String> {
+) -> Wordings {
     let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
     if election.second_vote.is_some() {
-        return vec![format!("{wins}, but a server voted twice"), wins];
+        return Wordings::from([format!("{wins}, but a server voted twice"), wins]);
     }
 
     match winner.failed_terms {
-        0 => vec![wins],
-        1 => vec![format!("{wins}, after a failed election"), wins],
-        failed_terms => vec![
+        0 => Wordings::from([wins]),
+        1 => Wordings::from([format!("{wins}, after a failed election"), wins]),
+        failed_terms => Wordings::from([
             format!("{wins}, after {failed_terms} failed elections"),
             format!("{wins}, after {failed_terms} failed tries"),
             wins,
-        ],
+        ]),
     }
 }
 
-/// Describes an election that is still running or has failed, longest first, e.g.
-/// `S1 asks for votes in term 3` or `S1 and S2 fail to win terms 3–5`.
-fn describe_election_without_winner(election: &ElectionSummary, names: &ServerNames) -> Vec<String> {
+/// Describes an election that is still running or has failed, e.g. `S1 asks for votes in term 3` or
+/// `S1 and S2 fail to win terms 3–5`.
+fn describe_election_without_winner(election: &ElectionSummary, names: &ServerNames) -> Wordings {
     let candidates_with_verb =
         |singular, plural| format_servers_with_verb(names, election.candidates.keys(), singular, plural);
 
     // The candidates have asked only for pre-votes.
     if !election.is_past_pre_vote {
         if !election.is_pending {
-            return vec![format!(
+            return Wordings::from([format!(
                 "{} too few pre-votes",
                 candidates_with_verb("gets", "get")
-            )];
+            )]);
         }
         let candidates_ask_if = candidates_with_verb("asks if it could", "ask if they could");
-        return vec![
+        return Wordings::from([
             format!("{candidates_ask_if} win an election (PreVote)"),
             format!("{} for pre-votes", candidates_with_verb("asks", "ask")),
-        ];
+        ]);
     }
 
     let spans_several_terms = election.first_term < election.last_term;
@@ -557,24 +548,24 @@ fn describe_election_without_winner(election: &ElectionSummary, names: &ServerNa
     if !election.is_pending {
         let candidates_fail = candidates_with_verb("fails", "fail");
         let count_loses = format_count(election.candidates.len(), "candidate loses", "candidates lose");
-        return vec![
+        return Wordings::from([
             format!("{candidates_fail} to win {terms}"),
             format!("{count_loses} {terms}"),
-        ];
+        ]);
     }
 
     // The last term can still be won.
     let candidates_ask = candidates_with_verb("asks", "ask");
     if spans_several_terms {
-        vec![
+        Wordings::from([
             format!("{candidates_ask} for votes in {terms}, with no winner yet"),
             format!("No winner yet in {terms}"),
-        ]
+        ])
     } else {
-        vec![
+        Wordings::from([
             format!("{candidates_ask} for votes in {terms}"),
             format!("{candidates_ask} for votes"),
-        ]
+        ])
     }
 }
 
@@ -587,8 +578,8 @@ fn format_nonzero_counts(counts: &[(usize, &str)]) -> String {
     parts.join(", ")
 }
 
-/// Sums up the workload's requests, longest first, e.g. `Requests of clients: 3 ok, 1 refused`.
-fn describe_workload(workload: WorkloadSummary) -> Vec<String> {
+/// Sums up the workload's requests, e.g. `Requests of clients: 3 ok, 1 refused`.
+fn describe_workload(workload: WorkloadSummary) -> Wordings {
     let WorkloadSummary {
         done,
         refused,
@@ -603,19 +594,19 @@ fn describe_workload(workload: WorkloadSummary) -> Vec<String> {
         (waiting, "waiting"),
     ]);
 
-    vec![
+    Wordings::from([
         format!("Requests of clients: {results}"),
         format!("Clients: {results}"),
         format!("Clients: {done} of {total} ok"),
-    ]
+    ])
 }
 
-/// Describes entries without requests, longest first, e.g. `S1 appends x=1: committed` or
+/// Describes entries without requests, e.g. `S1 appends x=1: committed` or
 /// `S1 appends x=1 … x=3: 2 committed, 1 waiting`.
 fn describe_entries_without_requests(
     entries: &EntriesWithoutRequests,
     names: &ServerNames,
-) -> Vec<StyledSentence> {
+) -> Wordings<StyledSentence> {
     let EntriesWithoutRequests {
         count,
         committed,
@@ -637,7 +628,7 @@ fn describe_entries_without_requests(
         };
         let short = vec![first_entry, plain_part(": "), status.styled_label()];
         let long = [&[leader_appends], &short[..]].concat();
-        return vec![long, short];
+        return Wordings::from([long, short]);
     }
 
     // Several entries have a count for each status.
@@ -647,7 +638,7 @@ fn describe_entries_without_requests(
         (count - committed - lost, "waiting"),
     ]);
     let last_entry = entry_part(&entries.last, committed == count);
-    vec![
+    Wordings::from([
         vec![
             leader_appends,
             first_entry,
@@ -656,12 +647,12 @@ fn describe_entries_without_requests(
             plain_part(format!(": {results}")),
         ],
         vec![plain_part(format!("{count} entries: {results}"))],
-    ]
+    ])
 }
 
-/// Describes how a follower catches up, longest first, e.g. `S2 deletes x=1 x=2, and catches up`,
+/// Describes how a follower catches up, e.g. `S2 deletes x=1 x=2, and catches up`,
 /// `S2 deletes x=1 x=2` and `S2 deletes 2 entries`.
-fn describe_log_repair(repair: &LogRepairSummary, names: &ServerNames) -> Vec<StyledSentence> {
+fn describe_log_repair(repair: &LogRepairSummary, names: &ServerNames) -> Wordings<StyledSentence> {
     let follower = names.of(repair.follower);
     let progress = match (repair.is_done, repair.has_snapshot) {
         (true, true) => "catches up from a snapshot",
@@ -670,7 +661,7 @@ fn describe_log_repair(repair: &LogRepairSummary, names: &ServerNames) -> Vec<St
         (false, false) => "is behind the leader",
     };
     if repair.deleted.labelled_entries.is_empty() {
-        return vec![vec![plain_part(format!("{follower} {progress}"))]];
+        return Wordings::from([vec![plain_part(format!("{follower} {progress}"))]]);
     }
 
     let deleted_count = usize::try_from(repair.deleted.entry_count()).unwrap_or(usize::MAX);
@@ -680,7 +671,7 @@ fn describe_log_repair(repair: &LogRepairSummary, names: &ServerNames) -> Vec<St
         deleted_count,
     ));
 
-    let mut variants = Vec::new();
+    let mut variants = Wordings::default();
     if repair.is_done {
         variants.push([&deletion[..], &[plain_part(format!(", and {progress}"))]].concat());
     }

@@ -14,12 +14,13 @@ use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{
     ElectionSummary, EntriesWithoutRequests, RequestStatus, RowContent, WorkloadSummary,
 };
+use crate::explain::wordings::Wordings;
 use crate::playground::names::ServerNames;
 
 impl StoryRow {
     /// Like [`sentence_variants`](Self::sentence_variants), for a list of rows that is redrawn as
     /// time passes. A closed row drops words such as "pending", which a later row could contradict.
-    pub fn sentence_variants_for_list(&self, line_count: usize) -> Vec<StyledSentence> {
+    pub fn sentence_variants_for_list(&self, line_count: usize) -> Wordings<StyledSentence> {
         // A row that has not begun is shown as it will end.
         let has_begun = self.first_line_index < line_count;
         let shown_line_count = if has_begun { line_count } else { usize::MAX };
@@ -34,7 +35,7 @@ impl StoryRow {
 
     /// Describes `content` without words about the present, e.g. `You write x=4 at S3` for a
     /// pending write. Returns `None` if the usual wording stays true.
-    fn describe_closed_row(&self, content: &RowContent) -> Option<Vec<StyledSentence>> {
+    fn describe_closed_row(&self, content: &RowContent) -> Option<Wordings<StyledSentence>> {
         match content {
             RowContent::Request(request) => {
                 let commands = describe_request_command(request, self);
@@ -49,22 +50,24 @@ impl StoryRow {
                 Some(append_failure(&subjects, " ", "can no longer be committed"))
             }
             RowContent::Entries(entries) if entries.committed + entries.lost == 0 => {
-                Some(vec![describe_appended_entries(entries, &self.names)?])
+                Some(Wordings::from([describe_appended_entries(entries, &self.names)?]))
             }
-            RowContent::Election(election) if election.winner.is_none() => {
-                describe_unfinished_elections(election, &self.names).map(to_plain_sentences)
-            }
+            RowContent::Election(election) if election.winner.is_none() => Some(to_plain_sentences(
+                &describe_unfinished_elections(election, &self.names)?,
+            )),
             RowContent::Workload(workload) if workload.done + workload.refused + workload.unknown > 0 => {
                 let without_waiting = WorkloadSummary {
                     waiting: 0,
                     ..*workload
                 };
-                Some(to_plain_sentences(describe_workload(without_waiting)))
+                Some(to_plain_sentences(&describe_workload(without_waiting)))
             }
-            RowContent::Violation(violation) if violation.is_side_effect => Some(to_plain_sentences(vec![
-                format!("An unsafe step: {}. {}", violation.title, violation.detail),
-                "An unsafe step".to_owned(),
-            ])),
+            RowContent::Violation(violation) if violation.is_side_effect => {
+                Some(to_plain_sentences(&Wordings::from([
+                    format!("An unsafe step: {}. {}", violation.title, violation.detail),
+                    "An unsafe step".to_owned(),
+                ])))
+            }
             _ => None,
         }
     }
@@ -86,9 +89,9 @@ fn describe_appended_entries(
     Some(sentence)
 }
 
-/// Returns e.g. `S1 asks for votes in terms 2–4`, and a shorter variant. Returns `None` unless the
+/// Returns e.g. `S1 asks for votes in terms 2–4`. Returns `None` unless the
 /// usual wording would say "no winner yet".
-fn describe_unfinished_elections(election: &ElectionSummary, names: &ServerNames) -> Option<Vec<String>> {
+fn describe_unfinished_elections(election: &ElectionSummary, names: &ServerNames) -> Option<Wordings> {
     let first_term = election.first_term;
     let last_term = election.last_term;
     if !election.is_past_pre_vote || !election.is_pending || first_term == last_term {
@@ -96,14 +99,14 @@ fn describe_unfinished_elections(election: &ElectionSummary, names: &ServerNames
     }
 
     let candidates_ask = format_servers_with_verb(names, election.candidates.keys(), "asks", "ask");
-    Some(vec![
+    Some(Wordings::from([
         format!("{candidates_ask} for votes in terms {first_term}–{last_term}"),
         format!("Elections in terms {first_term}–{last_term}"),
-    ])
+    ]))
 }
 
 /// Ends each of the `beginnings` with `separator` and with `failure`, styled as a bad result.
-fn append_failure(beginnings: &[StyledSentence], separator: &str, failure: &str) -> Vec<StyledSentence> {
+fn append_failure(beginnings: &[StyledSentence], separator: &str, failure: &str) -> Wordings<StyledSentence> {
     let result = styled_part(failure, SentenceTone::Bad);
     build_result_sentence_variants(beginnings, separator, &result, &[String::new()])
 }

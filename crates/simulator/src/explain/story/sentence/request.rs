@@ -10,6 +10,7 @@ use crate::explain::line_facts::{LifelineRole, RequestAnswer, RequestContent};
 use crate::explain::phrases::format_count;
 use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{RequestStatus, TrackedRequest};
+use crate::explain::wordings::Wordings;
 
 /// Maximum number of writes that one row names.
 const NAMED_MAX: usize = 12;
@@ -113,41 +114,41 @@ fn format_copies_suffix(request: &TrackedRequest, copies: CopyCount) -> String {
     }
 }
 
-/// Returns the texts that can follow a request's status, longest first, e.g. `, 3 copies`. The last
-/// one is usually empty, so that a narrow view can leave the detail out.
-fn format_status_detail_variants(request: &TrackedRequest, row: &StoryRow) -> Vec<String> {
+/// Returns the texts that can follow a request's status, e.g. `, 3 copies`. The last one is usually
+/// empty, so that a narrow view can leave the detail out.
+fn format_status_detail_variants(request: &TrackedRequest, row: &StoryRow) -> Wordings {
     let status = request.status();
     let copies = count_copies(request, row);
 
     // Only a broken rule allows a committed write without copies, so this is never left out.
     let is_plain_write = matches!(request.content, RequestContent::Write(_));
     if is_plain_write && status == RequestStatus::Committed && copies.total == 0 {
-        return vec![", 0 copies".to_owned()];
+        return Wordings::from([", 0 copies".to_owned()]);
     }
 
     let copies_suffix = format_copies_suffix(request, copies);
     let mut details = match (status, &request.answer) {
         (RequestStatus::Pending, _) => format_pending_details(request, copies, copies_suffix),
-        (RequestStatus::Committed, Some(RequestAnswer::Unknown)) => {
-            vec![
-                format!("{copies_suffix}. The client got no answer"),
-                copies_suffix,
-            ]
-        }
+        (RequestStatus::Committed, Some(RequestAnswer::Unknown)) => Wordings::from([
+            format!("{copies_suffix}. The client got no answer"),
+            copies_suffix,
+        ]),
         (RequestStatus::Committed | RequestStatus::Done, Some(RequestAnswer::Done(answer)))
             if is_answer_worth_showing(request, answer) =>
         {
-            vec![
+            Wordings::from([
                 format!("{copies_suffix}. Answer: {answer}"),
                 format!(": {answer}"),
-            ]
+            ])
         }
-        (RequestStatus::Committed, _) => vec![copies_suffix],
-        (RequestStatus::Refused, _) if request.is_committed() => vec![" by its session".to_owned()],
+        (RequestStatus::Committed, _) => Wordings::from([copies_suffix]),
+        (RequestStatus::Refused, _) if request.is_committed() => {
+            Wordings::from([" by its session".to_owned()])
+        }
         (RequestStatus::Lost, Some(RequestAnswer::Done(_))) => {
-            vec![", although the client got ok".to_owned(), " after ok".to_owned()]
+            Wordings::from([", although the client got ok".to_owned(), " after ok".to_owned()])
         }
-        _ => Vec::new(),
+        _ => Wordings::default(),
     };
     details.push(String::new());
     details
@@ -164,24 +165,24 @@ fn is_answer_worth_showing(request: &TrackedRequest, answer: &str) -> bool {
     !is_usual_answer && !is_read_or_membership_change
 }
 
-/// Returns what a pending request waits for, longest first, e.g. `, 2 copies, needs 3`.
-fn format_pending_details(request: &TrackedRequest, copies: CopyCount, copies_suffix: String) -> Vec<String> {
+/// Returns what a pending request waits for, e.g. `, 2 copies, needs 3`.
+fn format_pending_details(request: &TrackedRequest, copies: CopyCount, copies_suffix: String) -> Wordings {
     if request.is_withheld() {
-        return vec![format!("{copies_suffix}, but of an old term"), copies_suffix];
+        return Wordings::from([format!("{copies_suffix}, but of an old term"), copies_suffix]);
     }
     if copies_suffix.is_empty() {
-        return vec![copies_suffix];
+        return Wordings::from([copies_suffix]);
     }
     let Some(needed) = request.copies_needed() else {
-        return vec![copies_suffix];
+        return Wordings::from([copies_suffix]);
     };
 
     // Without an explanation, enough copies would seem to contradict the status.
     if copies.total >= needed {
-        return vec![format!("{copies_suffix}, but too few replies yet")];
+        return Wordings::from([format!("{copies_suffix}, but too few replies yet")]);
     }
 
-    let mut details = Vec::new();
+    let mut details = Wordings::default();
     if copies.down == 0 {
         details.push(format!(", with {} of the {needed} copies it needs", copies.total));
     }
@@ -197,8 +198,8 @@ pub(super) fn build_result_sentence_variants(
     separator: &str,
     result: &SentencePart,
     details: &[String],
-) -> Vec<StyledSentence> {
-    let mut sentences = Vec::new();
+) -> Wordings<StyledSentence> {
+    let mut sentences = Wordings::default();
     for beginning in beginnings {
         for detail in details {
             let ending = styled_part(format!("{}{detail}", result.text), result.tone);
@@ -208,8 +209,8 @@ pub(super) fn build_result_sentence_variants(
     sentences
 }
 
-/// Describes the command that sent a request, longest first, e.g. `You write x=4 at S3`.
-pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow) -> Vec<StyledSentence> {
+/// Describes the command that sent a request, e.g. `You write x=4 at S3`.
+pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow) -> Wordings<StyledSentence> {
     let at_server = match request.node {
         Some(server) => format!(" at {}", row.names.of(server)),
         None => String::new(),
@@ -222,14 +223,14 @@ pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow)
             } else {
                 "You write "
             };
-            vec![
+            Wordings::from([
                 vec![
                     plain_part(client_writes),
                     format_request_name(request),
                     plain_part(&at_server),
                 ],
                 vec![format_request_name(request), plain_part(&at_server)],
-            ]
+            ])
         }
         RequestContent::Read(key, way) => {
             let client_reads = if row.is_scripted {
@@ -242,10 +243,10 @@ pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow)
                 ReadWay::Log => " by log",
                 ReadWay::Lease => " by lease",
             };
-            vec![
+            Wordings::from([
                 vec![plain_part(format!("{client_reads}{key}{at_server}{by_method}"))],
                 vec![plain_part(format!("Read {key}{at_server}{by_method}"))],
-            ]
+            ])
         }
         // All other requests use the narrator's line for their command.
         RequestContent::InSession(_)
@@ -254,14 +255,13 @@ pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow)
         | RequestContent::Transfer(_)
         | RequestContent::Other(_) => {
             let [long, short] = capitalized_line_texts(&row.head_line, &row.names).map(plain_part);
-            vec![vec![long], vec![short], vec![format_request_name(request)]]
+            Wordings::from([vec![long], vec![short], vec![format_request_name(request)]])
         }
     }
 }
 
-/// Describes a request with its status, longest first, e.g.
-/// `You write x=4 at S3: committed, 3 copies`.
-pub(super) fn describe_request(request: &TrackedRequest, row: &StoryRow) -> Vec<StyledSentence> {
+/// Describes a request with its status, e.g. `You write x=4 at S3: committed, 3 copies`.
+pub(super) fn describe_request(request: &TrackedRequest, row: &StoryRow) -> Wordings<StyledSentence> {
     let commands = describe_request_command(request, row);
 
     // The user needs the number of a new session for the next command, so it is never left out.
@@ -286,14 +286,14 @@ pub(super) fn describe_request(request: &TrackedRequest, row: &StoryRow) -> Vec<
     )
 }
 
-/// Names one or more requests as the subject of a sentence, longest first, e.g. `x=1, x=2 and x=3`
-/// and `x=1 … x=3`.
-pub(super) fn name_requests_as_sentence_subject(requests: &[TrackedRequest]) -> Vec<StyledSentence> {
+/// Names one or more requests as the subject of a sentence, e.g. `x=1, x=2 and x=3` and
+/// `x=1 … x=3`.
+pub(super) fn name_requests_as_sentence_subject(requests: &[TrackedRequest]) -> Wordings<StyledSentence> {
     let count = requests.len();
     let first = &requests[0];
     let last = &requests[count - 1];
 
-    let mut variants = Vec::new();
+    let mut variants = Wordings::default();
     let is_first_try = last.was_retried && !matches!(last.content, RequestContent::Retry(_));
     if is_first_try {
         variants.push(vec![plain_part("The first try of "), format_request_name(last)]);
@@ -313,20 +313,20 @@ pub(super) fn name_requests_as_sentence_subject(requests: &[TrackedRequest]) -> 
     variants
 }
 
-/// Describes the common status of one or more requests without their commands, longest first, e.g.
+/// Describes the common status of one or more requests without their commands, e.g.
 /// `x=1 and x=2 are committed, 3 copies`.
 pub(super) fn describe_shared_request_status(
     requests: &[TrackedRequest],
     row: &StoryRow,
-) -> Vec<StyledSentence> {
+) -> Wordings<StyledSentence> {
     let count = requests.len();
     let last = &requests[count - 1];
     if let Some(read_result) = format_read_result(last) {
-        return vec![vec![plain_part("The read returns: "), read_result]];
+        return Wordings::from([vec![plain_part("The read returns: "), read_result]]);
     }
 
     // Show a detail only if it is true of every request.
-    let mut common_details = format_status_detail_variants(last, row);
+    let mut common_details = format_status_detail_variants(last, row).to_vec();
     for request in &requests[..count - 1] {
         let details = format_status_detail_variants(request, row);
         common_details.retain(|detail| details.contains(detail));
