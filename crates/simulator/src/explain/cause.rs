@@ -128,6 +128,8 @@ pub enum MissedHeartbeatReason {
     Fired,
     /// This leader has stopped.
     Down(NodeId),
+    /// This leader has stopped, and now runs again as a follower.
+    Restarted(NodeId),
     /// This leader is frozen, or was.
     Frozen(NodeId),
     /// The server itself was frozen.

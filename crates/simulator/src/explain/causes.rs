@@ -396,6 +396,11 @@ impl CauseTracker {
                     return (text, reach.origins.first().copied());
                 }
 
+                // A leader refuses its waiting reads before it learns who has replaced it.
+                if let Some(step_down_line) = self.triggers.find_current_step_down(context, server) {
+                    return (format!("{name} has just stepped down"), Some(step_down_line));
+                }
+
                 let text = format!("{name} knows of no leader");
                 (text, self.triggers.find_no_leader_cause(context, server))
             }

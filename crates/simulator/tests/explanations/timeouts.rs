@@ -196,6 +196,9 @@ fn is_true_silence(
             })
         }
         MissedHeartbeatReason::Down(leader) => has_led(leader) && has_stopped(past, leader),
+        MissedHeartbeatReason::Restarted(leader) => {
+            has_led(leader) && has_command(past, |own| *own == Command::Restart(leader))
+        }
         MissedHeartbeatReason::Frozen(leader) => {
             has_led(leader)
                 && (has_command(quiet, |own| *own == Command::Thaw(leader))

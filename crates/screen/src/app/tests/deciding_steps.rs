@@ -187,7 +187,7 @@ fn a_timeout_blames_the_fault_that_still_keeps_heartbeats_away() {
     for (script, reason) in [
         (
             "isolate 5; wait 50ms; cut-power 5; wait 50ms; heal; restart 5; wait 1s",
-            "S5 has stopped",
+            "S5 has restarted",
         ),
         (
             "latency 300..400; wait 100ms; crash 5; wait 3s",
@@ -396,4 +396,44 @@ fn a_narrow_key_bar_offers_saving_and_undo() {
         screen.contains("p partition  u undo  s save  q quit  ? help"),
         "{screen}"
     );
+}
+
+/// Runs a script in a new cluster, and returns the chain of the last row that is not routine.
+fn explain_last_outcome(nodes: u64, seed: u64, script: &str) -> String {
+    let mut keyboard = Keyboard::new(nodes, seed);
+    run_script(&mut keyboard, script);
+    keyboard.press("Enter");
+    format_explanation(&keyboard)
+}
+
+#[test]
+fn a_read_that_ends_with_its_leadership_blames_the_step_down() {
+    let script = "elect 1; wait 100ms; write x=1; wait 100ms; isolate 1; read 1 x by index; \
+        until 2 leaders; wait 100ms; heal; wait 300ms";
+    let chain = explain_last_outcome(5, 11, script);
+
+    assert!(
+        chain.contains("S1 refuses, because S1 has just stepped down"),
+        "{chain}"
+    );
+    assert!(chain.contains("* You cut S1 off"), "{chain}");
+}
+
+#[test]
+fn a_failed_election_names_each_dropped_request() {
+    let chain = explain_last_outcome(3, 21, "elect 1; wait 3ms; drop 1>2; drop 1>3; wait 600ms");
+
+    for voter in ["S2", "S3"] {
+        assert!(
+            chain.contains(&format!("You drop S1's vote request to {voter}")),
+            "{chain}"
+        );
+    }
+}
+
+#[test]
+fn a_leader_that_runs_again_is_not_called_stopped() {
+    let chain = explain_last_outcome(5, 42, "wait 500ms; crash 5; wait 120ms; restart 5; wait 600ms");
+
+    assert!(chain.contains("S5 has restarted, and no longer leads"), "{chain}");
 }

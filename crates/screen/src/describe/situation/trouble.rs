@@ -73,6 +73,7 @@ impl UnpromptedElection {
                 MissedHeartbeatReason::NoLeaderYet
                     | MissedHeartbeatReason::Fired
                     | MissedHeartbeatReason::Down(_)
+                    | MissedHeartbeatReason::Restarted(_)
                     | MissedHeartbeatReason::Frozen(_)
             )
         );

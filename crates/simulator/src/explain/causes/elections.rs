@@ -7,7 +7,7 @@ mod silence;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_consensus::types::{ElectionOrigin, Envelope, NodeId, Term};
+use raft_consensus::types::{ElectionOrigin, Envelope, NodeId, Term, VirtualTime};
 use raft_consensus::{Event, IgnoreReason, RoleName, Tally};
 
 use super::CauseContext;
@@ -57,6 +57,8 @@ struct ServerElectionTriggers {
     leaderless_since: Option<StoryLineId>,
     /// How and at which line its last leadership ended.
     leadership_end: Option<Silence>,
+    /// The time at which it has last stepped down.
+    stepped_down_at: Option<VirtualTime>,
     /// The line of its restart, until it hears a leader or times out.
     restart: Option<StoryLineId>,
     /// The line of the entry that has removed it.
@@ -90,6 +92,18 @@ impl ElectionTriggers {
     /// Returns the line of the entry that has removed a server from the cluster.
     pub(super) fn removal_line(&self, id: NodeId) -> Option<StoryLineId> {
         self.servers.get(&id)?.removal
+    }
+
+    /// Returns the line at which a server has stepped down, if it has done so at this very moment.
+    pub(super) fn find_current_step_down(
+        &self,
+        context: CauseContext<'_>,
+        id: NodeId,
+    ) -> Option<StoryLineId> {
+        if self.servers.get(&id)?.stepped_down_at != Some(context.now) {
+            return None;
+        }
+        self.leadership_end(id)?.line
     }
 
     /// Returns the line that explains why a server knows no leader.
@@ -384,6 +398,7 @@ impl ElectionTriggers {
             MissedHeartbeatReason::SteppedDown(leader),
             Some(context.line),
         ));
+        server.stepped_down_at = Some(context.now);
         server.leaderless_since = Some(context.line);
         server.last_contact = context.line;
     }

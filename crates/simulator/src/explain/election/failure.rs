@@ -69,6 +69,11 @@ impl ElectionAttempt {
         let mut fault_lines = Vec::from_iter(origins_of_kind(kind).max());
         fault_lines.extend(origins_of_kind(ElectionFailureKind::WasCutOff));
 
+        // Each dropped message has a command of its own, and one alone may not have been enough.
+        if kind == ElectionFailureKind::Intercepted {
+            fault_lines.extend(origins_of_kind(kind));
+        }
+
         // The current state of the cluster can make the kind more specific.
         let reach = memory.faults.find_reachable_voters(candidate, &self.members);
         match kind {

@@ -59,6 +59,7 @@ impl MissedHeartbeatReason {
             Self::NoLeaderYet => "a new cluster has no leader".to_owned(),
             Self::Fired => "its timer was ended early".to_owned(),
             Self::Down(leader) => format!("{} has stopped, and so have its heartbeats", name(leader)),
+            Self::Restarted(leader) => format!("{} has restarted, and no longer leads", name(leader)),
             Self::Frozen(leader) => format!("{} sends no heartbeats while it is frozen", name(leader)),
             Self::WasFrozen => "its timer ran out while it was frozen".to_owned(),
             Self::WasLeader => "it no longer leads, and no other server does".to_owned(),

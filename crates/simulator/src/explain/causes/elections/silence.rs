@@ -139,7 +139,13 @@ impl ElectionTriggers {
             crash.map(|fault| Silence::new(MissedHeartbeatReason::Down(leader), fault.origin)),
             freeze.map(|fault| Silence::new(MissedHeartbeatReason::Frozen(leader), fault.origin)),
         ];
-        outages.into_iter().flatten().min_by_key(|outage| outage.line)
+        let mut outage = outages.into_iter().flatten().min_by_key(|outage| outage.line)?;
+
+        // The crash is still the cause, but the picture shows a server that runs.
+        if outage.reason == MissedHeartbeatReason::Down(leader) && crash.is_none() {
+            outage.reason = MissedHeartbeatReason::Restarted(leader);
+        }
+        Some(outage)
     }
 }
 
