@@ -21,7 +21,7 @@ use crate::cluster::story::Story;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct DecisionAnnotations {
-    /// The decision and its reason in several lengths, longest first.
+    /// The decision and its reason.
     #[serde(skip)]
     pub(crate) sentences: Wordings,
     /// The servers whose logs matter. The names of the others are dimmed.

@@ -160,7 +160,7 @@ pub(crate) fn describe_activity(node: &NodeView, cluster: &ClusterView, names: &
     }
 }
 
-/// Returns several lengths, e.g. from `transfers to S2` to `to S2`.
+/// Describes a transfer, e.g. from `transfers to S2` to `to S2`.
 fn describe_leadership_transfer(target: ServerName<'_>) -> Wordings {
     Wordings::from([
         format!("transfers to {target}"),

@@ -118,8 +118,8 @@ impl PaneInput<'_> {
         DecisionAnnotations::from_story_line(line, self.snapshot, self.story)
     }
 
-    /// Returns the headline, and at least one. It describes the decision or event at which time is
-    /// stopped, or else the cluster's situation.
+    /// Returns the headline, in at least one wording. It describes the decision or event at which
+    /// time is stopped, or else the cluster's situation.
     pub(crate) fn headline_forms(&self) -> Wordings<StyledSentence> {
         if let Some(decision) = self.decision_annotations()
             && !decision.sentences.is_empty()

@@ -109,7 +109,6 @@ struct PageRole {
 /// The description of the votes that a candidate counts, or of the copies that a leader counts.
 #[derive(Default)]
 struct VoteOrCopyCount {
-    /// The text.
     remark: Wordings,
     tally: Option<PageQuorumTally>,
     /// The real number, if it differs from the one that the server knows.
