@@ -6,6 +6,7 @@
 //! - `turn_events` records what happened in a turn, and [`harm`] decides whether that wins.
 //! - [`report`] describes a turn, and [`gap`] says what a win still needs.
 //! - [`hint`] searches for a win, and `reason` explains its next move.
+//! - `wording` names entries and servers in all these sentences.
 //! - [`attack`] replays the turns in the session that the learner sees.
 
 pub(crate) mod attack;

@@ -332,7 +332,7 @@ fn draw_snapshot_block(
     let has_snapshot = node
         .snapshot
         .is_some_and(|snapshot| snapshot.last.index >= base.index);
-    if column_count == 0 || !has_snapshot || !table.shown.snapshots || node.unknown.log {
+    if column_count == 0 || !has_snapshot || !table.shown.snapshot_blocks || node.unknown.log {
         return 0;
     }
 

@@ -1,15 +1,15 @@
 //! Searches for a win from the learner's position.
 //!
 //! Trying all sequences of four moves would take too long. So the search first tries the tools of
-//! the level's solution in their order, on any servers and starting anywhere in the solution. Then
-//! it allows more and more other moves.
+//! the level's solution in their order, on any servers and starting anywhere in the solution. It may
+//! repair the cluster before them. Then it allows more and more other moves.
 //!
 //! # Invariants
 //!
 //! - The result is always a win: its moves are legal, and the harm comes at the last one. If the
 //!   search finds none, it returns the win that it already knew. So there is always a hint.
-//! - The search starts at the learner's position, and then at each earlier one. It stops at the
-//!   first win, which therefore needs the least undo among the wins that it can find.
+//! - The search starts at the learner's position, and then at each earlier one that has left the
+//!   known win. It stops at the first win, which needs the least undo among those that it can find.
 //! - The search is incomplete. A hint may say that no win is in sight, but never that none exists.
 //! - Budgets count turns, not time, and moves of equal cost are tried oldest first. So a position
 //!   gets the same hint on every machine.
@@ -22,6 +22,7 @@
 //!
 //! | moves after `g2` | match in the solution | cost | result |
 //! |---|---|---|---|
+//! | `g1` or `g3` | its first or third tool | 0 | no win yet |
 //! | `p1`, `p2` or `p3` | its second tool | 0 | no win yet: queue each timer, the third tool |
 //! | `c1` | none | [`EXTRA_MOVE_COST`] | waits until all free moves are tried |
 //! | `p2 g1` | its last two tools | 0 | S1 wins the term that S2 has won |
@@ -84,8 +85,8 @@ struct QueuedSearchMove {
     solution_index: Option<usize>,
 }
 
-/// A cheapest-first search. The tools of the solution cost nothing, and neither do repairs before
-/// them.
+/// A cheapest-first search. The tools of the solution usually cost nothing, and neither do repairs
+/// before them.
 struct HintSearch<'s> {
     setup: &'s LevelSetup,
     /// The cluster before the first move of the level.

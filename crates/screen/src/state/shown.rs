@@ -1,8 +1,10 @@
-//! What a frame shows. The activity chooses, and the panes only read the result.
+//! What a frame shows. The activity chooses, and no pane asks which activity is running.
 //!
-//! The playground shows everything. A note hides what would answer its question, and the course
-//! shows only what it has introduced. To let an activity hide one more thing, add a field to
-//! [`Shown`], set it in that activity, and read it in the pane.
+//! The playground has the full picture. A note hides what would answer its question. The course
+//! shows only what it has introduced, and adds some aids for beginners.
+//!
+//! To hide one more thing in the course, add a field to [`Shown`] and to `Shown::PLAYGROUND`, set
+//! it in `activity/course/shown.rs`, and read it in the pane.
 //!
 //! The submodules apply these choices to the cluster, and word it for the terminal and the page.
 
@@ -28,6 +30,7 @@ pub(crate) struct Shown {
     pub(crate) faults: bool,
 
     pub(crate) terms: bool,
+    /// Commit indices, and which entries are committed. A note can hide them, too.
     pub(crate) commits: bool,
     /// The servers' values and the answers to clients, which both reveal what is committed.
     pub(crate) values: bool,
@@ -50,9 +53,9 @@ pub(crate) struct Shown {
     pub(crate) logs: bool,
     pub(crate) notation: EntryNotation,
     /// The role and the numbers beside each log, such as `commit` and `next`.
-    pub(crate) log_columns: bool,
+    pub(crate) log_headings: bool,
     /// Compacted entries as one block, such as `snapshot up to 5`.
-    pub(crate) snapshots: bool,
+    pub(crate) snapshot_blocks: bool,
     /// `×2` for two folded entries, instead of `…`.
     pub(crate) fold_counts: bool,
 
@@ -134,8 +137,8 @@ impl Shown {
 
         logs: true,
         notation: EntryNotation::Full,
-        log_columns: true,
-        snapshots: true,
+        log_headings: true,
+        snapshot_blocks: true,
         fold_counts: true,
 
         heartbeats: true,

@@ -39,6 +39,7 @@ pub(crate) fn choose_shown(panel: &Panel, notes: &Notes, cluster: &ClusterView) 
         idle_client: true,
 
         voter_counts: knows(Majority),
+        // In a level, the learner stops servers, and must see whether the others are enough.
         misleading_voter_counts: !is_level,
         majority_of_servers: knows(Majority) && !is_asking,
         majority_of_voters: knows(Voter) && !is_asking,
@@ -51,9 +52,9 @@ pub(crate) fn choose_shown(panel: &Panel, notes: &Notes, cluster: &ClusterView) 
 
         logs: knows(Log),
         notation: EntryNotation::Simple,
-        log_columns: false,
-        snapshots: false,
-        // A beginner would read `×2` as a write.
+        log_headings: false,
+        snapshot_blocks: false,
+        // Among the learner's own writes, `×2` would look like one of them.
         fold_counts: !is_level,
 
         heartbeats: knows(Heartbeat),
@@ -62,7 +63,7 @@ pub(crate) fn choose_shown(panel: &Panel, notes: &Notes, cluster: &ClusterView) 
         whole_way_of_held_messages: is_level,
         // Beginners take the lines for cables.
         candidate_links: true,
-        // Each of these is the subject of one part, which ends where the next word begins.
+        // Each of these is the subject of a few steps, and would distract from later ones.
         commit_labels: knows(Committed) && !knows(Partition),
         previous_term_labels: knows(NextIndex) && !knows(UpToDate),
     }

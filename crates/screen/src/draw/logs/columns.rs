@@ -436,7 +436,7 @@ impl LogColumnPlanner<'_, '_> {
         let mut nodes = self.input.snapshot.nodes.iter();
         let is_compacted_everywhere =
             nodes.all(|node| node.snapshot.is_some() && node.log.base().index.number() >= first_span.last);
-        if !is_compacted_everywhere || !self.input.view.shown().snapshots {
+        if !is_compacted_everywhere || !self.input.view.shown().snapshot_blocks {
             return;
         }
 

@@ -103,7 +103,7 @@ fn format_next_index(peer: &PeerView) -> String {
 /// Chooses the numeric columns before the log entries.
 fn choose_leading_columns(input: &PaneInput<'_>, lane_width: u16) -> &'static [LogHeadingColumn] {
     use LogHeadingColumn::{Commit, Last, Term};
-    if !input.view.shown().log_columns {
+    if !input.view.shown().log_headings {
         return &[];
     }
 
@@ -128,7 +128,7 @@ fn choose_trailing_columns(input: &PaneInput<'_>, lane_width: u16) -> &'static [
         .explicitly_selected_server()
         .is_some_and(|node| matches!(node.role, RoleView::Leader { .. }));
 
-    if is_leader_selected && input.view.shown().log_columns && lane_width >= MIN_WIDE_LANE_WIDTH {
+    if is_leader_selected && input.view.shown().log_headings && lane_width >= MIN_WIDE_LANE_WIDTH {
         &[LogHeadingColumn::Match, LogHeadingColumn::Next]
     } else {
         &[]
@@ -137,7 +137,7 @@ fn choose_trailing_columns(input: &PaneInput<'_>, lane_width: u16) -> &'static [
 
 /// Chooses the width of the role column, which shows a symbol and, in a wide lane, the role's name.
 fn choose_role_width(input: &PaneInput<'_>, lane_width: u16) -> u16 {
-    if !input.view.shown().log_columns {
+    if !input.view.shown().log_headings {
         return 0;
     }
     if lane_width < MIN_WIDE_LANE_WIDTH {
