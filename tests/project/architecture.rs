@@ -754,7 +754,13 @@ fn panes_and_levels_read_no_trace_events() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn panes_do_not_ask_for_the_course() {
-    const QUESTIONS: [&str; 5] = ["course", "course_vocabulary", "CourseWord", "IntroducedVocabulary", "Panel"];
+    const QUESTIONS: [&str; 5] = [
+        "course",
+        "course_vocabulary",
+        "CourseWord",
+        "IntroducedVocabulary",
+        "Panel",
+    ];
     // These choose between the playground's screen and the course's, or draw the course's own panel.
     let is_exempt = |source: &Source| {
         let path = source.module_path();
