@@ -3,7 +3,9 @@
 use std::io;
 
 #[cfg(unix)]
-use rustix::process::{Pid, Signal, getpgid, getpgrp, getsid, kill_current_process_group};
+use nix::unistd::{Pid, getpgid, getpgrp, getppid, getsid};
+#[cfg(unix)]
+use rustix::process::{Signal, kill_current_process_group};
 
 /// True if a shell could resume our process group after a stop.
 ///
@@ -11,8 +13,9 @@ use rustix::process::{Pid, Signal, getpgid, getpgrp, getsid, kill_current_proces
 /// orphaned: no member has a parent in another group of the same session.
 #[cfg(unix)]
 pub fn can_shell_resume_job() -> bool {
-    // Skip the ancestors that belong to the job, such as a script that has started us.
-    let mut ancestor = rustix::process::getppid();
+    // Skip the ancestors that belong to the job, such as a script that has started us. A group or a
+    // session has the number 0 if it began outside our container, or if `init` has never set it.
+    let mut ancestor = Some(getppid());
     while let Some(process) = ancestor {
         if getpgid(Some(process)) != Ok(getpgrp()) {
             return getsid(Some(process)).is_ok_and(|session| getsid(None) == Ok(session));
@@ -34,7 +37,7 @@ fn find_parent(process: Pid) -> Option<Pid> {
     use sysinfo::{ProcessRefreshKind, ProcessesToUpdate, System};
     const REMOVE_DEAD_PROCESSES: bool = false;
 
-    let child = sysinfo::Pid::from_u32(process.as_raw_pid().try_into().ok()?);
+    let child = sysinfo::Pid::from_u32(process.as_raw().try_into().ok()?);
     let mut system = System::new();
     system.refresh_processes_specifics(
         ProcessesToUpdate::Some(&[child]),
@@ -43,7 +46,7 @@ fn find_parent(process: Pid) -> Option<Pid> {
     );
 
     let parent = system.process(child)?.parent()?;
-    Pid::from_raw(parent.as_u32().try_into().ok()?)
+    parent.as_u32().try_into().ok().map(Pid::from_raw)
 }
 
 /// Stops our whole process group, and returns when the shell resumes it. The shell only takes the
