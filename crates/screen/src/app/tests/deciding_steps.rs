@@ -250,6 +250,13 @@ fn a_learner_counts_while_that_rule_is_off() {
         chain.contains("learners count as voters: S6") && !chain.contains("Only voters"),
         "{chain}"
     );
+
+    // The picture counts in the same way.
+    let screen = render_screen(&mut keyboard, 200, 50);
+    assert!(
+        screen.contains("x=1 has 3 copies, but S5 knows of only 1, and needs 4"),
+        "{screen}"
+    );
 }
 
 #[test]

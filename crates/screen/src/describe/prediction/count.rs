@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{Configuration, NodeId, majority_of};
+use raft_simulator::__private::explain::ClusterOutlook;
 use raft_simulator::playground::{ClusterView, NodeView};
 use serde::Serialize;
 
@@ -46,16 +47,19 @@ impl QuorumCount {
 
 impl Count {
     /// Counts the voters among `nodes`, according to the latest configuration in the log of
-    /// `counting_node`. If that configuration is unknown, every server counts as a voter.
+    /// `counting_node`. If that configuration is unknown, every server counts as a voter. So does a
+    /// learner, while the rule against that is off.
     pub fn of(nodes: &BTreeSet<NodeId>, counting_node: &NodeView, cluster: &ClusterView) -> Self {
-        let Some(configuration) = cluster.configuration_of(counting_node) else {
-            let all_servers = cluster.nodes.iter().map(|node| node.id).collect();
-            return Self {
-                voters: QuorumCount::new(&all_servers, nodes),
-                outgoing: None,
-            };
-        };
-        Self::in_configuration(configuration, nodes)
+        let members = ClusterOutlook::from_cluster(cluster).effective_configuration(counting_node);
+
+        // Count the old voters even if a broken rule ignores them: their count shows the harm.
+        let old_voters = cluster
+            .configuration_of(counting_node)
+            .and_then(|configuration| configuration.outgoing.as_ref());
+        Self {
+            voters: QuorumCount::new(&members.voters, nodes),
+            outgoing: old_voters.map(|old_voters| QuorumCount::new(old_voters, nodes)),
+        }
     }
 
     /// Counts the voters of a configuration among `nodes`.
