@@ -3,6 +3,7 @@
 pub use crate::fuzz::brink::find_last_good_state_with_rules;
 pub use crate::fuzz::coverage::examined_in;
 pub use crate::fuzz::plan::unusual_start;
+pub use crate::playground::clients::list_latest_attempts;
 pub use crate::playground::data_dir::{has_figure_2, stored_nodes_of};
 pub use crate::playground::history::history_in;
 pub use crate::playground::machine_vtable::{InvalidCommandError, MachineVtable, WrongMachineError};

@@ -20,7 +20,7 @@
 #[cfg(any(test, feature = "proptest"))]
 pub mod any;
 mod choice;
-mod clients;
+pub(crate) mod clients;
 mod clock;
 mod cluster_view;
 mod command;

@@ -14,8 +14,8 @@ use raft_simulator::__private::explain::{
 };
 use raft_simulator::__private::story::{NarratedLine, add_to_diagram};
 use raft_simulator::__private::{
-    MachineVtable, ServerNames, begin_world, earlier_and_latest_violations, error_with_names, new_diagram,
-    own_disks, played_in, request_ids, restore_world,
+    MachineVtable, ServerNames, begin_world, earlier_and_latest_violations, error_with_names,
+    list_latest_attempts, new_diagram, own_disks, played_in, request_ids, restore_world,
 };
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
@@ -526,7 +526,7 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     }
 
     fn requests(&self, count: usize) -> Vec<ClientBar> {
-        ClientsView::latest(&self.world, count)
+        list_latest_attempts(&self.world, count)
     }
 
     fn clients_heard(&self) -> u64 {

@@ -14,7 +14,7 @@ use raft_simulator::__private::phrases::choose_form;
 use raft_simulator::__private::story::{
     RequestStatus, SentencePart, SentenceTone, StyledSentence, plain_part, styled_part,
 };
-use raft_simulator::playground::{ClusterView, NodeView, RoleView};
+use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView};
 
 use super::content;
 use super::prediction::Count;
@@ -274,7 +274,8 @@ fn describe_single_leader(
     status_of: WriteStatusFn<'_>,
 ) -> StyledSentence {
     let names = story.names();
-    let reachable = Count::in_configuration(&outlook.effective_configuration(leader), &reach.reached);
+    let members = outlook.effective_configuration(leader);
+    let reachable = Count::in_configuration(&members, &reach.reached);
     if let Some(text) = describe_joint_consensus_leader(leader, reach, reachable, names) {
         return vec![plain_part(text)];
     }
@@ -290,7 +291,13 @@ fn describe_single_leader(
         return append_effect_of_lost_majority(&reason, leader, outlook, story, status_of);
     }
 
-    let text = if !reachable.has_all_voters() {
+    // Only a broken rule lets a learner count.
+    let is_learner = |id: &NodeId| outlook.cluster.place_in(*id, leader) == Place::Learner;
+    let counts_learners = members.voters.iter().any(is_learner);
+
+    let text = if counts_learners && !reachable.has_all_voters() {
+        format!("{main_clause}. It {reach_verb} {voter_count}, and counts learners toward a majority.")
+    } else if !reachable.has_all_voters() {
         format!("{main_clause}. It {reach_verb} {voter_count} voters, which is a majority.")
     } else if leader.unknown.log || outlook.cluster.is_observed {
         // A log file says nothing about links, and nothing about a server that was killed.

@@ -11,6 +11,7 @@ use raft_consensus::ReadWay;
 use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 use raft_server::__private::without_field_names;
 use raft_server::machine::{Inspect, plain, readable};
+use raft_server::node::ClientAnswer;
 
 use super::history::build_operation_history;
 use super::world::{Asked, Call, Calls, RequestOutcome, World};
@@ -141,19 +142,8 @@ impl ClientsView {
 
     /// Returns up to `count` of the latest requests, oldest first. It checks nothing, so it is cheap.
     pub fn latest<M: Inspect + Default>(world: &World<M>, count: usize) -> Vec<ClientBar> {
-        // The picture shows a request as its latest attempt, so it needs that attempt's answer.
-        let to_latest_attempt = |call: &Call| {
-            let mut bar = to_client_bar::<M>(call);
-            if let (BarEnd::Answered { answer, .. }, Some(latest_answer)) =
-                (&mut bar.end, &call.latest_answer)
-            {
-                *answer = plain(&M::describe_answer(latest_answer));
-            }
-            bar
-        };
-
         let latest = world.calls().map(|calls| calls.latest(count));
-        latest.into_iter().flatten().map(to_latest_attempt).collect()
+        latest.into_iter().flatten().map(to_client_bar::<M>).collect()
     }
 
     /// Returns the view of a world's clients. It is empty unless the world
@@ -174,6 +164,39 @@ impl ClientsView {
             witness: violation.map(|violation| violation.detail.clone()),
         }
     }
+}
+
+/// Like [`ClientsView::latest`], but a request that was repeated after an answer has the outcome of
+/// its latest attempt. That is the attempt which the picture shows.
+pub fn list_latest_attempts<M: Inspect + Default>(world: &World<M>, count: usize) -> Vec<ClientBar> {
+    let latest = world.calls().map(|calls| calls.latest(count));
+    latest
+        .into_iter()
+        .flatten()
+        .map(to_bar_of_latest_attempt::<M>)
+        .collect()
+}
+
+fn to_bar_of_latest_attempt<M: Inspect>(call: &Call) -> ClientBar {
+    let mut bar = to_client_bar::<M>(call);
+    let (BarEnd::Answered { at: answered_at, .. }, [_, .., (retried_at, _)]) = (&bar.end, &call.tries[..])
+    else {
+        return bar;
+    };
+
+    bar.end = match &call.latest_reply {
+        // The two answers differ only if a rule is broken.
+        Some((_, ClientAnswer::Done { answer, .. })) => BarEnd::Answered {
+            at: *answered_at,
+            answer: plain(&M::describe_answer(answer)),
+        },
+        // A late answer to an earlier attempt also ends the wait of the retry.
+        _ if retried_at < answered_at => return bar,
+        Some((at, ClientAnswer::Unknown)) => BarEnd::Unknown(*at),
+        Some((at, _)) => BarEnd::Refused(*at),
+        None => BarEnd::Waiting,
+    };
+    bar
 }
 
 fn check_linearizability<M: Inspect>(calls: &Calls) -> ClientsVerdict {

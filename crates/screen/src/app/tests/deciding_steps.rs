@@ -89,6 +89,36 @@ fn the_client_shows_the_answer_that_its_retry_has_got() {
 }
 
 #[test]
+fn a_retry_does_not_show_the_answer_to_the_first_attempt() {
+    for (ending, outcome) in [
+        ("retry; wait 300ms", "ok"),
+        ("retry; wait 1ms", "pending"),
+        ("retry; wait 1ms; crash leader; wait 1ms", "no answer"),
+        // The session expires.
+        ("wait 2s; retry; wait 300ms", "refused"),
+    ] {
+        let keyboard = play_script(&format!(
+            "open-session 500ms; wait 100ms; propose-in 2 x=1; wait 100ms; {ending}"
+        ));
+        let retry = keyboard.app.scene().view.requests.last().unwrap();
+        assert_eq!(describe_outcome(retry), outcome, "{ending}");
+    }
+}
+
+#[test]
+fn an_entry_after_a_conflict_is_not_called_the_conflict() {
+    let script = "isolate 5; write 5 a=1; write 5 a=2; wait 600ms; heal; wait 500ms";
+    let mut keyboard = play_script(script);
+    open_why(&mut keyboard);
+
+    let chain = format_explanation(&keyboard);
+    assert!(
+        chain.contains("S5 deletes a=2: it follows entry 2, which conflicts"),
+        "{chain}"
+    );
+}
+
+#[test]
 fn a_retry_opens_on_the_stored_answer_or_on_the_second_execution() {
     let retry = "wait 200ms; retry; wait 300ms";
 
@@ -256,6 +286,15 @@ fn a_learner_counts_while_that_rule_is_off() {
     assert!(
         screen.contains("x=1 has 3 copies, but S5 knows of only 1, and needs 4"),
         "{screen}"
+    );
+}
+
+#[test]
+fn the_headline_does_not_call_a_counted_learner_a_voter() {
+    let script = "break learners-do-not-count; join; wait 300ms; crash 1,2; wait 100ms";
+    assert_eq!(
+        headline_text(&play_script(script)),
+        "S5 leads term 1. It can reach 4 of 6, and counts learners toward a majority."
     );
 }
 

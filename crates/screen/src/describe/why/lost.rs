@@ -127,8 +127,10 @@ pub(super) fn add_power_cuts_erasing_entry(
 /// `S5 deletes x=1: it conflicts with the log of S4`.
 fn add_deletion(chain: &mut CauseChain<'_>, entry: &LabelledLogEntry, line: usize) {
     let story = chain.story;
-    let (Some(ServerDecision::Check(check, ConsistencyCheckResult::Deleted(..))), Some(follower)) =
-        (&story.line_facts(line).decision, story[line].node)
+    let (
+        Some(ServerDecision::Check(check, ConsistencyCheckResult::Deleted(deleted_indices, _))),
+        Some(follower),
+    ) = (&story.line_facts(line).decision, story[line].node)
     else {
         return chain.add_step(line);
     };
@@ -140,8 +142,14 @@ fn add_deletion(chain: &mut CauseChain<'_>, entry: &LabelledLogEntry, line: usiz
     }
 
     let [follower, leader] = [follower, check.leader].map(|id| story.names().of(id));
+    let conflict_index = *deleted_indices.start();
+    let subject = if entry.position.index > conflict_index {
+        format!("it follows entry {conflict_index}, which")
+    } else {
+        "it".to_owned()
+    };
     let text = format!(
-        "{follower} deletes {}: it conflicts with the log of {leader}",
+        "{follower} deletes {}: {subject} conflicts with the log of {leader}",
         entry.name
     );
     chain.add_step_with_text(line, text);

@@ -64,8 +64,10 @@ pub struct Call {
     ended: Option<VirtualTime>,
     /// Time and content of the state machine's first response.
     answer: Option<(VirtualTime, Bytes)>,
-    /// The response to the latest attempt that got one. It differs only if a rule is broken.
-    pub(in crate::playground) latest_answer: Option<Bytes>,
+    /// The latest attempt, unless it was made before recording began.
+    latest_attempt: Option<ProposalId>,
+    /// Time and content of the reply to that attempt.
+    pub(in crate::playground) latest_reply: Option<(VirtualTime, ClientAnswer)>,
     /// Number of attempts without an answer.
     pending_attempts: u32,
     /// True if the outcome of an attempt can never be known.
@@ -118,7 +120,8 @@ impl Call {
             tries: Vec::new(),
             ended: None,
             answer: None,
-            latest_answer: None,
+            latest_attempt: None,
+            latest_reply: None,
             pending_attempts: 0,
             is_lost: false,
             is_serial_reused: false,
@@ -152,13 +155,16 @@ impl Call {
     }
 
     /// Records the answer to one attempt.
-    fn finish_attempt(&mut self, at: VirtualTime, answer: &ClientAnswer) {
+    fn finish_attempt(&mut self, id: ProposalId, at: VirtualTime, answer: &ClientAnswer) {
         self.pending_attempts -= 1;
         self.ended = Some(at);
+        if self.latest_attempt == Some(id) {
+            self.latest_reply = Some((at, answer.clone()));
+        }
+
         match answer {
             ClientAnswer::Done { answer, .. } | ClientAnswer::Read { answer, .. } => {
                 self.answer.get_or_insert_with(|| (at, answer.clone()));
-                self.latest_answer = Some(answer.clone());
             }
             ClientAnswer::Unknown => self.is_lost = true,
             ClientAnswer::SessionRefused { .. }
@@ -244,6 +250,8 @@ impl Calls {
         if let Some(call) = self.calls.get_mut(position) {
             call.pending_attempts += 1;
             call.tries.push(attempt);
+            call.latest_attempt = Some(id);
+            call.latest_reply = None;
         }
         self.pending.insert(id, position);
     }
@@ -253,13 +261,13 @@ impl Calls {
         if let Some(call) = self.inherited.get_mut(&id)
             && call.pending_attempts > 0
         {
-            call.finish_attempt(at, answer);
+            call.finish_attempt(id, at, answer);
         }
 
         let position = self.pending.remove(&id);
         if let Some(call) = position.and_then(|position| self.calls.get_mut(position)) {
             self.change_count += 1;
-            call.finish_attempt(at, answer);
+            call.finish_attempt(id, at, answer);
         }
     }
 }
