@@ -28,6 +28,10 @@ fn start_single<L: StreamLayer>(layer: L) -> (Server, SocketAddr) {
 
 /// Opens a link to S1, and sends only its hello.
 fn open_link(from: u64, cluster: u64, address: SocketAddr) -> TcpStream {
+    send_hello(TcpStream::connect(address).unwrap(), from, cluster)
+}
+
+fn send_hello(mut link: TcpStream, from: u64, cluster: u64) -> TcpStream {
     let hello = Hello {
         version: PROTOCOL_VERSION,
         supported: Versions::SUPPORTED,
@@ -36,7 +40,6 @@ fn open_link(from: u64, cluster: u64, address: SocketAddr) -> TcpStream {
         incarnation: Incarnation::new(1),
         to: id(1),
     };
-    let mut link = TcpStream::connect(address).unwrap();
     link.set_read_timeout(Some(PATIENCE)).unwrap();
     link.write_all(&hello.encode()).unwrap();
     link
@@ -60,6 +63,39 @@ fn a_new_link_replaces_only_the_older_link_of_the_same_server() {
 
     assert_eq!(older.read(&mut [0]).unwrap(), 0);
     assert!([newer, of_other_server, of_other_cluster].iter().all(is_open));
+}
+
+/// Its handshake ends when the first byte arrives.
+struct FirstByteHandshake;
+
+impl StreamLayer for FirstByteHandshake {
+    type Stream = TcpStream;
+
+    fn connect(&self, socket: TcpStream, _: &Address) -> io::Result<TcpStream> {
+        Ok(socket)
+    }
+
+    fn accept(&self, socket: TcpStream) -> io::Result<TcpStream> {
+        socket.peek(&mut [0])?;
+        Ok(socket)
+    }
+
+    fn socket(stream: &TcpStream) -> &TcpStream {
+        stream
+    }
+}
+
+#[test]
+fn a_slow_handshake_does_not_make_a_link_the_newer_one() {
+    let (_server, address) = start_single(FirstByteHandshake);
+    let older = TcpStream::connect(address).unwrap();
+    let newer = open_link(2, 0, address);
+
+    std::thread::sleep(std::time::Duration::from_millis(50));
+    let mut older = send_hello(older, 2, 0);
+
+    assert_eq!(older.read(&mut [0]).unwrap(), 0);
+    assert!(is_open(&newer));
 }
 
 /// Reports for each accepted connection whether the system probes it.

@@ -258,6 +258,9 @@ fn spawn_reader_thread<L: StreamLayer>(
     socket.set_write_timeout(Some(HANDSHAKE_TIMEOUT)).ok()?;
     let second_handle = socket.try_clone().ok()?;
 
+    // The IDs say which link of a sender is newer. Threads and handshakes can finish in any order.
+    let link = LinkId::unique();
+
     let layer = Arc::clone(layer);
     let mailbox = mailbox.clone();
     let should_stop = Arc::clone(should_stop);
@@ -270,7 +273,7 @@ fn spawn_reader_thread<L: StreamLayer>(
             },
             None => socket,
         };
-        serve_link(socket, host, &*layer, &mailbox, &should_stop);
+        serve_link(link, socket, host, &*layer, &mailbox, &should_stop);
     };
 
     let thread = thread::Builder::new()
@@ -285,6 +288,7 @@ fn spawn_reader_thread<L: StreamLayer>(
 /// Secures a connection, and passes its bytes to the server until it is closed. If the server refuses the
 /// link, sends the reason to the other end.
 fn serve_link<L: StreamLayer>(
+    link: LinkId,
     socket: TcpStream,
     host: IpAddr,
     layer: &L,
@@ -301,7 +305,6 @@ fn serve_link<L: StreamLayer>(
         Err(error) => return mailbox.report_insecure(host, error.to_string()),
     };
 
-    let link = LinkId::unique();
     mailbox.open(link, host);
     if let Err(reason) = forward_link_bytes_to_mailbox(&mut stream, link, mailbox, should_stop) {
         drop(stream.write_all(reason.as_bytes()).and_then(|()| stream.flush()));
