@@ -399,7 +399,8 @@ async function written(page, names) {
 }
 
 test("a server and the client say only what they know, and verdicts stand beside them", async () => {
-    const person = await open("#seed=42", LAPTOP);
+    // While the cards move into their groups, the verdicts have less room.
+    const person = await open("#seed=42", { ...LAPTOP, reducedMotion: "reduce" });
     const { page } = person;
     await person.runs("notes hide", 1000, "partition 4,5", 1000, "propose 5 x=2", 1);
     // S4 gets the entry, but its answer is lost.
