@@ -54,7 +54,7 @@ impl<W: Playable> App<W> {
         ));
     }
 
-    /// Returns the open Markdown lecture, if there is one and the user has not changed its cluster.
+    /// Returns the open Markdown lecture, unless the user has changed its cluster.
     pub(super) fn unchanged_markdown_lecture(&self) -> Option<&OpenMarkdownLecture> {
         match &self.activity {
             UserActivity::Lecture(lecture) if self.session.user_action_count() == 0 => lecture.markdown(),
@@ -73,7 +73,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Writes the open Markdown lecture to a file. If there is none, converts the current branch.
+    /// Writes the open Markdown lecture to a file. If none is open, converts the current branch.
     pub(super) fn save_lecture(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
         if self.machine_vtable().is_custom_machine() {
             return Err(UnsupportedError::CustomMachine.into());

@@ -275,7 +275,7 @@ pub struct Panel {
     pub list: Option<List>,
     /// The vocabulary that the course has introduced so far.
     pub(crate) knows: IntroducedVocabulary,
-    /// What the picture beside the panel shows.
+    /// The visible parts of the picture beside the panel.
     #[serde(skip)]
     pub(crate) shown: Shown,
     /// The name of the current activity: the core, the quiz, a story, or the goal of a level.

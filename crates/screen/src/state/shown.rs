@@ -1,4 +1,4 @@
-//! What a frame shows. The activity chooses, and no pane asks which activity is running.
+//! The visible parts of a frame. The activity chooses them, and no pane asks which one is running.
 //!
 //! The playground has the full picture. A note hides what would answer its question. The course
 //! shows only what it has introduced, and adds some aids for beginners.
@@ -24,7 +24,7 @@ pub(crate) struct Shown {
     pub(crate) story: StoryRows,
     /// The event at which time is stopped. It gets the headline, and marks in the logs.
     pub(crate) events: bool,
-    /// What a server or a client doesn't know, such as `(S1 is stale)`.
+    /// Facts that a server or a client doesn't know, such as `(S1 is stale)`.
     pub(crate) observer_facts: bool,
     /// The page's labels for slow and lossy links, disks and clocks.
     pub(crate) faults: bool,

@@ -42,7 +42,7 @@ pub(crate) struct OpenMarkdownLecture {
     pub(crate) reads_pictures: bool,
 }
 
-/// Where a lecture comes from.
+/// The source of a lecture.
 #[derive(Clone, Debug)]
 pub(crate) enum LectureOrigin {
     /// A file, or the included lecture, by its name.
@@ -219,7 +219,7 @@ pub fn compile_shared_lesson(text: &str) -> CompiledLecture {
     })
 }
 
-/// Compiles a lecture that was just exported from a run. Fails with its first mistake, if any.
+/// Compiles a lecture that was just exported from a run. The error describes its first mistake.
 pub fn compile_exported_lecture(exported: &ExportedLecture, name: &str) -> Result<CompiledLecture, String> {
     // The only save that such a lecture opens is its start, which is not in a file yet.
     let load_start = |_: &str| match &exported.start_save {

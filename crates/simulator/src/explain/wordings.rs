@@ -5,7 +5,8 @@ use std::ops::Deref;
 use serde::Serialize;
 
 /// The wordings of one text, from the most informative to the shortest, e.g. `voted for S1` and
-/// `for S1`. There are none if there is nothing to say. An empty one lets a view omit the text.
+/// `for S1`. The list is empty if there is nothing to say. An empty string lets a view omit the
+/// text.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Wordings<T = String>(Vec<T>);
 
@@ -20,7 +21,7 @@ impl<T> Wordings<T> {
         self.0.insert(0, longest);
     }
 
-    /// Returns the preferred wording. Panics if there is none.
+    /// Returns the preferred wording. Panics if the list is empty.
     pub fn longest(&self) -> &T {
         &self.0[0]
     }

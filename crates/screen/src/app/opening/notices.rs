@@ -84,7 +84,7 @@ impl<W: Playable> App<W> {
         };
         let notice_for_keys = format!("Your cluster is saved as `previous`{undo_hint}");
 
-        // Create an empty toast if there is none to append to.
+        // Make sure that there is a toast to append to.
         if self.view.toast.is_none() {
             self.show_notice("");
         }

@@ -47,8 +47,8 @@ impl QuorumCount {
 
 impl Count {
     /// Counts the voters among `nodes`, according to the latest configuration in the log of
-    /// `counting_node`. If that configuration is unknown, every server counts as a voter. So does a
-    /// learner, while the rule against that is off.
+    /// `counting_node`. If that configuration is unknown, every server counts as a voter. Learners
+    /// count too while `learners-do-not-count` is off.
     pub fn of(nodes: &BTreeSet<NodeId>, counting_node: &NodeView, cluster: &ClusterView) -> Self {
         let members = ClusterOutlook::from_cluster(cluster).effective_configuration(counting_node);
 

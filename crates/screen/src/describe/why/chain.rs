@@ -14,7 +14,7 @@
 //!   the calls matters. A command that already was a step, such as the explained request, is never
 //!   blamed.
 //! - At [`DEPTH_MAX`], and at the win of an earlier election, the search leaves out the steps in
-//!   between. It follows only the main causes, and adds the command at their end, if there is one.
+//!   between. It follows only the main causes, and adds any command that they lead back to.
 //! - The result is in chronological order, and has 1 to [`STEPS_MAX`] steps, or up to
 //!   [`VIOLATION_STEPS_MAX`] for a violation. If there are more, the last, the deciding, the blamed
 //!   and the essential steps have priority. Other commands and failed servers come next.

@@ -90,7 +90,7 @@ struct PageServer {
     /// The commit index. `None` if the server has none, or if it is hidden.
     commit: Option<LogIndex>,
     is_saving: bool,
-    /// What the server is waiting for or has decided.
+    /// The server's current wait or decision, e.g. `voted for S1`.
     remark: Wordings,
     tally: Option<PageQuorumTally>,
     /// The values that the server has applied. Empty if they don't matter.
@@ -140,7 +140,7 @@ struct PageRequestCard {
     term: Option<Term>,
     is_committed: bool,
     is_lost: bool,
-    /// What became of the request. Empty if its answer already says that.
+    /// The request's outcome. Empty if its answer already implies it.
     fate: Wordings,
     /// Why the answer is wrong, if it is.
     mistake: Option<String>,

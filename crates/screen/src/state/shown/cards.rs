@@ -1,4 +1,4 @@
-//! What the picture says about a server, on its card and beside it.
+//! Texts on and beside a server's card.
 
 use std::collections::BTreeSet;
 

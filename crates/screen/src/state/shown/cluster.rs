@@ -1,4 +1,4 @@
-//! What the picture says about the whole cluster: its groups, its situation and its violation.
+//! Texts about the whole cluster: its groups, its situation and its violation.
 
 use raft_simulator::__private::detail_with_names;
 use raft_simulator::__private::explain::{ClusterOutlook, UnsafeStep};

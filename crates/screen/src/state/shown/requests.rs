@@ -1,4 +1,4 @@
-//! What the picture says about the requests of clients.
+//! Texts about client requests in the picture.
 
 use raft_consensus::types::{LogPosition, NodeId};
 use raft_simulator::__private::story::{RequestStatus, TrackedRequest};
