@@ -1,4 +1,4 @@
-# Makes a release for each tag such as v0.1.9. A system that fails does not hold back the others.
+# Makes a release for each tag such as v0.1.10. A system that fails does not hold back the others.
 name: Release
 
 on:

@@ -16,12 +16,14 @@ const read = (path) => readFile(new URL(path, RELEASED), "utf8");
 const MOVED = Object.entries(JSON.parse(await read("moved.json")));
 /** Returns the words of the place that teaches the same point today. */
 const today = (text) => MOVED.find(([old]) => text.startsWith(old))?.[1] ?? text;
-const toOneLine = (text) => text.replace(/\s+/g, " ");
+/** A sample from the prompt has a command as `read x`, where the page shows :read x. */
+const toOneLine = (text) => text.replace(/\s+/g, " ").replace(/`|(?<= ):(?=\w)/g, "");
 const run = (person, lines) => person.lab((lab, lines) => lines.map((line) => lab.command(line)), lines);
 
 /** Returns the files of all releases that match, each with what it must show. */
 async function stored(pattern) {
-    const paths = (await readdir(RELEASED, { recursive: true })).filter((path) => pattern.test(path));
+    const isHidden = (path) => /(^|\/)\./.test(path);
+    const paths = (await readdir(RELEASED, { recursive: true })).filter((path) => pattern.test(path) && !isHidden(path));
     assert.ok(paths.length);
     const both = async (path) => [path, await read(path), JSON.parse(await read(path.replace(/\..*/, ".json")))];
     return Promise.all(paths.map(both));

@@ -103,7 +103,7 @@ fn follow(name: &str) {
 }
 
 /// The commands in the previous release's manual whose output differs on purpose. Their exit codes stay.
-const REWORDED: &[&str] = &["raft-play --seed 42 --repl"];
+const REWORDED: &[&str] = &[];
 
 #[test]
 #[ignore = "it needs the history of the repository; tools/long-tests runs it"]
