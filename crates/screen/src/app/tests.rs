@@ -19,6 +19,7 @@ mod keys;
 mod knowledge;
 mod links;
 mod long_runs;
+mod monkey;
 mod names;
 mod needed_faults;
 mod nodes;
@@ -60,7 +61,7 @@ use crate::export::picture;
 use crate::state::action::{Action, Place};
 use crate::state::explanation::Because;
 use crate::state::view::{Overlay, Tab};
-use crate::testing::{Keyboard, key_press_from_name};
+use crate::testing::Keyboard;
 
 /// Starts five servers with S5 as the leader, and runs the commands. Only `wait` and `until` let
 /// time pass. The last command may be refused, so that a test can inspect the error.

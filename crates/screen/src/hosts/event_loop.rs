@@ -695,9 +695,11 @@ fn to_key_press(event: KeyEvent) -> Option<KeyPress> {
 
 /// Converts an event of the left button or the vertical wheel. Returns `None` for all others.
 fn to_mouse_action(mouse: MouseEvent) -> Option<Action> {
+    // Terminals count from 1, but some report 0 at the edge. The parser's subtraction wraps around then.
+    let undo_wraparound = |coordinate| if coordinate == u16::MAX { 0 } else { coordinate };
     let place = Place {
-        column: mouse.column,
-        row: mouse.row,
+        column: undo_wraparound(mouse.column),
+        row: undo_wraparound(mouse.row),
     };
     match mouse.kind {
         MouseEventKind::Down(MouseButton::Left) => Some(Action::Press(place)),

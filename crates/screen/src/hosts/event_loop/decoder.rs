@@ -268,8 +268,12 @@ impl EscapeDecoder {
 #[cfg(test)]
 mod tests {
     use crossterm::event::{KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
+    use raft_simulator::fuzz::Random;
 
+    use super::super::to_mouse_action;
     use super::*;
+    use crate::cluster::story::Step;
+    use crate::state::action::{Action, Place};
 
     const SHORT_GAP: Duration = Duration::from_millis(20);
     const LONG_GAP: Duration = Duration::from_millis(400);
@@ -417,6 +421,42 @@ mod tests {
             assert_eq!(
                 decode_after_open_paste(rest, gap),
                 [paste("ab"), event, key_event(KeyCode::Char('n'))]
+            );
+        }
+    }
+
+    /// terminput subtracts 1 from each coordinate, so this also tests the overflow checks of the profile.
+    #[test]
+    fn mouse_at_coordinate_0_is_at_the_edge_of_the_screen() {
+        for (sequence, column, row) in [
+            ("\x1b[<65;0;5M", 0, 4),
+            ("\x1b[<65;12;0M", 11, 0),
+            ("\x1b[97;0;0M", 0, 0),
+            ("\x1b[Ma %", 0, 4),
+        ] {
+            let [Event::Mouse(mouse)] = decode_reads([sequence.as_bytes()], SHORT_GAP)[..] else {
+                panic!("{sequence:?} is not one mouse event");
+            };
+            let wheel = Action::Wheel(Place { column, row }, Step::Forward);
+            assert_eq!(to_mouse_action(mouse), Some(wheel), "{sequence:?}");
+        }
+    }
+
+    #[test]
+    fn random_sequences_never_swallow_the_next_key() {
+        let alphabet = b"\x1b[[[<<;;;:0000112569?~MmuORAZ \xff\xc3";
+        let mut random = Random::new(1, 0);
+        for _ in 0..20_000 {
+            let mut sequence = b"\x1b[".to_vec();
+            for _ in 0..random.below(10) {
+                sequence.push(alphabet[usize::try_from(random.below(alphabet.len() as u64)).unwrap()]);
+            }
+
+            let events = decode_reads([&sequence[..], b"n"], 2 * SEQUENCE_WAIT);
+            assert_eq!(
+                events.last(),
+                Some(&key_event(KeyCode::Char('n'))),
+                "{sequence:?}"
             );
         }
     }
