@@ -103,7 +103,7 @@ fn each_state_machine_checks_its_own_typed_proposals() {
 
     script("write 7").resolve(custom()).unwrap();
     let error = script("write x=1").resolve(custom()).unwrap_err();
-    assert!(error.problem.contains("`x=1` is no command"), "{error}");
+    assert!(error.problem.contains("`x=1` is not a command"), "{error}");
 
     let key_value = Rehearsal::of(&new_run().save).unwrap();
     script("write x=1").resolve(key_value).unwrap();

@@ -62,7 +62,7 @@ pub struct TcpCluster {
 #[non_exhaustive]
 pub enum TcpClusterError {
     /// An address has no host or no port.
-    #[error("`{0}` is no address. Write a host and a port, such as 127.0.0.1:7101")]
+    #[error("`{0}` is not an address. Write a host and a port, such as 127.0.0.1:7101")]
     Address(String),
     /// Two founders have the same address, or a server has been replaced at its address.
     #[error("two servers have the address `{0}`. Only the later one can run, as a replacement for the other")]

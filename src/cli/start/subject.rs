@@ -239,7 +239,7 @@ fn unknown_file_error(file: &str, text: &str) -> CliError {
 
     let quoted_name = neutralised(&quote_for_shell(file));
     CliError::Usage(format!(
-        "{name} is no save, script, lecture or other file of raft-play. If it is the log of another \
+        "{name} is not a save, script, lecture or other file of raft-play. If it is the log of another \
          implementation: raft-play replay {quoted_name}"
     ))
 }

@@ -82,7 +82,7 @@ impl fmt::Display for CanonicalLine {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CommandLookupError {
     /// No command has this name.
-    #[error("`{}` is no command for a cluster. {}", brief(.word), format_unknown_command_hint(*.near))]
+    #[error("`{}` is not a command for a cluster. {}", brief(.word), format_unknown_command_hint(*.near))]
     Unknown {
         /// The first word.
         word: String,

@@ -31,7 +31,7 @@ impl WaitCommand {
     pub fn parse_until(text: &str, context: &ParseContext<'_>) -> Result<Self, String> {
         // For `until 2s`, suggest the equivalent `wait` command.
         if let Ok(wait) = Self::parse_wait(text) {
-            return Err(format!("`{text}` is no condition. Write: {wait}"));
+            return Err(format!("`{text}` is not a condition. Write: {wait}"));
         }
 
         Condition::parse_typed(text, |word| context.find_node_by_custom_name(word))

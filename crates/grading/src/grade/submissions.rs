@@ -275,7 +275,7 @@ impl SubmissionCollector<'_> {
                 // A link to a folder can form a cycle, and reading a pipe would block.
                 self.add_error(
                     &path,
-                    "it is no plain file or folder. Name it on the command line",
+                    "it is not a plain file or folder. Name it on the command line",
                 );
             }
         }

@@ -76,7 +76,7 @@ pub enum GoLabError {
     Run(#[source] io::Error),
     #[error("the tests can't be listed: {0}")]
     List(String),
-    #[error("this package is no Raft. Name the folder of your Raft package")]
+    #[error("this package is not a Raft implementation. Name the folder of your Raft package")]
     NoRaft,
     #[error("three servers fail without any fault of the network: {0}")]
     Probe(String),

@@ -59,7 +59,7 @@ impl JepsenReader {
             .find(|name| *name == line.function);
         let function = function.ok_or_else(|| {
             format!(
-                "{} is no function of a register; there are :read, :write and :cas",
+                "{} is not a function of a register; there are :read, :write and :cas",
                 shorten_and_quote_if_needed(&format!(":{}", line.function))
             )
         })?;
@@ -381,7 +381,7 @@ pub(super) fn read_edn(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
                 skipped.push(line);
                 break;
             }
-            Err(error) => return Err(error_here(format!("this is no map in EDN ({:?})", error.code))),
+            Err(error) => return Err(error_here(format!("this is not an EDN map ({:?})", error.code))),
         };
 
         // A map can have a tag, as in `#name {…}`.

@@ -168,7 +168,7 @@ impl<'a> PorcupineLine<'a> {
             "append" => "append",
             unknown => {
                 return Err(format!(
-                    "`:{}` is no function; there are :get, :put and :append",
+                    "`:{}` is not a function; there are :get, :put and :append",
                     shorten_and_quote_if_needed(unknown)
                 ));
             }
@@ -202,7 +202,7 @@ impl<'a> PorcupineLine<'a> {
             "info" => LogEventKind::Info(OperationEnd { function, key, value }),
             unknown => {
                 return Err(format!(
-                    "`:{}` is no type; there are :invoke, :ok, :fail and :info",
+                    "`:{}` is not a type; there are :invoke, :ok, :fail and :info",
                     shorten_and_quote_if_needed(unknown)
                 ));
             }

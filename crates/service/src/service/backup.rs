@@ -127,7 +127,7 @@ pub(crate) fn read_backup(path: &Path) -> io::Result<(Store, LogIndex)> {
         }
         Some(Err(_)) | None => {
             return Err(io::Error::other(
-                "this is no backup. `curl -f -o FILE http://SERVER/backup` takes one",
+                "this is not a backup. Download one from http://SERVER/backup",
             ));
         }
     }

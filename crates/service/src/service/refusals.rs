@@ -80,7 +80,7 @@ fn reject_unknown_query_parameters(head: &request::Parts) -> Result<(), RequestE
     let mut names = query.split('&').filter_map(|pair| pair.split('=').next());
     match names.find(|name| !name.is_empty() && !allowed.contains(name)) {
         Some(name) => Err(RequestError::bad_request(format!(
-            "`{name}` is no parameter of this request; {advice}"
+            "`{name}` is not a parameter of this request; {advice}"
         ))),
         None => Ok(()),
     }

@@ -33,7 +33,7 @@ pub struct MachineVtable {
 
 /// A typed line is not a command of the state machine.
 #[derive(Debug, thiserror::Error)]
-#[error("`{line}` is no command: {reason}")]
+#[error("`{line}` is not a command: {reason}")]
 pub struct InvalidCommandError {
     line: String,
     reason: String,

@@ -176,7 +176,7 @@ impl TryFrom<(u64, u64)> for Span {
 
     fn try_from((min, max): (u64, u64)) -> Result<Self, String> {
         Self::new(Duration::from_micros(min), Duration::from_micros(max))
-            .ok_or_else(|| format!("({min}, {max}) is no range of microseconds up to an hour"))
+            .ok_or_else(|| format!("({min}, {max}) is not a range of microseconds up to an hour"))
     }
 }
 

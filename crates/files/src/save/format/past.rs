@@ -308,7 +308,7 @@ impl PastFile {
             .find(|command| !can_join_previous_command(**command, &past))
         {
             return Err(format!(
-                "`joined` has {command:?}, which is no command that continues a line"
+                "`joined` has {command:?}, which is not a command that continues a line"
             ));
         }
 

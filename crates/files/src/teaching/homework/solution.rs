@@ -419,7 +419,7 @@ fn resolve_allowed_commands(
 }
 
 /// Describes an edit after which an answer may not match its choice or its question, e.g.
-/// `` `They go on` is no choice any more ``.
+/// `` `They go on` is no longer a choice ``.
 fn describe_question_change(
     task: &Task,
     answers: &[String],
@@ -429,7 +429,7 @@ fn describe_question_change(
     let is_custom_task = task.revision.is_none();
     for (question, answer) in task.questions.iter().zip(answers) {
         if is_custom_task && !question.choices.is_empty() && question.check(answer).is_err() {
-            return Some(format!("`{}` is no choice any more", brief(answer)));
+            return Some(format!("`{}` is no longer a choice", brief(answer)));
         }
     }
 

@@ -148,7 +148,7 @@ fn find_vote_for_non_candidate(state: &State) -> Option<String> {
         let voted_for_another = candidate.term == voter.term && candidate.has_voted_against(candidate.id);
         if never_reached_term || voted_for_another {
             return Some(format!(
-                "{} has voted for {} in term {}, but that server was no candidate in this term (§5.2).",
+                "{} has voted for {} in term {}, but that server was not a candidate in this term (§5.2).",
                 voter.id, candidate.id, voter.term
             ));
         }

@@ -296,7 +296,7 @@ impl GradebookColumns {
         };
         let Some(maximum) = parse_decimal(maximum_text).filter(|maximum| *maximum > 0.0) else {
             report.errors.push(format!(
-                "{file}: the maximum `{}` is no number of points",
+                "{file}: the maximum `{}` is not a number of points",
                 to_safe_line(maximum_text)
             ));
             return;

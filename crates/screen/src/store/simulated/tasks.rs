@@ -92,7 +92,7 @@ impl<S: Store> TaskFiles for Desk<S> {
         if let Some(choice) = raft_play_files::__private::find_choice_by_hidden_letter(question, text) {
             choice.clone_into(&mut homework.answers[index]);
             return Ok(format!(
-                "`{text}` is no choice, so it counts as a position in the list. Answer {number} is stored as `{choice}`"
+                "`{text}` is not a choice, so it counts as a position in the list. Answer {number} is stored as `{choice}`"
             ));
         }
 

@@ -119,7 +119,10 @@ fn a_task_that_has_really_changed_gives_no_verdict_and_a_reason() {
             ("questions: [", "questions: [\"Why?\","),
             "has 3 questions, and had 2",
         ),
-        (("They go on", "They continue"), "`They go on` is no choice"),
+        (
+            ("They go on", "They continue"),
+            "`They go on` is no longer a choice",
+        ),
         ((TASK, &swapped), "may have changed places"),
     ];
     for (edit, reason) in edits {
