@@ -11,11 +11,11 @@ use raft_play_files::save;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::{Overwrite, TextError};
 use raft_play_labs::__private::output;
-use raft_play_system::shell::SHELL;
 use raft_simulator::__private::phrases::format_count;
 
 use super::progress::run_showing_elapsed_time;
 use crate::error::CliError;
+use crate::words::quote_for_shell;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -127,7 +127,7 @@ pub(super) fn check_history(
             guess_linearizing_initial_value(&history, &report, limits)
         });
         if let Some(value) = suggestion {
-            let value = SHELL.quote(&neutralised(&value));
+            let value = quote_for_shell(neutralised(&value));
             writeln!(
                 out,
                 "\nThe history is linearizable if each key begins with this value: --first-value {value}"

@@ -13,10 +13,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use clap::{Args, Subcommand};
 use raft_play_labs::__private::golab::CompiledGoLab;
 use raft_play_labs::programs::interrupt_on_signals;
-use raft_play_system::shell::SHELL;
+use raft_play_system::__private::join_nested_command;
 
 use super::progress::run_showing_elapsed_time;
 use crate::error::CliError;
+use crate::words::quote_for_shell;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -126,11 +127,11 @@ fn find_matching_tests(lab: &CompiledGoLab<'_>, pattern: &str) -> Result<Vec<Str
 
 /// Returns e.g. `raft-play golab show lab --run TestFigure83C --seed 17`.
 fn format_show_command(folder: &Path, test: &str, seed: u64, hints: &GoFieldNameHints) -> String {
-    let folder = SHELL.quote(&folder.display().to_string());
+    let folder = quote_for_shell(folder);
     let map_options: Vec<_> = hints
         .map
         .iter()
-        .map(|hint| format!(" --map {}", SHELL.quote(hint)))
+        .map(|hint| format!(" --map {}", quote_for_shell(hint)))
         .collect();
     format!(
         "raft-play golab show {folder} --run {test} --seed {seed}{}",
@@ -160,8 +161,9 @@ fn build_server_and_print_usage(
     }
 
     // The value of `--program` is itself a command line, so it needs a second level of quotes.
-    let program = SHELL.quote(&Path::new(".").join(&args.out).display().to_string());
-    let program_as_option = SHELL.quote(&program);
+    let path = Path::new(".").join(&args.out).display().to_string();
+    let program = quote_for_shell(&path);
+    let program_as_option = quote_for_shell(join_nested_command(&[path]));
     writeln!(
         out,
         "\nOn the screen:      raft-play --nodes 3 --program {program_as_option}\n\

@@ -26,7 +26,8 @@ use raft_play_labs::__private::lab::stages::{
 use raft_play_labs::__private::lab::{SEEDS_PER_SITUATION, random};
 use raft_play_labs::__private::programs::{check_no_spawn_error, stderr_of_first_failure};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
-use raft_play_system::shell::{SHELL, with_python};
+use raft_play_system::__private::{format_command, join_nested_command};
+use raft_play_system::shell::with_python;
 use raft_simulator::playground::{ProgramSource, StepRule, WrongStep};
 use serde_json::json;
 
@@ -106,14 +107,19 @@ impl LabArgs {
         self.stage == Some(ALL_STAGES)
     }
 
+    /// Returns e.g. `raft-play lab 2 -- python3 raft.py`.
+    fn format_command_for_stage(&self, stage: &str) -> String {
+        let mut arguments = vec!["lab", stage, "--"];
+        arguments.extend(self.program.iter().map(String::as_str));
+        format_command("raft-play", &arguments)
+    }
+
     /// Returns the numbers of the stages to test. Fails unless the user has named both a valid
     /// stage and a program.
     fn stages_to_test(&self) -> Result<RangeInclusive<usize>, CliError> {
         let Some(stage) = self.stage else {
-            let program = SHELL.join(&self.program);
-            return Err(CliError::Usage(format!(
-                "name a stage, or all: raft-play lab all -- {program}"
-            )));
+            let command = self.format_command_for_stage("all");
+            return Err(CliError::Usage(format!("name a stage, or all: {command}")));
         };
 
         let all_stages = 1..=STAGES.len();
@@ -628,19 +634,14 @@ impl<'a> ProgramTester<'a> {
 
     /// Prints the command for the next stage, or the one for the fuzzer after the last stage.
     fn suggest_next_command(&mut self, passed_stage: usize) -> io::Result<()> {
-        let program = SHELL.join(&self.args.program);
         if passed_stage < STAGES.len() {
-            writeln!(
-                self.out,
-                "The next stage: raft-play lab {} -- {program}",
-                passed_stage + 1
-            )
+            let next_stage = (passed_stage + 1).to_string();
+            let command = self.args.format_command_for_stage(&next_stage);
+            writeln!(self.out, "The next stage: {command}")
         } else {
-            writeln!(
-                self.out,
-                "Now test everything, with random faults: raft-play fuzz --nodes 5 --program {}",
-                SHELL.quote(&program)
-            )
+            let program = join_nested_command(&self.args.program);
+            let command = format_command("raft-play", &["fuzz", "--nodes", "5", "--program", &program]);
+            writeln!(self.out, "Now test everything, with random faults: {command}")
         }
     }
 }

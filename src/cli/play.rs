@@ -4,11 +4,11 @@
 use std::ffi::OsString;
 use std::io::{self, Write as _};
 use std::panic;
-use std::path::Path;
 use std::process::ExitCode;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args as _, Command, FromArgMatches as _};
+use raft_play_system::__private::format_command;
 use raft_simulator::__private::{MachineVtable, catch_panic, record_panic_if_caught};
 use raft_simulator::fuzz::{Random, Workload};
 
@@ -16,7 +16,6 @@ use super::command_line::{CommandLine, Subcommand};
 use super::run::AddedRunArgs;
 use super::screen_args::{AddedScreenArgs, FileArg};
 use super::{CliError, FuzzArgs, RunArgs, ScreenArgs, fuzz, outputs, run};
-use crate::words::quote_for_shell;
 
 /// IDs of the options that need the key-value store, our scenes, or other programs.
 const UNSUPPORTED_OPTIONS: [&str; 11] = [
@@ -48,10 +47,12 @@ pub fn play<M: Workload>() -> ExitCode {
 
 /// Like [`play`], but with explicit arguments. The first argument is the path of the program.
 pub fn play_with<M: Workload>(arguments: &[OsString]) -> ExitCode {
-    let program = arguments.first().map_or(Path::new("PROGRAM"), Path::new);
+    let program = arguments
+        .first()
+        .map_or("PROGRAM".into(), |path| path.to_string_lossy());
     let example_command =
         |number| M::sample_command(0, number).unwrap_or_else(|| M::command(&mut Random::new(number, 0)));
-    let vtable = MachineVtable::for_machine::<M>(quote_for_shell(program), example_command);
+    let vtable = MachineVtable::for_machine::<M>(format_command(&program, &[]), example_command);
     silence_caught_panics();
 
     let matches = build_clap_command().get_matches_from(arguments);

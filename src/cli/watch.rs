@@ -14,13 +14,12 @@ use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::terminal;
 use raft_play_service::__private::http_client::{agent_with_secret, base_url, parse_server_address};
 use raft_play_service::__private::serve::read_token;
-use raft_play_system::shell::SHELL;
+use raft_play_system::__private::format_command;
 
 use super::screen::{AppearanceArgs, show_real_cluster};
 use crate::error::CliError;
 use crate::watch::collector::{self, WatchedClusterConnection};
 use crate::watch::is_each_member_accounted_for;
-use crate::words::quote_for_shell;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -59,7 +58,8 @@ pub struct WatchArgs {
 pub(super) fn watch_cluster(args: &WatchArgs) -> Result<ExitCode, CliError> {
     // Check this first, because nothing has to be cleaned up yet.
     if let Some(missing) = terminal::missing() {
-        let headless = format!("curl {}", quote_for_shell(base_url(&args.servers[0]) + "/status"));
+        let status_url = base_url(&args.servers[0]) + "/status";
+        let headless = format_command("curl", &[&status_url]);
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
 
@@ -141,14 +141,13 @@ fn wait_for_all_members(connection: &mut WatchedClusterConnection) -> Vec<Observ
 
 /// Returns e.g. `The cluster runs on. To see it again: raft-play watch 127.0.0.1:8101`.
 fn format_exit_message(args: &WatchArgs) -> String {
-    match &args.record {
-        Some(path) => format!(
-            "The cluster runs on. To see the recording: raft-play --load {}",
-            quote_for_shell(path)
-        ),
-        None => format!(
-            "The cluster runs on. To see it again: raft-play watch {}",
-            SHELL.join(&args.servers)
-        ),
+    if let Some(path) = &args.record {
+        let command = format_command("raft-play", &["--load", &path.to_string_lossy()]);
+        return format!("The cluster runs on. To see the recording: {command}");
     }
+
+    let mut arguments = vec!["watch"];
+    arguments.extend(args.servers.iter().map(String::as_str));
+    let command = format_command("raft-play", &arguments);
+    format!("The cluster runs on. To see it again: {command}")
 }

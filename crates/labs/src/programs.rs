@@ -19,6 +19,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use raft_consensus::types::NodeId;
+use raft_play_system::__private::{join_nested_command, quote_for_shell};
 use raft_play_system::shell::{SHELL, with_python};
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
@@ -67,7 +68,7 @@ impl NamedProgram {
     /// Formats the program as a value of `--program`, e.g. `3=./mine`. This is the inverse of
     /// [`parse`](Self::parse).
     fn to_option_value(&self) -> String {
-        let command = SHELL.join(&self.words);
+        let command = join_nested_command(&self.words);
         match self.server {
             Some(server) => format!("{}={command}", server.number()),
             None => command,
@@ -174,7 +175,7 @@ impl ProgramSource for Programs {
     fn options(&self) -> String {
         let options = self.named.iter().map(|program| {
             let value = program.to_option_value();
-            format!(" --program {}", SHELL.quote(&value))
+            format!(" --program {}", quote_for_shell(&value))
         });
         options.collect()
     }

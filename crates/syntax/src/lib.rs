@@ -20,7 +20,10 @@ mod unit;
 #[doc(hidden)]
 pub mod __private {
     pub use crate::scanner::{is_comment, split_into_tokens};
-    pub use crate::shell::{POWERSHELL_SINGLE_QUOTES, quote_for_posix, quote_for_shell, quote_for_windows};
+    pub use crate::shell::{
+        POWERSHELL_SINGLE_QUOTES, ShellDialect, format_command, join_nested_command, quote_for_posix,
+        quote_for_shell, quote_for_windows,
+    };
     pub use crate::spelling::{is_same_name, name_begins_with, normalize_name};
 }
 

@@ -168,6 +168,8 @@ pub fn with_python(hint: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use raft_play_syntax::__private::ShellDialect;
+
     use super::*;
 
     #[test]
@@ -200,6 +202,9 @@ mod tests {
             for shell in [Shell::Posix, Shell::Windows] {
                 assert_eq!(shell.split(&shell.join(&words)).as_ref(), Some(&words));
             }
+
+            let nested_command = ShellDialect::PowerShell.join_nested_command(&words);
+            assert_eq!(Shell::Windows.split(&nested_command), Some(words));
         }
     }
 

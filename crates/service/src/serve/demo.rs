@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use raft_play_system::shell::SHELL;
+use raft_play_system::__private::format_command;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use tempfile::TempDir;
 
@@ -17,8 +17,6 @@ use super::{DATA_FOLDER, HTTP_PORT, LISTEN_PORT, ServeError, ServerRunError, ret
 /// Maximum time until the servers have elected a leader.
 const READY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// In Windows PowerShell, `curl` is another command.
-const CURL: &str = if cfg!(windows) { "curl.exe" } else { "curl" };
 const KILL: &str = if cfg!(windows) {
     "taskkill /F /PID"
 } else {
@@ -234,22 +232,23 @@ fn wait_until_ready_and_print_tips(
 fn print_suggested_commands(members: &[DemoServer], out: &mut impl Write) -> Result<(), ServeError> {
     let first = &members[0];
     let last = &members[members.len() - 1];
+    let curl = format_command("curl", &[]);
     writeln!(out, "\nTry this in another terminal:")?;
     for (command, effect) in [
         (
-            format!("{CURL} -X PUT http://{}/kv/x -d hello", first.http),
+            format!("{curl} -X PUT http://{}/kv/x -d hello", first.http),
             "write a value; prints nothing if it worked",
         ),
         (
-            format!("{CURL} http://{}/kv/x", last.http),
+            format!("{curl} http://{}/kv/x", last.http),
             "read it from another server",
         ),
         (
-            format!("{CURL} http://{}/status", first.http),
+            format!("{curl} http://{}/status", first.http),
             "show term, leader and log",
         ),
         (format!("{KILL} {}", last.process.id()), "crash the last server"),
-        (format!("{CURL} http://{}/", first.http), "list all requests"),
+        (format!("{curl} http://{}/", first.http), "list all requests"),
         (
             format!("raft-play watch http://{}", first.http),
             "show the cluster on a screen",
@@ -274,10 +273,10 @@ fn report_server_exits_until_stop(
             if let Some(status) = member.process.try_wait()? {
                 member.has_ended = true;
                 let folder = directory.join(format!("s{}", member.id));
-                let folder = SHELL.quote(&folder.to_string_lossy());
                 writeln!(out, "S{} has ended ({status}). Start it again:", member.id)?;
                 let program = std::env::args().next().unwrap_or_else(|| "raft-play".to_owned());
-                writeln!(out, "  {} serve --data-dir {folder}", SHELL.quote(&program))?;
+                let command = format_command(&program, &["serve", "--data-dir", &folder.to_string_lossy()]);
+                writeln!(out, "  {command}")?;
                 out.flush()?;
             }
         }

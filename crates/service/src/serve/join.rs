@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use raft_consensus::types::{Address, NodeId};
 use raft_play_files::save;
-use raft_play_system::shell::SHELL;
+use raft_play_system::__private::format_command;
 use raft_server::__private::is_same_socket;
 use raft_server::StreamLayer;
 use serde::Deserialize;
@@ -123,7 +123,7 @@ fn parse_json_or_classify_error<T: DeserializeOwned>(
     let body = body.map_err(|error| describe_request_error(&error))?;
     if status.is_success() {
         let parsed = serde_json::from_str(&body);
-        return Ok(parsed.map_err(|_| "it is no server of raft-play, or has another version".to_owned()));
+        return Ok(parsed.map_err(|_| "it is not a raft-play server, or has another version".to_owned()));
     }
 
     let reason = parse_error_reason(&body).unwrap_or_else(|| format!("status {status}"));
@@ -347,13 +347,14 @@ impl ClusterInfoResponse {
             return Ok(());
         };
 
-        let header = if secret.is_some() {
-            " -H \"Authorization: Bearer SECRET\""
-        } else {
-            ""
-        };
         let url = format!("{}/members/{}", base_url(member), id.number());
-        let removal = format!("curl -X DELETE{header} {}", SHELL.quote(&url));
+        let mut arguments = vec!["-X", "DELETE"];
+        if secret.is_some() {
+            arguments.extend(["-H", "Authorization: Bearer SECRET"]);
+        }
+        arguments.push(&url);
+
+        let removal = format_command("curl", &arguments);
         Err(SetupError::AddressOfMember { id, address, removal }.into())
     }
 

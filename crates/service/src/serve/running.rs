@@ -9,7 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use raft_consensus::types::{Address, Configuration, LogIndex};
-use raft_play_system::shell::SHELL;
+use raft_play_system::__private::{format_command, quote_for_shell};
 use raft_server::{AskError, Begin, BeginError, Server, ServerError, ServerOptions, StreamLayer, TcpLinks};
 use tokio::sync::{mpsc, watch};
 
@@ -241,14 +241,14 @@ fn next_steps_advice(
     let mut text = match directory {
         Some(directory) => format!(
             "Ctrl-C stops it. To start it again:\n  raft-play serve --data-dir {}\n",
-            SHELL.quote(&directory.to_string_lossy())
+            quote_for_shell(&directory.to_string_lossy())
         ),
         None => "Ctrl-C removes it from the cluster, and deletes its files.\n".to_owned(),
     };
 
     let is_local = is_loopback(own_address.text()).unwrap_or(false);
     // The brackets of an IPv6 address are a pattern for a shell.
-    let own_address = SHELL.quote(own_address.text());
+    let own_address = quote_for_shell(own_address.text());
     if stored.tls.is_none() && stored.token_file.is_none() {
         let who = match (stored.trust_network, is_local) {
             (true, false) => "Everybody in this network can join the cluster",
@@ -274,9 +274,12 @@ fn next_steps_advice(
     });
     let mut urls = vec![format!("http://{http}")];
     urls.extend(peer_urls);
-    text + &format!(
-        "To see the cluster, name the HTTP address of each server. With the usual ports:\n  raft-play watch {}\n",
-        SHELL.join(&urls)
+
+    let mut arguments = vec!["watch"];
+    arguments.extend(urls.iter().map(String::as_str));
+    let command = format_command("raft-play", &arguments);
+    format!(
+        "{text}To see the cluster, name the HTTP address of each server. With the usual ports:\n  {command}\n"
     )
 }
 
