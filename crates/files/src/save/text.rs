@@ -74,14 +74,14 @@ pub fn read_bytes(path: &Path, max_bytes: u64) -> Result<Vec<u8>, TextError> {
         return bytes_of(io::stdin().lock(), max_bytes);
     }
 
-    let file = File::open(path)?;
-    let metadata = file.metadata()?;
-    if metadata.is_dir() {
+    // Check this first, because Windows refuses to open a folder, and only reports "access denied".
+    if path.is_dir() {
         return Err(TextError::Folder);
     }
 
     // A pipe reports a length of 0, so `bytes_of` has to check the limit again.
-    if metadata.len() > max_bytes {
+    let file = File::open(path)?;
+    if file.metadata()?.len() > max_bytes {
         return Err(TextError::TooLarge { most: max_bytes });
     }
     bytes_of(file, max_bytes)
