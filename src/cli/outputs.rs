@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use raft_play_files::__private::lookup::{find_scene_by_source_file, suggest_name_instead_of_scene};
 use raft_play_files::__private::{ExportKind, playing};
 use raft_play_files::save::Shelf;
 use raft_play_files::save::document::path_named;
@@ -17,7 +18,29 @@ pub(super) fn validate_output_paths(
     line: &CommandLine,
 ) -> Result<(), CliError> {
     check_output_extensions(line)?;
-    check_path_collisions(vtable, line)
+    check_path_collisions(vtable, line)?;
+    warn_if_save_replaces_scene(line);
+    Ok(())
+}
+
+/// Warns if `--save` names the source of an included scene. Scripts may rely on that, so it is allowed.
+fn warn_if_save_replaces_scene(line: &CommandLine) {
+    let save_path = match &line.subcommand {
+        Some(Subcommand::Run { args, .. }) => &args.save,
+        Some(Subcommand::Possible(args)) => &args.save,
+        Some(Subcommand::Without(args)) => &args.save,
+        Some(_) | None => return,
+    };
+
+    if let Some(path) = save_path
+        && let Some(scene) = find_scene_by_source_file(path)
+    {
+        super::print_warning(&format!(
+            "--save replaces {}, which is an included scene. Restore that file, and use a name such as {}.ron",
+            path.display(),
+            suggest_name_instead_of_scene(scene)
+        ));
+    }
 }
 
 /// Checks the extension of each output file that the subcommand will write.

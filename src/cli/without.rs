@@ -33,7 +33,7 @@ pub(crate) struct WithoutArgs {
     format: Option<Format>,
     /// Write the counterexample as a scene instead of opening the screen
     #[arg(long, value_name = "OUT.ron", requires = "rule")]
-    save: Option<PathBuf>,
+    pub(super) save: Option<PathBuf>,
     #[cfg(feature = "tui")]
     #[command(flatten)]
     look: super::screen::AppearanceArgs,

@@ -8,6 +8,7 @@ use raft_play_files::save::{BYTES_MAX, SavedRun, shipped_text};
 use raft_play_screen::state::action::{Action, Question};
 use raft_play_screen::state::view::Overlay;
 
+use crate::common::program::{folder_with, piped, run};
 use crate::common::screen::Screen;
 
 fn text(folder: &Path, name: &str) -> String {
@@ -182,4 +183,60 @@ fn save_header_lists_only_the_last_commands_of_a_long_run() {
     let top = top_after(&format!("600{}; crash 2", "; heal".repeat(250)));
     assert!(top.contains("51 earlier") && top.contains("crash 2"), "{top}");
     assert_eq!(top.matches("heal").count(), 199);
+}
+
+/// Returns a folder that has the scene `election` in `saves`, as a clone does.
+fn folder_with_scene() -> tempfile::TempDir {
+    folder_with(&[("saves/election.ron", shipped_text("election").unwrap())])
+}
+
+#[test]
+fn saving_over_an_included_scene_suggests_another_name() {
+    let folder = folder_with_scene();
+
+    for name in ["election", "saves/election.ron"] {
+        let ran = piped(&folder, &["--repl"], format!("save {name}\n"));
+        assert_ne!(ran.code, 0);
+        assert!(ran.error.contains("is an included scene"), "{}", ran.error);
+        assert!(ran.error.contains("`my-election`") && !ran.error.contains("delete"));
+    }
+
+    let drawn = Screen::new(folder.path(), 3).does("save election").drawn();
+    assert!(
+        drawn.contains("This is an included scene. Try my-election"),
+        "{drawn}"
+    );
+    assert_eq!(
+        text(folder.path(), "saves/election"),
+        shipped_text("election").unwrap()
+    );
+}
+
+#[test]
+fn option_that_replaces_an_included_scene_warns() {
+    for command in ["run --for 0s", "without one-vote-per-term"] {
+        let folder = folder_with_scene();
+        let command = format!("{command} --save saves/election.ron");
+
+        let ran = run(&folder, &command);
+        assert_eq!(ran.code, 0);
+        assert!(ran.error.contains("is an included scene"), "{}", ran.error);
+
+        // The file is now the user's own.
+        assert_eq!(run(&folder, &command).error, "");
+    }
+}
+
+#[test]
+fn question_about_overwriting_is_visible_in_a_deep_folder() {
+    let home = tempfile::tempdir().unwrap();
+    let folder = home.path().join("distributed systems".repeat(6));
+    fs::create_dir(&folder).unwrap();
+    fs::write(folder.join("mine.ron"), "(nodes: 3)").unwrap();
+
+    let drawn = Screen::new(&folder, 3).does("save mine").drawn();
+    assert!(
+        drawn.contains("mine.ron exists. Enter overwrites it · Esc keeps it"),
+        "{drawn}"
+    );
 }

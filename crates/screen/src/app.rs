@@ -294,6 +294,7 @@ impl<W: Playable> App<W> {
             explanation: self.windows.why.explanation_for_overlay(overlay),
             is_unsaved: self.unsaved().is_some(),
             offers_previous_name: self.windows.save_dialog.offers_name(overlay),
+            scene_to_overwrite: self.windows.save_dialog.scene_to_overwrite(overlay),
             resumes_lecture: self.activity.resumes_lecture(&self.view, Step::Forward),
             ..FrameInput::from_session_with_preview(&self.session, &self.view)
         }

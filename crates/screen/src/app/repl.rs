@@ -9,6 +9,7 @@ mod topic;
 use std::time::Duration;
 
 use raft_play_files::__private::language::format_redirected_request;
+use raft_play_files::__private::lookup::suggest_name_instead_of_scene;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::Command;
 
@@ -98,22 +99,38 @@ impl<'a, W: Playable> Repl<'a, W> {
     }
 
     /// Sets whether the lines come from a pipe, and not from a person.
+    #[cfg_attr(
+        not(feature = "terminal"),
+        expect(dead_code, reason = "only the terminal calls it")
+    )]
     pub(crate) const fn set_piped(&mut self, is_piped: bool) {
         self.runner.app.toast_state.is_in_script = is_piped;
     }
 
     /// Sets the width of the terminal, for the next answer.
+    #[cfg_attr(
+        not(feature = "terminal"),
+        expect(dead_code, reason = "only the terminal calls it")
+    )]
     pub(crate) const fn set_columns(&mut self, columns: Option<u16>) {
         self.reply.printout.columns = columns;
     }
 
     /// Postpones the next automatic save, because more lines probably follow at once. Otherwise, a
     /// long piped script would spend its time on saves.
+    #[cfg_attr(
+        not(feature = "terminal"),
+        expect(dead_code, reason = "only the terminal calls it")
+    )]
     pub(crate) fn postpone_autosave(&mut self) {
         self.runner.app.autosave.saver.postpone_save();
     }
 
     /// Describes what a line would do, or returns `None` if that is obvious from the line itself.
+    #[cfg_attr(
+        not(feature = "terminal"),
+        expect(dead_code, reason = "only the terminal calls it")
+    )]
     pub(crate) fn preview_line(&self, line: &str) -> Option<String> {
         palette::preview_surprising_line(line, &self.runner.app.command_scope())
     }
@@ -453,13 +470,20 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         // The prompt can't show the dialog that asks whether to overwrite, so report an error.
         let overlay = app.view.overlay.take();
+        let scene_to_overwrite = app.windows.save_dialog.scene_to_overwrite(overlay.as_ref());
         if let Some(Overlay::Save(dialog)) = overlay
             && let Some(path) = dialog.overwrite
         {
             self.refused_save_name = Some(name.to_owned());
-            app.show_error(format!(
-                "{path} exists. Choose another name, or delete it. At a terminal, you can repeat the line"
-            ));
+            app.show_error(match scene_to_overwrite {
+                Some(scene) => format!(
+                    "{path} is an included scene. Choose another name, such as `{}`",
+                    suggest_name_instead_of_scene(scene)
+                ),
+                None => format!(
+                    "{path} exists. Choose another name, or delete it. At a terminal, you can repeat the line"
+                ),
+            });
         }
 
         let error_toast = app.view.toast.take_if(|toast| toast.is_error);

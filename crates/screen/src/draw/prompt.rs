@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
+use raft_play_files::__private::lookup::suggest_name_instead_of_scene;
 use raft_server::machine::plain;
 use raft_simulator::__private::explain::format_server_list;
 use raft_simulator::__private::{MachineVtable, ServerName, ServerNames};
@@ -13,7 +14,7 @@ use ratatui::widgets::{Clear, Widget};
 use tui_input::Input;
 
 use super::label;
-use super::text::{Pen, fit, width};
+use super::text::{Pen, fit, fit_keeping_end, width};
 use crate::draw::theme::Theme;
 use crate::state::servers::Servers;
 use crate::state::view::{PaneInput, PartitionDraft, SaveDialog};
@@ -138,18 +139,43 @@ pub fn draw_save_prompt(
     draw_background(theme, area, buffer);
 
     if let Some(existing_file) = &dialog.overwrite {
-        let last_row = Rect {
-            y: area.bottom().saturating_sub(1),
-            height: 1,
-            ..area
-        };
-        let warning = format!(" {existing_file} exists. Enter overwrites it · Esc keeps it ");
-        Pen::new(buffer, last_row, 0).write(&warning, theme.alarm);
+        // A long path must not push the question off the screen.
+        let question = " exists. Enter overwrites it · Esc keeps it ";
+        let path_width = area.width.saturating_sub(width(question) + 1);
+        let warning = format!(" {}{question}", fit_keeping_end(existing_file, path_width));
+        draw_warning_row(&warning, theme, area, buffer);
     } else {
         draw_hint_row("a name, or a path", "Enter · Esc", theme, area, buffer);
     }
 
     draw_input_line(SAVE_LABEL, &dialog.name, theme, area, buffer)
+}
+
+/// Like [`draw_save_prompt`], if the existing file is the source of an included scene.
+pub(super) fn draw_save_prompt_for_scene(
+    dialog: &SaveDialog,
+    scene_name: &str,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> Option<Position> {
+    draw_background(theme, area, buffer);
+
+    let other_name = suggest_name_instead_of_scene(scene_name);
+    let warning = format!(" This is an included scene. Try {other_name} · Enter overwrites it ");
+    draw_warning_row(&warning, theme, area, buffer);
+
+    draw_input_line(SAVE_LABEL, &dialog.name, theme, area, buffer)
+}
+
+/// Draws a warning in the place of a prompt's hint.
+fn draw_warning_row(warning: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let last_row = Rect {
+        y: area.bottom().saturating_sub(1),
+        height: 1,
+        ..area
+    };
+    Pen::new(buffer, last_row, 0).write(warning, theme.alarm);
 }
 
 /// Like [`draw_save_prompt`], while the prompt offers the previous name.

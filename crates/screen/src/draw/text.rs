@@ -34,6 +34,22 @@ pub fn fit(text: &str, columns: u16) -> Cow<'_, str> {
     Cow::Owned(truncated)
 }
 
+/// Like [`fit`], but keeps the end, e.g. `…/saves/mine.ron` of a long path.
+pub(super) fn fit_keeping_end(text: &str, columns: u16) -> Cow<'_, str> {
+    if width(text) <= columns {
+        return Cow::Borrowed(text);
+    }
+
+    // The first column is for the ellipsis.
+    let suffixes = text.char_indices().rev().map(|(offset, _)| &text[offset..]);
+    let fitting_suffix = suffixes.take_while(|suffix| width(suffix) < columns).last();
+    Cow::Owned(format!(
+        "{}{}",
+        glyph::ELLIPSIS,
+        fitting_suffix.unwrap_or_default()
+    ))
+}
+
 /// Returns the length in bytes of the longest prefix of `text` that fits into `columns` columns.
 fn fitting_prefix_len(text: &str, columns: u16) -> usize {
     let mut prefix_len = 0;

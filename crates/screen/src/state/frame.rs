@@ -43,6 +43,8 @@ pub(crate) struct FrameInput<'a> {
     pub(crate) is_unsaved: bool,
     /// True if the prompt for a save shows the earlier name, which typing replaces.
     pub(crate) offers_previous_name: bool,
+    /// The included scene whose file the prompt for a save asks to overwrite.
+    pub(crate) scene_to_overwrite: Option<&'static str>,
     /// True if `PgDn` returns to an interrupted lecture.
     pub(crate) resumes_lecture: bool,
 }
@@ -112,6 +114,7 @@ impl<'a> FrameInput<'a> {
             explanation: None,
             is_unsaved: false,
             offers_previous_name: false,
+            scene_to_overwrite: None,
             resumes_lecture: false,
         }
     }
