@@ -4,15 +4,18 @@
 //! `cargo test --test suite cli::` runs the tests of one module.
 
 /// Helpers for several modules.
-#[cfg(feature = "cli")]
 mod common {
     #[cfg(feature = "tui")]
     #[path = "../../crates/screen/tests/common/actions.rs"]
     pub mod actions;
+    #[cfg(feature = "cli")]
     #[expect(dead_code, reason = "the tests of the simulator use the rest")]
     #[path = "../../crates/simulator/tests/common/lab.rs"]
     pub mod lab;
+    pub mod listing;
+    #[cfg(feature = "cli")]
     pub mod program;
+    #[cfg(feature = "cli")]
     #[expect(dead_code, reason = "the tests of the simulator use the rest")]
     #[path = "../../crates/simulator/tests/common/random.rs"]
     pub mod random;
@@ -20,6 +23,7 @@ mod common {
     pub mod screen;
     #[cfg(feature = "tui")]
     pub mod stored;
+    #[cfg(feature = "cli")]
     pub mod tools;
 }
 
@@ -109,6 +113,8 @@ mod project {
     mod reference;
     #[cfg(feature = "tui")]
     mod released;
+    #[cfg(feature = "tui")]
+    mod tracked;
     #[cfg(feature = "tui")]
     mod typed;
 }

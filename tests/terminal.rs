@@ -10,11 +10,11 @@ mod restricted;
 mod starts;
 mod tour;
 
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use person::Person;
 
-use crate::common::program::{program, run};
+use crate::common::program::{isolated_program, run};
 
 /// Starts a cluster, and pauses it at a fixed time after its first election.
 fn paused_with_leader(nodes: u64, seed: u64) -> Person {
@@ -312,8 +312,10 @@ fn homework_solved_on_the_screen_passes_grading() {
     person.types("\x1b").sees_not("Commands");
     person.types("h:wait 500ms\r").sees_not("stale");
     person.types(":grade\r").sees("4 of 4 goals");
-    person.types(":hand-in\r").sees("lost-value-");
-    person.types(":script homework.ron\r").sees("homework.ron");
+    person.types(":hand-in\r").sees_in_path("lost-value-");
+    person
+        .types(":script homework.ron\r")
+        .sees_in_path("homework.ron");
     person.types("q");
     person.leaves(0);
     let grade = |file: &str| run(person.folder(), &format!("grade lost-value {file}"));
@@ -450,8 +452,9 @@ fn ctrl_z_stops_the_whole_job_once() {
     let directly = r#""$0" --nodes 3 --seed 1 --paused"#;
     let in_script = r#"sh -c "\"\$0\" --nodes 3 --seed 1 --paused; exit \$?" "$0""#;
     for job in [directly, in_script] {
-        // `-m` turns job control on. The shell goes on when the job stops, and `fg` resumes it.
-        let mut person = start_shell(&format!("-mc '{job}; echo back in the shell; read line; fg'"));
+        // `-m` turns job control on, but the Bash 3.2 of macOS also needs `-i`.
+        // The shell goes on when the job stops, and `fg` resumes it.
+        let mut person = start_shell(&format!("-imc '{job}; echo back in the shell; read line; fg'"));
         person.sees("? help");
         let before = person.screen();
 
@@ -716,7 +719,7 @@ fn no_color_disables_colours_until_a_theme_is_chosen() {
 
 #[test]
 fn start_without_a_terminal_suggests_repl_and_run() {
-    let output = Command::new(program())
+    let output = isolated_program()
         .args(["--nodes", "3", "--seed", "7"])
         .stdin(Stdio::null())
         .output()

@@ -296,14 +296,15 @@ fn to_percent(part: f64, total: f64) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use crate::experiment::{named, shipped};
+    use crate::experiment::shipped::KIND;
+    use crate::experiment::{Experiment, shipped};
 
     /// Checking conditions after selected events finds the same moments as after every event.
     #[test]
     #[ignore = "slow; ./check runs it"]
     fn skipping_messages_does_not_change_measurements() {
         for name in shipped() {
-            let experiment = named(name).unwrap();
+            let experiment = Experiment::parse(KIND.shipped_text(name).unwrap(), name).unwrap();
             for case in &experiment.cases {
                 for seed in 1..=3 {
                     let trial = || experiment.trial(case, seed).unwrap();

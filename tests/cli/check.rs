@@ -136,8 +136,11 @@ fn check_names_each_mistake_of_each_kind_of_file() {
         minutes.ron start.ron 15-minutes";
     let report = |name| check_transcript(&folder, name);
     let reports: String = names.split(' ').map(report).collect();
-    let inside = format!("{}{MAIN_SEPARATOR}", folder.path().display());
-    insta::assert_snapshot!(reports.replace(&inside, ""));
+
+    // On macOS, the temporary folder is behind a link, and the program prints its real path.
+    let [real_prefix, prefix] = [&folder.path().canonicalize().unwrap(), folder.path()]
+        .map(|path| format!("{}{MAIN_SEPARATOR}", path.display()));
+    insta::assert_snapshot!(reports.replace(&real_prefix, "").replace(&prefix, ""));
 
     assert!(report("missing.md").starts_with("$ missing.md: 2\nraft-play: missing.md: it can't be read"));
 }

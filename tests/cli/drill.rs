@@ -1,13 +1,11 @@
 //! `raft-play drill` with a typed case.
 
-use std::process::Command;
-
 use serde_json::{Value, json};
 
-use crate::common::program::program;
+use crate::common::program::isolated_program;
 
 fn ask(server: &str, message: &str) -> Result<Value, String> {
-    let output = Command::new(program())
+    let output = isolated_program()
         .args(["drill", server, message, "--format", "json"])
         .output()
         .unwrap();

@@ -5,7 +5,12 @@ use std::num::NonZeroUsize;
 use raft_play::experiment::{Experiment, Options, Results, named, shipped};
 use raft_play_files::save;
 
-use crate::common::program::folder_with;
+use crate::common::program::{ROOT, folder_with};
+
+/// With a bare name, a user's file in the checkout would take the experiment's place.
+fn read_included(name: &str) -> Experiment {
+    named(&format!("{ROOT}/assets/experiments/{name}.ron")).unwrap_or_else(|error| panic!("{error}"))
+}
 
 fn run(experiment: &Experiment, trials: u32, threads: usize) -> Results {
     let options = Options {
@@ -19,7 +24,7 @@ fn run(experiment: &Experiment, trials: u32, threads: usize) -> Results {
 
 /// Returns the median of each case.
 fn medians(name: &str, trials: u32) -> Vec<(String, f64)> {
-    let experiment = named(name).expect("it is included");
+    let experiment = read_included(name);
     let results = run(&experiment, trials, 2);
     let cases = experiment.cases.iter().zip(&results.cases);
     cases
@@ -31,7 +36,7 @@ fn medians(name: &str, trials: u32) -> Vec<(String, f64)> {
 #[ignore = "slow; ./check runs it"]
 fn included_experiments_give_the_same_results_for_any_thread_count() {
     for name in shipped() {
-        let experiment = named(name).unwrap_or_else(|error| panic!("{error}"));
+        let experiment = read_included(name);
         let results = run(&experiment, 2, 1);
         assert_eq!(results, run(&experiment, 2, 3), "{name}");
     }
@@ -40,7 +45,7 @@ fn included_experiments_give_the_same_results_for_any_thread_count() {
 /// A trial that is written to a file and read again has the same result.
 #[test]
 fn trial_gives_the_same_result_after_saving_and_loading() {
-    let experiment = named("election-timeout").expect("it is included");
+    let experiment = read_included("election-timeout");
     let case = &experiment.cases[5];
     let trial = experiment.trial(case, 17).expect("a trial");
     let text = save::render(&trial);

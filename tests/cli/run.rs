@@ -4,12 +4,12 @@ use std::fs;
 #[cfg(target_os = "linux")]
 use std::io::Write as _;
 use std::ops::RangeInclusive;
-use std::path::Path;
+use std::path::{MAIN_SEPARATOR, Path};
 use std::process::{Command, Stdio};
 
 use raft_play_files::homework;
 
-use crate::common::program::{folder_with, program};
+use crate::common::program::{ROOT, empty_folder, folder_with, isolated_program};
 
 /// The result of a run.
 #[derive(Debug, PartialEq)]
@@ -20,7 +20,7 @@ struct Ended {
 }
 
 fn raft_play(arguments: &str) -> Ended {
-    raft_play_in(Path::new("."), arguments)
+    raft_play_in(empty_folder(), arguments)
 }
 
 fn raft_play_in(folder: &Path, arguments: &str) -> Ended {
@@ -32,7 +32,7 @@ fn raft_play_in(folder: &Path, arguments: &str) -> Ended {
 /// Runs the program with arguments that may contain spaces. Returns the exit code, standard output
 /// and standard error.
 pub(super) fn run_with_arguments(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
-    let output = Command::new(program())
+    let output = isolated_program()
         .args(arguments)
         .current_dir(folder)
         .stdin(Stdio::null())
@@ -295,7 +295,7 @@ fn violation_exits_with_code_1_unless_expected() {
 
 #[test]
 fn invalid_arguments_exit_with_code_2_and_a_reason() {
-    let here = Path::new(".");
+    let here = empty_folder();
     for line in ["run --nodes 0", "run --nodes 1000", "--nodes 0", "--nodes 1000"] {
         assert_refused(here, line, 2, &["a cluster has 1 to 25 servers"]);
     }
@@ -362,12 +362,12 @@ fn resumes_from_a_data_directory_and_rejects_an_unsuitable_one() {
 
 #[test]
 fn screen_without_a_terminal_suggests_run() {
-    assert_refused(Path::new("."), "--nodes 5", 2, &["raft-play run"]);
+    assert_refused(empty_folder(), "--nodes 5", 2, &["raft-play run"]);
 }
 
 #[test]
 fn closed_output_pipe_exits_silently() {
-    let mut child = Command::new(program())
+    let mut child = isolated_program()
         .args(["run", "--for", "20m", "--all"])
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -485,7 +485,7 @@ fn grade_reports_by_exit_code_text_and_json() {
 /// Runs the program with a text on its standard input.
 #[cfg(target_os = "linux")]
 fn raft_play_reading(folder: &Path, arguments: &str, text: &[u8]) -> Ended {
-    let mut child = Command::new(program())
+    let mut child = isolated_program()
         .args(arguments.split_whitespace())
         .current_dir(folder)
         .stdin(Stdio::piped())
@@ -580,7 +580,7 @@ fn completions_and_man_pages_cover_the_subcommands() {
             assert!(ended.out.contains(word), "{shell}: {word}");
         }
     }
-    assert_refused(Path::new("."), "completions tcsh", 2, &["bash", "zsh"]);
+    assert_refused(empty_folder(), "completions tcsh", 2, &["bash", "zsh"]);
     let page = raft_play("man");
     assert_eq!(page.code, Some(0), "{page:?}");
     assert!(page.out.contains(".TH raft-play 1"), "{}", page.out);
@@ -595,7 +595,7 @@ fn completions_and_man_pages_cover_the_subcommands() {
         page.out
     );
     assert_refused(
-        Path::new("."),
+        empty_folder(),
         "man fly",
         2,
         &["there is no command `fly`", "grade"],
@@ -813,6 +813,7 @@ fn grades_several_files_or_a_folder_into_one_table() {
     .unwrap();
     let (_, of_folder, error) = grade(&["class"]);
     assert_eq!(error, "");
+    let of_folder = of_folder.replace(MAIN_SEPARATOR, "/");
     let rows: Vec<&str> = of_folder.lines().skip(1).collect();
     assert!(rows.len() == 2, "{of_folder}");
     assert!(rows[0].starts_with("class/anna.ron,,true,4,4,"), "{of_folder}");
@@ -909,7 +910,10 @@ fn grade_reports_copied_and_missing_solutions() {
 
 #[test]
 fn session_opened_after_an_idle_period_gets_its_full_timeout() {
-    let ended = raft_play("run tests/cases/session-after-a-quiet-time.ron --for 11s");
+    let ended = raft_play_in(
+        &Path::new(ROOT).join("tests/cases"),
+        "run session-after-a-quiet-time.ron --for 11s",
+    );
     assert!(
         ended.out.contains("x=1") && !ended.out.contains("not open"),
         "{}",
@@ -919,7 +923,10 @@ fn session_opened_after_an_idle_period_gets_its_full_timeout() {
 
 #[test]
 fn joint_configuration_outlasts_a_failed_transfer() {
-    let ended = raft_play("run tests/cases/failed-transfer-in-joint.ron --for 1s");
+    let ended = raft_play_in(
+        &Path::new(ROOT).join("tests/cases"),
+        "run failed-transfer-in-joint.ron --for 1s",
+    );
     assert_eq!(ended.code, Some(0), "{}", ended.out);
 }
 

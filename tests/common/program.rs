@@ -1,6 +1,6 @@
 //! Runs the program in a folder with files.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
 
@@ -17,9 +17,33 @@ pub fn program() -> &'static str {
     &PATH
 }
 
+/// Returns a folder for commands that write no file. In the checkout, a user's file such as
+/// `two-down.ron` would take the place of the included one.
+pub fn empty_folder() -> &'static Path {
+    static FOLDER: LazyLock<PathBuf> = LazyLock::new(|| {
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("empty");
+        std::fs::create_dir_all(&folder).unwrap();
+        folder
+    });
+    &FOLDER
+}
+
+/// Returns the variables that hide the user's automatic saves and settings from a program.
+pub fn isolated_environment() -> [(&'static str, PathBuf); 3] {
+    let home = Path::new(env!("CARGO_TARGET_TMPDIR")).join("home");
+    ["XDG_CONFIG_HOME", "XDG_STATE_HOME", "APPDATA"].map(|name| (name, home.clone()))
+}
+
+/// Returns a command for [`program`] that sees none of the user's saves or settings.
+pub fn isolated_program() -> Command {
+    let mut command = Command::new(program());
+    command.current_dir(empty_folder()).envs(isolated_environment());
+    command
+}
+
 /// Returns the folder with the source of the previous release. `tools/previous-release` has the options.
 #[cfg(all(unix, any(feature = "tui", feature = "serve")))]
-pub fn previous_release(options: &[&str]) -> std::path::PathBuf {
+pub fn previous_release(options: &[&str]) -> PathBuf {
     let made = Command::new(format!("{ROOT}/tools/previous-release"))
         .args(options)
         .output()
@@ -65,11 +89,7 @@ impl Ran {
 
 /// Runs a command whose words are separated by spaces.
 pub fn run(folder: impl AsRef<Path>, command: &str) -> Ran {
-    finish(
-        Command::new(program())
-            .args(command.split(' '))
-            .current_dir(&folder),
-    )
+    finish(isolated_program().args(command.split(' ')).current_dir(&folder))
 }
 
 /// Returns the program, with a folder as its home. So its automatic saves stay there.

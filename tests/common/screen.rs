@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use raft_play::machine::KeyValue;
 use raft_play::playground::HostKind;
+use raft_play_files::__private::with_own_speaker_notes_file;
 use raft_play_files::save::Shelf;
 use raft_play_screen::__private::blank_desk;
 use raft_play_screen::app::{App, Start};
@@ -44,7 +45,7 @@ impl Screen {
 
     /// Starts the screen as the program does, paused.
     fn showing(folder: &Path, opening: Opening) -> Self {
-        let shelf = Shelf::new(folder, Some(folder.join("raft-play/last.ron")));
+        let shelf = with_own_speaker_notes_file(Shelf::new(folder, Some(folder.join("raft-play/last.ron"))));
         let history = Arc::new(shelf.clone());
         let desk = Desk {
             student: Some("student-1".to_owned()),

@@ -5,21 +5,20 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
+use super::listing::list_visible;
+
 pub const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released");
 
 /// Returns the files of all releases in folders with this name.
 pub fn files(kind: &str) -> Vec<PathBuf> {
-    let entries = |folder: PathBuf| {
-        fs::read_dir(folder)
-            .into_iter()
-            .flatten()
-            .map(|entry| entry.unwrap().path())
-    };
-    let mut files: Vec<PathBuf> = entries(RELEASED.into())
-        .flat_map(|release| entries(release.join(kind)))
+    let folders = list_visible(RELEASED)
+        .into_iter()
+        .map(|release| release.join(kind));
+    let files: Vec<PathBuf> = folders
+        .filter(|folder| folder.is_dir())
+        .flat_map(list_visible)
         .collect();
     assert!(!files.is_empty(), "{kind}");
-    files.sort();
     files
 }
 

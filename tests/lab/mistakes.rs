@@ -2,7 +2,6 @@
 //! `crates/labs/src/lab/tests.rs` finds each mistake with one run.
 
 use std::path::Path;
-use std::process::Command as Process;
 
 use raft_play::playground::Command;
 use raft_play_files::save::script::Script;
@@ -17,7 +16,7 @@ const STEPS: usize = 24;
 /// Tests a program in a stage. Returns the report.
 fn report(folder: &Path, program: &str, (stage, seed): (&str, u64)) -> serde_json::Value {
     std::fs::write(folder.join("raft.py"), program).expect("the folder can be written");
-    let mut lab = Process::new(crate::common::program::program());
+    let mut lab = crate::common::program::isolated_program();
     lab.args([
         "lab",
         stage,

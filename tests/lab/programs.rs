@@ -1,6 +1,8 @@
 //! Programs of the user as servers. `tests/lab/raft.py` is a complete solution in Python.
 
 use std::collections::BTreeSet;
+use std::net::TcpStream;
+use std::path::MAIN_SEPARATOR;
 use std::path::Path;
 use std::process::Command as Process;
 use std::sync::Arc;
@@ -460,20 +462,17 @@ fn assert_checks_find(mistakes: &[(&str, &str, Property)]) {
     }
 }
 
-/// The program prints its process ID.
+/// The program listens on a port for as long as it runs, and prints its number.
 #[test]
 fn a_program_ends_with_its_cluster() {
     if lacks_python() {
         return;
     }
-    let processes = Path::new("/proc");
-    if !processes.join("self").exists() {
-        return;
-    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let text = mistaken("pass").replace(
         "for line",
-        "import os\nprint(os.getpid(), file=sys.stderr)\nfor line",
+        "import socket\nlistener = socket.create_server(('127.0.0.1', 0))\n\
+         print(listener.getsockname()[1], file=sys.stderr, flush=True)\nfor line",
     );
     let mut world = cluster(1, &[format!("1={}", written(folder.path(), &text))]);
     let printed = world
@@ -483,15 +482,15 @@ fn a_program_ends_with_its_cluster() {
             TraceEvent::Printed { node, text } if node == id(1) => Some(text),
             _ => None,
         });
-    let process = processes.join(printed.expect("a line on standard error"));
-    assert!(process.exists());
+    let address = format!("127.0.0.1:{}", printed.expect("a line on standard error").trim());
+    assert!(TcpStream::connect(&address).is_ok());
     drop(world);
-    assert!(!process.exists());
+    assert!(TcpStream::connect(&address).is_err());
 }
 
 /// Runs `raft-play` in a folder. Returns its exit code and its output.
 fn raft_play(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
-    let mut process = Process::new(crate::common::program::program());
+    let mut process = crate::common::program::isolated_program();
     let output = process.args(arguments).current_dir(folder).output();
     let output = output.expect("the program can be started");
     let text = |bytes| String::from_utf8(bytes).expect("text");
@@ -546,7 +545,7 @@ fn ctrl_c_ends_the_lab_and_its_programs() {
     // Several copies can start at once, so each writes its own file before it renames it.
     let text = "import os\npid = str(os.getpid())\nopen(pid, 'w').write(pid)\nos.rename(pid, 'id')\nwhile True: pass\n";
     std::fs::write(folder.path().join("hangs.py"), text).expect("the folder can be written");
-    let mut lab = Process::new(crate::common::program::program());
+    let mut lab = crate::common::program::isolated_program();
     lab.args(["lab", "1", "--", python(), "hangs.py"])
         .current_dir(folder.path())
         .stdout(std::process::Stdio::null());
@@ -634,7 +633,9 @@ fn the_lab_shows_what_the_starter_lacks() {
         "{out}"
     );
     assert!(
-        out.contains("--commands lab-failures/stage-1.ron --program "),
+        out.contains(&format!(
+            "--commands lab-failures{MAIN_SEPARATOR}stage-1.ron --program "
+        )),
         "{out}"
     );
     assert!(folder.path().join("lab-failures/stage-1.ron").exists());

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command as Process;
 
+use crate::common::listing::list_visible;
 use crate::common::program::program;
 use crate::common::tools::{skip, works};
 
@@ -65,9 +66,9 @@ pub(super) fn files_in(path: &Path) -> Vec<PathBuf> {
     if path.is_file() {
         return vec![path.to_owned()];
     }
-    let entries = fs::read_dir(path).expect("a folder of the repository");
-    entries
-        .flat_map(|entry| files_in(&entry.expect("a file").path()))
+    list_visible(path)
+        .iter()
+        .flat_map(|entry| files_in(entry))
         .collect()
 }
 

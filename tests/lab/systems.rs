@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::common::program::{folder_with, program};
+use crate::common::program::{empty_folder, folder_with, isolated_program, program};
 use crate::common::tools::{lacks_python, python};
 
 const SOLUTION: &str = include_str!("raft.py");
@@ -19,7 +19,7 @@ fn ended(command: &mut Command, folder: &Path) -> (Option<i32>, String) {
 
 fn run_program() -> Command {
     let server = format!("{} {}", python(), Path::new(".").join("raft.py").display());
-    let mut command = Command::new(program());
+    let mut command = isolated_program();
     command.args(["run", "--nodes", "3", "--for", "2s", "--program", &server]);
     command
 }
@@ -89,14 +89,14 @@ fn failed_restart_of_a_program_is_an_error_and_not_a_violation() {
         "--program",
         "1=./once -c 'python3 raft.py'",
     ];
-    let (code, text) = ended(Command::new(program()).args(arguments), folder.path());
+    let (code, text) = ended(isolated_program().args(arguments), folder.path());
     assert!(code == Some(2) && text.contains("can't start"), "{text}");
 }
 
 #[test]
 fn subcommands_of_missing_features_say_how_to_get_them() {
     for (feature, is_built) in [("serve", cfg!(feature = "serve")), ("web", cfg!(feature = "web"))] {
-        let (code, text) = ended(Command::new(program()).args([feature, "--help"]), Path::new("."));
+        let (code, text) = ended(isolated_program().args([feature, "--help"]), empty_folder());
         assert_eq!(code, Some(if is_built { 0 } else { 2 }));
         assert_eq!(
             text.contains(&format!("--features {feature}")),

@@ -17,6 +17,8 @@ fn leases_are_equal_on_all_servers_through_snapshots_and_restarts() {
 
 #[cfg(all(unix, feature = "tui"))]
 mod screen {
+    use raft_play_system::shell::Shell;
+
     use super::*;
     use crate::terminal::person::Person;
 
@@ -26,7 +28,8 @@ mod screen {
         let Ok(line) = std::env::var("ARGUMENTS") else {
             return;
         };
-        let arguments: Vec<_> = format!("locks {line}").split(' ').map(Into::into).collect();
+        let words = Shell::Posix.split(&format!("locks {line}")).unwrap();
+        let arguments: Vec<_> = words.into_iter().map(Into::into).collect();
         let code = raft_play::__private::play_with::<Typed<Locks>>(&arguments);
         std::process::exit((code != std::process::ExitCode::SUCCESS).into());
     }
@@ -79,11 +82,12 @@ mod screen {
         }
 
         person.types(":wait 2s\r").sees("− mail").sees(": cluster time @");
-        person.types(":save one\r").sees("one.ron");
+        person.types(":save one\r").sees_in_path("one.ron");
         person.types("u").sees("back to").sees("+ web").types("q");
         person.leaves(0);
 
-        let mut again = open(&format!("--load {}", person.folder().join("one.ron").display()));
+        let save = person.folder().join("one.ron");
+        let mut again = open(&format!("--load {}", Shell::Posix.quote(save.to_str().unwrap())));
         again
             .sees("− mail")
             .types(":crash leader\r")

@@ -12,9 +12,10 @@ use std::time::{Duration, Instant};
 
 use raft_play::machine::{EncodingError, Machine, StateMachine, Typed};
 use raft_play::server::{Cluster, Server, SessionClient};
+use raft_play_system::shell::Shell;
 use serde::{Deserialize, Serialize};
 
-use crate::common::program::{Ran, folder_with, run};
+use crate::common::program::{Ran, folder_with, isolated_environment, run};
 use crate::terminal::person::Person;
 
 const PROGRAM: &str = "machines::played::program";
@@ -116,7 +117,8 @@ fn program() {
     let Ok(line) = std::env::var("ARGUMENTS") else {
         return;
     };
-    let arguments: Vec<_> = format!("desk {line}").split(' ').map(Into::into).collect();
+    let words = Shell::Posix.split(&format!("desk {line}")).unwrap();
+    let arguments: Vec<_> = words.into_iter().map(Into::into).collect();
     let code = raft_play::__private::play_with::<Typed<Desk>>(&arguments);
     std::process::exit((0..=2).find(|own| ExitCode::from(*own) == code).unwrap().into());
 }
@@ -127,6 +129,7 @@ fn desk(folder: impl AsRef<Path>, mistake: &str, line: &str) -> Ran {
         .envs([("MISTAKE", mistake), ("ARGUMENTS", line)])
         // A state machine in memory needs no temporary folder.
         .env("TMPDIR", folder.as_ref().join("missing"))
+        .envs(isolated_environment())
         .current_dir(folder)
         .output()
         .unwrap();
@@ -139,6 +142,13 @@ fn desk(folder: impl AsRef<Path>, mistake: &str, line: &str) -> Ran {
 
 fn on_screen(mistake: &str, line: &str) -> Person {
     Person::runs_test_with(PROGRAM, &[("MISTAKE", mistake), ("ARGUMENTS", line)])
+}
+
+fn load_on_screen(mistake: &str, save: &Path) -> Person {
+    on_screen(
+        mistake,
+        &format!("--load {}", Shell::Posix.quote(save.to_str().unwrap())),
+    )
 }
 
 #[test]
@@ -213,7 +223,7 @@ fn assert_found_and_shown(cases: &[(&str, &str, usize)]) {
             ran.out
         );
 
-        let mut person = on_screen(mistake, &format!("--load {}", folder.path().join(save).display()));
+        let mut person = load_on_screen(mistake, &folder.path().join(save));
         person
             .sees("VIOLATION")
             .sees("At entry ")
@@ -270,7 +280,7 @@ fn a_mistake_that_occurs_in_half_of_the_runs_opens_with_its_two_states() {
 
     let save = folder.path().join(save);
     for _ in 0..8 {
-        let mut person = on_screen("coin", &format!("--load {}", save.display()));
+        let mut person = load_on_screen("coin", &save);
         // The key waits until the past is repeated, which can end without the mistake.
         person
             .sees("The two states")
@@ -345,7 +355,7 @@ fn the_screen_writes_crashes_goes_back_and_saves() {
         .sees("come ann · come bob");
     person
         .types("x=1\r")
-        .sees("`x=1` is no command: type")
+        .sees("`x=1` is not a command: type")
         .types("\x1b")
         .sees_not("Propose at");
     for _ in 0..3 {
@@ -367,7 +377,7 @@ fn the_screen_writes_crashes_goes_back_and_saves() {
         .sees("Unknown command")
         .types("\x1b")
         .sees_not("Unknown command");
-    person.types(":save one\r").sees("one.ron").types("q");
+    person.types(":save one\r").sees_in_path("one.ron").types("q");
     person.leaves(0);
     assert!(
         person.printed().contains("desk --load last"),
@@ -377,7 +387,7 @@ fn the_screen_writes_crashes_goes_back_and_saves() {
     assert!(person.last_save().ends_with("machines/Desk/last.ron"));
 
     let save = person.folder().join("one.ron");
-    let mut again = on_screen("", &format!("--load {}", save.display()));
+    let mut again = load_on_screen("", &save);
     again.sees("You crash").types(":zoom story\r");
     again.sees("You write Serve").types("q");
     again.leaves(0);
@@ -453,8 +463,8 @@ fn files_belong_to_one_state_machine() {
 fn wrong_examples_commands_and_options_are_refused() {
     let folder = folder_with(&[("typo.ron", "(commands: [(at: 1, do: \"write com ann\")])")]);
     for (mistake, line, told) in [
-        ("example", "fuzz", "its example `serve` is no command: type"),
-        ("", "run --commands typo.ron", "`com ann` is no command: type"),
+        ("example", "fuzz", "its example `serve` is not a command: type"),
+        ("", "run --commands typo.ron", "`com ann` is not a command: type"),
         ("", "--task lost-value", "only raft-play itself has --task"),
         ("", "run --history out.ron", "only raft-play itself has --history"),
         (

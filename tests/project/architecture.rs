@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::LazyLock;
 
+use crate::common::listing::list_visible;
 use released::RELEASED;
 use source::{Source, is_workspace_crate, sources_under};
 
@@ -589,9 +590,10 @@ fn assert_none(findings: &[String]) {
 #[test]
 fn every_crate_has_architecture_rules() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("crates");
-    let crates = std::fs::read_dir(folder).expect("the folder can be read");
-    let folders = crates.map(|item| item.expect("the folder can be read").file_name());
-    let names = folders.map(|name| format!("crates/{}", name.display()));
+    let crates = list_visible(folder);
+    let names = crates
+        .iter()
+        .map(|path| format!("crates/{}", path.file_name().unwrap().display()));
     let unknown: Vec<_> = names
         .filter(|name| CRATES.iter().all(|row| row.folder != name))
         .collect();

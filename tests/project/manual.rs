@@ -12,17 +12,27 @@ use std::path::{Path, PathBuf};
 
 use raft_play_screen::input::palette;
 
-use crate::common::program::{ROOT, run};
+use crate::common::program::{ROOT, empty_folder, run};
 
 const CONTENTS: &str = include_str!("../../docs/SUMMARY.md");
 
+/// The pages for contributors, which the book leaves out, and its contents. Paths are relative to `docs`.
+const OUTSIDE_THE_BOOK: [&str; 4] = ["../CONTRIBUTING.md", "ARCHITECTURE.md", "SUMMARY.md", "WIRE.md"];
+
+/// Returns the path of each page in the repository, e.g. `docs/GUIDE.md`. They come from the book's
+/// contents, because users keep their own Markdown files in these folders.
+pub(super) fn page_names() -> impl Iterator<Item = String> {
+    links(CONTENTS)
+        .chain(OUTSIDE_THE_BOOK)
+        .map(|link| match link.strip_prefix("../") {
+            Some(name) => name.to_owned(),
+            None => format!("docs/{link}"),
+        })
+}
+
 fn pages() -> Vec<(PathBuf, String)> {
-    let folders = ["", "docs", "docs/reference"].into_iter();
-    let files = folders.flat_map(|folder| fs::read_dir(Path::new(ROOT).join(folder)).unwrap());
-    let pages = files
-        .map(|file| file.unwrap().path())
-        .filter(|path| path.extension().is_some_and(|ending| ending == "md"));
-    pages
+    page_names()
+        .map(|name| Path::new(ROOT).join(name))
         .map(|page| (page.clone(), fs::read_to_string(page).unwrap()))
         .collect()
 }
@@ -99,34 +109,6 @@ fn links_lead_to_pages_and_headings_that_exist() {
             .map(str::to_owned)
             .collect()
     });
-}
-
-#[test]
-fn every_page_for_users_is_a_chapter_of_the_book() {
-    let docs = Path::new(ROOT).join("docs");
-    let outside = ["SUMMARY.md", "ARCHITECTURE.md", "WIRE.md"];
-    let known: Vec<PathBuf> = links(CONTENTS)
-        .chain(outside)
-        .map(|name| docs.join(name))
-        .collect();
-
-    for (page, _) in pages() {
-        assert!(!page.starts_with(&docs) || known.contains(&page), "{page:?}");
-    }
-}
-
-#[test]
-fn the_manual_stays_short() {
-    let words = |text: &str| text.split_whitespace().count();
-
-    let readme = words(include_str!("../../README.md"));
-    assert!(readme <= 800, "the README has {readme} words");
-
-    let guides: usize = guides().map(|(_, text)| words(&text)).sum();
-    assert!((1..=19_000).contains(&guides), "the guides have {guides} words");
-
-    let all: usize = pages().iter().map(|(_, text)| words(text)).sum();
-    assert!(all < 52_000, "all pages have {all} words");
 }
 
 /// Help texts, errors and starters of the releases name these pages, and the heading "Snapshots".
@@ -225,7 +207,7 @@ fn command_lines_in_the_manual_parse() {
 #[test]
 fn the_short_help_fits_on_one_screen_and_its_commands_exist() {
     use clap::Parser as _;
-    let help = run(".", "-h").out;
+    let help = run(empty_folder(), "-h").out;
     assert!(
         help.lines().count() < 24 && help.lines().all(|line| line.len() <= 80),
         "{help}"

@@ -2,8 +2,9 @@
 //!
 //! The Rust examples in `docs/LIBRARY.md` are doctests of the library.
 
+use raft_play::experiment;
 use raft_play::playground::Settings;
-use raft_play_files::save;
+use raft_play_files::{homework, save};
 use raft_play_screen::input::keymap;
 use raft_play_screen::input::keymap::KeyHint;
 
@@ -47,20 +48,11 @@ fn the_settings_shown_are_the_defaults() {
 
 #[test]
 fn the_manual_lists_every_task_and_experiment() {
-    let root = env!("CARGO_MANIFEST_DIR");
-    for folder in ["assets/tasks", "assets/experiments"] {
-        for file in std::fs::read_dir(format!("{root}/{folder}")).expect("the folder exists") {
-            let path = file.expect("the folder can be read").path();
-            let name = path
-                .file_stem()
-                .expect("a file has a name")
-                .to_string_lossy()
-                .into_owned();
-            let forms = [format!("`{name}`"), format!("\n{name}  ")];
-            assert!(
-                forms.iter().any(|form| TEACHING.contains(form)),
-                "the manual lacks {name}"
-            );
-        }
+    for name in homework::shipped_names().chain(experiment::shipped()) {
+        let forms = [format!("`{name}`"), format!("\n{name}  ")];
+        assert!(
+            forms.iter().any(|form| TEACHING.contains(form)),
+            "the manual lacks {name}"
+        );
     }
 }

@@ -4,8 +4,6 @@
 
 mod declarations;
 
-use std::process::Command;
-
 use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::language::verbs;
 use raft_play_files::__private::{search, story_of};
@@ -66,7 +64,7 @@ fn code(text: &str) -> String {
 }
 
 fn printed(arguments: &[&str]) -> String {
-    let mut program = Command::new(crate::common::program::program());
+    let mut program = crate::common::program::isolated_program();
     let output = program.args(arguments).env("COLUMNS", "100").output().unwrap();
     assert!(output.status.success(), "{arguments:?}");
     let text = String::from_utf8(output.stdout).unwrap();

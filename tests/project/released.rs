@@ -9,14 +9,13 @@ mod teaching;
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use raft_play::machine::KeyValue;
 use raft_play::server::Cluster;
 use raft_play_screen::state::opening::Opening;
 use serde_json::{Value, json};
 
-use crate::common::program::program;
+use crate::common::program::{empty_folder, isolated_program};
 use crate::common::screen::Screen;
 use crate::common::stored::{RELEASED, files, stored, unpacked};
 use crate::common::tools::{lacks_python, python};
@@ -26,7 +25,7 @@ const MAY_DIFFER: &str = "detail duplicates error faults file mistake output rea
 
 /// Returns the exit code and the output.
 fn raft_play(folder: impl AsRef<Path>, arguments: &[&str]) -> (i32, String) {
-    let output = Command::new(program())
+    let output = isolated_program()
         .args(arguments)
         .current_dir(folder)
         .output()
@@ -126,11 +125,11 @@ fn assert_past(screen: &mut Screen, folder: &Path, expected: &Value) {
 fn saves_and_scenes_open_with_their_messages() {
     for (file, expected) in stored("saves", "ron").chain(stored("scenes", "ron")) {
         assert_shows(
-            &report(".", &["run", &file, "--for", "0s"]),
+            &report(empty_folder(), &["run", &file, "--for", "0s"]),
             &expected["shows"],
             "",
         );
-        let later = report(".", &["run", &file, "--for", "8ms"]);
+        let later = report(empty_folder(), &["run", &file, "--for", "8ms"]);
         for (place, node) in each(&expected["after_8ms"]["nodes"]).enumerate() {
             for field in ["role", "term", "log"] {
                 assert_eq!(later["nodes"][place][field], node[field]);
@@ -362,7 +361,7 @@ fn configurations_keep_their_settings_and_keys() {
         ("spread", "spread-timers"),
     ];
     for (file, expected) in stored("config", "ron") {
-        let (_, printed) = raft_play(".", &["config", "--print", "--config", &file]);
+        let (_, printed) = raft_play(empty_folder(), &["config", "--print", "--config", &file]);
         let config_text = fs::read_to_string(&file).unwrap();
         let is_set = |line: &&str| {
             line.split_once(':')
@@ -384,7 +383,10 @@ fn histories_logs_and_recordings_are_read() {
         .flat_map(|ending| stored("histories", ending))
         .filter(|(file, _)| Path::new(file).exists())
     {
-        assert_eq!(raft_play(".", &["check-history", &file]).0, expected["exit_code"]);
+        assert_eq!(
+            raft_play(empty_folder(), &["check-history", &file]).0,
+            expected["exit_code"]
+        );
     }
     for (file, expected) in stored("logs", "log") {
         assert_shows(

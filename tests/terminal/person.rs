@@ -162,6 +162,14 @@ impl Person {
         self.looks_for(&format!("`{text}`"), |screen| screen.contains(text))
     }
 
+    /// Waits until the screen shows a part of a path. The length of the temporary folder decides where
+    /// the path wraps, so line breaks don't count.
+    pub fn sees_in_path(&mut self, text: &str) -> &mut Self {
+        self.looks_for(&format!("`{text}`"), |screen| {
+            screen.lines().map(str::trim).collect::<String>().contains(text)
+        })
+    }
+
     /// Waits until the screen shows one of these texts.
     pub fn sees_any(&mut self, texts: &[&str]) -> &mut Self {
         self.looks_for(&format!("one of {texts:?}"), |screen| {

@@ -93,7 +93,8 @@ async function assertAccessible(page) {
 test("the lessons and all levels fit on a phone, can be won with buttons, and no word comes before its explanation", async () => {
     const folder = new URL("../../assets/course/", import.meta.url);
     const read = (name) => readFile(new URL(name, folder), "utf8");
-    const files = await Promise.all((await readdir(folder)).map(read));
+    const names = (await readdir(folder)).filter((name) => !name.startsWith("."));
+    const files = await Promise.all(names.map(read));
     const puzzles = files.map((text) => /title: "(.*?)".*solution: "(.*?)"/s.exec(text)?.slice(1));
     const solutions = Object.fromEntries(puzzles.filter(Boolean));
     const words = await read("words.ron");

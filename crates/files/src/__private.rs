@@ -10,6 +10,7 @@ pub use crate::save::run::{
     labelled, labels_in, machine_of_run, machine_of_shelf, parse_run, playing, run_with_machine,
 };
 pub use crate::save::shelf::named::{check_save_name_is_known, parse_piped_save, read_piped_save_text};
+pub use crate::save::shelf::speaker::{own_speaker_notes_file, with_own_speaker_notes_file};
 pub use crate::save::start::start_after;
 pub use crate::save::start_labels::{ConditionWithServerNames, StartStateLabels};
 pub use crate::save::wrong_kind::{RonFileKind, WrongFileKind};

@@ -4,7 +4,6 @@
 //! input, they present it with a clicker too.
 
 use std::collections::BTreeSet;
-use std::fs;
 
 use raft_play_files::__private::slides::rehearse_scene_for_findings;
 use raft_play_files::save::{self, Save, topic};
@@ -29,20 +28,17 @@ fn run_without_commands(scene: &Save) -> World<KeyValue> {
     world
 }
 
+/// The main thread has 1 MB of stack on Windows, and the callers need a part of it.
 #[test]
-fn each_file_in_saves_has_its_line_in_the_table() {
-    for file in fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../saves")).unwrap() {
-        let file = file.unwrap().file_name();
-        let Some(name) = file.to_str().and_then(|file| file.strip_suffix(".ron")) else {
-            continue;
-        };
-        assert!(
-            save::shipped_names().any(|scene| scene == name),
-            "saves/{name}.ron is not included. If it is a scene, add this line to {SCENE_TABLE_PATH}, beside the \
-             others of its topic:\n    \"{name}\", \"TOPIC\", \"What it shows.\";\n\
-             If it is your own save, move it out of saves/"
-        );
-    }
+fn listing_the_scenes_fits_into_the_stack_of_windows() {
+    let folder = tempfile::tempdir().unwrap();
+    let shelf = save::Shelf::new(folder.path(), None);
+
+    let thread = std::thread::Builder::new().stack_size(768 << 10);
+    let listed = thread.spawn(move || shelf.list()).unwrap().join().unwrap();
+
+    assert_eq!(listed.len(), save::shipped_names().count());
+    assert!(listed.iter().all(|scene| scene.title.is_ok()), "{listed:?}");
 }
 
 #[test]

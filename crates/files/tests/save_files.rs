@@ -1,7 +1,7 @@
 //! Save files: names and locations, atomic writes, and error messages.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::save::{self, Origin, Overwrite, Save, SaveError, Shelf};
@@ -526,9 +526,10 @@ fn plain_name_resolves_to_the_saves_folder_if_it_exists() {
         shelf.target("there/before").unwrap(),
         in_folder("there/before.ron")
     );
+    let absolute_path = std::path::absolute("/abs/before.save").unwrap();
     assert_eq!(
-        shelf.target("/abs/before.save").unwrap(),
-        PathBuf::from("/abs/before.save")
+        shelf.target(absolute_path.to_str().unwrap()).unwrap(),
+        absolute_path
     );
     for wrong in [
         "",

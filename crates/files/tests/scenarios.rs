@@ -172,6 +172,7 @@ fn list_scenario_files() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scenarios");
     let entries = std::fs::read_dir(folder).expect("the folder of scenarios");
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.expect("a file of it").path()).collect();
+    files.retain(|file| !file.file_name().unwrap().as_encoded_bytes().starts_with(b"."));
     files.sort();
     files
 }

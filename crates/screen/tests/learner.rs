@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_play_files::__private::with_own_speaker_notes_file;
 use raft_play_files::save::Shelf;
 use raft_play_files::save::share::Begun;
 use raft_play_screen::app::{App, Start};
@@ -39,7 +40,7 @@ impl Learner {
     /// Starts the program with `opening`. Saves go to `folder`, and the servers' files to
     /// `data_dir`, if there is one.
     pub(crate) fn from_opening(folder: &Path, opening: Opening, data_dir: Option<PathBuf>) -> Self {
-        let shelf = Shelf::new(folder, Some(folder.join("state/last.ron")));
+        let shelf = with_own_speaker_notes_file(Shelf::new(folder, Some(folder.join("state/last.ron"))));
         let desk = Desk {
             store: shelf.clone(),
             host: HostKind::Inline,

@@ -20,6 +20,7 @@ use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::library::{Overwrite, Refusal};
 use raft_play_screen::store::simulated::Store;
+use raft_play_syntax::__private::quote_for_shell;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 
@@ -65,7 +66,7 @@ const END_CONDITIONS: &[(&str, &str)] = &[
     ("3 + 3 + 3", "a leader and term 20 and no violation"),
 ];
 
-/// A store that loads scenes from the repository, and collects the speaker notes.
+/// A store that loads the included scenes, and collects the speaker notes.
 struct SceneStore(Rc<RefCell<Vec<SpeakerNotes>>>);
 
 impl Store for SceneStore {
@@ -74,9 +75,8 @@ impl Store for SceneStore {
     }
 
     fn load(&self, name: &str) -> Result<Save, String> {
-        let path = format!("{}/../../saves/{name}.ron", env!("CARGO_MANIFEST_DIR"));
-        let text = std::fs::read_to_string(path).map_err(|error| error.to_string())?;
-        save::parse(&text, name).map_err(|error| error.to_string())
+        let scene = save::shipped(name).ok_or_else(|| format!("there is no scene `{name}`"))?;
+        scene.map_err(|error| error.to_string())
     }
 
     fn save(&mut self, _: &str, _: &Save, _: Overwrite) -> Result<PathBuf, Refusal> {
@@ -450,7 +450,12 @@ fn a_lecture_can_be_continued_at_any_note() {
         if !notes.insert(from) {
             continue;
         }
-        let command = format!("raft-play --lecture {LECTURE} --from {}.{}", from.0, from.1);
+        let command = format!(
+            "raft-play --lecture {} --from {}.{}",
+            quote_for_shell(LECTURE),
+            from.0,
+            from.1
+        );
         assert!(
             presentation.app.farewell().ends_with(&command),
             "{}",

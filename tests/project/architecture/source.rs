@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use crate::common::listing::list_visible;
+
 /// A source file.
 #[derive(Debug)]
 pub struct Source {
@@ -22,9 +24,8 @@ pub fn sources_under(folder: &Path) -> Vec<Source> {
 }
 
 fn collect(root: &Path, inner: &Path, sources: &mut Vec<Source>) {
-    for item in std::fs::read_dir(root.join(inner)).expect("the folder can be read") {
-        let path = inner.join(item.expect("the folder can be read").file_name());
-        let whole = root.join(&path);
+    for whole in list_visible(root.join(inner)) {
+        let path = inner.join(whole.file_name().expect("an entry has a name"));
         if whole.is_dir() {
             collect(root, &path, sources);
         } else if path.extension().is_some_and(|extension| extension == "rs") && !is_test(&path) {

@@ -10,6 +10,7 @@ use std::fs;
 use serde_json::Value;
 
 use super::{assert_shows, each, folder_of, raft_play, report, texts, write_files};
+use crate::common::program::empty_folder;
 use crate::common::stored::{files, stored};
 use crate::common::tools::{lacks_python, python};
 
@@ -62,7 +63,7 @@ fn released_options_commands_and_fields_still_exist() {
                 continue;
             }
             "grade-words" => {
-                let words = raft_play(".", &["grade", "--words"]).1;
+                let words = raft_play(empty_folder(), &["grade", "--words"]).1;
                 let examples = text
                     .lines()
                     .filter(|line| line.starts_with("  ") && !line.starts_with("      "));
@@ -78,8 +79,14 @@ fn released_options_commands_and_fields_still_exist() {
             // See the next test, and `service/released.rs`.
             "bench-fields" | "metrics" | "routes" => continue,
             command if !is_built(command) => continue,
-            "raft-play" => raft_play(".", &["--help"]).1,
-            command => raft_play(".", &command.split('.').chain(["--help"]).collect::<Vec<_>>()).1,
+            "raft-play" => raft_play(empty_folder(), &["--help"]).1,
+            command => {
+                raft_play(
+                    empty_folder(),
+                    &command.split('.').chain(["--help"]).collect::<Vec<_>>(),
+                )
+                .1
+            }
         };
         let mut lost = &options(&text) - &options(&help);
         lost.extend(&subcommands(&text) - &subcommands(&help));
@@ -124,7 +131,10 @@ fn benchmarks_keep_their_fields() {
     let lines: Vec<_> = lines.iter().map(|line| line.split_once(": ").unwrap()).collect();
     for releases in lines.chunk_by(|one, other| one.0 == other.0) {
         let mode = releases[0].0;
-        let (_, text) = raft_play(".", &["bench", "--mode", mode, "--seconds", "1", "--state", "1"]);
+        let (_, text) = raft_play(
+            empty_folder(),
+            &["bench", "--mode", mode, "--seconds", "1", "--state", "1"],
+        );
         for field in releases.iter().flat_map(|(_, fields)| fields.split(' ')) {
             assert!(text.contains(&format!("{field:?}:")), "{mode}: {field}");
         }
@@ -267,7 +277,7 @@ fn gradebooks_get_the_same_points() {
 fn stories_keep_their_rules_and_fields() {
     for (_, expected) in stored("stories", "json") {
         for story in each(&expected["stories"]) {
-            let found = report(".", &["without", story["rule"].as_str().unwrap()]);
+            let found = report(empty_folder(), &["without", story["rule"].as_str().unwrap()]);
             assert_eq!([&found["rule"], &found["harm"]], [&story["rule"], &story["harm"]]);
             assert!(found["actions"].is_u64(), "{found}");
         }
@@ -339,7 +349,10 @@ fn questions_keep_their_answers() {
 fn drills_keep_their_answers() {
     for (_, expected) in stored("drills", "json") {
         for case in each(&expected["cases"]) {
-            let found = report(".", &[vec!["drill"], texts(&case["arguments"])].concat());
+            let found = report(
+                empty_folder(),
+                &[vec!["drill"], texts(&case["arguments"])].concat(),
+            );
             for field in ["reply", "restartsTimer", "state"] {
                 assert_shows(&found[field], &case["shows"][field], field);
             }

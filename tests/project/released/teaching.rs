@@ -10,6 +10,7 @@ use raft_play_screen::state::opening::Opening;
 use serde_json::Value;
 
 use super::{assert_shows, each, raft_play, report, texts};
+use crate::common::program::{empty_folder, piped};
 use crate::common::screen::Screen;
 use crate::common::stored::{stored, unpacked};
 
@@ -57,11 +58,14 @@ fn printed_keys_stay_paired_with_their_questions() {
                 continue;
             }
             if let Some(rule) = question["rule"].as_str() {
-                assert_eq!(report(".", &["without", rule])["harm"], question["answer"]);
+                assert_eq!(
+                    report(empty_folder(), &["without", rule])["harm"],
+                    question["answer"]
+                );
                 continue;
             }
             let [logs, words] = ["logs", "question"].map(|field| question[field].as_str().unwrap());
-            let answer = report(".", &["possible", "--logs", logs, words]);
+            let answer = report(empty_folder(), &["possible", "--logs", logs, words]);
             assert_eq!(answer["answer"], question["answer"], "{question}");
         }
     }
@@ -133,7 +137,7 @@ fn lectures_keep_their_slides() {
     };
 
     for (file, expected) in stored("lessons", "md") {
-        assert_eq!(raft_play(".", &["check", &file]).0, 0);
+        assert_eq!(raft_play(empty_folder(), &["check", &file]).0, 0);
         for slide in each(&expected["slides"]) {
             assert_slide(Opening::Lecture(file.clone(), numbers_of(slide)), slide);
         }
@@ -196,9 +200,17 @@ fn assert_audience_sees(screen: &mut Screen, folder: &Path, slide: &Value, hidde
 #[ignore = "slow; ./check runs it"]
 fn slides_keep_their_words_and_hide_their_notes() {
     for (file, expected) in stored("slides", "md") {
-        let (code, checked) = raft_play(".", &["check", &file]);
+        // A lecture for Quarto keeps its extension.
+        let quarto_file = Path::new(&file).with_extension("qmd");
+        let file = if quarto_file.exists() {
+            quarto_file.display().to_string()
+        } else {
+            file
+        };
+
+        let (code, checked) = raft_play(empty_folder(), &["check", &file]);
         assert!(code == 0 && !checked.contains("remark"), "{checked}");
-        assert_shows(&report(".", &["run", &file]), &expected["ends"], "");
+        assert_shows(&report(empty_folder(), &["run", &file]), &expected["ends"], "");
 
         let hidden = texts(&expected["hidden"]);
         let link = fs::read_to_string(Path::new(&file).with_extension("txt")).unwrap();
@@ -215,6 +227,40 @@ fn slides_keep_their_words_and_hide_their_notes() {
             let mut screen = Screen::shared(folder.path(), &link);
             show_place(&mut screen.0, SlideAddress::in_link(&link).unwrap()).unwrap();
             assert_audience_sees(&mut screen, folder.path(), slide, &hidden);
+        }
+    }
+}
+
+/// Returns e.g. `leader 1 2 2`: the role or `down`, the term, the last index and the commit index.
+fn summarize_server(node: &Value) -> String {
+    let role = if node["up"] == true {
+        node["role"].as_str().unwrap()
+    } else {
+        "down"
+    };
+    format!("{role} {} {} {}", node["term"], node["last"], node["commit"])
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn notes_of_scenes_keep_their_texts_and_clusters() {
+    let folder = tempfile::tempdir().unwrap();
+    for (_, scenes) in stored("scene-notes", "json") {
+        for (scene, notes) in scenes.as_object().unwrap() {
+            for (position, note) in (1..).zip(each(notes)) {
+                println!("{scene}, note {position}");
+                let ran = piped(
+                    &folder,
+                    &[scene, "--repl"],
+                    format!("notes {position}\nstatus json\n"),
+                );
+                let status = ran.status();
+
+                assert_has_words(&ran.out, note["text"].as_str().unwrap());
+                assert_eq!(status["time_s"], note["time_s"]);
+                let servers: Vec<String> = each(&status["nodes"]).map(summarize_server).collect();
+                assert_eq!(servers, texts(&note["servers"]));
+            }
         }
     }
 }

@@ -3,6 +3,7 @@
 mod automatic;
 mod listing;
 pub(crate) mod named;
+pub(crate) mod speaker;
 mod writing;
 
 use std::ffi::OsStr;
@@ -68,6 +69,8 @@ pub struct Shelf {
     bytes_max: u64,
     /// The state machine of all saves that the shelf reads and writes.
     pub(super) machine_vtable: &'static MachineVtable,
+    /// The file for a lecture's speaker notes. `None` means the user's, which `raft-play notes` reads.
+    speaker_notes_file: Option<PathBuf>,
 }
 
 impl Shelf {
@@ -79,6 +82,7 @@ impl Shelf {
             last,
             bytes_max: BYTES_MAX,
             machine_vtable: MachineVtable::key_value(),
+            speaker_notes_file: None,
         }
     }
 

@@ -245,7 +245,7 @@ impl Store for Shelf {
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
-        super::speaker::write_speaker_notes_file(notes)
+        super::speaker::write_speaker_notes_file(self, notes)
     }
 
     fn course_progress(&self) -> Option<Result<String, String>> {

@@ -4,9 +4,10 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use raft_play_files::__private::own_speaker_notes_file;
 use raft_play_files::lecture::SpeakerNotes;
-use raft_play_files::save;
 use raft_play_files::save::text::read_text;
+use raft_play_files::save::{self, Shelf};
 use raft_play_system::process::memory_of;
 use serde::{Deserialize, Serialize};
 
@@ -59,9 +60,12 @@ pub fn now_ms() -> u64 {
 /// # Errors
 ///
 /// Returns a message for the user if the file can't be written.
-pub(crate) fn write_speaker_notes_file(notes: &SpeakerNotes) -> Result<(), String> {
+pub(crate) fn write_speaker_notes_file(shelf: &Shelf, notes: &SpeakerNotes) -> Result<(), String> {
     let format_error = |reason: String| format!("`raft-play notes` can't follow this lecture: {reason}");
-    let path = notes_file_path().ok_or_else(|| format_error("set XDG_STATE_HOME or HOME".to_owned()))?;
+    let shelf_path = own_speaker_notes_file(shelf).map(PathBuf::from);
+    let path = shelf_path
+        .or_else(notes_file_path)
+        .ok_or_else(|| format_error("set XDG_STATE_HOME or HOME".to_owned()))?;
 
     let contents = Shared {
         version: VERSION,

@@ -3,6 +3,7 @@
 use std::fs;
 
 use raft_play_files::__private::slides::{ClusterVisibility, SlideContentProblem, TextBlock};
+use raft_play_files::__private::with_own_speaker_notes_file;
 use raft_play_files::save::Shelf;
 use raft_play_screen::__private::lesson::{compile_shared_lesson, read_file};
 use raft_play_screen::__private::{blank_desk, handout, slide_html};
@@ -263,7 +264,7 @@ fn a_lecture_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
     ];
     for path in outside {
         assert_eq!(
-            picture(&format!("{path}.png")),
+            picture(&format!("<{path}.png>")),
             Some(SlideContentProblem::Unshown),
             "{path}"
         );
@@ -302,7 +303,10 @@ fn a_lecture_puts_no_markup_and_no_address_into_a_page() {
     );
     let on_screen = slide_html(&present_markdown(folder.path(), &deck).app);
     let opening = Opening::Name(folder.path().join("test.md").display().to_string());
-    let files = blank_desk(Shelf::new(folder.path(), None), HostKind::Inline);
+    let files = blank_desk(
+        with_own_speaker_notes_file(Shelf::new(folder.path(), None)),
+        HostKind::Inline,
+    );
     let printed = handout(opening, files, "page.html").unwrap();
 
     for html in [on_screen, printed.page()].iter().chain(printed.pictures()) {

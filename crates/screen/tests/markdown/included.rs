@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use raft_play_files::__private::slides::{find_included_lesson_text, lecture_names};
+use raft_play_files::__private::with_own_speaker_notes_file;
 use raft_play_files::save::Shelf;
 use raft_play_screen::__private::lesson::find_overflowing_slides;
 use raft_play_screen::__private::{blank_desk, handout};
@@ -192,7 +193,10 @@ fn the_first_lecture_ends_with_all_of_figure_2_in_one_printed_text() {
         Follower Candidate Leader";
 
     let folder = tempfile::tempdir().unwrap();
-    let desk = blank_desk(Shelf::new(folder.path(), None), HostKind::Inline);
+    let desk = blank_desk(
+        with_own_speaker_notes_file(Shelf::new(folder.path(), None)),
+        HostKind::Inline,
+    );
     let opening = Opening::Lecture("raft-basics".to_owned(), (1, 1));
     let page = handout(opening, desk, "page.html").unwrap().page();
 

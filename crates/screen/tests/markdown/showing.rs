@@ -9,6 +9,7 @@ use raft_play_screen::app::NextTurn;
 use raft_play_screen::export::picture;
 use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::opening::Opening;
+use raft_play_syntax::__private::quote_for_shell;
 use raft_simulator::fuzz::Random;
 
 use super::{THURSDAY, current_slide, go_to_next_slide, present_markdown};
@@ -341,7 +342,10 @@ fn a_student_who_quits_continues_as_a_student() {
     fs::write(&file, THURSDAY).unwrap();
 
     let code = Opening::Code(pack_lesson(THURSDAY).unwrap());
-    for (opening, start) in [(code, "--share CODE"), (Opening::Name(file.clone()), &file)] {
+    for (opening, start) in [
+        (code, "--share CODE"),
+        (Opening::Name(file.clone()), &quote_for_shell(&file)),
+    ] {
         let mut student = Learner::from_opening(folder.path(), opening, None);
         go_to_next_slide(&mut student, false);
         assert_eq!(

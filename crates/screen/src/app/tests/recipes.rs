@@ -1,6 +1,8 @@
 //! Plays the guide's "Things to try" key by key, and finds each result on a screen of 80×24.
 
+use raft_play_files::__private::slides::INCLUDED_MARKDOWN_LECTURES;
 use raft_play_files::save::shipped_names;
+use raft_play_files::{homework, lecture};
 
 use super::render_screen;
 use crate::testing::Keyboard;
@@ -442,22 +444,20 @@ fn an_entry_that_is_being_written_is_not_older_than_the_story() {
 
 #[test]
 fn shared_texts_mention_no_mark_that_only_the_terminal_draws() {
-    for folder in ["saves", "assets/course", "assets/lectures", "assets/tasks"] {
-        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
-            .join("../..")
-            .join(folder);
-        for file in folder
-            .read_dir()
-            .unwrap()
-            .map(|file| file.unwrap().path())
-            .filter(|file| file.is_file())
-        {
-            let text = std::fs::read_to_string(&file).unwrap();
-            assert!(
-                !text.contains(['✓', '┃', '≠', '▣', '▸', '◆', '●']),
-                "{}",
-                file.display()
-            );
+    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let mut paths: Vec<String> = shipped_names().map(|name| format!("saves/{name}.ron")).collect();
+    paths.extend(homework::shipped_names().map(|name| format!("assets/tasks/{name}.ron")));
+    paths.extend(lecture::shipped_names().map(|name| format!("assets/lectures/{name}.ron")));
+    paths.extend(INCLUDED_MARKDOWN_LECTURES.map(|(name, _)| format!("assets/lectures/{name}.md")));
+    for file in root.join("assets/course").read_dir().unwrap() {
+        let name = file.unwrap().file_name().into_string().unwrap();
+        if !name.starts_with('.') {
+            paths.push(format!("assets/course/{name}"));
         }
+    }
+
+    for path in paths {
+        let text = std::fs::read_to_string(root.join(&path)).unwrap();
+        assert!(!text.contains(['✓', '┃', '≠', '▣', '▸', '◆', '●']), "{path}");
     }
 }
