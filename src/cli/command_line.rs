@@ -305,7 +305,7 @@ impl Subcommand {
             #[cfg(not(feature = "serve"))]
             Self::MissingServe(_) => Err(missing_feature_error("serve", "")),
             #[cfg(not(feature = "web"))]
-            Self::MissingWeb(_) => Err(missing_feature_error("web", "    web/build\n")),
+            Self::MissingWeb(_) => Err(missing_feature_error("web", "    cargo page\n")),
             Self::Drill(args) => drill::run_drill_command(args, &mut out()),
             Self::Without(args) => without::run_without_command(args, &mut out()),
             #[cfg(feature = "tui")]

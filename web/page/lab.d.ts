@@ -1,4 +1,4 @@
-// The functions of the module `lab`, which web/build generates from web/src/lib.rs.
+// The functions of the module `lab`, which `cargo page` generates from web/src/lib.rs.
 
 export function rules(): string;
 export function slideText(lab: unknown): string;

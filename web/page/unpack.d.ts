@@ -1,4 +1,4 @@
-// The module `unpack`, which web/build generates from web/unpack/src/lib.rs.
+// The module `unpack`, which `cargo page` generates from web/unpack/src/lib.rs.
 
 export default function init(options: { module_or_path: Uint8Array }): Promise<unknown>;
 

@@ -14,7 +14,7 @@ use http_body_util::Full;
 use hyper::header::{ACCEPT_ENCODING, ALLOW, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE, VARY};
 use hyper::{HeaderMap, Method, Request, Response, StatusCode};
 
-/// `web/build` creates this file.
+/// `cargo page` creates this file.
 const PAGE: &[u8] = include_bytes!("../../../web/dist/raft-play.html");
 const HTML_MEDIA_TYPE: &str = "text/html; charset=utf-8";
 /// Maximum size of the manual, in bytes. Ours has about 5 MB, and all of it stays in memory.

@@ -1,40 +1,96 @@
-//! Builds the web page: `raft-play-pack COMPILED_FOLDER PAGE_FOLDER OUTPUT_FOLDER`.
+//! Builds the web page into `web/dist`. `cargo page` runs this program.
 //!
 //! `index.html` gets all scripts and styles, so that one request shows the cluster. It names the
 //! program by its checksum, so the files of two versions can't mix. `raft-play.html` also contains the
 //! program and the fonts, and opens from a disk.
+//!
+//! Two environment variables change the result. `PROFILE=dev` builds faster, for a page that is larger
+//! and slower. `SITE` is the address at which the page will be published.
+//!
+//! With the arguments `COMPILED_FOLDER PAGE_FOLDER OUTPUT_FOLDER`, it packs modules that are already
+//! compiled.
 
 mod archive;
+mod compile;
+mod html;
+mod opening;
 mod order;
 
-use std::collections::BTreeMap;
 use std::error::Error;
-use std::io::Write as _;
-use std::path::Path;
-use std::process::{Command, Stdio};
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 use std::{env, fs};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use serde_json::{Value, json};
 use wasm_bindgen_cli_support::Bindgen;
 
 use self::archive::Effort;
+use self::html::{Files, PREVIEW, WORKER};
 
-/// A service worker needs its own URL, so this script is not inlined.
-const WORKER: &str = "worker.js";
+/// The page that works without a server.
+const STANDALONE_PAGE: &str = "raft-play.html";
 
-/// The contents of files, by name.
-type Files = BTreeMap<String, Vec<u8>>;
-
-fn main() -> Result<(), Box<dyn Error>> {
-    let arguments: Vec<String> = env::args().skip(1).collect();
-    let [compiled_folder, page_folder, output_folder] = arguments.as_slice() else {
-        return Err("usage: raft-play-pack COMPILED_FOLDER PAGE_FOLDER OUTPUT_FOLDER".into());
+fn main() -> ExitCode {
+    let arguments: Vec<PathBuf> = env::args_os().skip(1).map(PathBuf::from).collect();
+    let result = match arguments.as_slice() {
+        [] => build_page(),
+        [compiled_folder, page_folder, output_folder] => {
+            pack_page(compiled_folder, page_folder).and_then(|files| write_files(output_folder, &files))
+        }
+        _ => Err("`cargo page` takes no options. It writes the web page to web/dist".into()),
     };
-    let output_folder = Path::new(output_folder);
-    let compiled_folder = Path::new(compiled_folder);
 
+    match result {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("error: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+/// Compiles and packs the page, and replaces `web/dist` with the result.
+fn build_page() -> Result<(), Box<dyn Error>> {
+    let root = find_workspace_root();
+    let web_folder = root.join("web");
+
+    let profile = read_setting("PROFILE").unwrap_or_else(|| "web".to_owned());
+    let compiled_folder = compile::compile_modules(&root, &profile)?;
+
+    eprintln!("     Packing the page");
+    let mut files = pack_page(&compiled_folder, &web_folder.join("page"))?;
+    files.insert(PREVIEW.to_owned(), fs::read(root.join("assets/page.png"))?);
+
+    // The program of an earlier build has another name, and would stay.
+    let output_folder = web_folder.join("dist");
+    match fs::remove_dir_all(&output_folder) {
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            return Err(format!("can't replace {}: {error}", output_folder.display()).into());
+        }
+        _ => write_files(&output_folder, &files)?,
+    }
+
+    println!("The page is {}", output_folder.join(STANDALONE_PAGE).display());
+    println!("Open that file in a browser, or hand it out. For a web server, copy the whole folder.");
+    Ok(())
+}
+
+fn find_workspace_root() -> PathBuf {
+    // Cargo sets the variable again when it runs the program, which matters if the checkout has moved.
+    let mut folder =
+        env::var_os("CARGO_MANIFEST_DIR").map_or(env!("CARGO_MANIFEST_DIR").into(), PathBuf::from);
+    folder.pop();
+    folder.pop();
+    folder
+}
+
+/// Returns the value of an environment variable, unless it is empty.
+fn read_setting(name: &str) -> Option<String> {
+    env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+/// Returns both versions of the page, and the files that `index.html` loads.
+fn pack_page(compiled_folder: &Path, page_folder: &Path) -> Result<Files, Box<dyn Error>> {
     // Generate the bindings, and compress the program.
     let lab = generate_bindings(&compiled_folder.join("raft_play_web.wasm"), "lab")?;
     let unpacker = generate_bindings(&compiled_folder.join("raft_play_unpack.wasm"), "unpack")?;
@@ -47,39 +103,50 @@ fn main() -> Result<(), Box<dyn Error>> {
     let program_name = format!("lab-{:08x}.wasm", crc32c::crc32c(&program));
 
     // Build the HTML.
-    let mut files = read_folder(Path::new(page_folder))?;
-    let opening = record_opening(&lab.script, &lab.module)?;
-    files.insert("lab.js".to_owned(), lab.script.into());
-    files.insert("unpack.js".to_owned(), unpacker.script.into());
-    let html = inline_scripts_and_styles(&files, &opening)?;
-
-    // Write both versions of the page, and the files that `index.html` loads.
-    fs::create_dir_all(output_folder)?;
-    fs::write(
-        output_folder.join("index.html"),
-        html.replacen("{program}", &program_name, 1),
-    )?;
-    fs::write(
-        output_folder.join("raft-play.html"),
-        build_standalone_page(&html, &files, &program),
-    )?;
-    fs::write(output_folder.join(program_name), program)?;
-    fs::write(output_folder.join(WORKER), &files[WORKER])?;
-    for (name, font) in files_ending_with(&files, ".woff2") {
-        fs::write(output_folder.join(name), font)?;
+    let mut sources = read_visible_files(page_folder)?;
+    sources.insert("lab.js".to_owned(), lab.script.into());
+    sources.insert("unpack.js".to_owned(), unpacker.script.into());
+    let template = html::inline_scripts_and_styles(&sources, &opening::record_opening()?)?;
+    let standalone_page = html::build_standalone_page(&template, &sources, &program);
+    let mut index_page = template.replacen("{program}", &program_name, 1);
+    if let Some(site) = read_setting("SITE") {
+        index_page = html::link_preview_to_site(&index_page, &site);
     }
-    Ok(())
+
+    let mut files = Files::from([
+        ("index.html".to_owned(), index_page.into()),
+        (STANDALONE_PAGE.to_owned(), standalone_page.into()),
+        (program_name, program),
+        (WORKER.to_owned(), sources[WORKER].clone()),
+    ]);
+    for (name, font) in html::files_ending_with(&sources, ".woff2") {
+        files.insert(name.clone(), font.clone());
+    }
+    Ok(files)
 }
 
-/// Reads all files directly in `folder`.
-fn read_folder(folder: &Path) -> std::io::Result<Files> {
+/// Reads the files directly in `folder`. Skips hidden ones, such as the `._host.js` of macOS.
+fn read_visible_files(folder: &Path) -> io::Result<Files> {
     let mut files = Files::new();
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        files.insert(name, fs::read(entry.path())?);
+        if !name.starts_with('.') {
+            files.insert(name, fs::read(entry.path())?);
+        }
     }
     Ok(files)
+}
+
+fn write_files(folder: &Path, files: &Files) -> Result<(), Box<dyn Error>> {
+    let describe_failure = |path: &Path, error| format!("can't write {}: {error}", path.display());
+
+    fs::create_dir_all(folder).map_err(|error| describe_failure(folder, error))?;
+    for (name, content) in files {
+        let path = folder.join(name);
+        fs::write(&path, content).map_err(|error| describe_failure(&path, error))?;
+    }
+    Ok(())
 }
 
 /// A WebAssembly module, and the JavaScript that calls it.
@@ -100,123 +167,4 @@ fn generate_bindings(wasm_path: &Path, name: &str) -> Result<ModuleWithBindings,
         module: order::sort_and_merge_functions(&output.wasm_mut().emit_wasm())?,
         script: output.js().to_owned(),
     })
-}
-
-/// Records the first election, which the page plays while the program loads.
-///
-/// Runs the page's program in Node.js, so that the screen crate is compiled only once.
-fn record_opening(bindings: &str, program: &[u8]) -> Result<Value, Box<dyn Error>> {
-    let to_quoted_url = |source| json!(format!("data:text/javascript;base64,{}", STANDARD.encode(source)));
-    let script = format!(
-        "import {{ initSync, Lab }} from {};
-         import {{ record }} from {};
-         initSync({{ module: Buffer.from({}, 'base64') }});
-         console.log(JSON.stringify(record(Lab)));",
-        to_quoted_url(bindings),
-        to_quoted_url(include_str!("opening.js")),
-        json!(STANDARD.encode(program)),
-    );
-
-    let mut node = Command::new("node")
-        .arg("--input-type=module")
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()?;
-    node.stdin
-        .take()
-        .expect("it is a pipe")
-        .write_all(script.as_bytes())?;
-
-    let output = node.wait_with_output()?;
-    if !output.status.success() {
-        return Err("the program could not record the first election".into());
-    }
-    Ok(serde_json::from_slice(&output.stdout)?)
-}
-
-fn files_ending_with<'f>(
-    files: &'f Files,
-    suffix: &'f str,
-) -> impl Iterator<Item = (&'f String, &'f Vec<u8>)> {
-    files.iter().filter(move |(name, _)| name.ends_with(suffix))
-}
-
-/// Returns `index.html` with the style sheets, the scripts and the recorded opening inside it.
-fn inline_scripts_and_styles(files: &Files, opening: &Value) -> Result<String, Box<dyn Error>> {
-    let mut html = str::from_utf8(&files["index.html"])?.to_owned();
-
-    // Replace each link to a style sheet with its content.
-    for (name, source) in files_ending_with(files, ".css") {
-        let link = format!("<link rel=\"stylesheet\" href=\"{name}\">");
-        let css = strip_comments_and_indents(str::from_utf8(source)?);
-        html = html.replace(&link, &format!("<style>\n{css}</style>"));
-    }
-
-    // The scripts import each other by name. An import map resolves each name to a data URL.
-    let mut imports = BTreeMap::new();
-    for (name, source) in files_ending_with(files, ".js").filter(|(name, _)| *name != WORKER) {
-        let script = strip_comments_and_indents(str::from_utf8(source)?);
-        imports.insert(name.trim_end_matches(".js"), script_to_data_url(name, &script));
-    }
-    let import_map = json!({ "imports": imports });
-
-    let html = html.replacen("{opening}", &to_script_safe_json(opening), 1);
-    Ok(html.replacen("{modules}", &to_script_safe_json(&import_map), 1))
-}
-
-/// Removes indents and whole-line comments from JavaScript or CSS. Lines keep their numbers.
-fn strip_comments_and_indents(source: &str) -> String {
-    let mut output = String::new();
-    let mut remaining = source;
-    while let Some(line) = remaining.split_inclusive('\n').next() {
-        // Of a block comment that has its lines to itself, keep only the line breaks.
-        if line.trim_start().starts_with("/*")
-            && let Some((comment, after_comment)) = remaining.split_once("*/")
-            && after_comment.starts_with('\n')
-        {
-            output.extend(comment.matches('\n'));
-            remaining = after_comment;
-            continue;
-        }
-
-        if line.trim_start().starts_with("// ") {
-            output.push('\n');
-        } else {
-            output.push_str(line.trim_start_matches(' '));
-        }
-        remaining = &remaining[line.len()..];
-    }
-    output
-}
-
-/// Returns a percent-encoded data URL of a script. That compresses much better than Base64.
-fn script_to_data_url(name: &str, source: &str) -> String {
-    // `sourceURL` gives the script its name in stack traces.
-    let named_source = format!("{source}\n//# sourceURL={name}");
-    let escaped = named_source
-        .replace('%', "%25")
-        .replace('#', "%23")
-        .replace('\n', "%0A");
-    format!("data:text/javascript;charset=utf-8,{escaped}")
-}
-
-/// Serializes JSON with `<` escaped, so that it can't close the `<script>` element around it.
-fn to_script_safe_json(value: &Value) -> String {
-    value.to_string().replace('<', "\\u003c")
-}
-
-/// Embeds the fonts and the program in the page, so that it opens from a disk.
-fn build_standalone_page(html: &str, files: &Files, program: &[u8]) -> String {
-    let mut html = html.replacen("{program}", "", 1);
-    for (name, font) in files_ending_with(files, ".woff2") {
-        let url = format!("url(\"data:font/woff2;base64,{}\")", STANDARD.encode(font));
-        html = html.replace(&format!("url(\"{name}\")"), &url);
-    }
-
-    // The program comes last, so that the page can play its opening while the program loads.
-    let encoded_program = STANDARD.encode(program);
-    html.replace(
-        "</body>",
-        &format!("<script type=\"text/plain\" id=\"wasm\">{encoded_program}</script>\n</body>"),
-    )
 }
