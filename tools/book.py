@@ -3,8 +3,8 @@
 
 Usage: book.py [SOURCE OUTPUT]
 
-By default, it builds this repository's manual into web/dist/manual. Run it after web/build, which empties
-web/dist.
+By default, it builds this repository's manual into web/dist/manual. Run it after `cargo page`, which
+empties web/dist.
 
 The chapters link to each other and to other files as the repository has them. mdBook knows only one folder.
 So this copies everything that the book needs into one, and changes the links.
@@ -31,14 +31,19 @@ def resolved(page: str, target: str) -> str:
     return posixpath.normpath(posixpath.join(posixpath.dirname(page), target))
 
 
+def read_chapters(source: Path) -> list[str]:
+    """Returns the path of each chapter in the repository, e.g. `docs/GUIDE.md`."""
+    contents = (source / CONTENTS).read_text(encoding="utf-8")
+    return [resolved(CONTENTS, target) for target in TARGET.findall(contents)]
+
+
 class Book:
     """The folder from which mdBook reads."""
 
     def __init__(self, source: Path, folder: Path) -> None:
         self.source = source
         self.folder = folder
-        contents = (source / CONTENTS).read_text(encoding="utf-8")
-        self.chapters = [resolved(CONTENTS, target) for target in TARGET.findall(contents)]
+        self.chapters = read_chapters(source)
 
     def place(self, path: str) -> str:
         """Returns the path that a file of the repository has in the book."""
@@ -89,14 +94,14 @@ def main() -> None:
     if shutil.which("mdbook") is None:
         sys.exit("Building the manual needs mdBook 0.5. Install it with: cargo install mdbook")
 
-    match sys.argv[1:]:
-        case []:
-            root = Path(__file__).resolve().parent.parent
-            build(root, root / "web/dist/manual")
-        case [source, output]:
-            build(Path(source), Path(output))
-        case _:
-            sys.exit(__doc__)
+    # macOS comes with Python 3.9, which has no `match`.
+    if len(sys.argv) == 1:
+        root = Path(__file__).resolve().parent.parent
+        build(root, root / "web/dist/manual")
+    elif len(sys.argv) == 3:
+        build(Path(sys.argv[1]), Path(sys.argv[2]))
+    else:
+        sys.exit(__doc__)
 
 
 if __name__ == "__main__":

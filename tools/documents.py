@@ -1,19 +1,52 @@
 #!/usr/bin/env python3
-"""Completes the documents in the folder of an archive. A step of tools/archive.
+"""Copies the documents into the folder of an archive, and adapts them. A step of tools/archive.
 
 Usage: documents.py FOLDER TARGET
 """
 
 import json
 import re
+import shutil
 import subprocess
 import sys
 from collections import defaultdict
 from pathlib import Path
 
+from book import CONTENTS, read_chapters
+
+SCENE_TABLE = Path("crates/files/src/save/scenes.rs")
+# A row of that table, e.g. `"election", "Elections", "An election.";`.
+SCENE_ROW = re.compile(r'^ +"([^"]+)", "', re.MULTILINE)
+# The pages and settings that are not chapters of the book.
+OTHER_DOCUMENTS = ["CONTRIBUTING.md", "docs/ARCHITECTURE.md", "docs/WIRE.md", "docs/book.css", "docs/book.toml"]
 LINK = re.compile(r"\[([^\]]*)\]\(([^)#:]+)(?:#[^)]*)?\)")
 FROM_SOURCE = re.compile(r"<!-- from source -->\n.*?<!-- end -->\n", re.DOTALL)
 LICENSE = re.compile(r"licen[cs]e|copying|copyright|notice|unlicense", re.IGNORECASE)
+
+
+def list_project_files(folder: str) -> list[str]:
+    """Returns our files in a folder and its subfolders, without those that a user or a build has added."""
+    if Path(".git").exists():
+        return subprocess.check_output(["git", "ls-files", "-z", folder], encoding="utf-8").split("\0")[:-1]
+
+    # A downloaded source folder has no list of its files.
+    def is_added(path: Path) -> bool:
+        return any(part.startswith(".") or part in ("target", "data") for part in path.parts)
+
+    return [path.as_posix() for path in Path(folder).rglob("*") if path.is_file() and not is_added(path)]
+
+
+def list_documents() -> list[str]:
+    """Returns the files that an archive gets from the source. Users save their own files beside them."""
+    scenes = [f"saves/{name}.ron" for name in SCENE_ROW.findall(SCENE_TABLE.read_text(encoding="utf-8"))]
+    pages = [CONTENTS, *read_chapters(Path()), *OTHER_DOCUMENTS]
+    return [*scenes, *pages, *list_project_files("assets"), *list_project_files("examples")]
+
+
+def copy_documents(folder: Path) -> None:
+    for name in list_documents():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(name, folder / name)
 
 
 def unlink_source(page: Path) -> None:
@@ -75,6 +108,7 @@ def licenses(target: str) -> str:
 
 def main() -> None:
     folder = Path(sys.argv[1])
+    copy_documents(folder)
     start_from_the_archive(folder / "README.md", sys.argv[2])
     for page in folder.rglob("*.md"):
         unlink_source(page)

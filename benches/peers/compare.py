@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Measures raft-play and its peers alternately. docs/PERFORMANCE.md says what to build first."""
 
+from __future__ import annotations
+
 import json
 import re
 import subprocess
