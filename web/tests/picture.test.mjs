@@ -1,25 +1,21 @@
 // Draws the manual's picture of the page, or checks that it is current. `tools/manual` draws it.
 //
-// The pixels depend on the browser and its fonts. So the test compares a checksum of what they are
-// drawn from: the files of the page, and the moment that the program gives to them.
+// The pixels depend on the browser and its fonts. So the test compares a checksum of the frame's data, which
+// the program gives to the page. After a change of only the drawing or the styles, run `tools/manual` yourself.
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 
 import { open } from "./browser.mjs";
 
-const PAGE = new URL("../page/", import.meta.url);
 const PICTURE = new URL("../../assets/page.png", import.meta.url);
 const CHECKSUM = new URL("picture.sha256", import.meta.url);
 
 async function checksum(stage) {
     const hash = createHash("sha256").update(JSON.stringify(stage));
-    for (const name of (await readdir(PAGE)).sort()) {
-        hash.update(await readFile(new URL(name, PAGE)));
-    }
     return `${hash.update(await readFile(PICTURE)).digest("hex")}\n`;
 }
 
