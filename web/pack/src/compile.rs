@@ -15,7 +15,7 @@ pub(crate) fn compile_modules(root: &Path, profile: &str) -> Result<PathBuf, Box
     let build_std_option = env::var_os("BUILD_STD");
     if build_std_option.is_none() && !is_target_installed(root)? {
         return Err(format!(
-            "Rust can't compile for web pages yet. Install that part with\n    rustup target add {TARGET}\n\
+            "the Rust target for web pages is not installed. Install it with\n    rustup target add {TARGET}\n\
              Then run `cargo page` again. On Debian without rustup, run web/toolchain and web/build instead."
         )
         .into());
