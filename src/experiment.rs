@@ -169,6 +169,7 @@ impl Case {
 
 impl Experiment {
     /// Returns a warning for each start in which a server can win a term that has had its leader.
+    #[cfg_attr(not(feature = "tui"), expect(dead_code, reason = "only `check` calls it"))]
     pub(crate) fn warn_about_missing_votes(&self) -> Vec<String> {
         let mut warnings = Vec::new();
         for case in &self.cases {

@@ -52,6 +52,10 @@ pub struct CommandLine {
 
 /// All subcommands.
 #[derive(Clone, Debug, clap::Subcommand)]
+#[cfg_attr(
+    not(feature = "tui"),
+    expect(clippy::large_enum_variant, reason = "a program has only one")
+)]
 pub(crate) enum Subcommand {
     /// Learn Raft in 15 minutes, and then break each of its rules
     #[cfg(feature = "tui")]

@@ -65,7 +65,8 @@ fn the_bank_snapshot_survives_odd_names_and_large_balances() {
 
 #[test]
 fn the_example_store_truncates_a_torn_write() {
-    let folder = crate::common::program::folder_with(&[("log", b"(None,No\xc3")]);
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("log"), b"(None,No\xc3").unwrap();
     let founders = Configuration::of_voters([NodeId::new(1)]);
     own_store::open(folder.path(), &founders).unwrap();
     assert_eq!(std::fs::read(folder.path().join("log")).unwrap(), b"");

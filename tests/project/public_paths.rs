@@ -2,7 +2,8 @@
 //!
 //! `cargo-semver-checks` can't check them, because it does not follow re-exports to other crates.
 
-#![expect(unused_imports, deprecated, reason = "compiling is the test")]
+#![expect(unused_imports, reason = "compiling is the test")]
+#![cfg_attr(feature = "screen", expect(deprecated, reason = "released names stay"))]
 
 #[cfg(feature = "cli")]
 use raft_play::bench::{
