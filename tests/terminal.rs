@@ -443,7 +443,7 @@ fn suspend_restores_the_terminal_and_resume_redraws_the_screen() {
 /// Returns a user at whose terminal `/bin/sh` runs with these options. Its `$0` is the program.
 fn start_shell(options: &str) -> Person {
     let home = std::rc::Rc::new(tempfile::tempdir().unwrap());
-    let line = format!("/bin/sh {options} '{}'", crate::common::program::program());
+    let line = format!("/bin/sh {options} {}", crate::common::program::quoted_program());
     Person::types_command(&home, "/usr/bin:/bin", &line)
 }
 

@@ -474,7 +474,10 @@ fn autograder_of_the_manual_always_has_a_result_that_keeps_the_answers_secret() 
         .unwrap()
         .0
         .replace("lost-value", "two-down");
-    let program = format!("#!/bin/sh\nexec '{}' \"$@\"", crate::common::program::program());
+    let program = format!(
+        "#!/bin/sh\nexec {} \"$@\"",
+        crate::common::program::quoted_program()
+    );
     let result = |solution: &str| {
         let folder = folder_with(&[
             ("source/raft-play", &*program),

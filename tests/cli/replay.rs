@@ -9,7 +9,8 @@ use raft_play_labs::replay::{Mapping, parse};
 
 use super::run::run_with_arguments;
 use crate::common::lab::{Lab, act, id, propose, run};
-use crate::common::tools::{lacks_python, python};
+use crate::common::program::python_command;
+use crate::common::tools::lacks_python;
 
 /// Replays a file in `tests/replay`. Returns the exit code and the output.
 fn replay(arguments: &[&str]) -> (Option<i32>, String, String) {
@@ -126,7 +127,7 @@ fn a_log_of_a_program_with_snapshots_leads_to_the_same_state() {
     let program = folder.path().join("raft.py");
     std::fs::write(&program, text.replace(answer, &logged)).expect("the folder can be written");
 
-    let named = NamedProgram::parse(&format!("{} '{}'", python(), program.display())).expect("a program");
+    let named = NamedProgram::parse(&python_command(&program)).expect("a program");
     let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
     let options = WorldOptions {
         nodes: 3,

@@ -1,10 +1,8 @@
 //! Plain scripts, lectures and other files as the start of a run, and the starts that are refused.
 
 use super::run::run_with_arguments;
-use raft_play_system::__private::join_nested_command;
-
-use crate::common::program::{ROOT, folder_with, run};
-use crate::common::tools::{lacks_python, python};
+use crate::common::program::{ROOT, folder_with, python_command, run};
+use crate::common::tools::lacks_python;
 
 const LINES: &str = "nodes 3\nseed 7\n# A comment\nwrite x=1\nisolate leader\nuntil 2 leaders\nheal\n";
 
@@ -162,8 +160,7 @@ fn a_plain_script_finds_the_leader_among_programs() {
         return;
     }
     let folder = folder_with(&[("lines.txt", "nodes 3\nelect S3\nwrite x=1\nisolate leader\n")]);
-    let script = format!("{ROOT}/tests/lab/raft.py");
-    let program = format!("3={}", join_nested_command(&[python(), &script]));
+    let program = format!("3={}", python_command(format!("{ROOT}/tests/lab/raft.py")));
 
     let (_, out, _) = run_with_arguments(folder.path(), &["run", "lines.txt", "--program", &program]);
     assert!(

@@ -4,7 +4,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
 
+use raft_play_system::__private::join_nested_command;
 use serde_json::Value;
+
+use super::tools::python;
 
 pub const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -15,6 +18,17 @@ pub fn program() -> &'static str {
         std::env::var("RAFT_PLAY").unwrap_or_else(|_| env!("CARGO_BIN_EXE_raft-play").to_owned())
     });
     &PATH
+}
+
+/// Returns [`program`] as a word for `sh`.
+#[cfg(unix)]
+pub fn quoted_program() -> String {
+    raft_play_system::shell::Shell::Posix.quote(program())
+}
+
+/// Returns the value of `--program` that runs a Python script. Its path can have spaces and apostrophes.
+pub fn python_command(script: impl AsRef<Path>) -> String {
+    join_nested_command(&[python(), script.as_ref().to_str().unwrap()])
 }
 
 /// Returns a folder for commands that write no file. In the checkout, a user's file such as

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::TcpStream;
-use std::path::MAIN_SEPARATOR;
-use std::path::Path;
+use std::path::{MAIN_SEPARATOR, Path};
 use std::process::Command as Process;
 use std::sync::Arc;
 
@@ -18,6 +17,7 @@ use raft_simulator::check::Property;
 use random::Random;
 
 use super::wrong_programs;
+use crate::common::program::python_command;
 use crate::common::tools::{lacks_python, python};
 use crate::common::{lab, random};
 
@@ -30,7 +30,7 @@ pub(super) fn read_program(name: &str) -> String {
 }
 
 fn solution() -> String {
-    format!("{} '{}/tests/lab/raft.py'", python(), env!("CARGO_MANIFEST_DIR"))
+    python_command(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lab/raft.py"))
 }
 
 /// Starts three servers. `named` are values of `--program`.
@@ -67,7 +67,7 @@ pub(super) fn configure_all_links(settings: LinkSettings) -> Command {
 fn written(folder: &Path, text: &str) -> String {
     let path = folder.join("program.py");
     std::fs::write(&path, text).expect("a file in a temporary folder");
-    format!("{} '{}'", python(), path.display())
+    python_command(path)
 }
 
 /// Runs a cluster with random faults, and then without. Returns all servers that led.
@@ -209,7 +209,7 @@ fn changed(folder: &Path, name: &str, right: &str, other: &str) -> String {
     let text = wrong_programs::changed(&[(right, other)]);
     let path = folder.join(name);
     std::fs::write(&path, text).expect("a file in a temporary folder");
-    format!("{} '{}'", python(), path.display())
+    python_command(path)
 }
 
 /// If a leader answers each response with a request, duplicates multiply. That must not go on for ever.
@@ -710,7 +710,7 @@ for line in sys.stdin:
         return;
     }
     let folder = crate::common::program::folder_with(&[("clock.py", PROGRAM)]);
-    let command = format!("{} '{}'", python(), folder.path().join("clock.py").display());
+    let command = python_command(folder.path().join("clock.py"));
     let named = vec![NamedProgram::parse(&command).unwrap()];
     let mut programs = Programs::new(named, TimeTravel::Possible, Arc::default())
         .start(NODES)

@@ -1,10 +1,8 @@
 //! `--repl` at a terminal, and `--do` on the screen.
 
-use raft_play_system::__private::quote_for_shell;
-
 use super::person::{Person, code_after_closing_the_window};
-use crate::common::program::{ROOT, run};
-use crate::common::tools::{lacks_python, python};
+use crate::common::program::{ROOT, python_command, run};
+use crate::common::tools::lacks_python;
 
 const START: [&str; 3] = ["--repl", "--seed", "42"];
 const DUMB: [(&str, &str); 1] = [("TERM", "dumb")];
@@ -113,8 +111,7 @@ fn student_program_keeps_running_after_an_explanation() {
     if lacks_python() {
         return;
     }
-    let script = quote_for_shell(&format!("{ROOT}/tests/lab/raft.py"));
-    let program = format!("1={} {script}", python());
+    let program = format!("1={}", python_command(format!("{ROOT}/tests/lab/raft.py")));
     let path = std::env::var("PATH").unwrap();
     let arguments = ["--repl", "--nodes", "3", "--seed", "1", "--program", &program];
     let mut person = Person::starts_with(&[DUMB[0], ("PATH", &path)], &arguments);

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::thread;
 
 use super::person::Person;
-use crate::common::program::{Ran, folder_with, program};
+use crate::common::program::{Ran, folder_with, program, quoted_program};
 
 const FILES: [(&str, &str); 12] = [
     (
@@ -102,7 +102,7 @@ const NOW: &str = "--for 0s";
 /// Runs the program in a shell. The folder is also the home directory.
 fn shell(folder: &Path, arguments: &str) -> Ran {
     let output = Command::new("/bin/sh")
-        .args(["-c", &format!("'{}' {arguments}", program())])
+        .args(["-c", &format!("{} {arguments}", quoted_program())])
         .current_dir(folder)
         .env_clear()
         .env("HOME", folder)
@@ -156,7 +156,7 @@ fn run_of((arguments, limit): (&str, &str)) -> String {
     let mut person = Person::types_command(
         &home,
         "/usr/bin:/bin",
-        &format!("'{}' {arguments} --paused", program()),
+        &format!("{} {arguments} --paused", quoted_program()),
     );
     person.sees("S").types(":save end.ron\r").sees("Saved");
     assert_eq!(future(home.path()), headless, "{arguments}");
@@ -195,14 +195,14 @@ fn a_script_continues_a_save_with_a_past_as_run_does() {
 fn a_save_is_found_by_its_name_from_another_folder() {
     let home = Rc::new(folder_with(&[("other/empty.txt", "")]));
     // With some seeds, two servers split their votes for more than a second.
-    let line = format!("'{}' --nodes 2 --seed 42 --paused", program());
+    let line = format!("{} --nodes 2 --seed 42 --paused", quoted_program());
     Person::types_command(&home, "/usr/bin:/bin", &line)
         .sees("S2")
         .types(":save other/mine.ron\r")
         .sees("Saved");
 
     assert!(shell(home.path(), "run mine --for 1s").out.contains("leads term"));
-    let line = format!("'{}' mine", program());
+    let line = format!("{} mine", quoted_program());
     Person::types_command(&home, "/usr/bin:/bin", &line).sees("S2");
 
     for arguments in ["mien", "--load mien", "run mien", "check mien"] {
@@ -236,12 +236,12 @@ fn a_data_folder_keeps_the_names_of_typed_logs() {
             .out
             .contains("Bob")
     );
-    let line = format!("'{}' --data-dir kept", program());
+    let line = format!("{} --data-dir kept", quoted_program());
     Person::types_command(&home, "/usr/bin:/bin", &line).sees("Bob");
 }
 
 fn opens(files: &[(&str, &str)], arguments: &str) -> Person {
-    let line = format!("'{}' {arguments}", program());
+    let line = format!("{} {arguments}", quoted_program());
     Person::types_command(
         &Rc::new(folder_with(files)),
         &std::env::var("PATH").unwrap(),
