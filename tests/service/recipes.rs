@@ -207,7 +207,7 @@ fn backup_and_recovered_folder_found_new_clusters() {
     for (wrong, word) in [
         (&flipped[..], "damaged"),
         (&backup[..backup.len() - 1], "damaged"),
-        (b"", "no backup"),
+        (b"", "not a backup"),
         (b"raft-play backup 2\n1234", "version 2"),
     ] {
         fs::write(site.path("backup"), wrong).unwrap();
@@ -283,7 +283,7 @@ fn a_second_join_at_one_address_is_refused_until_the_old_member_is_removed() {
     fs::remove_dir_all(site.path("c")).unwrap();
 
     let again = |address: &str| format!("{join} --listen {address} --http 127.0.0.1:0");
-    let removal = format!("SECRET\" {}/members/3", site.running["a"].1);
+    let removal = format!("SECRET' {}/members/3", site.running["a"].1);
     for name in ["localhost", "127.0.0.1"] {
         let refusal = site.run("c", &again(&address.replace("localhost", name)));
         assert!(
