@@ -8,5 +8,7 @@ pub use crate::extensions::safeguards::retention::compact_through_snapshot;
 pub use crate::extensions::safeguards::take_contradicting_leader;
 pub use crate::extensions::setbacks::take_failing_follower;
 pub use crate::extensions::throttle::LogRoom;
+#[cfg(feature = "simulation")]
+pub use crate::raft::resume_simulated_server;
 pub use crate::rule::pitfall::{AnyRule, Pitfall};
 pub use crate::rule::plain::{is_plain_figure_2, with_plain_figure_2};

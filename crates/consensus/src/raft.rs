@@ -30,6 +30,17 @@ pub struct Raft {
     pub(super) safeguards: Option<OperationalSafeguards>,
 }
 
+/// Like [`Raft::resume`], for a simulated server that may have run with a rule disabled.
+///
+/// # Errors
+///
+/// Fails if no server can reach the state, whichever rules are disabled.
+#[cfg(feature = "simulation")]
+pub fn resume_simulated_server(settings: Settings, state: State) -> Result<Raft, StateError> {
+    state.validate_after_broken_rules(settings.id)?;
+    Ok(Raft::from_valid_state(settings, state))
+}
+
 impl Raft {
     /// Starts a server with the state that was [recovered](State::recovered) from its disk. The first
     /// [`flush`](Self::flush) starts the election timer.
@@ -51,7 +62,11 @@ impl Raft {
     /// Fails if the state is invalid.
     pub fn resume(settings: Settings, state: State) -> Result<Self, StateError> {
         state.validate(settings.id)?;
-        Ok(Self {
+        Ok(Self::from_valid_state(settings, state))
+    }
+
+    fn from_valid_state(settings: Settings, state: State) -> Self {
+        Self {
             settings,
             state,
             batch: PendingOutput::default(),
@@ -59,7 +74,7 @@ impl Raft {
             is_restoring: false,
             disconnected_leader: None,
             safeguards: None,
-        })
+        }
     }
 
     /// Returns the current state.

@@ -1,12 +1,15 @@
 //! Clusters with broken rules. They can violate properties, but they must never panic, and all of
 //! their saves must load.
 
+use std::time::Duration;
+
+use raft_consensus::__private::AnyRule;
 use raft_play_files::save;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{Command, HostKind, LinkSettings, Settings, Span, World};
 
 use crate::common::choices::Choices;
-use crate::{capture_save, drain_failure_reasons, new_world, run_for_millis};
+use crate::{capture_save, drain_failure_reasons, new_world, restore_world, run_for_millis};
 
 /// Creates a cluster of 1 to 5 servers on an unreliable network, and breaks up to 3 random rules.
 fn new_world_with_broken_rules(seed: u64, choices: &mut Choices) -> World<KeyValue> {
@@ -71,6 +74,70 @@ fn assert_random_runs_can_be_loaded(seeds: std::ops::Range<u64>) {
             let parsed = save::parse(&save::render(&save), "test")
                 .unwrap_or_else(|error| panic!("seed {seed}: {error}"));
             assert_eq!(parsed, save, "seed {seed}");
+        }
+    }
+}
+
+/// Logs in which a broken rule soon has an effect, because they differ at several places.
+const UNEQUAL_LOGS: [&str; 4] = [
+    "2 / 1 1 3 / 1 1 3",
+    "1 4 4 / 1 2 2 2 / 1 2 / 1 3 3 3 3 / -",
+    "3 3 / 1 1 1 1 t4 / 1 2 2 2 2 t4",
+    "1 1 5 / 1 2 3 4 4 / 1 2 3 / 1 2",
+];
+
+#[test]
+fn a_run_from_unequal_logs_reopens_with_each_rule_broken() {
+    assert_runs_from_unequal_logs_reopen(0..1, 4);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn many_runs_from_unequal_logs_reopen_with_each_rule_broken() {
+    assert_runs_from_unequal_logs_reopen(0..8, 16);
+}
+
+#[test]
+#[ignore = "a wider search; tools/long-tests runs it"]
+fn more_runs_from_unequal_logs_reopen_with_each_rule_broken() {
+    assert_runs_from_unequal_logs_reopen(8..200, 30);
+}
+
+/// Breaks each rule for each seed, and gives `command_count` random commands. They can also break
+/// further rules, or restore them. After each command, the save must open unchanged.
+fn assert_runs_from_unequal_logs_reopen(seeds: std::ops::Range<u64>, command_count: usize) {
+    for (seed, logs) in seeds.zip(UNEQUAL_LOGS.iter().cycle()) {
+        for (rule, rule_number) in AnyRule::all().zip(0..) {
+            let start = format!("(seed: {seed}, nodes: {logs:?})");
+            let mut image = save::parse(&start, "start").unwrap().image;
+            image.settings.rules = rule.removed_from(image.settings.rules);
+            let mut world = restore_world(image);
+            let mut choices = Choices(100 * seed + rule_number);
+
+            for step in 0..command_count {
+                let nodes = world.snapshot().nodes.len() as u64;
+                let command = match choices.below(3) {
+                    0 => Command::FireTimer(choices.node(nodes)),
+                    _ => choices.command(nodes),
+                };
+                // The simulator refuses commands that are invalid at this moment.
+                let _ = world.command(command);
+
+                // Short runs end while messages and writes are on their way.
+                let longest_run = [15, 60, 400][step % 3];
+                let end = world
+                    .now()
+                    .after(Duration::from_millis(choices.below(longest_run)));
+                while world.now() < end {
+                    world.go_on();
+                    world.run_until(end);
+                }
+
+                let save = capture_save(&mut world);
+                let parsed = save::parse(&save::render(&save), "test")
+                    .unwrap_or_else(|error| panic!("{rule}, seed {seed}, step {step}: {error}"));
+                assert!(parsed == save, "{rule}, seed {seed}, step {step}");
+            }
         }
     }
 }

@@ -11,15 +11,28 @@ use crate::types::{LocalTime, LogIndex, LogPosition, NodeId, Snapshot, Term};
 impl State {
     /// Checks that the parts of the state are consistent with each other. `own_id` is the server's ID.
     ///
-    /// It rejects states that no server can reach, even with disabled rules. A state that is only
-    /// possible with a [disabled rule](crate::Rule) is accepted, for example a leader
-    /// whose term is not on disk yet. The rule may have been enabled again since then.
+    /// It rejects a log whose terms are out of order, and states that no server can reach. Other
+    /// states that are only possible with a [disabled rule](crate::Rule) are accepted, for example a
+    /// leader whose term is not on disk yet. The rule may have been enabled again since then.
     ///
     /// # Errors
     ///
     /// Returns the first inconsistency.
     pub fn validate(&self, own_id: NodeId) -> Result<(), StateError> {
         self.persistent.validate()?;
+        self.persistent.validate_order_of_terms()?;
+        self.validate_memory(own_id)
+    }
+
+    /// Like [`validate`](Self::validate), but accepts every log that a disabled rule can produce.
+    #[cfg(feature = "simulation")]
+    pub(crate) fn validate_after_broken_rules(&self, own_id: NodeId) -> Result<(), StateError> {
+        self.persistent.validate()?;
+        self.validate_memory(own_id)
+    }
+
+    /// Checks the volatile state and the role against the persistent state.
+    fn validate_memory(&self, own_id: NodeId) -> Result<(), StateError> {
         self.volatile.validate(own_id, self.persistent.log.last_index())?;
         let snapshot = self.persistent.snapshot.as_ref();
         ensure(
@@ -198,7 +211,6 @@ impl Persistent {
             "the last index of its log is too large",
         )?;
         ensure(metadata.term < Term::LAST, "its term is too large")?;
-        ensure(log.terms().is_sorted(), "terms in its log go down")?;
         ensure(
             log.last_position().term <= metadata.term,
             "its log has an entry of a term later than its own",
@@ -207,6 +219,11 @@ impl Persistent {
             log.terms().all(|term| term.number() > 0),
             "its log has an entry of term 0",
         )
+    }
+
+    /// Without the consistency check, a follower can append an entry after one of a later term.
+    fn validate_order_of_terms(&self) -> Result<(), StateError> {
+        ensure(self.log.terms().is_sorted(), "terms in its log go down")
     }
 }
 

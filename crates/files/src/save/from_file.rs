@@ -24,7 +24,7 @@ use raft_simulator::playground::{
     WorldImage,
 };
 
-pub(super) use self::entry::{build_configuration, build_entries, highest_node_id};
+pub(super) use self::entry::{build_configuration, build_entries, check_order_of_terms, highest_node_id};
 use super::format::{
     DiskSettingsFile, LimitsFile, LinkFile, LinkSettingsFile, MessageFile, NODES_MAX, NodeFile, NodesFile,
     SaveFile, SettingsFile, WorldCountersFile,

@@ -585,10 +585,11 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
             return false;
         }
 
-        // The release that wrote the save may have missed a violation that today's checks find.
+        // Loading checks the whole state, so it can find a violation that the run itself has missed, and stop.
         let image_without_violations = |world: &mut World<M>| {
             let mut image = world.image().ok()?;
             image.violations.clear();
+            image.is_halted = false;
             Some(image)
         };
         let has_other_state =

@@ -3,13 +3,15 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use raft_consensus::__private::{peek_held_value, restore_driver, restore_held_value, restore_pending_write};
+use raft_consensus::__private::{
+    peek_held_value, restore_driver, restore_held_value, restore_pending_write, resume_simulated_server,
+};
 use raft_consensus::durable::{Pending, Store};
 use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{
     Caller, Envelope, LocalTime, LogIndex, LogPosition, ProposalId, Term, WriteSequence,
 };
-use raft_consensus::{Output, Persistent, Raft, Role, State};
+use raft_consensus::{Output, Persistent, Role, State};
 
 use super::proposals::OpenProposals;
 use super::snapshot::{self, SnapshotInProgress, SnapshotPieceBacklog};
@@ -144,7 +146,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
         let begun = state.volatile.durability.begun;
         let flushed = state.volatile.durability.flushed;
         let routes = settings.routes.clone();
-        let raft = Raft::resume(settings.raft.clone(), state)?;
+        let raft = resume_simulated_server(settings.raft.clone(), state)?;
 
         // A held message must be from this node, and wait for a write that is begun but not durable.
         let held = held.into_iter().map(|(waits_for, envelope)| {

@@ -1,14 +1,14 @@
 //! Messages in flight.
 
 use raft_consensus::types::{
-    AppendEntries, AppendEntriesResponse, ClusterId, ElectionOrigin, Entries, Forward, ForwardResponse,
-    Gossip, InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, NodeId, RequestPreVote,
+    AppendEntries, AppendEntriesResponse, ClusterId, ElectionOrigin, Forward, ForwardResponse, Gossip,
+    InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, NodeId, RequestPreVote,
     RequestPreVoteResponse, RequestVote, RequestVoteResponse, Round, RouteNews, Term, TimeoutNow,
 };
 use serde::{Deserialize, Serialize};
 
 use super::{ConfigurationFile, ENTRIES_MAX, EntryFile, LIST_LENGTH_MAX};
-use crate::save::from_file::{SaveProblem, build_configuration, build_entries, ensure};
+use crate::save::from_file::{SaveProblem, build_configuration, build_entries, check_order_of_terms, ensure};
 use crate::save::scalar::{List, Seconds, TextOrBytes, is_default, serialize_without_some};
 
 /// A message in flight, with its sender, receiver and timing.
@@ -208,8 +208,13 @@ impl From<&Message> for MessageContentFile {
 }
 
 impl MessageContentFile {
-    /// Validates the content and converts it to a Raft message that was sent in `term`.
-    pub(in crate::save) fn into_message(self, term: Term) -> Result<Message, SaveProblem> {
+    /// Validates the content and converts it to a Raft message that was sent in `term`. If it is
+    /// hand-written, entries that only a broken rule can produce are a mistake.
+    pub(in crate::save) fn into_message(
+        self,
+        term: Term,
+        is_hand_written: bool,
+    ) -> Result<Message, SaveProblem> {
         Ok(match self {
             Self::VoteRequest {
                 last,
@@ -248,9 +253,12 @@ impl MessageContentFile {
             } => {
                 let field_names = "`previous`, or prevLogIndex and prevLogTerm";
                 let previous = resolve_log_position(previous, previous_index, previous_term, field_names)?;
+                if is_hand_written {
+                    check_terms_of_message_entries(term, &entries, previous)?;
+                }
                 Message::AppendEntries(AppendEntries {
                     previous,
-                    entries: build_message_entries(term, entries, previous)?,
+                    entries: build_entries(entries, previous)?,
                     commit,
                     round,
                 })
@@ -315,22 +323,20 @@ fn resolve_log_position(
     }
 }
 
-/// Converts the entries of an AppendEntries request. None may be from a later term than the
-/// request.
-fn build_message_entries(
+/// Checks that the entries of an AppendEntries request are in order, and that none is from a later
+/// term than the request.
+fn check_terms_of_message_entries(
     message_term: Term,
-    files: List<EntryFile, ENTRIES_MAX>,
+    entries: &[EntryFile],
     previous: LogPosition,
-) -> Result<Entries, SaveProblem> {
-    let entries = build_entries(files, previous)?;
+) -> Result<(), SaveProblem> {
+    check_order_of_terms(entries, previous)?;
 
-    // Terms never decrease within a log, so checking the last entry is enough.
-    let last_term = entries.last_position().unwrap_or(previous).term;
+    let last_term = entries.last().map_or(previous.term, |entry| entry.term);
     ensure(
         last_term <= message_term,
         format!("it carries an entry of term {last_term}, later than its own"),
-    )?;
-    Ok(entries)
+    )
 }
 
 /// Converts Figure 2's `success` flag to a full AppendEntries response. The request had

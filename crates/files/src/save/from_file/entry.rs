@@ -10,23 +10,35 @@ use super::{MemberCount, SaveProblem, collect_unique_map, collect_unique_set, en
 use crate::save::format::{ConfigurationFile, EntryFile, PayloadFile, SessionCommandFile};
 use crate::save::scalar::List;
 
-/// Converts the entries that follow `base` in a log. Terms must be at least 1, and never decrease.
+/// Rejects entries after `base` whose terms decrease. A run with a broken rule can produce such
+/// entries, so only the hand-written parts of a save get this check.
+pub(in crate::save) fn check_order_of_terms(
+    files: &[EntryFile],
+    base: LogPosition,
+) -> Result<(), SaveProblem> {
+    let mut previous = base;
+    for &EntryFile { term, .. } in files {
+        let index = previous.index.next();
+        if term < previous.term {
+            return Err(SaveProblem(format!(
+                "terms in a log never go down, but entry {} is of term {} and entry {index} of term {term}",
+                previous.index, previous.term
+            )));
+        }
+        previous = LogPosition::new(index, term);
+    }
+    Ok(())
+}
+
+/// Converts the entries that follow `base` in a log. Terms must be at least 1.
 pub(in crate::save) fn build_entries<const LIMIT: usize>(
     files: List<EntryFile, LIMIT>,
     base: LogPosition,
 ) -> Result<Entries, SaveProblem> {
     let first_index = base.index.next();
-    let mut previous = base;
+    let mut index = first_index;
     let mut entries = Vec::new();
     for EntryFile { term, payload } in files {
-        let index = previous.index.next();
-        ensure(
-            term >= previous.term,
-            format!(
-                "terms in a log never go down, but entry {} is of term {} and entry {index} of term {term}",
-                previous.index, previous.term
-            ),
-        )?;
         ensure(
             term > Term::default(),
             format!("entry {index} is of term 0, and terms begin with 1"),
@@ -37,7 +49,7 @@ pub(in crate::save) fn build_entries<const LIMIT: usize>(
             PayloadFile::Other(payload) => payload,
         };
         entries.push(Entry { term, payload });
-        previous = LogPosition::new(index, term);
+        index = index.next();
     }
     Ok(Entries::new(first_index, entries))
 }

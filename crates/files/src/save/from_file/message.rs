@@ -80,13 +80,15 @@ impl MessageRestoreContext<'_> {
             None
         };
 
+        // The program always writes when a message was sent.
+        let is_hand_written = file.sent.is_none();
         Ok(MessageImage {
             id,
             envelope: Envelope {
                 from,
                 to,
                 term,
-                message: file.says.into_message(term)?,
+                message: file.says.into_message(term, is_hand_written)?,
             },
             sent: file.sent.map_or(now, Seconds::to_virtual_time),
             cluster: file.cluster.unwrap_or(CLUSTER),

@@ -9,7 +9,7 @@ use raft_consensus::{Log, Persistent, RoleName};
 use raft_simulator::playground::{BacklogImage, Condition, DiskSettings, MessageId, NodeImage, WorldImage};
 
 use super::disk::take_or_create_disk;
-use super::entry::build_entries;
+use super::entry::{build_entries, check_order_of_terms};
 use super::process::NodeProcessImageBuilder;
 use super::route::{build_routes, restore_or_schedule_next_gossip};
 use super::snapshot::build_snapshot;
@@ -206,6 +206,9 @@ fn take_persistent_state(
         base.index <= snapshot_end.index,
         "its log does not begin with entry 1, and it has no snapshot of the entries before",
     )?;
+    if is_hand_written(file) {
+        check_order_of_terms(&file.log, base)?;
+    }
     let entries = build_entries(std::mem::take(&mut file.log), base)?;
 
     // A compacted log starts with the snapshot's configuration, a full log with the founding one.
@@ -272,6 +275,12 @@ fn check_fields_fit_role_and_state(file: &NodeFile) -> Result<(), SaveProblem> {
     Ok(())
 }
 
+/// True if a person has written this node, because the program always adds the disk. A state that
+/// only a broken rule can produce is then a mistake.
+fn is_hand_written(file: &NodeFile) -> bool {
+    file.disk.is_none()
+}
+
 /// Returns a node's current term and vote. By default, a candidate or leader has voted for itself.
 fn resolve_term_and_vote(id: NodeId, file: &NodeFile, members: MemberCount) -> Result<Metadata, SaveProblem> {
     let is_candidate_or_leader = matches!(file.role, RoleName::Candidate | RoleName::Leader);
@@ -281,10 +290,8 @@ fn resolve_term_and_vote(id: NodeId, file: &NodeFile, members: MemberCount) -> R
         None => None,
     };
 
-    // If a rule is broken on purpose, a candidate can have voted for another node. But a save
-    // without a disk is hand-written, and there such a vote is a mistake.
-    let is_hand_written = file.disk.is_none();
-    if is_hand_written && is_candidate_or_leader {
+    // If a rule is broken on purpose, a candidate can have voted for another node.
+    if is_hand_written(file) && is_candidate_or_leader {
         ensure(vote == Some(id), "a leader or candidate has voted for itself")?;
     }
 

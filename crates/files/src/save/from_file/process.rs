@@ -421,11 +421,13 @@ impl NodeProcessImageBuilder<'_> {
 
     /// Converts an outgoing message that waits for a disk write. Returns the write and message.
     fn build_held_message(&self, file: HeldMessageFile) -> Result<(WriteSequence, Envelope), SaveProblem> {
+        // Held messages need the node's disk, which only the program writes.
+        let is_hand_written = false;
         let envelope = Envelope {
             from: self.id,
             to: self.check_peer_id(file.to)?,
             term: file.term,
-            message: file.says.into_message(file.term)?,
+            message: file.says.into_message(file.term, is_hand_written)?,
         };
         Ok((file.write, envelope))
     }
