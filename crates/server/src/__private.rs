@@ -11,3 +11,4 @@ pub use crate::node::image::{export_node, restore_node, restore_sync};
 pub use crate::options::require_distinct_addresses;
 pub use crate::storage::ownership::{create_folders, inherit_owner};
 pub use crate::storage::syncing::sync_new_name;
+pub use crate::storage::wal::lost::is_log_lost;

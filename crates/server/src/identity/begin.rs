@@ -18,6 +18,7 @@ use raft_consensus::types::{Configuration, NodeId};
 use serde::{Deserialize, Serialize};
 
 use crate::identity::{adoption, side_file, starts};
+use crate::storage::wal::lost::is_log_lost;
 use crate::storage::wal::{Identity, LOST, OpenError, Wal, WalOptions};
 
 /// File that records how the server began.
@@ -161,7 +162,7 @@ impl Begin {
         // Refuse a directory that has lost a part of its data.
         let node = identity.node;
         let stored = side_file::read::<Origin>(&disk, ORIGIN_FILE)?;
-        if stored.is_some() && !Wal::is_on(&disk)? {
+        if stored.is_some() && is_log_lost(&disk, identity)? {
             return Err(BeginError::Lost {
                 node,
                 missing: "its log",

@@ -85,6 +85,7 @@ mod image;
 mod integers;
 mod listing;
 mod locations;
+pub(crate) mod lost;
 mod mark;
 mod outline;
 mod payload;

@@ -1,4 +1,4 @@
-//! Directories of the first release.
+//! Directories of the first release, and directories that have lost a part of their data.
 
 use raft_consensus::types::Configuration;
 use raft_server::storage::simulated::SimulatedDisk;
@@ -41,4 +41,22 @@ fn adoption_survives_a_crash_at_any_step() {
         is_adopted
     };
     assert!((0..20).position(is_enough) > Some(2));
+}
+
+#[test]
+fn a_log_without_its_header_is_lost() {
+    let found = Begin::Found(Configuration::of_voters([IDENTITY.node]));
+    let (disk, _) = found
+        .prepare(SimulatedDisk::new(), IDENTITY, ONE_SEGMENT)
+        .unwrap();
+
+    for content in ["", "junk"] {
+        let mut files = disk.contents();
+        files.insert("wal-0000000001.log".to_owned(), content.into());
+        files.insert(MARK.to_owned(), content.into());
+        let damaged_disk = SimulatedDisk::from_contents(files).unwrap();
+
+        let result = Begin::Continue.prepare(damaged_disk, IDENTITY, ONE_SEGMENT);
+        assert!(matches!(result, Err(BeginError::Lost { .. })), "{content:?}");
+    }
 }
