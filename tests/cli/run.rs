@@ -355,8 +355,10 @@ fn resumes_from_a_data_directory_and_rejects_an_unsuitable_one() {
     );
     assert_refused(path, "run --nodes 5 --data-dir data", 1, &["3 servers, not 5"]);
     assert_refused(path, "run --data-dir .", 1, &["contains files, but no cluster"]);
-    std::fs::remove_dir_all(path.join("data/S2")).unwrap();
-    let lost = ["S2", "acknowledged could be lost", "Put its files back"];
+    for server in ["S1", "S2", "S3"] {
+        std::fs::remove_dir_all(path.join("data").join(server)).unwrap();
+    }
+    let lost = ["S1", "acknowledged could be lost", "Put its files back"];
     assert_refused(path, "run --for 2s --data-dir data", 1, &lost);
 }
 

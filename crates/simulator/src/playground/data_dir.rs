@@ -3,6 +3,7 @@
 //! The cluster file also marks the folder as usable. It is removed while a save is written into the nodes'
 //! folders, and written again afterwards.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -33,6 +34,9 @@ pub(super) struct DataDir {
     pub syncing: Syncing,
     /// The state machine that the description of the cluster names.
     pub machine_vtable: &'static MachineVtable,
+    /// The servers that could not start from their files. Their folders are never changed, so that
+    /// the user can still repair them.
+    pub damaged_servers: BTreeSet<NodeId>,
 }
 
 impl DataDir {
@@ -42,7 +46,13 @@ impl DataDir {
             path,
             syncing: Syncing::IfPossible,
             machine_vtable: vtable,
+            damaged_servers: BTreeSet::new(),
         }
+    }
+
+    /// Returns the folder with the files of one server, e.g. `DIR/S2`.
+    pub(super) fn folder_of(&self, id: NodeId) -> PathBuf {
+        self.path.join(id.to_string())
     }
 
     /// True if the files are synced, so that a later run can continue from them.

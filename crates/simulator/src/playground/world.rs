@@ -21,6 +21,7 @@ mod recorded;
 mod reference_machine;
 mod replica;
 mod routes;
+mod server_files;
 mod start;
 mod timers;
 mod view;

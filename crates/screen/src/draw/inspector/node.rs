@@ -230,7 +230,9 @@ fn answer_for_simulated_server(
         (election, None)
     };
 
+    let failure = node.failure.clone();
     let answers = [
+        failure.map(|reason| ("Why is it down?".to_owned(), reason)),
         Some(commit_status),
         early_addresses,
         sessions,

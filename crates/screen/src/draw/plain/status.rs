@@ -7,7 +7,7 @@ use raft_play_files::__private::language::{ParseContext, ServerNameResolver, for
 use raft_server::machine::Inspect;
 use raft_simulator::__private::explain::format_server_list;
 use raft_simulator::__private::{own_disks, played_in};
-use raft_simulator::playground::{NodeView, World};
+use raft_simulator::playground::{NodeView, Place, World};
 
 use super::{GAP, PlainPrintout};
 use crate::cluster::position::PRESENT;
@@ -204,6 +204,16 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
             out.push_indented(&format!("{title}: {}", items.join(separator)));
         }
     };
+
+    // The reasons advise replacing a server, so they are of no use after its removal.
+    for node in cluster
+        .nodes
+        .iter()
+        .filter(|node| cluster.place(node.id) != Place::Outsider)
+    {
+        let title = format!("{} is down", names.of(node.id));
+        print_list(&title, Vec::from_iter(node.failure.clone()), "");
+    }
 
     let groups = cluster
         .partition

@@ -1,6 +1,7 @@
 //! Creation of a world, and start of its nodes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::error::Error;
 use std::io;
 use std::path::PathBuf;
 
@@ -8,10 +9,9 @@ use raft_consensus::RoleName;
 use raft_consensus::types::{Configuration, Incarnation, LocalTime, NodeId, ProposalId, Term, VirtualTime};
 use raft_server::machine::Inspect;
 use raft_server::node::{Node, NodeSettings, Routes, StartError, first_nodes};
-use raft_server::storage;
-use raft_server::storage::real::{DirectoryError, RealDisk};
+use raft_server::storage::real::DirectoryError;
 use raft_server::storage::simulated::SimulatedDisk;
-use raft_server::storage::wal::{Wal, WalOptions};
+use raft_server::storage::wal::WalOptions;
 
 use super::super::clock::Clock;
 use super::super::cluster_view::Condition;
@@ -22,12 +22,15 @@ use super::super::mirror::DiskFileMirror;
 use super::super::network::{CLUSTER, SimulatedNetwork};
 use super::super::program::Program;
 use super::super::random::RandomSource;
-use super::super::record::TraceEvent;
+use super::super::record::{Stop, TraceEvent};
 use super::super::settings::Settings;
 use super::super::trace::TraceBuffer;
 use super::checks::SafetyChecks;
 use super::reference_machine::ReferenceMachine;
 use super::routes::{address_of, build_initial_routes};
+use super::server_files::{
+    create_unreadable_disk, describe_unusable_files, load_disk_and_mirror, write_disk_files,
+};
 use super::{Clients, Requests, SimulatedServerState, World};
 
 /// Maximum clock drift that leases allow for, in parts per million.
@@ -84,13 +87,23 @@ pub enum WorldError {
     },
 }
 
+/// What happens if a server can't start from its files in the data directory.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum DamagedServerPolicy {
+    /// No world is created.
+    Refuse,
+    /// The server is down. No world is created if that holds for all servers.
+    LeaveDown,
+}
+
 /// Like [`World::with_programs`], for the state machine `vtable`. A data folder must be for that machine.
+/// A server whose files are damaged or missing is down.
 pub fn begin_world<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     options: WorldOptions,
     programs: BTreeMap<NodeId, Box<dyn Program>>,
 ) -> Result<World<M>, WorldError> {
-    World::start_with_programs(vtable, options, programs)
+    World::start_with_programs(vtable, options, programs, DamagedServerPolicy::LeaveDown)
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -106,7 +119,12 @@ impl<M: Inspect + Default> World<M> {
         options: WorldOptions,
         programs: BTreeMap<NodeId, Box<dyn Program>>,
     ) -> Result<Self, WorldError> {
-        Self::start_with_programs(MachineVtable::key_value(), options, programs)
+        Self::start_with_programs(
+            MachineVtable::key_value(),
+            options,
+            programs,
+            DamagedServerPolicy::Refuse,
+        )
     }
 
     #[inline(never)]
@@ -114,6 +132,7 @@ impl<M: Inspect + Default> World<M> {
         vtable: &'static MachineVtable,
         options: WorldOptions,
         programs: BTreeMap<NodeId, Box<dyn Program>>,
+        policy: DamagedServerPolicy,
     ) -> Result<Self, WorldError> {
         let WorldOptions {
             nodes,
@@ -127,7 +146,7 @@ impl<M: Inspect + Default> World<M> {
         }
         settings.check().map_err(WorldError::Settings)?;
 
-        let data_dir = data_dir.map(|path| DataDir::lasting(vtable, path));
+        let mut data_dir = data_dir.map(|path| DataDir::lasting(vtable, path));
         let founding = match &data_dir {
             Some(folder) => data_dir::prepare_for_cluster(folder, nodes)?,
             None => ClusterFoundingInfo {
@@ -139,22 +158,19 @@ impl<M: Inspect + Default> World<M> {
         let configuration = Configuration::of_voters(first_nodes(founding.founders));
         let mut world = Self::empty(RandomSource::new(seed), settings, configuration, host);
         world.machine_vtable = vtable;
-        for id in first_nodes(nodes) {
-            let (disk, mirror) = load_disk_and_mirror(data_dir.as_ref(), id, founding)?;
-            let unmoved_nodes = first_nodes(nodes).map(|other| (other, 0));
-            let routes = build_initial_routes(id, Incarnation::default(), unmoved_nodes);
-            world.add_stopped_server(id, disk, mirror, routes);
-        }
-
+        let mut damage = world.load_servers(nodes, data_dir.as_ref(), founding)?;
         world.add_programs(programs);
-        for id in first_nodes(nodes) {
-            world
-                .start_node(id)
-                .map_err(|source| WorldError::Start { node: id, source })?;
-            if world.is_halted {
-                // A program failed at once. The same mistake of its copies would tell nothing new.
-                break;
-            }
+        world.start_loaded_servers(&mut damage);
+
+        let damaged_servers: BTreeSet<NodeId> = damage.keys().copied().collect();
+        let can_leave_down = policy == DamagedServerPolicy::LeaveDown
+            && !founding.is_founding
+            && (damaged_servers.len() as u64) < nodes;
+        if !can_leave_down && let Some((_, first_error)) = damage.pop_first() {
+            return Err(first_error);
+        }
+        if let Some(folder) = &mut data_dir {
+            folder.damaged_servers = damaged_servers;
         }
 
         if !founding.is_founding {
@@ -173,6 +189,63 @@ impl<M: Inspect + Default> World<M> {
         }
         world.data_dir = data_dir;
         Ok(world)
+    }
+
+    /// Adds the servers of a new world, with their disks from `data_dir`. Returns the error of each
+    /// server whose files can't be loaded.
+    fn load_servers(
+        &mut self,
+        count: u64,
+        data_dir: Option<&DataDir>,
+        founding: ClusterFoundingInfo,
+    ) -> Result<BTreeMap<NodeId, WorldError>, WorldError> {
+        let mut damage = BTreeMap::new();
+        for id in first_nodes(count) {
+            let unmoved_nodes = first_nodes(count).map(|other| (other, 0));
+            let routes = build_initial_routes(id, Incarnation::default(), unmoved_nodes);
+
+            match data_dir.map(|folder| load_disk_and_mirror(folder, id, founding)) {
+                None => self.add_stopped_server(id, SimulatedDisk::new(), None, routes),
+                Some(Ok((disk, mirror))) => self.add_stopped_server(id, disk, Some(mirror), routes),
+                Some(Err(error)) => {
+                    let Some(reason) = describe_unusable_files(&error) else {
+                        return Err(error);
+                    };
+                    self.add_stopped_server(id, create_unreadable_disk(), None, routes);
+                    self.server(id).failure = Some(reason);
+                    damage.insert(id, error);
+                }
+            }
+        }
+        Ok(damage)
+    }
+
+    /// Starts the servers of a new world. Adds the error of each one that stays down to `damage`.
+    fn start_loaded_servers(&mut self, damage: &mut BTreeMap<NodeId, WorldError>) {
+        for id in first_nodes(self.nodes.len() as u64) {
+            if let Err(source) = self.start_node(id) {
+                damage.entry(id).or_insert(WorldError::Start { node: id, source });
+                self.record_failed_start(id);
+
+                // A mirror would overwrite the files that the user puts back.
+                if let Some(stopped) = &mut self.server(id).stopped {
+                    stopped.mirror = None;
+                }
+            }
+            if self.is_halted {
+                // A program failed at once. The same mistake of its copies would tell nothing new.
+                break;
+            }
+        }
+    }
+
+    /// Adds the reason why a node has not started to the trace.
+    pub(super) fn record_failed_start(&mut self, id: NodeId) {
+        let reason = self.server(id).failure.clone().unwrap_or_default();
+        self.record(TraceEvent::Stopped {
+            node: id,
+            how: Stop::Failed { reason },
+        });
     }
 
     /// Adds a server that has not started yet.
@@ -360,7 +433,7 @@ impl<M: Inspect + Default> World<M> {
             Ok(started) => started,
             Err(error) => {
                 let server = self.server(id);
-                server.failure = Some(error.to_string());
+                server.failure = Some(server.describe_unreadable_disk(&error));
                 server.stopped = Some(StoppedNode {
                     disk: original_disk,
                     mirror,
@@ -410,6 +483,16 @@ impl<M: Inspect + Default> World<M> {
 }
 
 impl SimulatedServerState {
+    /// Says why the server can't start, given the `error` of its simulated disk.
+    pub(super) fn describe_unreadable_disk(&self, error: &dyn Error) -> String {
+        // If the server has never started, its disk may only stand in for files that can't be loaded.
+        let has_started = self.settings.raft.incarnation != Incarnation::default();
+        match &self.failure {
+            Some(first_reason) if !has_started => first_reason.clone(),
+            Some(_) | None => error.to_string(),
+        }
+    }
+
     pub(super) fn stopped(settings: NodeSettings, stopped: StoppedNode) -> Self {
         let address = address_of(settings.raft.id, 0);
         Self {
@@ -437,56 +520,6 @@ impl SimulatedServerState {
             stopped_view: None,
         }
     }
-}
-
-/// Returns a node's disk and its mirror. The disk is empty only if the cluster is being founded.
-fn load_disk_and_mirror(
-    data_dir: Option<&DataDir>,
-    id: NodeId,
-    founding: ClusterFoundingInfo,
-) -> Result<(SimulatedDisk, Option<DiskFileMirror>), WorldError> {
-    let Some(data_dir) = data_dir else {
-        return Ok((SimulatedDisk::new(), None));
-    };
-    let real_disk = open_folder(data_dir, id)?;
-    let path = real_disk.directory().to_owned();
-    let to_error = |source| WorldError::Files {
-        path: path.clone(),
-        source,
-    };
-    if !founding.is_founding && !Wal::is_on(&real_disk).map_err(to_error)? {
-        return Err(DataDirError::Lost { path, node: id }.into());
-    }
-
-    let contents = storage::contents(&real_disk).map_err(to_error)?;
-    let mirror = DiskFileMirror::begin(real_disk, &contents).map_err(to_error)?;
-    let mut disk = SimulatedDisk::from_contents(contents).map_err(to_error)?;
-    disk.enable_journal();
-    Ok((disk, Some(mirror)))
-}
-
-/// Copies a node's simulated disk to real files in `folder`. Returns the mirror that keeps the files up to date.
-pub(super) fn write_disk_files(
-    folder: &DataDir,
-    id: NodeId,
-    disk: &mut SimulatedDisk,
-) -> Result<DiskFileMirror, WorldError> {
-    let real_disk = open_folder(folder, id)?;
-    let path = real_disk.directory().to_owned();
-    let mirror = DiskFileMirror::begin(real_disk, &disk.contents());
-
-    // The mirror gets later changes from the disk's journal. Discard the earlier ones, which the copy includes.
-    disk.enable_journal();
-    disk.drain_journal();
-
-    mirror.map_err(|source| WorldError::Files { path, source })
-}
-
-pub(super) fn open_folder(data_dir: &DataDir, id: NodeId) -> Result<RealDisk, WorldError> {
-    Ok(RealDisk::open_with(
-        &data_dir.path.join(id.to_string()),
-        data_dir.syncing,
-    )?)
 }
 
 pub(super) fn node_settings(

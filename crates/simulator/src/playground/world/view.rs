@@ -137,7 +137,7 @@ impl<M: Inspect + Default> World<M> {
             let listing = node::list(&server.settings, &stopped.disk, LISTED);
             return Some(match listing {
                 Ok(listing) => DiskRecords::from_listing(id, &stopped.disk, listing, None),
-                Err(error) => DiskRecords::unreadable(id, error.to_string()),
+                Err(error) => DiskRecords::unreadable(id, server.describe_unreadable_disk(&error)),
             });
         }
 
@@ -187,11 +187,10 @@ fn stopped_node_view(id: NodeId, server: &SimulatedServerState) -> NodeView {
     let durable = node::inspect(&server.settings, &after_power_cut);
     let durable = durable.map_or(LogIndex::GENESIS, |recovered| recovered.entries.last_index());
 
-    let failure = recovered
-        .as_ref()
-        .err()
-        .map(ToString::to_string)
-        .or_else(|| server.failure.clone());
+    let failure = match &recovered {
+        Ok(_) => server.failure.clone(),
+        Err(error) => Some(server.describe_unreadable_disk(error)),
+    };
     let persistent = recovered.map(|recovered| node::recovered_state(&server.settings, recovered));
     let Persistent {
         metadata,

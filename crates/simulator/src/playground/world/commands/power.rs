@@ -115,12 +115,9 @@ impl<M: Inspect + Default> World<M> {
     /// Restarts a node. If it fails to start, it stays stopped, and the trace contains the reason.
     pub(super) fn restart(&mut self, id: NodeId) {
         self.repair_mirrors();
-        if let Err(error) = self.start_node(id) {
-            let reason = error.to_string();
-            self.record(TraceEvent::Stopped {
-                node: id,
-                how: Stop::Failed { reason },
-            });
+        let start_result = self.start_node(id);
+        if start_result.is_err() {
+            self.record_failed_start(id);
         }
     }
 

@@ -19,7 +19,8 @@ use super::super::super::mirror::DiskFileMirror;
 use super::super::super::network::{MessageInFlight, SimulatedNetwork};
 use super::super::super::random::RandomSource;
 use super::super::super::trace::TraceBuffer;
-use super::super::start::{WorldError, node_settings, open_folder, write_disk_files};
+use super::super::server_files::{open_folder, write_disk_files};
+use super::super::start::{WorldError, node_settings};
 use super::super::{
     EventQueueSlot, FrozenNodeEvent, PendingSnapshot, RunningTimer, ScheduledEvent, SimulatedServerState,
     World,
@@ -125,9 +126,8 @@ impl<M: Inspect + Default> World<M> {
     #[inline(never)]
     pub fn mirror_to_temporary(&mut self, path: PathBuf) -> Result<(), WorldError> {
         let folder = DataDir {
-            path,
             syncing: Syncing::Never,
-            machine_vtable: self.machine_vtable,
+            ..DataDir::lasting(self.machine_vtable, path)
         };
         data_dir::check_vacant(&folder)?;
         self.begin_mirroring_disks(&folder)
@@ -151,7 +151,8 @@ impl<M: Inspect + Default> World<M> {
     fn begin_mirroring_disks(&mut self, folder: &DataDir) -> Result<(), WorldError> {
         data_dir::mark_incomplete(folder)?;
 
-        let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        let mut ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        ids.retain(|id| !folder.damaged_servers.contains(id));
         for id in ids {
             if let Some(stopped) = self.server(id).stopped.as_mut() {
                 stopped.mirror = Some(write_disk_files(folder, id, &mut stopped.disk)?);
