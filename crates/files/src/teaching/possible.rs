@@ -89,8 +89,11 @@ pub const CAUSE: &str = "The cause is the impossible start, not Raft.";
 const UNREACHABLE: &str = "Raft can't reach this state.";
 /// Work after which a search gives up. It takes a few seconds, and is the same on every machine.
 const STEPS_MAX: usize = 4_000_000;
-/// Number of search steps between two calls of the `should_continue` callback.
-const STEPS_PER_POLL: usize = 20_000;
+/// Steps of a brief search. The `should_continue` callback is first called after that many, so a
+/// caller that always returns false gets a brief search. Released quizzes depend on this number.
+const BRIEF_SEARCH_STEPS: usize = 20_000;
+/// Number of search steps between two later calls of `should_continue`.
+const STEPS_PER_POLL: usize = 1_000;
 
 /// The kind of an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -241,7 +244,9 @@ impl Answer {
 /// Limits the work of a search, and lets the caller cancel it.
 struct SearchBudget<'a> {
     steps_left: usize,
-    /// Polled every [`STEPS_PER_POLL`] steps. It returns false to cancel the search.
+    /// The value of `steps_left` at which `should_continue` is called next.
+    next_poll_at: usize,
+    /// Returns false to cancel the search.
     should_continue: &'a mut dyn FnMut() -> bool,
 }
 
@@ -249,6 +254,7 @@ impl<'a> SearchBudget<'a> {
     fn new(steps: usize, should_continue: &'a mut dyn FnMut() -> bool) -> Self {
         Self {
             steps_left: steps,
+            next_poll_at: steps.saturating_sub(BRIEF_SEARCH_STEPS),
             should_continue,
         }
     }
@@ -256,11 +262,10 @@ impl<'a> SearchBudget<'a> {
     /// Deducts `steps`. Returns false if the budget is used up or the search was cancelled. All
     /// later calls then return false, too.
     fn try_spend(&mut self, steps: usize) -> bool {
-        let interval_before = self.steps_left.div_ceil(STEPS_PER_POLL);
         self.steps_left = self.steps_left.saturating_sub(steps);
-        let interval_after = self.steps_left.div_ceil(STEPS_PER_POLL);
 
-        if self.steps_left > 0 && interval_after != interval_before {
+        if self.steps_left > 0 && self.steps_left <= self.next_poll_at {
+            self.next_poll_at = self.steps_left.saturating_sub(STEPS_PER_POLL);
             let is_cancelled = !(self.should_continue)();
             if is_cancelled {
                 self.steps_left = 0;

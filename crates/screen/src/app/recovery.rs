@@ -12,6 +12,7 @@ use raft_play_files::save::{Fingerprint, Past, Save, shipped};
 use super::{App, Repeat};
 use crate::activity::UserActivity;
 use crate::cluster::details::label;
+use crate::cluster::progress::WORK_TIMEOUT;
 use crate::cluster::session::{Playable, SessionHistoryRecovery};
 use crate::state::action::Action;
 use crate::state::view::{Pace, Toast};
@@ -20,6 +21,8 @@ use crate::state::view::{Pace, Toast};
 const TIME_LIMIT_PER_FRAME: Duration = Duration::from_millis(80);
 /// Wall time for which an action waits for the recovery.
 const TIME_LIMIT_PER_ACTION: Duration = Duration::from_secs(1);
+/// The reason why a run has no past if the user has stopped the recovery.
+const SKIPPED_BY_USER: &str = "you skipped it";
 
 /// True if `past` begins with the scene that has these notes. Otherwise they were written for the saved
 /// state, as when a teacher adds notes to a save.
@@ -72,13 +75,20 @@ impl<W: Playable> App<W> {
         self.advance_recovery(TIME_LIMIT_PER_FRAME);
     }
 
-    /// Blocks until the whole past is recovered. If the user cancels, continues without the past.
+    /// Blocks until the whole past is recovered. If the user cancels or time runs out, continues
+    /// without the past.
     pub(super) fn block_until_past_recovered(&mut self) {
         let mut work = self.session.start_progress_tracker("recovering the past");
         while self.recovery.is_some() {
             let is_cancelled = !work.goes_on(VirtualTime::default());
+            if is_cancelled && work.has_timed_out() {
+                return self.cancel_recovery(format!(
+                    "repeating it took longer than the limit of {} s. Without --repl and --do, there is no limit",
+                    WORK_TIMEOUT.as_secs()
+                ));
+            }
             if is_cancelled {
-                return self.cancel_recovery();
+                return self.cancel_recovery(SKIPPED_BY_USER.to_owned());
             }
 
             self.advance_recovery_for_frame();
@@ -87,9 +97,9 @@ impl<W: Playable> App<W> {
     }
 
     /// Stops the running recovery, and continues with the stored state alone.
-    fn cancel_recovery(&mut self) {
+    fn cancel_recovery(&mut self, reason: String) {
         self.recovery = None;
-        self.apply_recovery_result(Err("you skipped it".to_owned()));
+        self.apply_recovery_result(Err(reason));
     }
 
     /// Removes the toast with the progress of the recovery, as the next frame would.
@@ -122,7 +132,7 @@ impl<W: Playable> App<W> {
             Action::Undo if self.should_undo_return_to_previous_screen() => true,
 
             Action::Back => {
-                self.cancel_recovery();
+                self.cancel_recovery(SKIPPED_BY_USER.to_owned());
                 false
             }
             _ => self.try_finish_recovery(),

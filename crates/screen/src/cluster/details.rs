@@ -21,6 +21,9 @@ pub trait ClusterDetails {
         None
     }
 
+    /// Stops collecting events for the story, until the cluster returns to a checkpoint.
+    fn discard_new_events(&mut self) {}
+
     /// Returns the facts from the trace that the current [`ClusterView`] lacks.
     fn trace_facts(&mut self) -> Option<TraceFacts> {
         None

@@ -79,6 +79,9 @@ const REPORT_DELAY: Duration = if cfg!(test) {
     Duration::from_millis(250)
 };
 
+/// Maximum duration of any work in a terminal. Longer work is stopped, as if the user had pressed `Esc`.
+pub(crate) const WORK_TIMEOUT: Duration = Duration::from_secs(60);
+
 /// A piece of long work.
 pub struct Work {
     watcher: Watcher,
@@ -116,6 +119,11 @@ impl Work {
             self.is_stopped = !should_continue;
         }
         !self.is_stopped
+    }
+
+    /// True if the work has lasted for [`WORK_TIMEOUT`].
+    pub(crate) fn has_timed_out(&self) -> bool {
+        self.watcher.clock.since(self.started_at) >= WORK_TIMEOUT
     }
 
     /// Returns true if the work was stopped before its end.

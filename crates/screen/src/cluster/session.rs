@@ -100,6 +100,8 @@ pub struct Session<W: Playable> {
     search: Option<NextStoryLineSearch>,
     /// The commands that are planned, and the point at which time stops.
     goal: Option<CommandPlayer>,
+    /// Says why a goal was given up, until the user has been told.
+    playback_error: Option<String>,
     /// See [`run_with_guide`](Self::run_with_guide).
     guide: Option<Guide>,
     /// True if an event has met the condition of that guide's note.
@@ -199,6 +201,7 @@ impl<W: Playable> Session<W> {
             journal: None,
             watcher: Watcher::default(),
             is_stopped: false,
+            playback_error: None,
             compared: Default::default(),
             is_scripted: false,
             has_failed: false,

@@ -437,6 +437,10 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
         std::mem::take(&mut self.lines)
     }
 
+    fn discard_new_events(&mut self) {
+        self.world.keep_no_records();
+    }
+
     fn trace_facts(&mut self) -> Option<TraceFacts> {
         self.narrate_new_records();
         trace_facts_of(&self.narrator)

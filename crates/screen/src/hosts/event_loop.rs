@@ -35,7 +35,7 @@ use super::terminal::{self, Missing, Mouse, Screen};
 use crate::app::search::takes_text;
 use crate::app::{App, AppRequest};
 use crate::cluster::clock::Clock;
-use crate::cluster::progress::{Progress, Watcher};
+use crate::cluster::progress::{Progress, WORK_TIMEOUT, Watcher};
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
@@ -198,8 +198,6 @@ const INPUT_TIME_PER_FRAME: Duration = Duration::from_millis(50);
 /// If an action takes longer than this, repeated presses of its key are dropped, because the user
 /// holds the key down.
 const SLOW_ACTION_THRESHOLD: Duration = Duration::from_millis(100);
-/// Maximum duration of any work. Longer work is stopped, as if the user had pressed `Esc`.
-pub(super) const WORK_TIMEOUT: Duration = Duration::from_secs(60);
 /// Time between two frames that show the progress of long work.
 const PROGRESS_FRAME_INTERVAL: Duration = Duration::from_millis(100);
 /// Time between two frames while the terminal doesn't have the focus.

@@ -20,14 +20,14 @@ use raft_play_system::signals::{Signal, is_hang_up_ignored};
 
 use self::input::{LineReaderThread, PROMPT, ReplInput};
 use super::event_loop::{
-    CLOCK, IS_SIGNAL_HANDLED, ScreenError, WORK_TIME_PER_FRAME, WORK_TIMEOUT, append_events_to_log,
-    listen_for_signals, open_log_and_mark_session_start,
+    CLOCK, IS_SIGNAL_HANDLED, ScreenError, WORK_TIME_PER_FRAME, append_events_to_log, listen_for_signals,
+    open_log_and_mark_session_start,
 };
 use super::terminal;
 use crate::app::line_runner::LineError;
 use crate::app::repl::{JsonReportFn, Repl, ReplReply};
 use crate::app::{App, AppRequest};
-use crate::cluster::progress::Watcher;
+use crate::cluster::progress::{WORK_TIMEOUT, Watcher};
 use crate::cluster::session::Playable;
 use crate::state::action::Exit;
 

@@ -6,6 +6,10 @@ use super::SearchBudget;
 use super::log::{Entry, Log};
 use super::state::{State, TermTransition, choose_majority};
 
+/// Maximum number of elections in a search. With one or two voters, a level has so few states that
+/// the budget would last for thousands of elections, while each step gets slower with the logs.
+const ELECTIONS_MAX: usize = 50;
+
 /// The outcome that a question asks about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ElectionSearchGoal {
@@ -190,12 +194,12 @@ fn search_breadth_first(
         }
 
         let has_budget_left = budget.try_spend(1);
-        if !has_budget_left || next_level.is_empty() {
+        if !has_budget_left || next_level.is_empty() || searched_elections == ELECTIONS_MAX {
             return Err(searched_elections);
         }
         level = next_level;
     }
-    unreachable!("the effort ends before the terms do")
+    unreachable!("the search ends before the terms do")
 }
 
 impl PossibleLeader {

@@ -12,7 +12,7 @@ use super::play::{self, Run, WitnessRunRecorder};
 use super::present::{self, CommitStatus, SearchStartState};
 use super::state::{State, TermTransition};
 use super::{
-    Answer, Question, STEPS_PER_POLL, SearchBudget, Verdict, count_elections, describe_leaders, obstacle,
+    Answer, BRIEF_SEARCH_STEPS, Question, SearchBudget, Verdict, count_elections, describe_leaders, obstacle,
     proof, restore_world,
 };
 use crate::save::Save;
@@ -332,7 +332,7 @@ fn search_briefly(state: &State, goal: ElectionSearchGoal) -> Option<Vec<TermTra
     }
 
     let mut always_continue = || true;
-    let mut budget = SearchBudget::new(STEPS_PER_POLL, &mut always_continue);
+    let mut budget = SearchBudget::new(BRIEF_SEARCH_STEPS, &mut always_continue);
     future::find_rounds_to_goal(state, goal, &mut budget).ok()
 }
 

@@ -1,7 +1,11 @@
 //! A loaded run continues as if it had never been saved.
 
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use raft_simulator::fuzz::Random;
 
+use crate::cluster::clock::Clock;
+use crate::cluster::progress::{WORK_TIMEOUT, Watcher};
 use crate::testing::Keyboard;
 
 /// Plays moves. Each move has the keys to press, and the milliseconds to wait afterwards.
@@ -38,6 +42,27 @@ fn assert_reload_keeps_story(seed: u64, before: &[(&str, u64)], after: &[(&str, 
         timed_story_rows(&keyboard)
     });
     assert_eq!(unsaved, reloaded, "seed {seed}: {before:?}, then {after:?}");
+}
+
+#[test]
+fn a_recovery_that_runs_out_of_time_names_the_limit() {
+    let mut keyboard = Keyboard::new(3, 1);
+    keyboard.run_commands(&["wait 500ms", "crash 1", "save middle"]);
+
+    // Each reading of this clock is a whole limit later, so no frame has time for the past.
+    let hasty_clock = Clock(|| {
+        static READ_COUNT: AtomicU32 = AtomicU32::new(0);
+        WORK_TIMEOUT * READ_COUNT.fetch_add(1, Ordering::Relaxed)
+    });
+    keyboard.app.limit_work(WORK_TIMEOUT, hasty_clock);
+    keyboard.run_command("open middle");
+
+    let watcher = Watcher::new(hasty_clock, |progress| progress.elapsed < WORK_TIMEOUT);
+    keyboard.app.watch(watcher);
+    keyboard.app.block_until_past_recovered();
+
+    let toast = keyboard.toast();
+    assert!(toast.contains("longer than the limit of 60 s"), "{toast}");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{RunSegment, WAIT_MAX, awaited_clock_time};
-use raft_play_files::__private::player::CommandPlayer;
+use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::lesson::Condition;
 
 use super::play::SessionPlayerAdapter;
@@ -100,7 +100,8 @@ impl<W: Playable> Session<W> {
     }
 
     /// Runs to the goal without drawing frames in between, up to the time `until`. Continues after
-    /// violations. Returns false if the goal was not met.
+    /// violations. Returns false if the goal was not met. If the way there takes too long, the
+    /// session [complains](Self::drain_complaints).
     pub fn finish_goal(&mut self, until: VirtualTime) -> bool {
         self.fork_if_undone();
         self.clear_cursor();
@@ -108,12 +109,20 @@ impl<W: Playable> Session<W> {
         if let Some(player) = self.goal.take() {
             let mut player = player.with_time_limit(until).stopping_at_violations(false);
             let has_time = self.start_wall_time_limit(GOAL_LIMIT);
-            self.run_on_this_thread(|session| {
+            let stop_reason = self.run_on_this_thread(|session| {
                 session.play_while(&mut player, |session| {
                     session.collect_story_lines();
                     has_time()
                 })
             });
+
+            if stop_reason == PlayerStopReason::Interrupted && !player.is_done() {
+                self.playback_error = Some(format!(
+                    "This step was not played to its end, because that takes longer than the limit of {} s. \
+                     Let less time pass in it",
+                    GOAL_LIMIT.as_secs()
+                ));
+            }
             self.goal = Some(player);
         }
 

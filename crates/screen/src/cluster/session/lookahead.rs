@@ -28,6 +28,11 @@ impl<W: Playable> Session<W> {
             if !is_restored {
                 return None;
             }
+
+            // Nothing reads the events of a lookahead, and those of a few hours would fill the memory.
+            if let Some(details) = as_cluster_details(world) {
+                details.discard_new_events();
+            }
             Some(work(&mut LookaheadCluster { world, commands }))
         })?
     }

@@ -66,8 +66,11 @@ impl<W: Playable> Session<W> {
         self.world.sync_files();
     }
 
-    /// Returns the errors of the mirror files since the last call, as messages for the user.
+    /// Returns the errors of the mirror files and of the playback since the last call, as messages for
+    /// the user.
     pub fn drain_complaints(&mut self) -> Vec<String> {
-        self.world.drain_complaints()
+        let mut errors = self.world.drain_complaints();
+        errors.extend(self.playback_error.take());
+        errors
     }
 }
