@@ -26,7 +26,7 @@ function paragraphOf({ kind, text, forButtons }, hues, isHeadline) {
     // A line must not break between a word and its punctuation.
     const parts = (forButtons ?? text).split(/(\*[^*]+\*\S*)/).flatMap((part) => {
         const [before, word, after] = part.split("*");
-        const button = make("button", { "data-key": "w", class: "word" }, word);
+        const button = make("button", { "data-key": "W", class: "word" }, word);
         return word ? [make("span", { class: "unbroken" }, button, after)] : coloured(before, hues);
     });
     return make(isHeadline ? "h1" : "p", { class: text.length > LONG ? `is-${kind} long` : `is-${kind}` }, parts);
@@ -173,7 +173,7 @@ export class CoursePanel {
         const { hasChapters, rows, chosen, title, legend, link } = list;
         const paper = link ? make("a", { href: link, target: "_blank", rel: "noopener" }, "raft.pdf") : [];
         // The key of the open list would only close it.
-        const own = hasChapters ? "o" : link ? "R" : "w";
+        const own = hasChapters ? "o" : link ? "R" : "W";
         const others = buttons.filter(({ key }) => key !== own).map((button) => buttonOf(button));
         const lines = () =>
             rows.map(([name, what], place) => {

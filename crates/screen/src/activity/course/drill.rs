@@ -67,7 +67,7 @@ impl CourseActivity {
         let (question_number, question_count) = panel.chapter;
         let is_answered = self.step_phase() != CourseStepPhase::Predicting;
         panel.title = format!("Question {question_number} of {question_count}");
-        panel.buttons = vec![Button::new("w", "Words"), Button::new("x", "Leave")];
+        panel.buttons = vec![Button::new("W", "Words"), Button::new("x", "Leave")];
 
         let first_answer_result = |index| self.first_answer_results.get(&index).copied();
         let mut drill = DrillPanel {

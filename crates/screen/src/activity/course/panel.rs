@@ -216,7 +216,7 @@ fn build_buttons(activity: &CourseActivity, is_paused: bool) -> Vec<Button> {
         (_, None) => buttons_for_step(activity, is_paused),
     };
 
-    buttons.push(Button::new("w", "Words"));
+    buttons.push(Button::new("W", "Words"));
     if activity.is_course() {
         buttons.push(Button::new("o", "Map"));
     }
@@ -261,7 +261,7 @@ fn buttons_for_step(activity: &CourseActivity, is_paused: bool) -> Vec<Button> {
     let back = Button::new("b", "Back");
     if activity.is_playing() {
         let pause_label = if is_paused { "Go on" } else { "Pause" };
-        vec![back, Button::new("t", pause_label)]
+        vec![back, Button::new("P", pause_label)]
     } else if activity.is_quiz_question() {
         vec![back, Button::new("?", "Hint"), Button::new("s", "Show me")]
     } else if activity.is_course() && activity.playback.position == SlidePosition::default() {

@@ -44,6 +44,16 @@ fn no_key_is_bound_twice_in_a_mode() {
 }
 
 #[test]
+fn the_course_advertises_keys_that_are_harmless_in_the_playground() {
+    for (advertised_key, released_key) in [("P", "t"), ("W", "w")] {
+        let course_action = |key| action(Mode::Course, key_press_from_name(key));
+        assert!(course_action(advertised_key).is_some());
+        assert_eq!(course_action(advertised_key), course_action(released_key));
+        assert_eq!(action(Mode::Main, key_press_from_name(advertised_key)), None);
+    }
+}
+
+#[test]
 fn every_row_has_a_binding_and_esc_leaves_every_mode() {
     for row in rows() {
         assert!(!row.bindings.is_empty(), "{}", row.what);

@@ -80,7 +80,8 @@ fn cluster_control_rows() -> Vec<Row> {
             &[Key::Char('d')],
             Learn::Use(Tool::Deliver),
         ),
-        course_row("t", "pause", &[Key::Char('t')], Learn::Pause),
+        // `t` still works, but isn't advertised: in the playground, it makes all servers time out.
+        course_row("P", "pause", &[Key::Char('P'), Key::Char('t')], Learn::Pause),
         course_row(".", "go to the next event", &[Key::Char('.')], Learn::Step),
         mode_row(Mode::Course, "-+", "slower, faster")
             .bind(&[Key::Char('-')], Action::Slower, "")
@@ -101,7 +102,13 @@ fn exercise_and_help_rows() -> Vec<Row> {
         course_row("?", "give a hint", &[Key::Char('?')], Learn::Hint),
         mode_row(Mode::Course, "/", "search for an answer").bind(&[Key::Char('/')], Action::Help, ""),
         course_row("s", "show a solution", &[Key::Char('s')], Learn::Show),
-        course_row("w", "explain the words so far", &[Key::Char('w')], Learn::Words),
+        // `w` still works, but isn't advertised: in the playground, it starts a workload.
+        course_row(
+            "W",
+            "explain the words so far",
+            &[Key::Char('W'), Key::Char('w')],
+            Learn::Words,
+        ),
         course_row(
             "o",
             "list the lessons and levels",
