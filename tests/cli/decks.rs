@@ -313,3 +313,64 @@ fn going_back_during_the_block_of_a_skipped_slide_returns_to_the_shown_one() {
     assert_eq!(screen.does("notes on").0.scene().view.notes.current, 3);
     assert_eq!(screen.does("notes back").0.scene().view.notes.current, 0);
 }
+
+#[test]
+fn check_names_the_rule_that_keeps_quarto_headings_on_one_slide() {
+    let deck = |body: &str| format!("---\nformat: revealjs\n---\n\n{body}");
+    let unsplit = deck("## A\n\nOne\n\n## B\n\nTwo\n\n---\n\n## C\n\nThree\n");
+    let report = check(&unsplit).out;
+    assert!(report.contains("line 9: remark: Quarto"), "{report}");
+    assert_eq!(list_numbers(&unsplit), ["1.1", "2.1"]);
+
+    for body in [
+        "## A\n\nOne\n\n## B\n\nTwo\n",
+        "## A\n\n### B\n\n---\n\n## C\n",
+        "## A\n\n::: {.callout-note}\n## Title\n:::\n\n---\n\n## C\n",
+    ] {
+        assert!(!check(&deck(body)).out.contains("Quarto"), "{body}");
+    }
+}
+
+#[test]
+fn check_names_the_settings_of_remark_js() {
+    assert_remarks(&[
+        ("class: middle\n\n# A\n\n---\n\n# B\n", 1),
+        ("# A\n\n---\nclass: center, middle\n\n# B\n", 4),
+        ("# A\n\n---\n\nname: agenda\ncount: false\n# B\n", 5),
+    ]);
+    assert!(
+        !check("# A\n\n---\n\nterm: 3\n\nclass: none\n")
+            .out
+            .contains("remark")
+    );
+}
+
+#[test]
+fn a_word_in_the_title_of_a_div_hides_nothing() {
+    let deck = |attributes: &str| format!("## A\n\n::: {{{attributes}}}\nThe body\n:::\n\n---\n\n## B\n");
+    for attributes in [
+        r#".callout-warning title="The hidden cost of reads""#,
+        ".callout-tip title='My notes on .hidden files'",
+    ] {
+        assert!(
+            read_as_student(&deck(attributes)).contains("The body"),
+            "{attributes}"
+        );
+        assert!(
+            !check(&deck(attributes)).out.contains("hides nothing"),
+            "{attributes}"
+        );
+    }
+    assert!(!read_as_student(&deck(r#".notes title="See when-to-vote""#)).contains("The body"));
+}
+
+/// This took minutes while each brace was compared with the rest of its line.
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_line_of_many_braces_is_read_quickly() {
+    let started = std::time::Instant::now();
+    let deck = format!("A\n\n---\n\n{}}}\n", "{".repeat(150_000));
+    let ran = run(folder_with(&[("deck.md", deck)]), "check deck.md");
+    assert!(ran.out.contains("Everything plays"), "{}", ran.error);
+    assert!(started.elapsed().as_secs() < 30);
+}

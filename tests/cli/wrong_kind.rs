@@ -1,6 +1,6 @@
 //! A file of the wrong kind is called that, whatever its version is.
 
-use crate::common::program::{folder_with, piped};
+use crate::common::program::{folder_with, piped, run};
 
 #[test]
 fn file_of_another_kind_is_named() {
@@ -53,5 +53,21 @@ fn later_version_of_the_right_kind_asks_for_a_newer_program() {
             "{text}: {}",
             ran.error
         );
+    }
+}
+
+#[test]
+fn a_compressed_file_is_called_that() {
+    let gzip = b"\x1f\x8b\x08\0\0\0\0\0\0\x03\xab\xe0\x02\0\x1f\x08\xea\x46\x02\0\0\0";
+    let folder = folder_with(&[("file.gz", &gzip[..]), ("file.xz", b"\xfd7zXZ\0\0\x04")]);
+    for command in ["check-history", "replay", "run", "run --commands", "experiment"] {
+        for name in ["file.gz", "file.xz"] {
+            let ran = run(&folder, &format!("{command} {name}"));
+            assert!(
+                ran.code == 2 && ran.error.contains("Unpack it"),
+                "{command} {name}: {}",
+                ran.error
+            );
+        }
     }
 }

@@ -61,7 +61,10 @@ pub fn read_text(path: &Path, max_bytes: u64) -> Result<String, TextError> {
 
 /// Like [`read_text`], for the output of a program. Invalid bytes become `U+FFFD`.
 pub fn read_output(path: &Path, max_bytes: u64) -> Result<String, TextError> {
-    let text = match try_decode_text(read_bytes(path, max_bytes)?) {
+    let bytes = read_bytes(path, max_bytes)?;
+    reject_compressed(&bytes)?;
+
+    let text = match try_decode_text(bytes) {
         Ok(text) => text,
         Err(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
     };
@@ -101,11 +104,37 @@ pub fn bytes_of(source: impl Read, max_bytes: u64) -> Result<Vec<u8>, TextError>
 /// Decodes UTF-8, UTF-16 or Windows-1252, and normalizes the result with [`tidy`]. A NUL character
 /// is an error, because it indicates a binary file.
 pub fn text_of(bytes: Vec<u8>) -> Result<String, TextError> {
+    reject_compressed(&bytes)?;
+
     let text = try_decode_text(bytes).map_err(|bytes| diagnose_undecodable_bytes(&bytes))?;
     if let Some(offset) = text.find('\0') {
         return Err(TextError::NotText { at: offset });
     }
     Ok(tidy(text))
+}
+
+/// Fails if the bytes begin like a compressed file.
+fn reject_compressed(bytes: &[u8]) -> Result<(), TextError> {
+    let format = match bytes {
+        [0x1f, 0x8b, ..] => "gzip",
+        [b'B', b'Z', b'h', _, b'1', b'A', b'Y', b'&', b'S', b'Y', ..] => "bzip2",
+        [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => "xz",
+        [0x28, 0xb5, 0x2f, 0xfd, ..] => "zstd",
+        [b'7', b'z', 0xbc, 0xaf, 0x27, 0x1c, ..] => "7z",
+        [b'P', b'K', 3, 4, ..] => "zip",
+        _ => return Ok(()),
+    };
+
+    // Word, Excel and PowerPoint write zip archives.
+    let advice = if format == "zip" {
+        "Unpack it first. If it is an office document, save it as plain text"
+    } else {
+        "Unpack it first"
+    };
+
+    // `TextError` is released, so it can't get a variant for this.
+    let problem = format!("it is compressed with {format}. {advice}");
+    Err(io::Error::new(io::ErrorKind::InvalidData, problem).into())
 }
 
 /// Returns the error for bytes that [`try_decode_text`] has rejected.

@@ -6,15 +6,18 @@
 //! | `divs` | finds the speaker notes of Pandoc and Quarto in the `source` |
 //! | `reader` | parses each section into headings, text blocks and command blocks |
 //! | `inline` | collects inline text into styled spans |
-//! | `html` | interprets tags and comments |
+//! | `html`, `attributes` | interpret tags, comments, and attributes in braces |
 //! | `lost_text`, `marks` | report text that vanishes, and text that another tool would hide |
+//! | `other_tools` | reports slides that Quarto or remark.js would show differently |
 
+mod attributes;
 mod deck;
 mod divs;
 mod html;
 mod inline;
 mod lost_text;
 mod marks;
+mod other_tools;
 mod reader;
 mod source;
 

@@ -16,6 +16,7 @@ use super::divs::SpeakerNoteDivs;
 use super::html::{describe_unshown_setting, is_in_word_list};
 use super::lost_text::find_front_matter_remarks;
 use super::marks::find_unsupported_marks;
+use super::other_tools::{find_remark_js_settings, find_unsplit_headings};
 use super::source::MarkdownSource;
 use crate::teaching::slides::AuthorFinding;
 
@@ -176,6 +177,17 @@ impl<'a> SlideDeck<'a> {
         };
         if matches!(dialect, Some(MarkdownSlideDialect::Reveal) | None) {
             deck.detect_slidev_and_pandoc(&front_matter);
+        }
+        if dialect == Some(MarkdownSlideDialect::Reveal) {
+            let mut remarks = find_unsplit_headings(
+                &front_matter,
+                &source,
+                &markers.headings,
+                &deck.sections,
+                &deck.note_divs,
+            );
+            remarks.extend(deck.sections.iter().filter_map(find_remark_js_settings));
+            deck.add_remarks_unless_line_hidden(remarks);
         }
         deck.add_remarks_unless_line_hidden(find_unsupported_marks(&source));
         deck

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use super::attributes::PandocAttributes;
 use super::source::MarkdownSource;
 use crate::teaching::slides::AuthorFinding;
 
@@ -27,6 +28,8 @@ pub(super) struct SpeakerNoteDivs {
     roles_by_line: BTreeMap<usize, NoteDivLineRole>,
     /// True if the text has a div of any class, so it was written for Pandoc or Quarto.
     pub(super) has_any_div: bool,
+    /// The first and the last line of each closed div of any class that is in no other div.
+    outer_divs: BTreeMap<usize, usize>,
 }
 
 /// A line such as `::: {.notes}` or `:::`.
@@ -46,6 +49,11 @@ impl SpeakerNoteDivs {
         let last_line_of_text = source.line_number_at(source.text.len());
         let closing_lines = map_opening_to_closing_fences(&lines);
         let mut divs = Self::default();
+        for (&opening_line, &closing_line) in &closing_lines {
+            if !divs.is_in_any_div(opening_line) {
+                divs.outer_divs.insert(opening_line, closing_line);
+            }
+        }
 
         for (index, &(opening_line, text)) in lines.iter().enumerate() {
             let Some(DivFence::Opening(attributes)) = parse_fence(text) else {
@@ -90,6 +98,12 @@ impl SpeakerNoteDivs {
             .get(&line)
             .copied()
             .unwrap_or(NoteDivLineRole::Slide)
+    }
+
+    /// True if the line is in a closed div of any class.
+    pub(super) fn is_in_any_div(&self, line: usize) -> bool {
+        let latest_div = self.outer_divs.range(..=line).next_back();
+        latest_div.is_some_and(|(_, closing_line)| line <= *closing_line)
     }
 
     /// True if the line is a speaker note or a fence of one, so that the audience doesn't see it.
@@ -142,14 +156,17 @@ fn parse_fence(line: &str) -> Option<DivFence<'_>> {
 }
 
 /// True if a div's attributes always hide it from the audience, as `notes` and `.notes .small` do.
-fn has_hiding_attributes(attributes: &str) -> bool {
+fn has_hiding_attributes(text: &str) -> bool {
+    let attributes = PandocAttributes::parse(text);
+
     // A condition such as `when-format="pdf"` may leave the div visible.
-    if attributes.contains("when-") || attributes.contains("unless-") {
+    let is_condition = |name: &str| name.starts_with("when-") || name.starts_with("unless-");
+    if attributes.settings.iter().any(|(name, _)| is_condition(name)) {
         return false;
     }
 
-    attributes.split_whitespace().any(|word| {
-        let class = word.trim_start_matches('.');
+    let mut classes = attributes.classes.iter().chain(&attributes.bare_words);
+    classes.any(|class| {
         HIDDEN_CLASSES
             .iter()
             .any(|hidden_class| class.eq_ignore_ascii_case(hidden_class))

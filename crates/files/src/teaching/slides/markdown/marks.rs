@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use pulldown_cmark::{CodeBlockKind, Event, Tag};
 
+use super::attributes::PandocAttributes;
 use super::divs::is_opening_fence;
 use super::html::{HtmlTag, HtmlTagEffect, find_closed_tags, is_in_word_list};
 use super::source::MarkdownSource;
@@ -163,12 +164,14 @@ fn find_mark_in_pandoc_attributes(line_number: usize, line: &str) -> Option<Auth
             continue;
         };
 
-        let is_hidden_by_class = attributes
-            .split_whitespace()
-            .filter_map(|word| word.strip_prefix('.'))
-            .any(|class| is_in_word_list(class, HIDING_CLASSES));
-        // A CSS rule has braces too, but no `=`.
-        let is_hidden_by_value = attributes.contains('=') && has_hiding_style(attributes);
+        let PandocAttributes {
+            classes, settings, ..
+        } = PandocAttributes::parse(attributes);
+        let is_hidden_by_class = classes.iter().any(|class| is_in_word_list(class, HIDING_CLASSES));
+        let is_hidden_by_value = settings.iter().any(|(name, value)| match *name {
+            "style" => has_hiding_style(value),
+            name => name.ends_with("visibility") && value.eq_ignore_ascii_case("hidden"),
+        });
 
         if is_hidden_by_class || is_hidden_by_value {
             return Some(exposed_content_remark(line_number, &format!("{{{attributes}}}")));
@@ -208,9 +211,16 @@ fn find_pandoc_attributes(line: &str) -> Option<String> {
     // Between backticks, a mark is only an example, so remove inline code.
     let line: String = line.split('`').step_by(2).collect();
 
+    let link_start = line.find("](");
+
     for (offset, _) in line.match_indices('{') {
+        // Stop at the next brace of either kind, so that no character is read twice.
         let text_before = &line[..offset];
-        let (attributes, text_after) = line[offset + 1..].split_once('}')?;
+        let after_brace = &line[offset + 1..];
+        let (attributes, rest) = after_brace.split_at(after_brace.find(['{', '}'])?);
+        let Some(text_after) = rest.strip_prefix('}') else {
+            continue;
+        };
 
         let first_word = attributes.split_whitespace().next().unwrap_or_default();
         let is_class_or_id = first_word
@@ -219,8 +229,8 @@ fn find_pandoc_attributes(line: &str) -> Option<String> {
 
         // `{x=1}` can also be the state of a server, so its place decides.
         let ends_heading = line.starts_with('#') && text_before.ends_with(' ') && text_after.is_empty();
-        let follows_link =
-            text_before.ends_with(']') || (text_before.ends_with(')') && text_before.contains("]("));
+        let has_link_before = link_start.is_some_and(|start| start < offset);
+        let follows_link = text_before.ends_with(']') || (text_before.ends_with(')') && has_link_before);
         let is_setting = (first_word.contains('=') || first_word == "-") && (ends_heading || follows_link);
 
         if is_class_or_id || is_setting {
