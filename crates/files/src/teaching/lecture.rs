@@ -296,21 +296,27 @@ fn is_lecture(text: &str) -> bool {
 /// note. The last notes are left out if they have no text at all: they only tell `PgDn` how to play
 /// the scene outside of a lecture.
 pub fn notes_of(steps: &[Step]) -> Vec<LectureNote> {
+    let (shown_notes, _) = split_shown_and_omitted_notes(steps);
+    shown_notes
+}
+
+/// Returns the notes of [`notes_of`], and the last notes that it leaves out.
+pub(crate) fn split_shown_and_omitted_notes(steps: &[Step]) -> (Vec<LectureNote>, Vec<LectureNote>) {
     let mut lecture_notes: Vec<LectureNote> = steps
         .iter()
         .filter_map(|step| step.lecture.as_deref().cloned())
         .collect();
 
     let has_text = |note: &LectureNote| !note.show.is_empty() || note.then.is_some() || !note.say.is_empty();
-    if let Some(last_with_text) = lecture_notes.iter().rposition(has_text) {
-        lecture_notes.truncate(last_with_text + 1);
-    }
+    let omitted_notes = match lecture_notes.iter().rposition(has_text) {
+        Some(last_with_text) => lecture_notes.split_off(last_with_text + 1),
+        None => Vec::new(),
+    };
 
     if lecture_notes.is_empty() {
-        steps.iter().map(LectureNote::of).collect()
-    } else {
-        lecture_notes
+        lecture_notes = steps.iter().map(LectureNote::of).collect();
     }
+    (lecture_notes, omitted_notes)
 }
 
 /// Text for the lecturer while the audience sees the screen.

@@ -12,7 +12,7 @@ use self::editing::WatchedFile;
 pub(crate) use self::showing::play_and_visit_each_slide;
 use super::context::ActivityContext;
 use super::pace::SlidePace;
-use super::playback::ScenePlayback;
+use super::playback::{ScenePlayback, position_of_linked_slide};
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
 use crate::state::opening::{Opening, UrlFragmentParams};
@@ -20,7 +20,7 @@ use crate::state::slide::{ChosenAnswer, ShownSlide, SlidePosition};
 use crate::state::view::Host;
 use crate::store::error::FileError;
 use crate::store::markdown::{LectureOrigin, OpenMarkdownLecture};
-use crate::store::open::lecture::{PreparedLecture, find_slide_indices};
+use crate::store::open::lecture::{PreparedLecture, resolve_slide_link};
 use crate::store::typed_path::quote_typed_path;
 
 /// A lecture that is being presented, or that a student works through alone.
@@ -122,12 +122,8 @@ impl LectureActivity {
         address: SlideAddress,
     ) -> Result<(), FileError> {
         let playback = &mut self.playback;
-        let (scene, note) = find_slide_indices(&playback.source, &playback.scenes, address.numbers)?;
-        playback.position = SlidePosition {
-            scene,
-            note,
-            is_played: false,
-        };
+        let indices = resolve_slide_link(&playback.source, &mut playback.scenes, address.numbers)?;
+        playback.position = position_of_linked_slide(&playback.scenes, indices);
         let target = if address.is_played && playback.has_unplayed_note() {
             playback.position_after_playing()
         } else {

@@ -118,6 +118,18 @@ const fn count_played_slides(position: SlidePosition) -> usize {
     }
 }
 
+/// Returns the position that a link opens, given the indices of a scene and its note.
+pub(super) fn position_of_linked_slide(
+    scenes: &[LecturePart],
+    (scene, note): (usize, usize),
+) -> SlidePosition {
+    SlidePosition {
+        scene,
+        note,
+        is_played: scenes[scene].slides[note].opens_played,
+    }
+}
+
 /// Executes the commands of a slide, and sets the goal that it waits for.
 fn execute_slide_and_set_goal<W: Playable>(
     cx: &mut ActivityContext<'_, W>,
@@ -161,13 +173,9 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         cx: &mut ActivityContext<'_, W>,
         source: S,
         scenes: Vec<LecturePart>,
-        (scene, note): (usize, usize),
+        indices: (usize, usize),
     ) -> Self {
-        let start = SlidePosition {
-            scene,
-            note,
-            is_played: false,
-        };
+        let start = position_of_linked_slide(&scenes, indices);
         let mut playback = Self {
             source,
             scenes,

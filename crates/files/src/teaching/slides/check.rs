@@ -8,7 +8,7 @@ use crate::lesson::LectureNote;
 use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::save::Save;
 use crate::save::locate::{SaveProblemLocation, find_line_and_column};
-use crate::teaching::lecture::notes_of;
+use crate::teaching::lecture::{notes_of, split_shown_and_omitted_notes};
 
 /// Returns the line number of a note in a scene's file, or 1 if the note is not found.
 pub fn find_scene_note_line(scene_text: &str, note_index: usize) -> usize {
@@ -37,6 +37,20 @@ pub fn rehearse_scene_for_findings(
     findings.extend(find_ambiguous_conditions(scene, scene_text));
     findings.extend(rehearse_scene_notes(scene, scene_text, is_in_lecture)?);
     Ok(findings)
+}
+
+/// Returns a remark for each note at the end of a scene that a lecture leaves out for its lack of text.
+pub fn find_notes_without_slides(scene: &Save, scene_text: &str) -> Vec<AuthorFinding> {
+    const REMARK: &str = "A lecture leaves out this note and its commands, because `show` is empty and no \
+        text follows. To present it, give `show` a text";
+
+    let (_, omitted_notes) = split_shown_and_omitted_notes(&scene.notes);
+    let lecture_note_indexes = (0..scene.notes.len()).filter(|index| scene.notes[*index].lecture.is_some());
+    lecture_note_indexes
+        .rev()
+        .take(omitted_notes.len())
+        .map(|index| AuthorFinding::remark(find_scene_note_line(scene_text, index), REMARK))
+        .collect()
 }
 
 /// Plays a scene's `then` list as a script. Every finding gets the line of the `then` field.

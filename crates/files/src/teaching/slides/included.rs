@@ -9,7 +9,7 @@ use super::recipe::{ClusterOrigin, RunRecipe};
 use crate::lesson::{LectureNote, Step};
 use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::teaching::course::CourseStep;
-use crate::teaching::lecture::notes_of;
+use crate::teaching::lecture::split_shown_and_omitted_notes;
 use crate::teaching::without::Harm;
 use crate::teaching::without::any::{identify_story_rule, story_of};
 use crate::teaching::without::steps::story_as_course;
@@ -60,7 +60,8 @@ impl LectureCompiler<'_> {
         // `sanitize_line` would destroy the line break before the choices and the gaps between them.
         let remove_backticks = |text: &str| text.replace('`', "");
 
-        for note in notes_of(steps) {
+        let (notes, omitted_notes) = split_shown_and_omitted_notes(steps);
+        for note in notes {
             self.add_scene_note_slide(&remove_backticks(&note.show), line);
             self.add_speaker_notes(note.say.clone());
             if note.plays() {
@@ -70,6 +71,8 @@ impl LectureCompiler<'_> {
                 self.add_scene_answer_slide(&remove_backticks(answer), line);
             }
         }
+
+        self.set_omitted_notes(omitted_notes);
         Ok(())
     }
 

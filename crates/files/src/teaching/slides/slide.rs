@@ -9,6 +9,7 @@ use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::{LectureNote, Step};
 use crate::rehearsal::RunSegment;
 use crate::save::Save;
+use crate::teaching::lecture::split_shown_and_omitted_notes;
 
 /// A scene in a list of scenes, a part of a Markdown lecture, or a chapter of the course.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,6 +28,9 @@ pub struct LecturePart {
     /// How many part numbers before this part are skipped. Release 0.1.6 showed Slidev's settings
     /// as slides, and its links count them.
     pub unused_numbers: usize,
+    /// The last notes of its scene, if they have no text. They have no slides, but release 0.1.8 gave
+    /// them some, and its links name them.
+    pub omitted_notes: Vec<LectureNote>,
 }
 
 /// The heading of a part.
@@ -103,6 +107,9 @@ pub struct LectureSlide {
     /// True if the slide shows nothing new, and only keeps the numbers of released links valid.
     /// Paging skips it, but plays its run.
     pub is_filler: bool,
+    /// True if a link to the slide shows the cluster after its commands, because it has no text about
+    /// the cluster before them.
+    pub opens_played: bool,
 }
 
 impl From<LectureNote> for LectureSlide {
@@ -124,6 +131,48 @@ impl LecturePart {
             slides: notes.into_iter().map(LectureSlide::from).collect(),
             setup: None,
             unused_numbers: 0,
+            omitted_notes: Vec::new(),
+        }
+    }
+
+    /// Creates the part for the notes of a scene. A scene without notes gets one slide with its title.
+    pub fn from_scene(title: String, steps: &[Step]) -> Self {
+        let (mut notes, omitted_notes) = split_shown_and_omitted_notes(steps);
+        if notes.is_empty() {
+            notes.push(LectureNote {
+                show: title.clone(),
+                ..LectureNote::default()
+            });
+        }
+
+        Self {
+            omitted_notes,
+            ..Self::from_notes(title, notes)
+        }
+    }
+
+    /// Turns the [omitted notes](Self::omitted_notes) into fillers, if a link names one of them by
+    /// `slide_index`. Each repeats the last text that the audience has seen.
+    pub fn add_slides_for_link(&mut self, slide_index: usize) {
+        let omitted_indices = self.slides.len()..self.slides.len() + self.omitted_notes.len();
+        if !omitted_indices.contains(&slide_index) {
+            return;
+        }
+
+        let last_slide = self.slides.last().expect("a part has a slide").clone();
+        let last_text = last_slide.note.then.as_ref().unwrap_or(&last_slide.note.show);
+        for note in std::mem::take(&mut self.omitted_notes) {
+            self.slides.push(LectureSlide {
+                note: LectureNote {
+                    show: last_text.clone(),
+                    ..note
+                },
+                setup: None,
+                run: None,
+                is_filler: true,
+                opens_played: true,
+                ..last_slide.clone()
+            });
         }
     }
 

@@ -4,8 +4,7 @@ use raft_play_files::__private::slides::{
     AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem, export_run_as_lesson,
     has_exportable_bookmarks, lecture_names,
 };
-use raft_play_files::lecture::{Lecture, LectureScene, notes_of};
-use raft_play_files::lesson::LectureNote;
+use raft_play_files::lecture::{Lecture, LectureScene};
 
 use super::{ActivityAfterOpen, LectureClusterOpener, ResolvedOpenRequest};
 use crate::cluster::details::log_table_labels_of;
@@ -109,15 +108,8 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             return Ok(into_first_part(compiled));
         }
 
-        // Otherwise, the notes are the slides. A scene without notes gets one slide with its title.
-        let mut notes = notes_of(&opened.notes);
-        if notes.is_empty() {
-            notes.push(LectureNote {
-                show: title.clone(),
-                ..LectureNote::default()
-            });
-        }
-        Ok(LecturePart::from_notes(title, notes))
+        // Otherwise, the notes are the slides.
+        Ok(LecturePart::from_scene(title, &opened.notes))
     }
 
     /// Compiles a Markdown lecture, and opens the cluster of the slide that `opening` names.
@@ -183,7 +175,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         opening: Opening,
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
         if let Opening::Lecture(_, first_slide) = opening {
-            prepared.start_indices = find_slide_indices(&prepared.lecture, &prepared.parts, first_slide)?;
+            prepared.start_indices = resolve_slide_link(&prepared.lecture, &mut prepared.parts, first_slide)?;
         }
 
         let opened =
@@ -197,9 +189,10 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
 }
 
 /// Converts the scene number and the note number of a link to the indices of a part and its slide.
-pub(crate) fn find_slide_indices(
+/// Adds that slide if [only links](LecturePart::add_slides_for_link) can reach it.
+pub(crate) fn resolve_slide_link(
     lecture: &Lecture,
-    parts: &[LecturePart],
+    parts: &mut [LecturePart],
     link_numbers: (usize, usize),
 ) -> Result<(usize, usize), FileError> {
     let (scene, note) = lecture.position_of(link_numbers);
@@ -210,12 +203,13 @@ pub(crate) fn find_slide_indices(
         .zip(1..)
         .take_while(|(part, position)| part.number_in_links(*position) < scene)
         .count();
-    let Some(part) = parts.get(part_index) else {
-        let count = parts.len();
+    let count = parts.len();
+    let Some(part) = parts.get_mut(part_index) else {
         return Err(FileError::NoSuchScene { scene, count });
     };
 
     let slide_index = note.saturating_sub(1);
+    part.add_slides_for_link(slide_index);
     if slide_index >= part.slides.len() {
         return Err(FileError::NoSuchNote {
             scene,

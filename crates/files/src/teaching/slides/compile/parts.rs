@@ -8,6 +8,7 @@
 
 use super::LectureCompiler;
 use super::fillers::{keep_needed_fillers, move_speaker_notes_off_fillers};
+use crate::lesson::LectureNote;
 use crate::rehearsal::RunSegment;
 use crate::teaching::slides::content::{RichText, TextBlock, TextSpan, has_words, to_plain_text};
 use crate::teaching::slides::markdown::{HiddenElementKind, MarkdownElement, ParsedChoice};
@@ -263,6 +264,11 @@ impl LectureCompiler<'_> {
             Some(solution) => format!("{solution} {text}"),
             None => text.to_owned(),
         };
+    }
+
+    /// Keeps the last notes of the current part's scene, which get no slides.
+    pub(in crate::teaching::slides) fn set_omitted_notes(&mut self, notes: Vec<LectureNote>) {
+        self.draft.part.omitted_notes = notes;
     }
 
     /// Adds a slide with the answer to the last note of a scene, which makes that note a question.
