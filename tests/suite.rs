@@ -70,6 +70,8 @@ mod cli {
     #[cfg(feature = "tui")]
     mod saved_runs;
     #[cfg(feature = "tui")]
+    mod spaced_logs;
+    #[cfg(feature = "tui")]
     mod starts;
     #[cfg(feature = "tui")]
     mod story;

@@ -10,18 +10,18 @@ use clap::Args;
 use raft_play_files::__private::language::describe_ambiguous_claims;
 use raft_play_files::__private::lookup::find_ambiguous_scene_files;
 use raft_play_files::__private::slides::{
-    AuthorFinding, FirstSlideMoment, SlideContentProblem, export_run_as_lesson, find_scene_nodes_line,
-    find_scene_note_line, has_exportable_bookmarks, rehearse_scene_for_findings,
+    AuthorFinding, FirstSlideMoment, SlideContentProblem, export_run_as_lesson, find_notes_without_slides,
+    find_scene_nodes_line, find_scene_note_line, has_exportable_bookmarks, rehearse_scene_for_findings,
     rehearse_script_for_findings,
 };
 use raft_play_files::__private::typed::warn_about_missing_votes;
-use raft_play_files::__private::{labelled, labels_in};
+use raft_play_files::__private::{StartStateLabels, labelled, labels_in};
 use raft_play_files::lecture::Lecture;
 use raft_play_files::lesson::Step;
 use raft_play_files::save;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::text::read_text;
-use raft_play_files::save::{BYTES_MAX, Past, SavedRun, Shelf};
+use raft_play_files::save::{BYTES_MAX, Past, SavedRun, Shelf, Template};
 use raft_play_screen::__private::lesson;
 use raft_server::machine::KeyValue;
 use raft_simulator::__private::MachineVtable;
@@ -226,6 +226,19 @@ fn check_saved_scene(
     if let Some(warning) = warn_about_missing_votes(&run.save, labels_in(run)) {
         findings.push(AuthorFinding::remark(find_scene_nodes_line(&file_text), warning));
     }
+    if let Ok(template) = Template::parse(&file_text, &name)
+        && let Some(warning) = StartStateLabels::of(&template).warn_about_spaced_assignment()
+    {
+        findings.push(AuthorFinding::remark(find_scene_nodes_line(&file_text), warning));
+    }
+
+    // Some included scenes end with such notes on purpose, and their reader can't edit them.
+    let is_included = save::shipped_text(&name) == Some(file_text.as_str())
+        || save::shipped_names().any(|scene| save::shipped_text(scene) == Some(file_text.as_str()));
+    if !is_included {
+        findings.extend(find_notes_without_slides(&run.save, &file_text));
+    }
+
     for (note_index, step) in run.save.notes.iter().enumerate() {
         if let Some(overflow) = collect_audience_texts(step)
             .into_iter()
@@ -300,8 +313,14 @@ fn check_script_file(
         writeln!(out, "The script plays on --nodes {nodes} --seed {seed}.")?;
     }
 
-    if let Some(warning) = cluster.warn_about_missing_votes() {
-        writeln!(out, "{}: remark: {warning}", neutralised(&name))?;
+    let mut remarks = start.remarks;
+    if let Some(warning) = cluster.warn_about_missing_votes()
+        && !remarks.contains(&warning)
+    {
+        remarks.push(warning);
+    }
+    for remark in remarks {
+        writeln!(out, "{}: remark: {remark}", neutralised(&name))?;
     }
 
     let task_refusal = cluster.enforce_task_limits(&mut form)?;
@@ -336,8 +355,10 @@ fn check_experiment(
     let experiment = experiment::named(name)?.with_rules(args.rules.is_figure_2, &args.rules.broken);
 
     let mut remarks = Vec::new();
-    if let Some(remark) = experiment.cases.iter().find_map(|case| case.labels().remark()) {
-        remarks.push(remark.to_owned());
+    for remark in experiment.cases.iter().flat_map(|case| case.labels().remarks()) {
+        if !remarks.contains(&remark) {
+            remarks.push(remark);
+        }
     }
     if let Some(remark) = experiment.format_inherited_settings_warning() {
         remarks.push(remark);

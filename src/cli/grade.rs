@@ -112,11 +112,8 @@ pub(super) fn report_task_weaknesses(
 ) -> Result<ExitCode, CliError> {
     let task = task_text.task(student)?;
 
-    let mut remarks = Vec::new();
     let labels = labels_of_task(&task);
-    if let Some(remark) = labels.remark() {
-        remarks.push(remark.to_owned());
-    }
+    let mut remarks = labels.remarks();
     remarks.extend(warn_about_missing_votes(
         &task.start,
         labels.to_run_labels().as_ref(),

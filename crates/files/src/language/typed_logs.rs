@@ -5,6 +5,7 @@
 //! server. The notation is inferred from the shape of the text. If a text is ambiguous, the result
 //! says which reading was chosen.
 
+mod assignments;
 mod indexed;
 mod indices;
 mod label;
@@ -72,6 +73,8 @@ pub(crate) enum LogNotationAmbiguity {
     ReadAsIndexAndTerm,
     ReadAsTerms,
     LeaderIsOnlyAName,
+    /// A file has a command such as `1:x = 3`, and keeps the reading that it had in release 0.1.9.
+    SpacedAssignment,
 }
 
 impl fmt::Display for LogNotationAmbiguity {
@@ -99,6 +102,9 @@ impl fmt::Display for LogNotationAmbiguity {
             }
             Self::LeaderIsOnlyAName => {
                 "`Leader:` is only a name. To make it lead, write `leader` after its log."
+            }
+            Self::SpacedAssignment => {
+                "In a file, an entry such as `1:x = 3` sets no key, and its value may be read as a term. Write `1:x=3` without spaces."
             }
         };
         formatter.write_str(sentence)
@@ -153,6 +159,29 @@ impl FromStr for TypedLogs {
 
     /// Parses logs such as `1 1 2 / 1 / 1 3` or `index: 4 5 / S1: 3 / S2: 3 3 leader`.
     fn from_str(text: &str) -> Result<Self, TypedLogsError> {
+        Self::parse_compacted(&assignments::compact_assignments(text))
+    }
+}
+
+impl TypedLogs {
+    /// Parses the logs that a task, a scene, a lecture or an experiment starts with.
+    ///
+    /// Grades and recorded runs depend on that start. So a text that release 0.1.9 has accepted keeps
+    /// its reading, even if the spaces in `1:x = 3` made that a wrong one.
+    pub(crate) fn parse_start_of_file(text: &str) -> Result<Self, TypedLogsError> {
+        let corrected = text.parse();
+        let Ok(mut logs) = Self::parse_compacted(text) else {
+            return corrected;
+        };
+
+        if corrected.is_ok_and(|corrected: Self| corrected != logs) {
+            logs.ambiguities.push(LogNotationAmbiguity::SpacedAssignment);
+        }
+        Ok(logs)
+    }
+
+    /// Parses logs in which white space always ends a command.
+    fn parse_compacted(text: &str) -> Result<Self, TypedLogsError> {
         let (text, is_figure_2) = rows::remove_keyword(text, FIGURE_2);
         let first_column_ambiguity = numbered::check_first_column_is_terms(&text)?;
 

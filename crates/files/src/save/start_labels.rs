@@ -6,17 +6,24 @@ use serde::Deserialize;
 use super::Template;
 use crate::language::ServerNameResolver;
 use crate::language::condition::{Condition, ConditionError, WrittenCondition};
-use crate::language::typed_logs::LogTableLabels;
+use crate::language::typed_logs::{LogNotationAmbiguity, LogTableLabels};
 
 /// The labels of a start, as its author wrote them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct StartStateLabels(LogTableLabels);
+pub struct StartStateLabels {
+    labels: LogTableLabels,
+    /// True if the start's typed logs have a command such as `1:x = 3`.
+    has_spaced_assignment: bool,
+}
 
 impl StartStateLabels {
     /// Returns the labels in the start's `labels` field, or else those in its typed logs.
     pub fn of(start: &Template) -> Self {
         let labels = start.file.labels.clone().or_else(|| start.file.nodes.labels());
-        Self(labels.unwrap_or_default())
+        Self {
+            labels: labels.unwrap_or_default(),
+            has_spaced_assignment: start.file.nodes.has_spaced_assignment(),
+        }
     }
 
     /// Returns the server names that commands and conditions may use.
@@ -24,10 +31,10 @@ impl StartStateLabels {
     /// In released tasks and experiments, `S1` and `1` always mean the first server. So the
     /// author's names are ignored if any of them looks like a default name.
     pub fn names(&self) -> &ServerNames {
-        if self.0.shadows_usual_names() {
+        if self.labels.shadows_usual_names() {
             ServerNames::usual()
         } else {
-            &self.0.names
+            &self.labels.names
         }
     }
 
@@ -40,16 +47,31 @@ impl StartStateLabels {
     pub fn to_run_labels(&self) -> Option<LogTableLabels> {
         let labels = LogTableLabels {
             names: self.names().clone(),
-            unwritten: self.0.unwritten,
+            unwritten: self.labels.unwritten,
         };
         (labels != LogTableLabels::default()).then_some(labels)
     }
 
-    /// Returns a warning for the author if the server names in the start are ignored.
-    pub fn remark(&self) -> Option<&'static str> {
+    /// Returns the warnings for the author of a task or an experiment.
+    pub fn remarks(&self) -> Vec<String> {
+        let names_remark = self.warn_about_ignored_names().map(str::to_owned);
+        names_remark
+            .into_iter()
+            .chain(self.warn_about_spaced_assignment())
+            .collect()
+    }
+
+    /// Returns a warning if the start has a command such as `1:x = 3`.
+    pub fn warn_about_spaced_assignment(&self) -> Option<String> {
+        self.has_spaced_assignment
+            .then(|| LogNotationAmbiguity::SpacedAssignment.to_string())
+    }
+
+    /// Returns a warning if the server names in the start are ignored.
+    fn warn_about_ignored_names(&self) -> Option<&'static str> {
         // Rows called `1`, `2` and `3` are shown with their usual names anyway.
-        let has_custom_names = self.0.display_names().custom_names().next().is_some();
-        let are_names_ignored = has_custom_names && self.0.shadows_usual_names();
+        let has_custom_names = self.labels.display_names().custom_names().next().is_some();
+        let are_names_ignored = has_custom_names && self.labels.shadows_usual_names();
         are_names_ignored.then_some(
             "The names in `start` are not used, because `S1` and `1` mean its first server here. Use names \
              such as Ann and Bob",

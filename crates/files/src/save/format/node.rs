@@ -42,6 +42,11 @@ impl NodesFile {
             Self::Count(_) | Self::Listed(_) => None,
         }
     }
+
+    /// True for typed logs with a command such as `1:x = 3`, which sets no key in a file.
+    pub(in crate::save) fn has_spaced_assignment(&self) -> bool {
+        matches!(self, Self::Typed(logs) if logs.ambiguities.contains(&LogNotationAmbiguity::SpacedAssignment))
+    }
 }
 
 impl Default for NodesFile {
@@ -77,16 +82,17 @@ impl<'de> Visitor<'de> for NodesVisitor {
 
     /// Parses typed logs, e.g. `"1 1 2 / 1"`.
     fn visit_str<E: Error>(self, text: &str) -> Result<NodesFile, E> {
-        let logs: TypedLogs = text.parse().map_err(E::custom)?;
+        let logs = TypedLogs::parse_start_of_file(text).map_err(E::custom)?;
 
         // Loading a file can't show warnings, so ambiguous notation is an error. The exceptions are a
-        // row that counts up and a possible heading, which released files may contain.
+        // row that counts up, a possible heading and spaces around `=`, which released files may contain.
         for ambiguity in &logs.ambiguities {
             let is_accepted = matches!(
                 ambiguity,
                 LogNotationAmbiguity::ReadAsIndices
                     | LogNotationAmbiguity::HeadingReadAsIndices(_)
                     | LogNotationAmbiguity::HeadingReadAsLog(_)
+                    | LogNotationAmbiguity::SpacedAssignment
             );
             if !is_accepted {
                 return Err(E::custom(ambiguity));

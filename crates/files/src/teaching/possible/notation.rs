@@ -19,6 +19,18 @@ impl FromStr for State {
     /// state is possible.
     fn from_str(text: &str) -> Result<Self, String> {
         let logs = text.parse::<TypedLogs>().map_err(|error| error.to_string())?;
+        Ok(Self::from_typed_logs(logs))
+    }
+}
+
+impl State {
+    /// Like `from_str`, for the start of a file. See [`TypedLogs::parse_start_of_file`].
+    pub(crate) fn parse_start_of_file(text: &str) -> Result<Self, String> {
+        let logs = TypedLogs::parse_start_of_file(text).map_err(|error| error.to_string())?;
+        Ok(Self::from_typed_logs(logs))
+    }
+
+    fn from_typed_logs(logs: TypedLogs) -> Self {
         let is_term_open: Vec<bool> = logs.rows.iter().map(|row| row.term.is_none()).collect();
         let servers = logs
             .rows
@@ -36,7 +48,7 @@ impl FromStr for State {
             saves_implied_votes: false,
         };
         if !state.has_unknown_log() {
-            return Ok(repair::choose_unspecified_terms(&state, &is_term_open));
+            return repair::choose_unspecified_terms(&state, &is_term_open);
         }
 
         // The terms depend on the unknown logs, so only mark them as missing for now.
@@ -45,7 +57,7 @@ impl FromStr for State {
                 server.given = KnownServerDetail::Log;
             }
         }
-        Ok(state)
+        state
     }
 }
 

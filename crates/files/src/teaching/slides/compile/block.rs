@@ -184,7 +184,7 @@ impl LectureCompiler<'_> {
             "logs" => {
                 let logs = require_argument(arguments)
                     .map_err(|_| "Write all logs in this line, as in: logs 1 1 2 / 1 / 1 3")?;
-                ScriptStatement::Origin(ClusterOrigin::Logs(logs.parse::<State>()?))
+                ScriptStatement::Origin(ClusterOrigin::Logs(State::parse_start_of_file(logs)?))
             }
             "open" => ScriptStatement::Origin(
                 self.resolve_open_argument(require_argument(arguments)?, line.number)?,
