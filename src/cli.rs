@@ -236,7 +236,7 @@ mod tests {
         assert!(parse_error_message("raft-play fuzz --break gravity").contains("up-to-date-check"));
         assert!(parse_error_message("raft-play fuzz --threads 0").contains("--threads"));
         assert!(parse_error_message("raft-play fuzz --seed 1 --seeds 1..2").contains("cannot be used with"));
-        assert!(parse_error_message("raft-play run --for 10").contains("500ms, 10s, 2m"));
+        assert!(parse_error_message("raft-play run --for soon").contains("500ms, 10s, 2m"));
         assert!(
             parse_error_message("raft-play run --expect violation:Gravity").contains("LeaderCompleteness")
         );

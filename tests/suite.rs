@@ -54,6 +54,10 @@ mod cli {
     mod lookup;
     mod names;
     #[cfg(feature = "tui")]
+    mod nothing_is_lost;
+    #[cfg(feature = "tui")]
+    mod omitted_notes;
+    #[cfg(feature = "tui")]
     mod own_saves;
     #[cfg(all(unix, feature = "tui"))]
     mod pasted_hints;
@@ -77,6 +81,8 @@ mod cli {
     mod story;
     #[cfg(feature = "tui")]
     mod tasks;
+    #[cfg(feature = "tui")]
+    mod typed_times;
     #[cfg(feature = "tui")]
     mod typed_writes;
     #[cfg(feature = "tui")]

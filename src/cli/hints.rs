@@ -304,9 +304,8 @@ impl<'a> CommandLineDraft<'a> {
         self.unread_words.pop_front()
     }
 
-    /// Adds an option, and consumes its value. Repairs common mistakes: `--for 10` becomes
-    /// `--for 10s`, and `--do "a; b"` becomes `--do a --do b`. Returns `None` if the value is
-    /// missing.
+    /// Adds an option, and consumes its value. Repairs common mistakes: `--do "a; b"` becomes
+    /// `--do a --do b`. Returns `None` if the value is missing.
     fn add_option_with_values(&mut self, option: &Arg) -> Option<()> {
         let name = option.get_long()?;
         if !option.get_action().takes_values() {
@@ -318,7 +317,6 @@ impl<'a> CommandLineDraft<'a> {
         let values = match (name, typed_value) {
             ("load", None) => vec!["last".to_owned()],
             ("load", Some(save)) => vec![self.find_file_or_save(&save)?],
-            ("for", Some(time)) if time.parse::<f64>().is_ok() => vec![format!("{time}s")],
             ("do", Some(lines)) => lines.split(';').map(|line| line.trim().to_owned()).collect(),
             (_, value) => vec![value?],
         };

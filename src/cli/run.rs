@@ -16,7 +16,8 @@ use std::time::Duration;
 
 use linearizability::{History, json_text, ron_text};
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::machine_of_shelf;
+use raft_play_files::__private::{RunStretch, machine_of_shelf};
+use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::{Overwrite, Shelf};
 use raft_play_files::{possible, save};
 use raft_play_labs::programs::NamedProgram;
@@ -116,7 +117,7 @@ pub struct RunArgs {
     #[arg(long, requires = "record")]
     pub steps: bool,
     /// Draw or record only this time range of the run, in simulated seconds
-    #[arg(long, value_name = "FROM..TO", requires = "drawn", value_parser = values::parse_time_range)]
+    #[arg(long, value_name = "FROM..TO", requires = "drawn", value_parser = values::parse_stretch)]
     pub stretch: Option<(VirtualTime, VirtualTime)>,
     /// The result that gives exit code 0: `none` for no violation, or a violation such as
     /// `violation:LeaderCompleteness`
@@ -217,9 +218,10 @@ fn run_cluster<M: Inspect + Default>(
     stderr: &mut impl Write,
 ) -> Result<RunOutcome, CliError> {
     let vtable = machine_of_shelf(shelf);
+    let stretch = clip_stretch_to_run(args, plan.timeline.end)?;
     #[cfg(feature = "tui")]
     if let Some(path) = &args.record {
-        write_animation::<M>(vtable, path, &plan, args)?;
+        write_animation::<M>(vtable, path, &plan, stretch, args.steps)?;
     }
 
     // Start the cluster. That consumes its source, so the past for `--save` is built first.
@@ -248,6 +250,9 @@ fn run_cluster<M: Inspect + Default>(
     )?;
 
     warn_about_long_notes(&scene.notes, &cluster.name, stderr)?;
+    if args.format == Format::Json {
+        warn_about_failed_servers(&mut world, &scene, stderr)?;
+    }
     let is_start_impossible = warn_if_start_is_impossible(&mut world, &scene, stderr)?;
     if timeline.commands.is_empty() {
         suggest_lecture_option(&scene, &cluster.name, stderr)?;
@@ -257,14 +262,8 @@ fn run_cluster<M: Inspect + Default>(
     let seed = world.snapshot().seed;
     configure_event_recording(&mut world, args)?;
     let diagram = args.lamport.as_ref().map(|_| {
-        let (from, to) = args.stretch.unwrap_or((world.now(), timeline.end));
-        new_diagram::<M>(
-            &world.snapshot(),
-            from,
-            to.min(timeline.end),
-            vtable,
-            scene.server_names(),
-        )
+        let (from, to) = stretch.unwrap_or((world.now(), timeline.end));
+        new_diagram::<M>(&world.snapshot(), from, to, vtable, scene.server_names())
     });
     let output = RunOutputWriter::new(args, added, narrator, diagram, out);
     let mut run = HeadlessRun::new(output, &timeline, &scheduled, programs, interrupted, args.format);
@@ -314,6 +313,36 @@ fn run_cluster<M: Inspect + Default>(
         writeln!(stderr, "A guarantee is violated. {}", possible::CAUSE)?;
     }
     finish_run(world, &names, args, out, stderr)
+}
+
+/// Says why servers could not start. The Story has these reasons too, but JSON doesn't.
+fn warn_about_failed_servers<M: Inspect + Default>(
+    world: &mut World<M>,
+    scene: &SceneTexts,
+    stderr: &mut impl Write,
+) -> io::Result<()> {
+    let names = scene.server_names();
+    for node in world.snapshot().nodes {
+        if let Some(reason) = node.failure {
+            let name = names.of(node.id);
+            writeln!(stderr, "warning: {name} is down: {}", neutralised(&reason))?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the part of `--stretch` that lies within a run that ends at `end`.
+fn clip_stretch_to_run(
+    args: &RunArgs,
+    end: VirtualTime,
+) -> Result<Option<(VirtualTime, VirtualTime)>, CliError> {
+    let Some(bounds) = args.stretch else {
+        return Ok(None);
+    };
+    let clipped = RunStretch::new(bounds).and_then(|stretch| stretch.clip_to_run(end));
+    clipped
+        .map(Some)
+        .map_err(|error| CliError::Usage(format!("--stretch: {error}")))
 }
 
 /// Makes the world record client calls for `--history`, and discard events that no output reads.
@@ -407,7 +436,8 @@ fn write_animation<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     path: &Path,
     plan: &RunPlan,
-    args: &RunArgs,
+    stretch: Option<(VirtualTime, VirtualTime)>,
+    steps: bool,
 ) -> Result<(), CliError> {
     use raft_play_screen::cluster::session::Session;
     use raft_play_screen::cluster::simulated::NarratedWorld;
@@ -423,12 +453,11 @@ fn write_animation<M: Inspect + Default>(
     let format = animation::Format::of(path).map_err(CliError::Usage)?;
     let copy = plan.cluster.start_copy::<M>(vtable, None)?;
 
-    let end = plan.timeline.end;
-    let (from, to) = args.stretch.unwrap_or((copy.world.now(), end));
+    let (from, to) = stretch.unwrap_or((copy.world.now(), plan.timeline.end));
     let shot = Shot {
         from,
-        to: to.min(end),
-        steps: args.steps,
+        to,
+        steps,
         size: SCREEN_SIZE,
         view: View {
             presents: true,

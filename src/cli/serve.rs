@@ -10,6 +10,7 @@ use std::thread;
 
 use clap::Args;
 use raft_consensus::types::NodeId;
+use raft_play_files::__private::{DefaultTimeUnit, parse_time};
 use raft_play_service::__private::http_client::parse_server_address;
 use raft_play_service::__private::serve::join::ClusterInfoResponse;
 use raft_play_service::__private::serve::stored::{ELECTION_TIMEOUTS_MS, StoredOptions};
@@ -139,9 +140,9 @@ fn parse_peer(text: &str) -> Result<(u64, String), String> {
 
 /// Parses the value of `--election-timeout`, e.g. `500ms` or `2s`, into milliseconds.
 fn parse_election_timeout(text: &str) -> Result<u64, String> {
-    let timeout = super::values::parse_duration(text)?;
-    match u64::try_from(timeout.as_millis()) {
-        Ok(milliseconds) if ELECTION_TIMEOUTS_MS.contains(&milliseconds) => Ok(milliseconds),
+    let timeout = parse_time(text, DefaultTimeUnit::Milliseconds);
+    match timeout.and_then(|timeout| u64::try_from(timeout.as_millis()).ok()) {
+        Some(milliseconds) if ELECTION_TIMEOUTS_MS.contains(&milliseconds) => Ok(milliseconds),
         _ => Err("write a time from 250ms to 60s".to_owned()),
     }
 }

@@ -9,8 +9,8 @@ use raft_consensus::__private::AnyRule;
 use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::parse_rule_or_part;
+use raft_play_files::__private::{DefaultTimeUnit, RunStretch, RunStretchError, parse_time};
 use raft_play_files::save::script::check_student;
-use raft_play_files::save::seconds;
 use raft_play_files::without::rule_named;
 use raft_play_files::{homework, save};
 use raft_simulator::check::Property;
@@ -213,52 +213,15 @@ pub(super) fn parse_save_limit(text: &str) -> Result<u64, String> {
     }
 }
 
-/// Parses a range of simulated time in seconds, such as `1.5..2`. The range must not be empty.
-pub(super) fn parse_time_range(text: &str) -> Result<(VirtualTime, VirtualTime), String> {
-    if let Some((from, to)) = text.split_once("..")
-        && let Ok(from) = seconds::parse(from)
-        && let Ok(to) = seconds::parse(to)
-        && from < to
-    {
-        return Ok((from, to));
-    }
-    Err(format!(
-        "`{text}` is not a part of a run. Write it in seconds, as in 1.5..2"
-    ))
+/// Parses a part of a run, such as `1.5..2` in seconds or `100..300ms`.
+pub(super) fn parse_stretch(text: &str) -> Result<(VirtualTime, VirtualTime), RunStretchError> {
+    RunStretch::parse(text).map(RunStretch::bounds)
 }
 
-/// Parses a duration, such as `500ms`, `10s`, `1.5s`, `2m` or `1h`. Uses no floating-point numbers,
-/// so the result is exact.
+/// Parses a duration, such as `500ms`, `1.5s`, `2m`, `1h`, or `10` for seconds.
 pub(super) fn parse_duration(text: &str) -> Result<Duration, String> {
-    const MAX_DECIMALS: usize = 9;
-
-    let invalid = || format!("`{text}` is not a length of time. Examples: 500ms, 10s, 2m");
-
-    // Split off the unit.
-    let number = text.trim_end_matches(|character: char| character.is_ascii_alphabetic());
-    let nanos_per_unit: u128 = match &text[number.len()..] {
-        "us" => 1_000,
-        "ms" => 1_000_000,
-        "s" => 1_000_000_000,
-        "m" => 60_000_000_000,
-        "h" => 3_600_000_000_000,
-        _ => return Err(invalid()),
-    };
-
-    let (integer, decimals) = number.split_once('.').unwrap_or((number, ""));
-    let is_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
-    if integer.is_empty() || !is_digits(integer) || !is_digits(decimals) || decimals.len() > MAX_DECIMALS {
-        return Err(invalid());
-    }
-
-    // Padding the decimals with zeros turns them into billionths of the unit.
-    let parse_digits = |digits: &str| digits.parse::<u64>().map(u128::from).map_err(|_| invalid());
-    let units = parse_digits(integer)?;
-    let billionths = parse_digits(&format!("{decimals:0<MAX_DECIMALS$}"))?;
-
-    let nanos = units * nanos_per_unit + billionths * nanos_per_unit / 1_000_000_000;
-    let nanos = u64::try_from(nanos).map_err(|_| invalid())?;
-    Ok(Duration::from_nanos(nanos))
+    parse_time(text, DefaultTimeUnit::Seconds)
+        .ok_or_else(|| format!("`{text}` is not a length of time. Examples: 500ms, 10s, 2m"))
 }
 
 /// Parses `none`, or a violation such as `violation:LeaderCompleteness`.
@@ -291,30 +254,6 @@ fn find_property(name: &str) -> Option<Property> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn parses_durations_exactly_and_rejects_malformed_ones() {
-        let nanos = |text| parse_duration(text).map(|length| length.as_nanos()).ok();
-        assert_eq!(nanos("500ms"), Some(500_000_000));
-        assert_eq!(nanos("1.5s"), Some(1_500_000_000));
-        assert_eq!(nanos("2m"), Some(120_000_000_000));
-        assert_eq!(nanos("0.000000001s"), Some(1));
-        for wrong in [
-            "",
-            "10",
-            "s",
-            "-1s",
-            "1e3s",
-            "1 s",
-            "1d",
-            "99999999h",
-            "1.s.2",
-            "1²s",
-            "½s",
-        ] {
-            assert_eq!(nanos(wrong), None, "{wrong}");
-        }
-    }
 
     #[test]
     fn parses_seed_ranges_with_optional_end() {

@@ -41,7 +41,7 @@ fn wrong_command_line_gets_a_suggestion_that_works() {
         ("run --interactive", "--repl"),
         ("7", "--nodes 7"),
         ("start -nodes 3 --sed 4", "--nodes 3 --seed 4"),
-        ("--nodes 3 run --for 2", "run --nodes 3 --for 2s"),
+        ("--nodes 3 run --for 2", "run --nodes 3 --for 2"),
         ("-e 'x=1; crash 2'", "--do x=1 --do 'crash 2'"),
         ("list", "--repl --paused --do open --do quit"),
     ]);

@@ -299,7 +299,7 @@ fn invalid_arguments_exit_with_code_2_and_a_reason() {
     for line in ["run --nodes 0", "run --nodes 1000", "--nodes 0", "--nodes 1000"] {
         assert_refused(here, line, 2, &["a cluster has 1 to 25 servers"]);
     }
-    assert_refused(here, "run --for 10", 2, &["Examples: 500ms, 10s, 2m"]);
+    assert_refused(here, "run --for soon", 2, &["Examples: 500ms, 10s, 2m"]);
     assert_refused(here, "run --format xml", 2, &["text", "json"]);
     assert_refused(here, "run --expect violation:Gravity", 2, &["ElectionSafety"]);
     assert_refused(here, "fly", 2, &["fly"]);
@@ -656,7 +656,7 @@ fn lamport_option_draws_the_requested_time_range() {
         path,
         "run --lamport o.svg --stretch 2..1",
         2,
-        &["is not a part of a run"],
+        &["2.000 must be before 1.000"],
     );
 }
 

@@ -8,12 +8,12 @@ use crate::common::screen::Screen;
 const PROMPT: [&str; 5] = ["--repl", "--nodes", "3", "--seed", "1"];
 
 /// Runs the prompt with the lines between `;`.
-fn type_lines(lines: &str) -> Ran {
+pub(super) fn type_lines(lines: &str) -> Ran {
     piped(tempdir().unwrap(), &PROMPT, lines.replace("; ", "\n"))
 }
 
 #[track_caller]
-fn assert_same_run(lines: &str, canonical_lines: &str) {
+pub(super) fn assert_same_run(lines: &str, canonical_lines: &str) {
     let [typed, canonical] =
         [lines, canonical_lines].map(|lines| type_lines(&format!("{lines}; status json")));
     assert_eq!(typed.code, 0, "{lines}: {}", typed.error);
@@ -46,16 +46,147 @@ fn screen_corrects_a_write_in_the_palette_and_in_the_dialog() {
         write(screen.does("wait 500ms"));
         screen.does("wait 200ms").hash()
     };
-    let type_in_dialog = |screen: &mut Screen| {
+    let type_in_dialog = |screen: &mut Screen, text: &str| {
         screen.does("type-proposal");
-        for code in "x = 1".chars().map(KeyCode::Char).chain([KeyCode::Enter]) {
+        for code in text.chars().map(KeyCode::Char).chain([KeyCode::Enter]) {
             screen.0.press_key(KeyPress::plain(code));
         }
     };
 
     let expected = play(&|screen| _ = screen.does("write x=1"));
     assert_eq!(play(&|screen| _ = screen.does("write x = 1")), expected);
-    assert_eq!(play(&type_in_dialog), expected);
+    assert_eq!(play(&|screen| type_in_dialog(screen, "x = 1")), expected);
+
+    let at_follower = play(&|screen| _ = screen.does("write 3 x=1"));
+    assert_ne!(at_follower, expected);
+    assert_eq!(play(&|screen| _ = screen.does("write x=1 at S3")), at_follower);
+    assert_eq!(play(&|screen| type_in_dialog(screen, "x = 1 at S3")), at_follower);
+}
+
+#[test]
+fn a_request_may_end_with_its_server() {
+    let pairs = [
+        ("write x=2 at S3", "write 3 x=2"),
+        ("x = 2 via 3", "write 3 x=2"),
+        ("write x=2 to the leader", "write leader x=2"),
+        ("write 3 x=2 at node 3", "write 3 x=2"),
+        ("write cas x 1 2 at S2", "write 2 cas x 1 2"),
+        ("append x a AT s2", "write 2 append x a"),
+        ("delete x from S2", "write 2 delete x"),
+        ("read x from S3", "read 3 x"),
+        ("read x at S3 by log", "read 3 x by log"),
+        ("propose-in 2 x=1 at S3", "propose-in 2 3 x=1"),
+    ];
+    let (typed, canonical): (Vec<_>, Vec<_>) = pairs.into_iter().unzip();
+    assert_same_run(
+        &format!("open-session; {}", typed.join("; ")),
+        &format!("open-session; {}", canonical.join("; ")),
+    );
+}
+
+#[test]
+fn a_text_that_swallows_its_server_says_so() {
+    for text in ["hello to leader", "-x at S3", "x+5 at S3", "x:1>2 at S3"] {
+        let out = type_lines(&format!("write {text}")).out;
+        assert!(out.contains(&format!("the whole text `{text}`")), "{out}");
+    }
+
+    let out = type_lines("write meet at 3; write x=1 at S2; write 2 x=1 at S2; write y: 2").out;
+    assert!(
+        !out.contains("the whole text") && out.contains("type y=2"),
+        "{out}"
+    );
+}
+
+#[test]
+fn a_request_needs_exactly_one_existing_server() {
+    for (line, problem) in [
+        ("write 2 x=1 at S3", "names both S2 and S3"),
+        ("read 2 x from 3", "names both S2 and S3"),
+        ("write x=2 at S3 at S1", "names several servers"),
+        ("write x=2 at S2 and S3", "names several servers"),
+        ("write x=2 at S9", "There is no S9"),
+    ] {
+        let ran = type_lines(line);
+        assert!(
+            ran.code == 2 && ran.error.contains(problem),
+            "{line}: {}",
+            ran.error
+        );
+    }
+}
+
+#[test]
+fn a_request_keeps_an_ending_that_is_not_its_server() {
+    for text in ["meet at 3", "x=1 at noon"] {
+        let status = type_lines(&format!("write {text}; status json")).status();
+        assert_eq!(status["nodes"][0]["log"][1][1], text);
+    }
+
+    for (text, command) in [("cas x at 3", "x:at>3"), ("set at 3", "at=3")] {
+        let status = type_lines(&format!("write {text}; status json")).status();
+        assert_eq!(status["nodes"][0]["log"][1][1], command);
+    }
+
+    let folder = folder_with(&[("script.txt", "write x=1 at S3\n")]);
+    let startup = [&PROMPT[..], &["--do", "write x=1 at S3"]].concat();
+    for ran in [
+        run(&folder, "run script.txt --format json"),
+        piped(&folder, &startup, "status json"),
+    ] {
+        assert_eq!(ran.status()["nodes"][0]["log"][1][1], "x=1 at S3");
+    }
+}
+
+#[test]
+fn a_label_sets_no_key_and_is_not_an_error() {
+    let out = type_lines("open-session; propose hello; propose-in 2 hi; retry; why; tab clients").out;
+    assert!(
+        out.contains("hello at S1: committed, 3 copies. Answer: this text sets no key"),
+        "{out}"
+    );
+    assert!(!out.contains("error"), "{out}");
+
+    for text in ["x == 1", "set x", "GET x"] {
+        let out = type_lines(&format!("propose {text}")).out;
+        assert!(
+            out.contains(&format!("error: `{text}` is not a command")),
+            "{out}"
+        );
+    }
+
+    let folder = folder_with(&[("script.txt", "write hello\n")]);
+    let script = run(&folder, "run script.txt");
+    assert!(!script.out.contains("error"), "{}", script.out);
+}
+
+#[test]
+fn a_surprising_line_names_undo_and_the_likely_command() {
+    for (line, advice) in [
+        ("log 3", "type undo and node 3"),
+        ("vote 3", "type undo and elect 3"),
+        ("vote for S3", "type undo and elect 3"),
+        ("voter 3", "type undo and promote 3"),
+        ("disk 3", "type undo and node 3"),
+        ("heartbeat 3", "type undo and fire-timer 3"),
+    ] {
+        let out = type_lines(line).out;
+        assert!(out.contains(advice), "{line}: {out}");
+    }
+    assert!(!type_lines("reconfigure 3").out.contains("undo"));
+}
+
+#[test]
+fn a_known_word_is_never_unknown_and_an_unknown_one_gets_no_wild_guess() {
+    for (line, error) in [
+        ("PING", "Unknown command `PING`. Try"),
+        ("get x 3", "Usage: read [N] KEY"),
+        ("shutdown", "Usage: crash"),
+        ("turn x", "`turn` has missing or wrong arguments"),
+    ] {
+        let ran = type_lines(line);
+        assert!(ran.error.contains(error), "{line}: {}", ran.error);
+    }
 }
 
 #[test]
@@ -153,4 +284,25 @@ fn slide_at_the_prompt_keeps_its_colons() {
     let folder = folder_with(&[("talk.md", "Jepsen logs :invoke :read nil\n")]);
     let out = piped(&folder, &["--repl", "talk.md"], "").out;
     assert!(out.contains(":invoke :read nil"), "{out}");
+}
+
+#[test]
+fn values_and_choices_at_the_prompt_keep_their_colons() {
+    let out = type_lines("write x=:read; read x; bookmark :crash").out;
+    assert!(out.contains("x is :read") && out.contains("go :crash"), "{out}");
+
+    let task = r#"(
+        title: "Jepsen",
+        start: (nodes: 3),
+        notes: ["Look for :write in the log."],
+        questions: [(text: "Which one?", choices: [":write", ":cas"], right: ":cas")],
+        goals: [(reach: "a leader")],
+    )"#;
+    let folder = folder_with(&[("task.ron", task)]);
+    let ran = piped(&folder, &["--repl", "--task", "task.ron"], "grade\n");
+    assert!(ran.out.contains("Look for :write"), "{}{}", ran.out, ran.error);
+    assert_eq!(
+        ran.out.matches(":cas").count() + 1,
+        ran.out.matches(":write").count()
+    );
 }

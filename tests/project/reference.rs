@@ -149,7 +149,8 @@ separates alternatives. `:help COMMAND` also shows its other names.
 | `N` | A server: `3`, `S3` or `leader`. |
 | `NODES` | One server or several: `2,3`. |
 | `LINK` | `1-4` is the link between S1 and S4. `1>4` is only the direction from S1 to S4. |
-| `SPAN` | Milliseconds: `20`, or the range `20..30`. |
+| `TIME` | A time: `20ms` or `1.5s`. A bare number means milliseconds in a setting, and seconds elsewhere. |
+| `SPAN` | A time, or a range of times: `20..30`. A bare number means milliseconds. |
 | `SHARE` | A percentage: `30%`. |
 | `ID` | The number of a message. `m` lists them. |
 | `SESSION` | The index of the entry that opened the session. |

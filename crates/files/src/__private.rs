@@ -1,6 +1,9 @@
 //! Items for the other crates of raft-play. They are not public API and can change in any release.
 
 pub use crate::language::typed_logs::LogTableLabels;
+pub use crate::notation::typed_time::{
+    DefaultTimeUnit, RunStretch, RunStretchError, parse_time, parse_time_range,
+};
 pub use crate::renamed::{AnyRule, lessons};
 pub use crate::save::edit::EditedServer;
 pub use crate::save::export::{ExportKind, WrongExtensionError};

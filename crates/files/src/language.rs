@@ -20,6 +20,7 @@ mod shape;
 mod stored_command;
 mod synonyms;
 pub(crate) mod typed_logs;
+mod typed_request;
 mod unparse;
 mod verbs;
 mod vocabulary;
@@ -32,7 +33,6 @@ pub use self::arguments::{
     LEADER, ParseContext, optional_argument, parse_count, parse_server_word, reject_arguments,
     require_argument,
 };
-pub use self::client::compact_spaced_assignment;
 pub use self::cluster::parse_switch;
 pub use self::condition::{
     ChangeLevel, awaited_clock_time, describe_ambiguous_claims, find_awaited_responder,
@@ -47,6 +47,7 @@ pub use self::stored_command::{
     StoredCommand, StoredCommandError, StoredCommands, TimedStoredCommand, locate_and_check_commands,
 };
 pub use self::synonyms::{CommandSynonym, means, unclear_phrase};
+pub use self::typed_request::{compact_spaced_assignment, correct_typed_request, split_at_prepositions};
 pub use self::unparse::format_redirected_request;
 pub(crate) use self::unparse::run::RunCommandFormatter;
 pub use self::unparse::run::find_verb_for_command;

@@ -378,6 +378,7 @@ impl<W: Playable> App<W> {
             host: self.view.host,
             servers: self.view.servers,
             keeps_text_of_writes: false,
+            command_prefix: self.toast_state.command_prefix(),
         }
     }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod beginner;
 pub(crate) mod card_texts;
+pub(crate) mod command_prefix;
 pub(crate) mod content;
 pub(crate) mod decision;
 pub(crate) mod election;

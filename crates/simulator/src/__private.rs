@@ -3,7 +3,7 @@
 pub use crate::fuzz::brink::find_last_good_state_with_rules;
 pub use crate::fuzz::coverage::examined_in;
 pub use crate::fuzz::plan::unusual_start;
-pub use crate::playground::clients::list_latest_attempts;
+pub use crate::playground::clients::{list_latest_attempts, view_clients_for_display};
 pub use crate::playground::data_dir::{has_figure_2, stored_nodes_of};
 pub use crate::playground::history::history_in;
 pub use crate::playground::machine_vtable::{InvalidCommandError, MachineVtable, WrongMachineError};
@@ -59,7 +59,7 @@ pub mod explain {
 /// Plurals, lists and shortened texts.
 pub mod phrases {
     pub use crate::explain::phrases::{
-        choose_form, format_count, format_entry_range, join_with_and, shorten,
+        Percentage, choose_form, format_count, format_entry_range, join_with_and, shorten,
     };
     pub use crate::explain::wordings::Wordings;
 }

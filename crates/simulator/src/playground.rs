@@ -28,6 +28,7 @@ pub(crate) mod data_dir;
 mod disk_writes;
 pub(crate) mod history;
 mod host;
+pub(crate) mod label;
 mod load;
 pub(crate) mod machine_vtable;
 mod mirror;

@@ -185,6 +185,7 @@ pub(super) fn without_output_files(args: &RunArgs) -> RunArgs {
         save: None,
         history: None,
         lamport: None,
+        stretch: None,
         #[cfg(feature = "tui")]
         record: None,
         ..args.clone()

@@ -10,11 +10,10 @@ use raft_simulator::playground::{ClusterView, CommandError, LinkSettings, Span};
 
 use super::faults::DiskOverrides;
 use super::names::ServerNameResolver;
+use crate::notation::typed_time::{DefaultTimeUnit, parse_time, parse_time_range, to_whole_millis};
 
 /// The keyword that refers to the leader with the highest term.
 pub const LEADER: &str = "leader";
-
-const MILLIS_PER_HOUR: u64 = 3_600_000;
 
 /// The cluster against which a command's arguments are resolved.
 #[derive(Clone, Copy, Debug)]
@@ -305,48 +304,57 @@ pub fn parse_server_word(word: &str) -> Option<NodeId> {
     parse_node_id(digits)
 }
 
-/// Parses a range of milliseconds: `20..30`, `0.5..2`, or `20` for a fixed value.
-pub(super) fn parse_millis_range(text: &str) -> Result<Span, String> {
-    let text = text.trim_end_matches("ms").trim();
-    let (min_text, max_text) = text.split_once("..").unwrap_or((text, text));
-    let min = parse_fractional_millis(min_text);
-    let max = parse_fractional_millis(max_text.trim_start_matches('=')); // Accept `20..=30` too.
-    let (Some(min), Some(max)) = (min, max) else {
+/// Parses a range of times for a setting: `20..30`, `0.5..2ms`, `1..2s`, or `20` for a fixed value.
+pub(super) fn parse_span(text: &str) -> Result<Span, String> {
+    let unit = DefaultTimeUnit::Milliseconds;
+    let range = parse_time_range(text, unit).or_else(|| parse_time(text, unit).map(|time| (time, time)));
+    let Some((min, max)) = range else {
         return Err(format!(
-            "`{text}` is not a time in milliseconds. Write it as 20, or as a range: 20..30"
+            "`{text}` is not a time. Write it as 20ms or 1.5s, or as a range: 20..30"
         ));
     };
 
-    Span::new(min, max).ok_or_else(|| {
-        if min > max {
-            format!("{text}: the first time must not be longer than the second")
-        } else {
-            format!("{text}: the limit is one hour")
-        }
-    })
-}
-
-/// Parses `150..300`, or `150` for a fixed value, into a minimum and a maximum in milliseconds.
-pub(super) fn parse_election_timeout_range(text: &str) -> Result<(u64, u64), String> {
-    let (min_text, max_text) = text.split_once("..").unwrap_or((text, text));
-    let (Some(min), Some(max)) = (parse_whole_number(min_text), parse_whole_number(max_text)) else {
-        return Err(format!(
-            "`{text}` is not a range of whole milliseconds. Write it as 150..300. `elect` lets a server time out"
-        ));
-    };
-
+    // Saves and scripts store these times in microseconds.
+    let is_storable = |time: Duration| time.subsec_nanos().is_multiple_of(1_000);
+    if !is_storable(min) || !is_storable(max) {
+        return Err(format!("{text}: the smallest step is 0.001 ms"));
+    }
     if min > max {
         return Err(format!(
             "{text}: the first time must not be longer than the second"
         ));
     }
+    Span::new(min, max).ok_or_else(|| format!("{text}: the limit is one hour"))
+}
+
+/// Parses `150..300`, `1..2s`, or `150` for a fixed value, into a minimum and a maximum in milliseconds.
+pub(super) fn parse_election_timeout_range(text: &str) -> Result<(u64, u64), String> {
+    let not_a_range = || {
+        format!(
+            "`{text}` is not a range of whole milliseconds. Write it as 150..300. `elect` lets a server time out"
+        )
+    };
+    if !text.starts_with(|first: char| first.is_ascii_digit() || first == '.') {
+        return Err(not_a_range());
+    }
+
+    let span = parse_span(text)?;
+    let (Some(min), Some(max)) = (to_whole_millis(span.min()), to_whole_millis(span.max())) else {
+        return Err(not_a_range());
+    };
     if min == 0 {
         return Err(format!("{text}: an election timeout must be longer than 0 ms"));
     }
-    if max > MILLIS_PER_HOUR {
-        return Err(format!("{text}: the limit is one hour"));
-    }
     Ok((min, max))
+}
+
+/// Parses the time between two heartbeats into milliseconds: `40`, `40ms` or `1.5s`.
+pub(super) fn parse_heartbeat_interval(text: &str) -> Result<u64, String> {
+    let millis = parse_time_as_millis(text)?;
+    if millis == 0 || Duration::from_millis(millis) > Span::LONGEST {
+        return Err(format!("{text}: write a time from 1 ms to one hour"));
+    }
+    Ok(millis)
 }
 
 /// Parses a whole number from 1 to `max`, e.g. `8`.
@@ -378,11 +386,9 @@ pub(super) fn parse_percent_as_ppm(text: &str) -> Result<u32, String> {
 
 /// Parses a time into milliseconds: `10s`, `500ms`, `500`.
 pub(super) fn parse_time_as_millis(text: &str) -> Result<u64, String> {
-    let millis = match text.strip_suffix('s') {
-        Some(seconds) if !text.ends_with("ms") => parse_thousandths(seconds.trim()),
-        _ => parse_whole_number(text),
-    };
-    millis.ok_or_else(|| format!("`{text}` is not a time. Write it as 10s or 500ms"))
+    let time = parse_time(text, DefaultTimeUnit::Milliseconds)
+        .ok_or_else(|| format!("`{text}` is not a time. Write it as 10s or 500ms"))?;
+    to_whole_millis(time).ok_or_else(|| format!("{text}: the smallest step is 1 ms"))
 }
 
 /// Returns the text of a required argument, or an error if it is empty.
@@ -402,11 +408,6 @@ pub fn reject_arguments<T>(arguments: &str, command: T) -> Result<T, String> {
     } else {
         Err(format!("This command takes no argument. Delete `{arguments}`."))
     }
-}
-
-/// Parses milliseconds with up to three decimals, e.g. `0.5`.
-fn parse_fractional_millis(text: &str) -> Option<Duration> {
-    parse_thousandths(text.trim()).map(Duration::from_micros)
 }
 
 /// Parses `150` or `150 ms`. The unit is ignored.

@@ -40,21 +40,6 @@ fn split_off_receiver<'t>(
     Ok((Some(receiver), payload))
 }
 
-/// Returns `x=1` for `x = 1`, `x =1` and `x= 1`, which the key-value store rejects. Returns `None`
-/// for any other text, such as `x=1`, `x == 1` or `x = two words`.
-pub fn compact_spaced_assignment(text: &str) -> Option<String> {
-    let (key, value) = text.split_once('=')?;
-    let (key, value) = (key.trim(), value.trim());
-    let is_word = |part: &str| !part.is_empty() && !part.contains(char::is_whitespace);
-    if !is_word(key) || !is_word(value) || value.starts_with('=') {
-        return None;
-    }
-
-    // `get =1` has the same shape, but reads the key `=1`.
-    let is_store_command = KeyValueCommand::parse(text.as_bytes()).is_ok();
-    (!is_store_command).then(|| format!("{key}={value}"))
-}
-
 /// Returns a copy of `command` if the state machine accepts it.
 fn validate_machine_command(command: &str, context: &ParseContext<'_>) -> Result<String, String> {
     context
@@ -173,7 +158,7 @@ pub(super) fn parse_read(text: &str, context: &ParseContext<'_>) -> Result<Comma
         Some((request, "lease")) => (request, ReadWay::Lease),
         Some((_, other)) => {
             return Err(format!(
-                "`{other}` is not a kind of read. Use log, index or lease"
+                "`{other}` is not a kind of read. End the line with by log, by index or by lease"
             ));
         }
         None => (text, ReadWay::Index),

@@ -50,7 +50,7 @@ pub(super) fn parse_message_command(
 
     let Ok(id) = first_word.parse::<u64>() else {
         return Err(format!(
-            "`{first_word}` is not the number of a message, or a link such as 1>3. :messages lists them"
+            "`{first_word}` is not the number of a message, or a link such as 1>3. `messages` lists them"
         ));
     };
     let messages = &context.cluster.messages;

@@ -3,9 +3,7 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Condition, DiskFault, DiskSettings, NodeView};
 
-use super::arguments::{
-    ParseContext, parse_count, parse_millis_range, parse_percent_as_ppm, require_argument,
-};
+use super::arguments::{ParseContext, parse_count, parse_percent_as_ppm, parse_span, require_argument};
 
 /// Parses `3`, `2,3`, `1-3` or `all`, and builds one command for each of these servers.
 ///
@@ -136,7 +134,7 @@ pub(super) fn parse_disk(text: &str, context: &ParseContext<'_>) -> Result<Comma
         return Ok(Command::DiskFault { node, fault });
     }
 
-    let latency = parse_millis_range(setting)?;
+    let latency = parse_span(setting)?;
     let settings = DiskSettings { latency };
     Ok(Command::Disk { node, settings })
 }

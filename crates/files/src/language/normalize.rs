@@ -12,6 +12,7 @@ use self::words::{ArgumentWord, tokenize_arguments};
 use super::arguments::ParseContext;
 use super::command_kind::CommandKind;
 use super::verbs::ClusterCommandSpec;
+use crate::notation::typed_time::{DefaultTimeUnit, parse_time};
 
 /// The kind of arguments that a verb takes. It decides how they are normalized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -177,7 +178,7 @@ fn normalize_join_arguments(words: &[ArgumentWord], context: &ParseContext<'_>) 
     }
 }
 
-/// Rewrites an amount and the optional link or server before it. For example, `1.5s` becomes
+/// Rewrites an amount and the optional link or server before it. For example, `1.5 seconds` becomes
 /// `1500`, `20-30` becomes `20..30`, and `1 to 2 10 percent` becomes `1>2 10%`.
 fn normalize_amount(words: &[ArgumentWord]) -> String {
     let mut tokens = attach_units(words);
@@ -208,13 +209,14 @@ fn normalize_amount(words: &[ArgumentWord]) -> String {
     format!("{target} {amount}").trim().to_owned()
 }
 
-/// Rewrites the range in the arguments of `disk`: `2 20 to 30` becomes `2 20..30`.
+/// Rewrites the time in the arguments of `disk`: `2 20 to 30` becomes `2 20..30`, and `20 ms` becomes `20ms`.
 fn normalize_disk_setting(words: &[ArgumentWord]) -> String {
     // Anything else may be a fault. As an amount, `disk 2 off` would mean a disk without latency.
     let has_range = words
         .iter()
         .any(|word| is_range_separator(&word.text) || word.text.contains('-'));
-    if has_range {
+    let has_unit = words.iter().any(|word| find_unit_symbol(word).is_some());
+    if has_range || has_unit {
         normalize_amount(words)
     } else {
         join_words(words)
@@ -223,6 +225,16 @@ fn normalize_disk_setting(words: &[ArgumentWord]) -> String {
 
 fn is_range_separator(token: &str) -> bool {
     ["-", "to", ".."].contains(&token)
+}
+
+/// Returns e.g. `ms` for the word `milliseconds`.
+fn find_unit_symbol(word: &ArgumentWord) -> Option<&'static str> {
+    match word.text.as_str() {
+        "%" | "percent" => Some("%"),
+        "ms" | "millisecond" | "milliseconds" => Some("ms"),
+        "s" | "sec" | "second" | "seconds" => Some("s"),
+        _ => None,
+    }
 }
 
 /// Appends each unit to the token before it: `100 milliseconds` becomes `100ms`. Also drops filler
@@ -234,13 +246,7 @@ fn attach_units(words: &[ArgumentWord]) -> Vec<String> {
             continue;
         }
 
-        let unit = match word.text.as_str() {
-            "%" | "percent" => Some("%"),
-            "ms" | "millisecond" | "milliseconds" => Some("ms"),
-            "s" | "sec" | "second" | "seconds" => Some("s"),
-            _ => None,
-        };
-        if let Some(unit) = unit
+        if let Some(unit) = find_unit_symbol(word)
             && let Some(number) = tokens.last_mut()
         {
             number.push_str(unit);
@@ -253,17 +259,17 @@ fn attach_units(words: &[ArgumentWord]) -> Vec<String> {
     tokens
 }
 
-/// Converts a time or a range in seconds: `1.5s` becomes `1500`, and `1..2s` becomes `1000..2000`.
-/// Any other amount is unchanged.
+/// Rounds a time or a range in seconds to milliseconds: `1..2s` becomes `1000..2000`. Any other amount
+/// is unchanged.
 fn convert_seconds_to_millis(amount: &str) -> String {
     let is_in_seconds = amount.ends_with('s') && !amount.ends_with("ms");
     if !is_in_seconds {
         return amount.to_owned();
     }
 
-    let convert_bound = |bound: &str| match bound.trim_end_matches('s').parse::<f64>() {
-        Ok(seconds) => (seconds * 1_000.0).round().to_string(),
-        Err(_) => bound.to_owned(),
+    let convert_bound = |bound: &str| match parse_time(bound, DefaultTimeUnit::Seconds) {
+        Some(time) => ((time.as_micros() + 500) / 1_000).to_string(),
+        None => bound.to_owned(),
     };
     let bounds: Vec<String> = amount.split("..").map(convert_bound).collect();
     bounds.join("..")

@@ -8,6 +8,7 @@ use std::time::Duration;
 use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::phrases::Percentage;
 use raft_simulator::playground::{Command, DiskFault, LinkSettings, Load, MessageId, Span, Switch};
 use ron::Options;
 use ron::extensions::Extensions;
@@ -195,7 +196,7 @@ fn format_server_command(command: &Command, names: &ServerNames) -> Option<Strin
             DiskFault::Full(room) => format!("disk {node} full {room}"),
             DiskFault::Mended => format!("disk {node} repaired"),
         },
-        Command::Drift { node, ppm } => format!("drift {node} {}", format_ppm_as_percent(*ppm)),
+        Command::Drift { node, ppm } => format!("drift {node} {:#}", Percentage(*ppm)),
         Command::Snapshot(id) => format!("snapshot {id}"),
         Command::Readdress(id) => format!("readdress {id}"),
         Command::LoseRoute { at, of } => format!("lose-route {at} of {of}"),
@@ -287,19 +288,10 @@ fn format_link_setting_lines(link: Option<(NodeId, NodeId)>, settings: &LinkSett
 
     vec![
         format!("latency{link} {}", format_millis_range(settings.latency)),
-        format!("loss{link} {}", format_ppm_as_percent(settings.loss_ppm)),
-        format!(
-            "duplication{link} {}",
-            format_ppm_as_percent(settings.duplication_ppm)
-        ),
-        format!(
-            "reordering{link} {}",
-            format_ppm_as_percent(settings.reordering_ppm)
-        ),
-        format!(
-            "straggling{link} {}",
-            format_ppm_as_percent(settings.straggling_ppm)
-        ),
+        format!("loss{link} {:#}", Percentage(settings.loss_ppm)),
+        format!("duplication{link} {:#}", Percentage(settings.duplication_ppm)),
+        format!("reordering{link} {:#}", Percentage(settings.reordering_ppm)),
+        format!("straggling{link} {:#}", Percentage(settings.straggling_ppm)),
         "shape flaky".to_owned(),
     ]
 }
@@ -347,11 +339,4 @@ fn format_millis_range(range: Span) -> String {
         f64::from(micros) / 1_000.0
     };
     format!("{}..{}", to_millis(range.min()), to_millis(range.max()))
-}
-
-/// Formats parts per million as a percentage, e.g. 5,000 as `0.5%`.
-fn format_ppm_as_percent(ppm: impl Into<f64>) -> String {
-    const PPM_PER_PERCENT: f64 = 10_000.0;
-
-    format!("{}%", ppm.into() / PPM_PER_PERCENT)
 }

@@ -10,7 +10,7 @@ use raft_simulator::__private::MachineVtable;
 
 use super::split_command_and_arguments;
 use super::synonyms::{CommandSynonym, SYNONYMS, SynonymMatch};
-use super::verbs::verbs;
+use super::verbs::{find_verb_by_name, verbs};
 use crate::notation::scalar::brief;
 
 /// Prefixes that users type before a command out of habit. They are ignored.
@@ -86,8 +86,16 @@ pub enum CommandLookupError {
     Unknown {
         /// The first word.
         word: String,
-        /// The command with a similar name or synonym.
+        /// The command with a similar name.
         near: Option<&'static str>,
+    },
+    /// The word belongs to a synonym, but the rest of the line does not fit it.
+    #[error("`{}` has missing or wrong arguments. {}", brief(.word), format_usage_hint(*.name))]
+    WrongArguments {
+        /// The first word.
+        word: String,
+        /// The command that the word most likely stands for.
+        name: Option<&'static str>,
     },
     /// The word is a prefix of several commands.
     #[error("`{}` can mean {}. Type more of the name.", brief(.word), .names.join(", "))]
@@ -113,6 +121,15 @@ fn format_unknown_command_hint(similar_name: Option<&str>) -> String {
     match similar_name {
         Some(name) => format!("Did you mean `{name}`?"),
         None => "`raft-play grade --words` lists them".to_owned(),
+    }
+}
+
+/// Like [`format_unknown_command_hint`], followed by the usage if `name` is a verb.
+fn format_usage_hint(name: Option<&str>) -> String {
+    let hint = format_unknown_command_hint(name);
+    match name.and_then(find_verb_by_name) {
+        Some(verb) => format!("{hint} Usage: {}. Example: {}", verb.syntax, verb.example),
+        None => hint,
     }
 }
 
@@ -144,14 +161,32 @@ impl CommandVocabulary {
         let candidates = self.find_all_by_prefix(word);
         match candidates[..] {
             [entry] => Ok(entry),
-            [] => Err(CommandLookupError::Unknown {
-                word: word.to_owned(),
-                near: self.suggest_command(word),
-            }),
+            [] => Err(self.explain_unmatched_word(word)),
             [..] => Err(CommandLookupError::Ambiguous {
                 word: word.to_owned(),
                 names: candidates.iter().map(|entry| entry.name).collect(),
             }),
+        }
+    }
+
+    /// Returns the error for a word that begins no name and no alias.
+    fn explain_unmatched_word(&self, word: &str) -> CommandLookupError {
+        let has_word =
+            |synonym: &&CommandSynonym| synonym.keywords().any(|keyword| is_same_name(keyword, word));
+        let Some(synonym) = self.all_synonyms().find(has_word) else {
+            return CommandLookupError::Unknown {
+                word: word.to_owned(),
+                near: self.suggest_command(word),
+            };
+        };
+
+        let name = self.find_commands_by_keyword(word).first().copied();
+        match (name, synonym.advice()) {
+            (None, Some(advice)) => CommandLookupError::Unclear(advice),
+            _ => CommandLookupError::WrongArguments {
+                word: word.to_owned(),
+                name,
+            },
         }
     }
 
@@ -178,18 +213,11 @@ impl CommandVocabulary {
             return Some(name);
         }
 
-        // Or it may be a misspelled name or alias.
+        // Or it may be a misspelled name or alias. Keywords are too many for such a guess: `ping`
+        // is one letter away from `ring`.
         let all_names = self.lookup_entries.iter().flat_map(CommandLookupEntry::names);
-        if let Some(similar_name) = nearest(&word, all_names)
-            && let Some(entry) = self.find_by_name(similar_name)
-        {
-            return Some(entry.name);
-        }
-
-        // Or it may be a misspelled keyword of a synonym.
-        let all_keywords = self.all_synonyms().flat_map(CommandSynonym::keywords);
-        let similar_keyword = nearest(&word, all_keywords)?;
-        self.find_commands_by_keyword(similar_keyword).first().copied()
+        let similar_name = nearest(&word, all_names)?;
+        Some(self.find_by_name(similar_name)?.name)
     }
 
     /// Returns the names of the commands that have a synonym with this keyword, the most likely

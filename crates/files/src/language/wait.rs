@@ -3,12 +3,10 @@
 use std::fmt;
 use std::time::Duration;
 
-use raft_consensus::types::VirtualTime;
-
 use super::condition::Condition;
 use super::{ParseContext, format_condition_with_names};
 use crate::notation::scalar::brief;
-use crate::notation::seconds;
+use crate::notation::typed_time::{DefaultTimeUnit, parse_time};
 
 /// Maximum virtual time for which `until` waits.
 pub const WAIT_MAX: Duration = Duration::from_secs(60);
@@ -54,19 +52,11 @@ impl WaitCommand {
         Some(format!("until {condition_text}"))
     }
 
-    /// Parses the text after `wait`: `300ms`, `1.5s` or `3 events`.
+    /// Parses the text after `wait`: `300ms`, `1.5s`, `2` for seconds, or `3 events`.
     pub fn parse_wait(text: &str) -> Result<Self, String> {
-        let unit_start = text.find(char::is_alphabetic).unwrap_or(text.len());
-        let (number, unit) = text.split_at(unit_start);
-        let number = number.trim();
-
-        // Parse the number as seconds. If the unit is `ms`, divide the result by 1,000.
-        let nanos = seconds::parse(number).ok().map(VirtualTime::nanos);
-        let wait = match unit {
-            "s" => nanos.map(|nanos| Self::For(Duration::from_nanos(nanos))),
-            "ms" => nanos.map(|nanos| Self::For(Duration::from_nanos(nanos / 1_000))),
-            "event" | "events" => number.parse().ok().map(Self::Events),
-            _ => None,
+        let wait = match text.strip_suffix("events").or_else(|| text.strip_suffix("event")) {
+            Some(count) => count.trim().parse().ok().map(Self::Events),
+            None => parse_time(text, DefaultTimeUnit::Seconds).map(Self::For),
         };
 
         match wait {

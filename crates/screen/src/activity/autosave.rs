@@ -11,6 +11,7 @@ use raft_simulator::playground::ClusterView;
 
 use super::context::ActivityContext;
 use crate::cluster::session::Playable;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::state::view::{Host, Pace};
 use crate::store::autosaver::{AutosaveFingerprint, Autosaver};
 use crate::store::files::UserNamedSave;
@@ -248,6 +249,7 @@ impl<W: Playable> ActivityContext<'_, W> {
             leave_reason,
             can_save,
             self.view.host,
+            self.toast_state.command_prefix(),
         ))
     }
 
@@ -302,11 +304,17 @@ pub(crate) enum WorkBeingClosed {
 
 /// Returns e.g. `Your work is not saved. :save PATH saves it elsewhere. To drop it, quit again. The
 /// cause: …`. `can_save` is false if the cluster runs the user's programs.
-fn format_unsaved_work_warning(cause: &str, leave_reason: LeaveReason, can_save: bool, host: Host) -> String {
+fn format_unsaved_work_warning(
+    cause: &str,
+    leave_reason: LeaveReason,
+    can_save: bool,
+    host: Host,
+    colon: CommandPrefix,
+) -> String {
     let alternative = match (can_save, host) {
-        (false, _) => ":script FILE saves your commands",
-        (true, Host::Terminal) => ":save PATH saves it elsewhere",
-        (true, Host::Page) => "Save it as a file, with a name that ends in .ron",
+        (false, _) => format!("{colon}script FILE saves your commands"),
+        (true, Host::Terminal) => format!("{colon}save PATH saves it elsewhere"),
+        (true, Host::Page) => "Save it as a file, with a name that ends in .ron".to_owned(),
     };
     let confirmation = match leave_reason {
         LeaveReason::Quitting => "quit again",

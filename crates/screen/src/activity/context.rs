@@ -8,6 +8,7 @@ use super::autosave::AutosaveState;
 use super::notes::notes_from_steps;
 use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
 use crate::cluster::values::{highest_x_value_in_logs, parse_x_value};
+use crate::describe::command_prefix::CommandPrefix;
 use crate::input::keymap::key_for;
 use crate::state::view::{Pace, Selection, Toast, View};
 use crate::store::files::{OpenedCluster, ScreenFiles};
@@ -52,6 +53,14 @@ pub(crate) struct ToastState {
 }
 
 impl ToastState {
+    pub(crate) const fn command_prefix(&self) -> CommandPrefix {
+        if self.is_at_prompt {
+            CommandPrefix::Nothing
+        } else {
+            CommandPrefix::Colon
+        }
+    }
+
     /// Returns the name of the key for `command`. If it has no key, or the user is at the prompt,
     /// returns the command to type.
     pub(crate) fn key_or_command_for(&self, command: &str) -> String {

@@ -67,7 +67,7 @@ impl TaskActivity {
         if let Some(Overlay::Task(progress)) = &mut cx.view.overlay
             && let Some(assignment) = &cx.view.assignment
         {
-            **progress = assignment.to_task_progress();
+            **progress = assignment.to_task_progress(cx.toast_state.command_prefix());
         }
     }
 }

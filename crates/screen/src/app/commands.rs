@@ -121,7 +121,7 @@ impl<W: Playable> App<W> {
             .get()
             .check_commands_permitted(attempt, earlier_command_count)
         {
-            self.show_error(refusal);
+            self.show_file_error(&refusal);
             return false;
         }
         true
@@ -276,7 +276,8 @@ impl<W: Playable> App<W> {
 
         // The error advises to name a server, so add an example of that.
         let example = (self.machine_vtable().example)(1);
-        self.show_no_leader_error(format!("{error}: :propose 3 {example}"));
+        let colon = self.toast_state.command_prefix();
+        self.show_no_leader_error(format!("{error}: {colon}propose 3 {example}"));
 
         let can_elect_leader = self.scene().explain_why_no_leader().is_none();
         if can_elect_leader {

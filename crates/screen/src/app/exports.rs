@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::ExportKind;
 use raft_play_files::__private::slides::SlideAddress;
+use raft_play_files::__private::{ExportKind, RunStretch, RunStretchError};
 use raft_play_files::save::Fingerprint;
 use raft_play_files::save::past::Pose;
 
@@ -119,7 +119,8 @@ impl<W: Playable> App<W> {
                 self.toast_state.key_or_command_for("save")
             ));
         }
-        Ok(self.files.get_mut().share_commands(self.session.run_so_far())?)
+        let code = self.files.get_mut().share_commands(self.session.run_so_far());
+        code.map_err(|error| error.describe_with_hint(self.toast_state.command_prefix()))
     }
 
     fn write_share_code(&mut self, code: &ShareCode, file: &str) {
@@ -186,10 +187,10 @@ impl<W: Playable> App<W> {
         if from == now {
             return self.show_error(format!("Nothing happened between {from} s and now"));
         }
-        if from > now {
-            return self.show_error(format!("{from} s is in the future. It is {now} s now"));
-        }
-        let to = to.min(now);
+        let (from, to) = match RunStretch::new((from, to)).and_then(|stretch| stretch.clip_to_run(now)) {
+            Ok(bounds) => bounds,
+            Err(error) => return self.show_error(error.to_string()),
+        };
 
         let run = RunToReplay {
             recording: self.session.run_so_far(),
@@ -211,7 +212,7 @@ impl<W: Playable> App<W> {
     ) {
         let now = self.session.snapshot().now;
         if to > now {
-            return self.show_error(format!("{to} s is in the future. It is {now} s now"));
+            return self.show_error(RunStretchError::Future(to, now).to_string());
         }
 
         let view = View {
@@ -262,6 +263,11 @@ impl<W: Playable> App<W> {
             Err(_) => None,
         };
         self.report_export(write_result, ExportKind::Picture, "The picture is in");
+    }
+
+    /// Shows why a file or a task has refused an action, and the command that helps.
+    pub(super) fn show_file_error(&mut self, error: &FileError) {
+        self.show_error(error.describe_with_hint(self.toast_state.command_prefix()));
     }
 
     /// Shows where an export was written, e.g. `The picture is in run.svg`, or why it has failed.

@@ -2,11 +2,13 @@
 
 use super::App;
 use crate::cluster::session::Playable;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::input::palette;
 use crate::state::action::Action;
 use crate::state::assignment::{Asked, Assignment};
 use crate::state::opening::Opening;
 use crate::state::view::{Overlay, Palette, PaletteRow};
+use crate::store::error::TaskActionError;
 
 /// An answer that the user has replaced, kept for undo.
 pub(super) struct ReplacedAnswer {
@@ -20,12 +22,13 @@ pub(super) struct ReplacedAnswer {
 impl<W: Playable> App<W> {
     /// Grades the run so far, and shows the result in the task panel.
     pub(super) fn grade_task(&mut self) {
-        match self.files.get_mut().grade_run(self.session.run_so_far()) {
+        let colon = self.toast_state.command_prefix();
+        match self.files.get_mut().grade_run(self.session.run_so_far(), colon) {
             Ok(progress) => {
                 self.show_notice(progress.summary.clone());
                 self.view.overlay = Some(Overlay::Task(Box::new(progress)));
             }
-            Err(message) => self.show_error(message),
+            Err(error) => self.show_file_error(&error),
         }
     }
 
@@ -34,7 +37,9 @@ impl<W: Playable> App<W> {
         // Reopen the task panel. Without it, the letters of the next answer would run as keys.
         let is_from_panel = std::mem::take(&mut self.navigation_history.is_answering_from_panel);
         if is_from_panel && let Some(assignment) = &self.view.assignment {
-            self.view.overlay = Some(Overlay::Task(Box::new(assignment.to_task_progress())));
+            self.view.overlay = Some(Overlay::Task(Box::new(
+                assignment.to_task_progress(CommandPrefix::Colon),
+            )));
         }
 
         let previous_answer = self.current_answer(question_number);
@@ -165,10 +170,10 @@ impl<W: Playable> App<W> {
     /// Writes the solution to the file that the task names, and says what it still lacks.
     pub(super) fn export_solution(&mut self) {
         let Some(assignment) = &self.view.assignment else {
-            return self.show_error("This is not a task. :open lists the tasks.");
+            return self.show_file_error(&TaskActionError::NothingToGrade.into());
         };
         let file = assignment.file.clone();
-        let advice = format_hand_in_advice(assignment);
+        let advice = format_hand_in_advice(assignment, self.toast_state.command_prefix());
 
         self.export_script(&file);
 
@@ -204,7 +209,7 @@ fn list_answer_candidates(question_number: usize, question: &Asked) -> Vec<Palet
 }
 
 /// Says whether a solution is complete, e.g. `Question 2 has no answer yet. Hand this file in`.
-fn format_hand_in_advice(assignment: &Assignment) -> String {
+fn format_hand_in_advice(assignment: &Assignment, colon: CommandPrefix) -> String {
     let first_unanswered = assignment
         .questions
         .iter()
@@ -218,7 +223,7 @@ fn format_hand_in_advice(assignment: &Assignment) -> String {
     let next_step = if has_unmet_goal {
         "A goal is not met yet"
     } else if assignment.student.is_none() {
-        "Hand this file in. It has no name: :student NAME adds one, but restarts the cluster"
+        &format!("Hand this file in. It has no name: {colon}student NAME adds one, but restarts the cluster")
     } else {
         "Hand this file in"
     };

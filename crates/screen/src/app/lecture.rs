@@ -48,8 +48,9 @@ impl<W: Playable> App<W> {
 
         // A recorded lecture has only one part, so all its slides are numbered `1.N`.
         let number = self.session.journey().bookmarks.len();
+        let colon = self.toast_state.command_prefix();
         self.show_notice(format!(
-            "Slide 1.{number}: {} · :save NAME.md writes the lecture",
+            "Slide 1.{number}: {} · {colon}save NAME.md writes the lecture",
             brief(text)
         ));
     }

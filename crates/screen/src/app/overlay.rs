@@ -2,6 +2,7 @@
 
 use raft_consensus::types::NodeId;
 use raft_play_files::lesson::CommandKind;
+use raft_simulator::playground::Command;
 use tui_input::{Input, InputRequest};
 
 use super::App;
@@ -157,6 +158,25 @@ impl<W: Playable> App<W> {
         }
     }
 
+    /// Proposes the text of the dialog, and closes it. After an error, it stays open.
+    fn confirm_proposal(&mut self, text: String) {
+        let mut proposal = Command::Propose {
+            to: None,
+            command: text,
+        };
+        if let Err(error) = self.command_scope().correct_typed_request(&mut proposal) {
+            return self.show_error(error);
+        }
+        let Command::Propose { to, command } = proposal else {
+            unreachable!("a correction keeps the kind of a request");
+        };
+
+        let is_accepted = self.propose(to, &command);
+        if is_accepted {
+            self.view.overlay = None;
+        }
+    }
+
     /// Partitions the network as drafted, and closes the dialog. After an error, it stays open.
     fn confirm_partition(&mut self) {
         let Some(draft) = self.view.draft() else {
@@ -246,12 +266,8 @@ impl<W: Playable> App<W> {
                 }
             }
             (Overlay::Propose(typed_line), OverlayInput::Confirm) => {
-                let mut command = typed_line.value().to_owned();
-                self.command_scope().correct_typed_write(&mut command);
-                let is_accepted = self.propose(None, &command);
-                if is_accepted {
-                    self.view.overlay = None;
-                }
+                let text = typed_line.value().to_owned();
+                self.confirm_proposal(text);
             }
 
             (Overlay::Filter(typed_line), OverlayInput::EditLine(edit)) => {

@@ -86,8 +86,9 @@ impl<W: Playable> App<W> {
         let remarks = self.format_state_remarks(state);
         match answer.answer {
             Verdict::Yes => {
+                let colon = self.toast_state.command_prefix();
                 self.show_notice_with_keys(
-                    format!("This state is possible.{remarks} :possible shows how, and e edits it"),
+                    format!("This state is possible.{remarks} {colon}possible shows how, and e edits it"),
                     format!("This state is possible.{remarks}"),
                 );
                 self.store_verdict("This state is possible.", remarks.trim_start());

@@ -170,18 +170,10 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.runner.app.pause();
         self.print_updates();
 
-        let mut reply = ReplReply {
+        ReplReply {
             mistake: result.err(),
             ..std::mem::take(&mut self.reply)
-        };
-
-        // The hints are shared with the full screen, where a command begins with `:`.
-        let problem = reply.mistake.as_mut().map(|mistake| &mut mistake.problem);
-        let hints = reply.printout.program_texts_mut();
-        for text in hints.chain(&mut reply.warnings).chain(problem) {
-            *text = palette::remove_colons_from_commands(text);
         }
-        reply
     }
 
     /// Parses and executes a line, and adds its output to the reply.

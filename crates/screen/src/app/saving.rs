@@ -81,7 +81,8 @@ impl<W: Playable> App<W> {
         if let Some(path) = saved_path {
             self.close_save_dialog();
             let notice = format!("Saved as {}", path.display());
-            self.show_notice_with_keys(format!("{notice}. :lecture {name} presents it"), notice);
+            let colon = self.toast_state.command_prefix();
+            self.show_notice_with_keys(format!("{notice}. {colon}lecture {name} presents it"), notice);
         }
     }
 
@@ -195,7 +196,7 @@ impl<W: Playable> App<W> {
             Err(FileError::Exists(path)) => {
                 self.ask_to_overwrite(name, &path);
             }
-            Err(error) => self.show_error(error),
+            Err(error) => self.show_file_error(&error),
         }
     }
 }

@@ -252,8 +252,9 @@ impl<W: Playable> App<W> {
 
     pub(super) fn announce_end_of_task(&mut self) {
         let back_key = self.toast_state.key_or_command_for("previous-row");
+        let colon = self.toast_state.command_prefix();
         self.show_notice(format!(
-            "The time of this task is over. {back_key} goes back, and :grade checks your goals"
+            "The time of this task is over. {back_key} goes back, and {colon}grade checks your goals"
         ));
     }
 

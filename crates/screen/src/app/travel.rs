@@ -331,7 +331,10 @@ impl<W: Playable> App<W> {
         // Tell the user why there is no comparison.
         let was_stopped = self.session.take_stopped();
         if was_stopped {
-            self.show_notice("The comparison was stopped. :compare starts it again");
+            let colon = self.toast_state.command_prefix();
+            self.show_notice(format!(
+                "The comparison was stopped. {colon}compare starts it again"
+            ));
         } else if self.session.has_branch(name) {
             self.show_error(format!("Branch `{name}` is no longer stored at {time} s"));
         } else {

@@ -286,7 +286,8 @@ impl<W: Playable> App<W> {
     /// Executes `heal all`, and tells the user about a fault that it does not end.
     fn end_all_faults(&mut self) {
         let commands = build_heal_all_commands(self.session.snapshot(), self.session.disk_overrides());
-        if let Some(notice) = describe_fault_left_after_healing(self.session.snapshot()) {
+        let colon = self.toast_state.command_prefix();
+        if let Some(notice) = describe_fault_left_after_healing(self.session.snapshot(), colon) {
             self.show_notice(notice);
         } else if commands.is_empty() {
             self.show_notice("No fault is on");

@@ -80,7 +80,10 @@ impl<W: Playable> App<W> {
         match self.session.story().shown_next(line + 1, Step::Back) {
             Some(visible_line) => self.explain_single_event(visible_line),
             None => self.show_notice_with_keys(
-                "The filter shows no events yet. :filter off shows all",
+                format!(
+                    "The filter shows no events yet. {}filter off shows all",
+                    self.toast_state.command_prefix()
+                ),
                 "The filter shows no events yet.",
             ),
         }

@@ -16,6 +16,7 @@ use raft_simulator::__private::story::{NarratedLine, add_to_diagram};
 use raft_simulator::__private::{
     MachineVtable, ServerNames, begin_world, earlier_and_latest_violations, error_with_names,
     list_latest_attempts, new_diagram, own_disks, played_in, request_ids, restore_world,
+    view_clients_for_display,
 };
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
@@ -525,7 +526,7 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     fn clients(&self) -> ClientsView {
         match &self.client_history_error {
             Some(reason) => ClientsView::unkept(reason),
-            None => ClientsView::of(&self.world),
+            None => view_clients_for_display(&self.world),
         }
     }
 

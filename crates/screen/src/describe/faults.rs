@@ -6,13 +6,13 @@ use raft_consensus::types::NodeId;
 use raft_play_files::__private::language::DiskOverrides;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::is_slower_than_usual;
-use raft_simulator::__private::phrases::Wordings;
+use raft_simulator::__private::phrases::{Percentage, Wordings};
 use raft_simulator::playground::{
     ClusterView, DiskSettings, LinkSettings, NodeView, Settings, Span, Whereabouts,
 };
 use serde::Serialize;
 
-const PPM_PER_PERCENT: f64 = 10_000.0;
+use crate::describe::command_prefix::CommandPrefix;
 
 /// The part of the cluster that a fault affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -93,12 +93,18 @@ pub(crate) fn label_active_faults(cluster: &ClusterView, disk_overrides: &DiskOv
 
 /// Names the first fault that `heal all` does not end, and the command that does. Returns e.g.
 /// `A message is still held. :release 12 lets it go on`.
-pub(crate) fn describe_fault_left_after_healing(cluster: &ClusterView) -> Option<String> {
+pub(crate) fn describe_fault_left_after_healing(
+    cluster: &ClusterView,
+    colon: CommandPrefix,
+) -> Option<String> {
     let settings = &cluster.settings;
     let defaults = Settings::default();
 
     if let Some(rule) = AnyRule::broken_in(settings.rules).next() {
-        return Some(format!("A rule is still off. :keep {} restores it", rule.word()));
+        return Some(format!(
+            "A rule is still off. {colon}keep {} restores it",
+            rule.word()
+        ));
     }
 
     if settings.election_timeout != defaults.election_timeout {
@@ -107,13 +113,13 @@ pub(crate) fn describe_fault_left_after_healing(cluster: &ClusterView) -> Option
         let min = defaults.election_timeout.min().as_millis();
         let max = defaults.election_timeout.max().as_millis();
         return Some(format!(
-            "The timeouts are still {problem}. :timeout {min}..{max} restores them"
+            "The timeouts are still {problem}. {colon}timeout {min}..{max} restores them"
         ));
     }
 
     if settings.heartbeat > defaults.heartbeat {
         return Some(format!(
-            "Heartbeats are still rare. :heartbeat {} restores them",
+            "Heartbeats are still rare. {colon}heartbeat {} restores them",
             defaults.heartbeat.as_millis()
         ));
     }
@@ -123,7 +129,7 @@ pub(crate) fn describe_fault_left_after_healing(cluster: &ClusterView) -> Option
         .iter()
         .find(|message| matches!(message.whereabouts, Whereabouts::Held { .. }))?;
     Some(format!(
-        "A message is still held. :release {} lets it go on",
+        "A message is still held. {colon}release {} lets it go on",
         held_message.id
     ))
 }
@@ -131,11 +137,6 @@ pub(crate) fn describe_fault_left_after_healing(cluster: &ClusterView) -> Option
 /// Formats the maximum of `latency`, e.g. `200 ms`, if it is more than twice the usual maximum.
 fn format_unusual_latency(latency: Span, usual_latency: Span) -> Option<String> {
     is_slower_than_usual(latency, usual_latency).then(|| format!("{} ms", latency.max().as_millis()))
-}
-
-/// Returns e.g. `30 %` for 300,000 parts per million.
-fn format_ppm_as_percent(ppm: u32) -> String {
-    format!("{} %", f64::from(ppm) / PPM_PER_PERCENT)
 }
 
 /// Returns a label for each fault in a link's settings, e.g. `loss 30 %` and `delay 200 ms`.
@@ -152,7 +153,7 @@ fn label_link_faults(site: FaultSite, link: LinkSettings) -> Vec<FaultLabel> {
     let mut labels = Vec::new();
     for (name, ppm) in probabilities {
         if ppm > 0 {
-            labels.push(make_label(name, &format_ppm_as_percent(ppm)));
+            labels.push(make_label(name, &Percentage(ppm).to_string()));
         }
     }
     if let Some(latency) = format_unusual_latency(link.latency, LinkSettings::default().latency) {
@@ -194,7 +195,7 @@ fn label_server_faults(node: &NodeView) -> Vec<FaultLabel> {
     let drift_ppm = node.clock.drift_ppm;
     if drift_ppm != 0 {
         let pace = if drift_ppm < 0 { "slow" } else { "fast" };
-        let long_name = format!("clock {} {pace}", format_ppm_as_percent(drift_ppm.unsigned_abs()));
+        let long_name = format!("clock {} {pace}", Percentage(drift_ppm.unsigned_abs()));
         labels.push(FaultLabel {
             is_hidden: true,
             ..FaultLabel::new(site, [&long_name, &format!("{pace} clock"), "clock!"])

@@ -26,6 +26,7 @@ use raft_simulator::playground::Why;
 
 use self::chain::CauseChain;
 use crate::cluster::story::Story;
+use crate::describe::command_prefix::CommandPrefix;
 
 /// A healthy cluster commits a write within this time.
 pub(super) const USUAL_COMMIT_TIME: Duration = Duration::from_millis(40);
@@ -189,6 +190,7 @@ pub(crate) fn describe_row_problem(
     row_index: usize,
     passed_lines: usize,
     outlook: &ClusterOutlook<'_>,
+    colon: CommandPrefix,
 ) -> Option<String> {
     let row = &story.rows().all()[row_index];
     if row.first_line_index >= passed_lines {
@@ -197,7 +199,7 @@ pub(crate) fn describe_row_problem(
 
     let request = match row.content_after(passed_lines).requests().last() {
         Some(request) if request.status() == RequestStatus::Pending => request,
-        _ => return row.explain_problem(passed_lines),
+        _ => return row.explain_problem(passed_lines, colon.as_str()),
     };
     let with_newer_leader = |reason: Option<String>| match (reason, row.name_newer_leader()) {
         (Some(reason), Some(newer_leader)) => Some(format!("{reason}, and {newer_leader}")),

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::phrases::Percentage;
 use raft_simulator::playground::{ClusterView, LinkSettings};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -32,7 +33,6 @@ const MIN_WIDTH_FOR_NAME: u16 = 4;
 const MIN_SHORTENED_NAME_WIDTH: u16 = 6;
 /// Height of the area below the table: an empty row, and the description of the selected link.
 const FOOTER_HEIGHT: u16 = 3;
-const PPM_PER_PERCENT: u32 = 10_000;
 
 /// The sizes and the scroll position of the table.
 struct LinkTableLayout {
@@ -222,11 +222,11 @@ fn format_link_cell(settings: &LinkSettings, cell_width: u16) -> String {
     }
 
     let latency = format_latency_range(settings);
-    let loss = format_ppm_as_percent(settings.loss_ppm);
+    let loss = Percentage(settings.loss_ppm);
     if is_lossy && cell_width >= MIN_WIDTH_FOR_LOSS_LABEL {
-        format!("{latency}, {loss} lost")
+        format!("{latency}, {loss:#} lost")
     } else if is_lossy && cell_width >= MIN_WIDTH_FOR_LOSS {
-        format!("{latency} {loss}")
+        format!("{latency} {loss:#}")
     } else {
         latency
     }
@@ -251,14 +251,6 @@ fn format_milliseconds(duration: Duration) -> String {
     }
 }
 
-/// Formats parts per million as e.g. `30%`, or as `<1%` if a nonzero rate would round down to 0.
-fn format_ppm_as_percent(ppm: u32) -> String {
-    match ppm {
-        1..PPM_PER_PERCENT => "<1%".to_owned(),
-        _ => format!("{}%", ppm / PPM_PER_PERCENT),
-    }
-}
-
 /// Describes a link, e.g. `S1 → S2: messages take 10–15 ms, and none are lost.`
 pub fn describe_link(cluster: &ClusterView, names: &ServerNames, link: LinkChoice) -> String {
     let LinkChoice { from, to } = link;
@@ -279,7 +271,7 @@ pub fn describe_link(cluster: &ClusterView, names: &ServerNames, link: LinkChoic
     format!("{sender} → {receiver}: {cut_prefix}messages take {latency} ms, and {fault_rates}.")
 }
 
-/// Returns e.g. `30% are lost, 5% arrive twice`, or `none are lost` for a reliable link.
+/// Returns e.g. `30 % are lost, 5 % arrive twice`, or `none are lost` for a reliable link.
 fn describe_fault_rates(settings: &LinkSettings) -> String {
     let rates = [
         (settings.loss_ppm, "are lost"),
@@ -290,7 +282,7 @@ fn describe_fault_rates(settings: &LinkSettings) -> String {
     let mut clauses = Vec::new();
     for (ppm, effect) in rates {
         if ppm > 0 {
-            clauses.push(format!("{} {effect}", format_ppm_as_percent(ppm)));
+            clauses.push(format!("{} {effect}", Percentage(ppm)));
         }
     }
 

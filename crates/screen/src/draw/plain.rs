@@ -30,8 +30,6 @@ pub struct PlainPrintout {
 enum PrintoutParagraph {
     /// Text that can be wrapped. `margin` precedes the first line, and indents the other lines.
     Text { margin: String, text: String },
-    /// Text of a lecture's author. It can be wrapped, but is never reworded.
-    SlideText(String),
     /// A line for other programs to read. It is neither wrapped nor converted to ASCII.
     Verbatim(String),
 }
@@ -47,24 +45,6 @@ impl PlainPrintout {
         for line in text.lines() {
             self.push_with_margin("", line);
         }
-    }
-
-    /// Like [`push_text`](Self::push_text), for the text of a slide.
-    fn push_slide_text(&mut self, text: &str) {
-        for line in text.lines() {
-            self.paragraphs
-                .push(PrintoutParagraph::SlideText(neutralised(line)));
-        }
-    }
-
-    /// Returns the paragraphs that the program has worded, which may contain hints.
-    pub(crate) fn program_texts_mut(&mut self) -> impl Iterator<Item = &mut String> {
-        self.paragraphs
-            .iter_mut()
-            .filter_map(|paragraph| match paragraph {
-                PrintoutParagraph::Text { text, .. } => Some(text),
-                PrintoutParagraph::SlideText(_) | PrintoutParagraph::Verbatim(_) => None,
-            })
     }
 
     /// Adds a line that is neither wrapped nor converted to ASCII.
@@ -132,7 +112,6 @@ impl PlainPrintout {
         for paragraph in &self.paragraphs {
             let rendered = match paragraph {
                 PrintoutParagraph::Text { margin, text } => render(margin, text),
-                PrintoutParagraph::SlideText(text) => render("", text),
                 PrintoutParagraph::Verbatim(line) => line.clone(),
             };
             output.push_str(rendered.trim_end());

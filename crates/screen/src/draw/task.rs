@@ -7,6 +7,7 @@ use ratatui::style::Style;
 
 use super::pane;
 use super::text::{Pen, wrap};
+use crate::describe::command_prefix::CommandPrefix;
 use crate::draw::layout::Layout;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::keymap;
@@ -107,7 +108,7 @@ pub(super) fn measure_pane_height(assignment: &Assignment, story_area: Rect) -> 
 /// Returns as much as fits: the goals and the questions, only the goals, or the goals unwrapped.
 fn choose_task_lines_that_fit_pane(assignment: &Assignment, area: Rect, theme: &Theme) -> Vec<TaskLine> {
     // The questions come after the goals.
-    let all_rows = assignment.to_task_progress().rows;
+    let all_rows = assignment.to_task_progress(CommandPrefix::Colon).rows;
     let goals = &all_rows[..all_rows.len() - assignment.questions.len()];
 
     for rows in [&all_rows[..], goals] {

@@ -103,28 +103,6 @@ pub fn knows(line: &str) -> bool {
     canonical_line.is_ok_and(|line| line.is_translated)
 }
 
-/// Rewrites the commands in a hint as they are typed at the prompt: `type :undo` becomes
-/// `type undo`.
-pub(crate) fn remove_colons_from_commands(hint: &str) -> String {
-    let mut rewritten = String::new();
-    let mut rest = hint;
-    while let Some((before_colon, after_colon)) = rest.split_once(':') {
-        rewritten.push_str(before_colon);
-
-        let begins_word = rewritten.is_empty() || rewritten.ends_with([' ', '`', '(']);
-        let word = after_colon
-            .split([' ', '`', ',', '.', ')'])
-            .next()
-            .unwrap_or_default();
-        let is_command = begins_word && word.starts_with(char::is_alphabetic) && knows(word);
-        if !is_command {
-            rewritten.push(':');
-        }
-        rest = after_colon;
-    }
-    rewritten + rest
-}
-
 /// Replaces an alias by the main name of its command, e.g. `kill 2` by `crash 2`.
 pub(crate) fn replace_alias_with_name(line: &str) -> String {
     let (typed_name, arguments) = split_command_line(line.trim());

@@ -13,6 +13,7 @@ use super::library::Library;
 use crate::cluster::details::label;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::{Playable, Recording};
+use crate::describe::command_prefix::CommandPrefix;
 use crate::export::animation::Shot;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
@@ -163,7 +164,7 @@ impl<W> TaskFiles for LibraryAdapter<W> {
         self.library.assignment(recording)
     }
 
-    fn grade_run(&mut self, recording: Recording<'_>) -> Result<TaskProgress, FileError> {
+    fn grade_run(&mut self, recording: Recording<'_>, _: CommandPrefix) -> Result<TaskProgress, FileError> {
         self.library.grade(recording).map_err(FileError::Host)
     }
 

@@ -19,6 +19,7 @@ use super::pictures::export_screenshot;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::export::animation::Shot;
 use crate::state::action::Size;
 use crate::state::assignment::Assignment;
@@ -223,7 +224,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, String> {
-        Ok(TaskFiles::grade_run(self, recording)?)
+        Ok(TaskFiles::grade_run(self, recording, CommandPrefix::Colon)?)
     }
 
     fn assignment(&mut self, recording: Recording<'_>) -> Option<Assignment> {

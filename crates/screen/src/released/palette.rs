@@ -6,6 +6,7 @@ use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::ClusterView;
 
 use crate::cluster::position::Journey;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::input::palette::{self, CommandScope, Entered};
 use crate::state::action::Action;
 use crate::state::servers::Servers;
@@ -38,6 +39,7 @@ impl<'a> From<&Context<'a>> for CommandScope<'a> {
             names: ServerNames::usual(),
             machine_vtable: MachineVtable::key_value(),
             keeps_text_of_writes: false,
+            command_prefix: CommandPrefix::Colon,
         }
     }
 }

@@ -4,6 +4,7 @@ use raft_play_files::homework::Question;
 use serde::Serialize;
 
 use super::overlay::{ProgressRow, TaskProgress};
+use crate::describe::command_prefix::CommandPrefix;
 
 /// A task and the user's progress in it. It never says whether an answer is right, because the user
 /// could then find the answer by guessing.
@@ -52,7 +53,7 @@ impl Asked {
     }
 
     /// Returns the question's row in the task panel. Questions are numbered from 1.
-    fn to_progress_row(&self, number: usize) -> ProgressRow {
+    fn to_progress_row(&self, number: usize, colon: CommandPrefix) -> ProgressRow {
         let is_answered = !self.answer.is_empty();
 
         // The row spells out its status, so that its sign is not mistaken for a verdict.
@@ -60,7 +61,7 @@ impl Asked {
         let detail = if is_answered {
             format!("Your answer, not checked here: {}", self.answer)
         } else {
-            format!("{}: :answer {number} …", self.expects)
+            format!("{}: {colon}answer {number} …", self.expects)
         };
 
         ProgressRow {
@@ -73,7 +74,7 @@ impl Asked {
 
 impl Assignment {
     /// Builds the task panel: a summary, and a row for each problem, goal and question.
-    pub(crate) fn to_task_progress(&self) -> TaskProgress {
+    pub(crate) fn to_task_progress(&self, colon: CommandPrefix) -> TaskProgress {
         let row_without_detail = |text: &str, is_done: bool| ProgressRow {
             is_done,
             text: text.to_owned(),
@@ -88,11 +89,11 @@ impl Assignment {
             rows.push(row_without_detail(goal, *is_met));
         }
         for (question, number) in self.questions.iter().zip(1..) {
-            rows.push(question.to_progress_row(number));
+            rows.push(question.to_progress_row(number, colon));
         }
 
         let met_count = self.goals.iter().filter(|(_, is_met)| *is_met).count();
-        let next_step = self.describe_next_step();
+        let next_step = self.describe_next_step(colon);
         TaskProgress {
             summary: format!("{met_count} of {} goals met. {next_step}", self.goals.len()),
             title: format!("Your task at {}", self.used),
@@ -101,7 +102,7 @@ impl Assignment {
     }
 
     /// Tells the user what to do next. Returns e.g. `Question 2 has no answer: :answer 2 …`.
-    fn describe_next_step(&self) -> String {
+    fn describe_next_step(&self, colon: CommandPrefix) -> String {
         if let Some(problem) = self.problems.first() {
             return format!("Problem: {problem}");
         }
@@ -114,8 +115,8 @@ impl Assignment {
             .position(|question| question.answer.is_empty())
         {
             let number = index + 1;
-            return format!("Question {number} has no answer: :answer {number} …");
+            return format!("Question {number} has no answer: {colon}answer {number} …");
         }
-        format!(":hand-in saves your solution as {}", self.file)
+        format!("{colon}hand-in saves your solution as {}", self.file)
     }
 }

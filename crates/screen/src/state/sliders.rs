@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use raft_simulator::__private::phrases::Percentage;
 use raft_simulator::playground::{Command, LinkSettings, Settings, Span};
 
 use crate::cluster::story::Step;
@@ -71,7 +72,7 @@ impl Slider {
         let format_range = |range: Span| format!("{}–{} ms", to_millis(range.min()), to_millis(range.max()));
         match self {
             Self::Latency => format_range(settings.link.latency),
-            Self::Loss => format!("{} %", self.value(settings)),
+            Self::Loss => Percentage(settings.link.loss_ppm).to_string(),
             Self::Timeout => format_range(settings.election_timeout),
             Self::Spread | Self::Heartbeat => format!("{} ms", self.value(settings)),
         }

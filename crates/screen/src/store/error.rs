@@ -12,6 +12,7 @@ use raft_simulator::playground::{ImageError, WorldError};
 
 use super::host::Refusal;
 use super::typed_path::quote_typed_path;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::state::servers::ONLY_KEY_VALUE;
 
 /// A failure of [`ScreenFiles`](super::files::ScreenFiles). Its text is for the user.
@@ -92,13 +93,13 @@ pub(crate) enum FileError {
 /// Why an action that concerns the current task is refused.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TaskActionError {
-    #[error("This is not a task. :open lists the tasks.")]
+    #[error("This is not a task")]
     NothingToGrade,
     #[error("This is not a task, so there are no questions")]
     NothingToAnswer,
     #[error("This is not a task, so it needs no name")]
     NeedsNoName,
-    #[error("A task can't become a lecture. Leave out `.md` to save your work, or type :hand-in")]
+    #[error("A task can't become a lecture. Leave out `.md` to save your work")]
     NoLecture,
     #[error("this program does not have its task")]
     TaskNotIncluded,
@@ -106,7 +107,7 @@ pub(crate) enum TaskActionError {
     NoQuestions,
     #[error("There is no question {number}. The questions are 1 to {count}")]
     NoSuchQuestion { number: usize, count: usize },
-    #[error("This task allows {limit} commands, and you have given them. :undo takes the last one back")]
+    #[error("This task allows {limit} commands, and you have given them")]
     NoCommandsLeft { limit: usize },
     #[error(
         "Not saved: the solution in the file has more {items} than this one, {stored_count} against {new_count}. To replace it, \
@@ -131,7 +132,7 @@ pub(crate) enum UnsupportedError {
     CustomMachine,
     #[error("a save can't contain your programs. To start again: {restart_command}")]
     SavingPrograms { restart_command: String },
-    #[error("A share code can't contain your programs. `:script` saves the commands")]
+    #[error("A share code can't contain your programs")]
     SharingPrograms,
     #[error("Runs with your own programs can't be recorded")]
     RecordingPrograms,
@@ -156,6 +157,23 @@ pub(crate) enum UnsupportedError {
     Writing,
 }
 
+impl FileError {
+    /// Returns the error's text, followed by the command that helps, if there is one.
+    pub(crate) fn describe_with_hint(&self, colon: CommandPrefix) -> String {
+        match self {
+            Self::Task(TaskActionError::NothingToGrade) => format!("{self}. {colon}open lists the tasks."),
+            Self::Task(TaskActionError::NoLecture) => format!("{self}, or type {colon}hand-in"),
+            Self::Task(TaskActionError::NoCommandsLeft { .. }) => {
+                format!("{self}. {colon}undo takes the last one back")
+            }
+            Self::Unsupported(UnsupportedError::SharingPrograms) => {
+                format!("{self}. `{colon}script` saves the commands")
+            }
+            _ => self.to_string(),
+        }
+    }
+}
+
 impl From<Refusal> for FileError {
     fn from(refusal: Refusal) -> Self {
         match refusal {
@@ -168,6 +186,6 @@ impl From<Refusal> for FileError {
 /// For toasts, and for the released functions that return errors as text.
 impl From<FileError> for String {
     fn from(error: FileError) -> Self {
-        error.to_string()
+        error.describe_with_hint(CommandPrefix::Colon)
     }
 }

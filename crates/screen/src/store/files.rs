@@ -25,6 +25,7 @@ use super::error::{FileError, TaskActionError, UnsupportedError};
 use super::host::Overwrite;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::export::animation::Shot;
 /// Owns the files of a screen, and lends them as `dyn Files`.
 pub(crate) use crate::released::owner::ScreenFilesOwner;
@@ -200,7 +201,11 @@ pub(crate) trait TaskFiles {
     }
 
     /// Grades the run, because the user has asked for that.
-    fn grade_run(&mut self, _recording: Recording<'_>) -> Result<TaskProgress, FileError> {
+    fn grade_run(
+        &mut self,
+        _recording: Recording<'_>,
+        _colon: CommandPrefix,
+    ) -> Result<TaskProgress, FileError> {
         Err(TaskActionError::NothingToGrade.into())
     }
 

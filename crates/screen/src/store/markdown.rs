@@ -20,6 +20,7 @@ use super::host::Store;
 use super::lookup::is_included_name;
 use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::draw::notes;
 use crate::draw::slide::SlideLayout;
 use crate::input::palette::{self, CommandScope};
@@ -108,6 +109,7 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
         selected: None,
         journey: &PRESENT,
         keeps_text_of_writes: true,
+        command_prefix: CommandPrefix::Colon,
         host: Host::Terminal,
         servers: Servers::Simulated,
     };

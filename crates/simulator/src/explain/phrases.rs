@@ -1,6 +1,6 @@
 //! Plurals, lists and shortened texts, for the messages of all crates.
 
-use std::fmt::Display;
+use std::fmt::{self, Display};
 
 use raft_consensus::types::LogIndex;
 
@@ -49,6 +49,19 @@ pub fn format_entry_range(first: LogIndex, last: LogIndex) -> String {
     }
 }
 
+/// A share in parts per million. It is displayed exactly, e.g. as `2.5 %`, or with `{:#}` as `2.5%`.
+#[derive(Clone, Copy, Debug)]
+pub struct Percentage<T>(pub T);
+
+impl<T: Copy + Into<f64>> Display for Percentage<T> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const PPM_PER_PERCENT: f64 = 10_000.0;
+
+        let gap = if formatter.alternate() { "" } else { " " };
+        write!(formatter, "{}{gap}%", self.0.into() / PPM_PER_PERCENT)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -60,6 +73,13 @@ mod tests {
 
         let verbs = [0, 1, 2].map(|count| choose_form(count, "is", "are"));
         assert_eq!(verbs, ["are", "is", "are"]);
+    }
+
+    #[test]
+    fn percentages_are_exact_and_have_no_trailing_zeros() {
+        let texts = [300_000, 25_000, 1].map(|ppm| Percentage(ppm).to_string());
+        assert_eq!(texts, ["30 %", "2.5 %", "0.0001 %"]);
+        assert_eq!(format!("{:#}", Percentage(-5_000)), "-0.5%");
     }
 
     #[test]

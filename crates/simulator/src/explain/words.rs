@@ -208,11 +208,6 @@ fn format_nanos(nanos: u64) -> String {
     format_duration(Duration::from_millis(nanos / NANOS_PER_MILLI))
 }
 
-/// Formats parts per million as a percentage: `30 %`, `0.5 %`.
-pub(super) fn format_ppm_as_percent(ppm: u32) -> String {
-    format!("{} %", format_fixed_point(u128::from(ppm), 4))
-}
-
 /// Formats `number / 10^places` without trailing zeros: `12.5` for 12,500 with 3 places.
 fn format_fixed_point(number: u128, places: u32) -> String {
     let divisor = 10u128.pow(places);
@@ -246,12 +241,10 @@ mod tests {
     }
 
     #[test]
-    fn formats_durations_and_percentages_without_trailing_zeros() {
+    fn formats_durations_without_trailing_zeros() {
         assert_eq!(format_duration(Duration::from_millis(187)), "187 ms");
         assert_eq!(format_duration(Duration::from_micros(600)), "0.6 ms");
         assert_eq!(format_duration(Duration::from_millis(12_500)), "12.5 s");
-        assert_eq!(format_ppm_as_percent(300_000), "30 %");
-        assert_eq!(format_ppm_as_percent(5_000), "0.5 %");
     }
 
     #[test]

@@ -14,6 +14,7 @@ use raft_server::machine::{Inspect, plain, readable};
 use raft_server::node::ClientAnswer;
 
 use super::history::build_operation_history;
+use super::label::describe_answer_to_label;
 use super::world::{Asked, Call, Calls, RequestOutcome, World};
 use crate::check::Property;
 
@@ -149,6 +150,11 @@ impl ClientsView {
     /// Returns the view of a world's clients. It is empty unless the world
     /// [records their requests](World::keep_calls).
     pub fn of<M: Inspect + Default>(world: &World<M>) -> Self {
+        Self::from_world(world, to_client_bar::<M>)
+    }
+
+    /// Like [`of`](Self::of), with `to_bar` to convert each request.
+    fn from_world<M: Inspect + Default>(world: &World<M>, to_bar: fn(&Call) -> ClientBar) -> Self {
         let Some(calls) = world.calls() else {
             return Self::unkept("what clients see is not kept");
         };
@@ -157,13 +163,29 @@ impl ClientsView {
         let violation = violations.find(|violation| violation.property == Property::ClientsSeeOneLog);
         let has_unknown_outcome = |call: &&Call| call.told() == RequestOutcome::Nothing;
         Self {
-            lanes: group_into_lanes::<M>(calls, world),
+            lanes: group_into_lanes(calls, world, to_bar),
             calls: calls.calls.len(),
             unknown: calls.calls.iter().filter(has_unknown_outcome).count(),
             verdict: check_linearizability::<M>(calls),
             witness: violation.map(|violation| violation.detail.clone()),
         }
     }
+}
+
+/// Like [`ClientsView::of`], but a [label](super::label) shows no error.
+pub fn view_clients_for_display<M: Inspect + Default>(world: &World<M>) -> ClientsView {
+    ClientsView::from_world(world, to_bar_for_display::<M>)
+}
+
+fn to_bar_for_display<M: Inspect>(call: &Call) -> ClientBar {
+    let mut bar = to_client_bar::<M>(call);
+    if let Asked::Command(command) = &call.asked
+        && let RequestOutcome::Answer { at, answer } = call.received()
+        && let Some(answer) = describe_answer_to_label(command, answer)
+    {
+        bar.end = BarEnd::Answered { at, answer };
+    }
+    bar
 }
 
 /// Like [`ClientsView::latest`], but a request that was repeated after an answer has the outcome of
@@ -178,23 +200,29 @@ pub fn list_latest_attempts<M: Inspect + Default>(world: &World<M>, count: usize
 }
 
 fn to_bar_of_latest_attempt<M: Inspect>(call: &Call) -> ClientBar {
-    let mut bar = to_client_bar::<M>(call);
+    let mut bar = to_bar_for_display::<M>(call);
     let (BarEnd::Answered { at: answered_at, .. }, [_, .., (retried_at, _)]) = (&bar.end, &call.tries[..])
     else {
         return bar;
     };
 
-    bar.end = match &call.latest_reply {
+    bar.end = match (&call.latest_reply, call.received()) {
+        (
+            Some((_, ClientAnswer::Done { answer, .. })),
+            RequestOutcome::Answer {
+                answer: first_answer, ..
+            },
+        ) if answer == first_answer => return bar,
         // The two answers differ only if a rule is broken.
-        Some((_, ClientAnswer::Done { answer, .. })) => BarEnd::Answered {
+        (Some((_, ClientAnswer::Done { answer, .. })), _) => BarEnd::Answered {
             at: *answered_at,
             answer: plain(&M::describe_answer(answer)),
         },
         // A late answer to an earlier attempt also ends the wait of the retry.
         _ if retried_at < answered_at => return bar,
-        Some((at, ClientAnswer::Unknown)) => BarEnd::Unknown(*at),
-        Some((at, _)) => BarEnd::Refused(*at),
-        None => BarEnd::Waiting,
+        (Some((at, ClientAnswer::Unknown)), _) => BarEnd::Unknown(*at),
+        (Some((at, _)), _) => BarEnd::Refused(*at),
+        (None, _) => BarEnd::Waiting,
     };
     bar
 }
@@ -222,11 +250,15 @@ fn check_linearizability<M: Inspect>(calls: &Calls) -> ClientsVerdict {
 }
 
 /// Groups the latest requests by client. A request without a session goes to the first idle client.
-fn group_into_lanes<M: Inspect + Default>(calls: &Calls, world: &World<M>) -> Vec<ClientLane> {
+fn group_into_lanes<M: Inspect + Default>(
+    calls: &Calls,
+    world: &World<M>,
+    to_bar: fn(&Call) -> ClientBar,
+) -> Vec<ClientLane> {
     let mut in_sessions: BTreeMap<SessionId, Vec<ClientBar>> = BTreeMap::new();
     let mut without_session: Vec<Vec<ClientBar>> = Vec::new();
     for call in calls.calls.iter().rev().take(SHOWN_REQUESTS).rev() {
-        let bar = to_client_bar::<M>(call);
+        let bar = to_bar(call);
         if let Some((session, _)) = call.place {
             in_sessions.entry(session).or_default().push(bar);
         } else {

@@ -14,6 +14,7 @@ use raft_simulator::playground::Condition as NodeCondition;
 
 use crate::language::command_kind::CommandKind;
 use crate::language::{parse_node_id, parse_server_word};
+use crate::notation::typed_time::{DefaultTimeUnit, parse_time, to_whole_millis};
 
 /// A fact, or its negation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -166,7 +167,7 @@ pub(super) fn parse_fact(text: &str) -> Option<Fact> {
         ["term", term, "at", id] => Fact::ReachedAt(parse_term(term)?, parse_fixed_server(id)?),
         ["a", "leader", "before", "term", term] => Fact::LeaderBefore(parse_term(term)?),
         [count, "candidates"] => Fact::Candidates(count.parse().ok()?),
-        ["time", count, unit] => Fact::Time(parse_duration(count, unit)?),
+        ["time", ref time @ ..] if time.len() <= 2 => Fact::Time(parse_duration(time)?),
         ["all", "are", "up"] => Fact::AllUp,
         ["the", "leader", "is", condition] | ["leader", "is", condition] => {
             Fact::LeaderIs(parse_node_condition(condition)?)
@@ -190,23 +191,8 @@ pub(super) fn parse_fact(text: &str) -> Option<Fact> {
     })
 }
 
-/// Splits a text at whitespace, and separates a time after `for` or `time` from its unit. `for 2s`
-/// becomes `["for", "2", "s"]`.
 pub(super) fn split_words(text: &str) -> Vec<&str> {
-    let mut words: Vec<&str> = Vec::new();
-    for word in text.split_whitespace() {
-        let is_time = matches!(words.last(), Some(&("for" | "time")));
-        if is_time
-            && let Some(unit_start) = word.find(char::is_alphabetic)
-            && unit_start > 0
-        {
-            let (count, unit) = word.split_at(unit_start);
-            words.extend([count, unit]);
-        } else {
-            words.push(word);
-        }
-    }
-    words
+    text.split_whitespace().collect()
 }
 
 /// Parses `up`, `down` or `frozen`.
@@ -227,9 +213,13 @@ fn node_condition_name(condition: NodeCondition) -> &'static str {
 /// Parses the words after `no leader`, e.g. `for 2 s while 3 of 5 are up`. Both the `for` clause
 /// and the `while` clause are optional.
 fn parse_no_leader_fact(words: &[&str]) -> Option<Fact> {
-    let (lasting, while_clause) = match words {
-        ["for", count, unit, rest @ ..] => (parse_duration(count, unit)?, rest),
-        _ => (Duration::ZERO, words),
+    let while_position = words.iter().position(|word| *word == "while");
+    let (for_clause, while_clause) = words.split_at(while_position.unwrap_or(words.len()));
+
+    let lasting = match for_clause {
+        [] => Duration::ZERO,
+        ["for", time @ ..] => parse_duration(time)?,
+        _ => return None,
     };
     let up = match while_clause {
         [] => None,
@@ -267,17 +257,13 @@ pub(super) fn parse_fixed_server(text: &str) -> Option<NodeId> {
     parse_server_word(text).filter(|id| *id != NodeId::LEADER)
 }
 
-/// Parses a duration of up to one day, e.g. `2` with the unit `s`, or `500` with `ms`.
-pub(super) fn parse_duration(count: &str, unit: &str) -> Option<Duration> {
+/// Parses the words of a duration of up to one day, e.g. `2`, `1.5s` or `500 ms`. Conditions are
+/// stored as text, in whole milliseconds.
+pub(super) fn parse_duration(words: &[&str]) -> Option<Duration> {
     const DAY_MS: u64 = 86_400_000;
 
-    let count: u64 = count.parse().ok()?;
-    let millis = match unit {
-        "ms" => count,
-        "s" => count.checked_mul(1_000)?,
-        _ => return None,
-    };
-    (millis <= DAY_MS).then_some(Duration::from_millis(millis))
+    let duration = parse_time(&words.join(" "), DefaultTimeUnit::Seconds)?;
+    (to_whole_millis(duration)? <= DAY_MS).then_some(duration)
 }
 
 /// Writes e.g. `no leader for 1500 ms while 3 of 5 are up`.

@@ -313,7 +313,7 @@ fn split_off_timing(text: &str) -> (&str, Option<ConditionTiming>) {
 /// Parses `for 2 s` or `when S4 deposes the leader`.
 fn parse_timing(text: &str) -> Option<ConditionTiming> {
     match split_words(text)[..] {
-        ["for", count, unit] => parse_duration(count, unit).map(ConditionTiming::Lasting),
+        ["for", ref time @ ..] => parse_duration(time).map(ConditionTiming::Lasting),
         ["when", id, "deposes", "the", "leader"] => parse_fixed_server(id).map(ConditionTiming::DeposedBy),
         _ => None,
     }

@@ -36,7 +36,7 @@ fn conditions_survive_formatting_and_parsing() {
     for text in [
         "",
         "violation Nothing",
-        "no leader for 2 h",
+        "no leader for 2 d",
         "leader S0 leads",
         "S0 leads",
         "you",

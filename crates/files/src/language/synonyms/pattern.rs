@@ -97,6 +97,14 @@ impl CommandSynonym {
         }
     }
 
+    /// Returns the advice of an unclear phrase.
+    pub(in crate::language) const fn advice(&self) -> Option<&'static str> {
+        match self.target {
+            SynonymTarget::Line(_) => None,
+            SynonymTarget::Unclear(advice) => Some(advice),
+        }
+    }
+
     /// Returns the words by which a search finds the synonym, e.g. `make` and `set` for the pattern
     /// `make|set X [the] leader`. They come from the first part that is a required literal.
     pub fn keywords(&self) -> impl Iterator<Item = &'static str> + use<> {

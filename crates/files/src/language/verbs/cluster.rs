@@ -2,7 +2,9 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::arguments::{parse_count, parse_election_timeout_range, require_argument};
+use super::super::arguments::{
+    parse_count, parse_election_timeout_range, parse_heartbeat_interval, require_argument,
+};
 use super::super::cluster::{
     parse_break_rule, parse_compaction_policy, parse_node_command_with_via, parse_promote, parse_reconfigure,
     parse_rule_to_restore, parse_switch,
@@ -12,8 +14,6 @@ use super::super::normalize::ArgumentForm;
 use super::{ClusterCommandSpec, multi_command_verb, verb};
 use crate::language::command_kind::CommandKind;
 
-/// The longest heartbeat interval that a user can set: one hour.
-const HEARTBEAT_LIMIT_MS: u32 = 3_600_000;
 /// The largest number of entries per message that a user can set.
 const BATCH_LIMIT: u32 = 1_000_000;
 
@@ -36,7 +36,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "set the milliseconds between two heartbeats",
         CommandKind::Set,
         |text, _| {
-            let every_ms = u64::from(parse_count(text.trim_end_matches("ms"), HEARTBEAT_LIMIT_MS)?);
+            let every_ms = parse_heartbeat_interval(text)?;
             Ok(Command::Heartbeat { every_ms })
         },
     )

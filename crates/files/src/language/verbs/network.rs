@@ -2,7 +2,7 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::arguments::{parse_millis_range, parse_percent_as_ppm, require_argument};
+use super::super::arguments::{parse_percent_as_ppm, parse_span, require_argument};
 use super::super::network::{parse_cut, parse_heal, parse_isolate, parse_link_setting, parse_restore};
 use super::super::normalize::ArgumentForm;
 use super::super::shape::parse_shape;
@@ -128,7 +128,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Link,
         |text, context| {
             parse_link_setting(text, context, |settings, text| {
-                settings.latency = parse_millis_range(text)?;
+                settings.latency = parse_span(text)?;
                 Ok(())
             })
         },

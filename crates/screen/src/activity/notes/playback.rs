@@ -549,7 +549,8 @@ impl NotePlayback {
         let notes = &cx.view.notes;
         let mut advice = "Do what the note says".to_owned();
         if notes.current + 1 < notes.steps.len() {
-            advice = format!("{advice}, or skip it with :notes {}", notes.current + 2);
+            let colon = cx.toast_state.command_prefix();
+            advice = format!("{advice}, or skip it with {colon}notes {}", notes.current + 2);
         }
 
         // A script goes on, as it does after any other turn of the notes.

@@ -3,6 +3,7 @@
 use raft_simulator::playground::MessageId;
 
 use crate::cluster::session::Banner;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::state::frame::FrameInput;
 use crate::state::view::PaneInput;
@@ -94,7 +95,7 @@ impl PrintedSoFar {
         let Some(assignment) = &view.assignment else {
             return;
         };
-        let progress = assignment.to_task_progress();
+        let progress = assignment.to_task_progress(CommandPrefix::Nothing);
         match &self.task_summary {
             None => {
                 panes::print_task_progress(&progress, out);

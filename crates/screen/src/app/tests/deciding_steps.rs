@@ -4,6 +4,7 @@ use raft_consensus::Rule;
 use raft_simulator::playground::Command;
 
 use super::{format_explanation, headline_text, play_script, render_screen, run_script, story_row_texts};
+use crate::describe::command_prefix::CommandPrefix;
 use crate::describe::request::describe_outcome;
 use crate::describe::why::{CauseStep, describe_row_problem};
 use crate::state::action::Action;
@@ -406,7 +407,13 @@ fn the_row_of_a_write_to_a_replaced_leader_names_the_newer_one() {
 
         let input = keyboard.app.scene();
         let last_row = input.story.rows().all().len() - 1;
-        let problem = describe_row_problem(input.story, last_row, input.story.len(), &input.outlook());
+        let problem = describe_row_problem(
+            input.story,
+            last_row,
+            input.story.len(),
+            &input.outlook(),
+            CommandPrefix::Colon,
+        );
         assert_eq!(problem.as_deref(), Some(reason));
     }
 }

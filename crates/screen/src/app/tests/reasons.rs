@@ -129,6 +129,12 @@ fn the_inspector_promises_no_win_while_elections_fail() {
 }
 
 #[test]
+fn a_command_in_the_story_of_the_screen_has_its_colon() {
+    let screen = render_screen(&mut play_script("isolate 2; isolate 3"), 160, 50);
+    assert!(screen.contains(":partition 1,4,5|2|3"), "{screen}");
+}
+
+#[test]
 fn an_action_reports_its_side_effects() {
     assert_reasons(&[
         (
@@ -136,7 +142,7 @@ fn an_action_reports_its_side_effects() {
             "You cut S3 off, which reconnects S2",
             "reconnects S3",
         ),
-        ("isolate 2; isolate 3", ":partition 1,4,5|2|3", "reconnects S1"),
+        ("isolate 2; isolate 3", "(partition 1,4,5|2|3", "reconnects S1"),
         (
             "partition 1,2|3,4,5; partition 1|2|3,4,5",
             "You partition S1 | S2",

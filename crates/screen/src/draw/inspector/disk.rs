@@ -13,6 +13,7 @@ use ratatui::layout::Rect;
 
 use super::super::text::{Pen, width};
 use super::node::format_duration;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::draw::theme::Theme;
 use crate::state::view::PaneInput;
 
@@ -65,6 +66,7 @@ impl DiskTabAreas {
 pub(in crate::draw) fn answer_disk_questions(
     node: &NodeView,
     cluster: &ClusterView,
+    colon: CommandPrefix,
 ) -> Vec<(&'static str, String)> {
     let mut answers = vec![
         ("What would a power failure lose?", describe_unsynced_data(node)),
@@ -74,7 +76,10 @@ pub(in crate::draw) fn answer_disk_questions(
 
     // A small pane shows only the first answers, so a fault moves up to second place.
     let health_index = if has_disk_fault(node) { 1 } else { answers.len() };
-    answers.insert(health_index, ("Is the disk healthy?", describe_disk_health(node)));
+    answers.insert(
+        health_index,
+        ("Is the disk healthy?", describe_disk_health(node, colon)),
+    );
     answers
 }
 
@@ -82,7 +87,7 @@ pub(in crate::draw) fn answer_disk_questions(
 pub fn draw(input: &PaneInput<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     let areas = DiskTabAreas::split(inner, count_essential_answers(node));
 
-    let answers = answer_disk_questions(node, input.snapshot);
+    let answers = answer_disk_questions(node, input.snapshot, CommandPrefix::Colon);
     for (row, (question, answer)) in (0..areas.answers.height).zip(&answers) {
         let mut pen = Pen::new(buffer, areas.answers, row);
         pen.skip(1).write(question, theme.accent);
@@ -189,7 +194,7 @@ fn describe_disk_contents(node: &NodeView) -> String {
 }
 
 /// Answers whether the disk is healthy, e.g. `no, 200 bytes free. :disk 2 repaired repairs it`.
-fn describe_disk_health(node: &NodeView) -> String {
+fn describe_disk_health(node: &NodeView, colon: CommandPrefix) -> String {
     let mut faults = Vec::new();
     if node.disk.syncs_fail {
         faults.push("syncs fail: the next write stops the server".to_owned());
@@ -202,8 +207,11 @@ fn describe_disk_health(node: &NodeView) -> String {
 
     let number = node.id.number();
     if faults.is_empty() {
-        format!("yes. Try :disk {number} fails, or :disk {number} full")
+        format!("yes. Try {colon}disk {number} fails, or {colon}disk {number} full")
     } else {
-        format!("no, {}. :disk {number} repaired repairs it", faults.join(", "))
+        format!(
+            "no, {}. {colon}disk {number} repaired repairs it",
+            faults.join(", ")
+        )
     }
 }

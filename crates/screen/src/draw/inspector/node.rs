@@ -11,6 +11,7 @@ use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
     ClusterOutlook, FaultKind, format_server_list, is_slower_than_usual,
 };
+use raft_simulator::__private::phrases::Percentage;
 use raft_simulator::playground::{
     ClusterView, Condition, LinkSettings, NodeView, Place, RoleView, TimerView, Unknown,
 };
@@ -37,7 +38,6 @@ const MAX_CONTENTS_WIDTH: u16 = 24;
 const MAX_CUSTOM_CONTENTS_WIDTH: u16 = 600;
 /// The gap between two facts.
 const FACT_GAP: &str = "   ";
-const PPM_PER_PERCENT: u32 = 10_000;
 
 /// A question and its answer.
 pub(crate) type QuestionAndAnswer = (String, String);
@@ -578,11 +578,11 @@ fn describe_blocked_links(
 /// Answers what a server does next, e.g. `sends heartbeats in 40 ms, its disk is busy for 1.2 ms`.
 fn describe_upcoming_events(node: &NodeView, cluster: &ClusterView) -> QuestionAndAnswer {
     let mut clauses = Vec::new();
-    let drift_percent = node.clock.drift_ppm.unsigned_abs() / PPM_PER_PERCENT;
+    let drift = Percentage(node.clock.drift_ppm.unsigned_abs());
     match node.clock.drift_ppm {
         0 => {}
-        1.. => clauses.push(format!("its clock is {drift_percent} % fast")),
-        ..0 => clauses.push(format!("its clock is {drift_percent} % slow")),
+        1.. => clauses.push(format!("its clock is {drift} fast")),
+        ..0 => clauses.push(format!("its clock is {drift} slow")),
     }
 
     if let Some(timer) = node.timer {

@@ -8,6 +8,7 @@ use raft_simulator::playground::{NodeView, RoleView};
 use super::{PlainPrintout, status, story};
 use crate::cluster::compare::Comparison;
 use crate::cluster::position::PRESENT;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::describe::content;
 use crate::describe::server::ServerStatus;
 use crate::draw::inspector::{clients, disk, node};
@@ -102,7 +103,7 @@ fn format_log_rows(server: &NodeView, input: &PaneInput<'_>) -> Vec<Vec<String>>
 /// Prints the questions and answers about a server's disk.
 fn print_disk_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
     out.push_text(&format!("Disk of {}", input.story.names().of(server.id)));
-    let answers = disk::answer_disk_questions(server, input.snapshot).into_iter();
+    let answers = disk::answer_disk_questions(server, input.snapshot, CommandPrefix::Nothing).into_iter();
     out.push_table(answers.map(|(question, answer)| vec![question.to_owned(), answer]));
 }
 
@@ -151,12 +152,11 @@ pub(crate) fn format_current_note(frame: &FrameInput<'_>) -> PlainPrintout {
     };
 
     let text = step.shown(notes.is_answered);
-    let numbered_text = format!("Note {} of {}: {text}", notes.current + 1, notes.steps.len());
-    if frame.slide.is_some() {
-        out.push_slide_text(&numbered_text);
-    } else {
-        out.push_text(&numbered_text);
-    }
+    out.push_text(&format!(
+        "Note {} of {}: {text}",
+        notes.current + 1,
+        notes.steps.len()
+    ));
 
     let mut hints = list_command_hints_for_note_keys(text);
     if let Some(hint) = describe_how_to_continue(step, frame) {

@@ -13,6 +13,7 @@ use raft_simulator::playground::{MessageId, MessageView, Weight};
 
 use super::PlainPrintout;
 use crate::cluster::story::Story;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::describe::decision::explain_acceptance;
 use crate::describe::message;
 use crate::describe::situation::describe_who_leads;
@@ -295,7 +296,8 @@ fn describe_row_change(
     };
 
     // Add why the row is stuck or has failed, unless a note asks the user for a prediction.
-    if let Some(reason) = why::describe_row_problem(story, row_index, end, &input.outlook())
+    if let Some(reason) =
+        why::describe_row_problem(story, row_index, end, &input.outlook(), CommandPrefix::Nothing)
         && !input.view.notes.ask()
         && !text.contains(&reason)
     {

@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use raft_simulator::playground::Weight;
 
+use crate::describe::command_prefix::CommandPrefix;
 use crate::describe::why::{self, RowExplanation, subject};
 use crate::draw::text::wrap_rows;
 use crate::state::view::{Pace, PaneInput};
@@ -128,7 +129,8 @@ fn lay_out_row_problem_or_cause(input: &PaneInput<'_>, row: usize, reason_width:
     let story = input.story;
     let passed_lines = input.journey.passed(story.len());
 
-    let mut reason = why::describe_row_problem(story, row, passed_lines, &input.outlook());
+    let mut reason =
+        why::describe_row_problem(story, row, passed_lines, &input.outlook(), CommandPrefix::Colon);
     if reason.is_none() && selected_row(input) == Some(row) {
         reason =
             RowExplanation::for_row(story, row, passed_lines, &input.outlook()).format_blamed_command(story);

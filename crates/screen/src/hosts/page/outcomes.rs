@@ -12,6 +12,7 @@ use serde::Serialize;
 use super::Millis;
 use crate::cluster::compare::ComparedBranch;
 use crate::cluster::story::Story;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::describe::signs::RowLifelineSigns;
 use crate::describe::why::{self, RowExplanation};
 use crate::state::frame::FrameInput;
@@ -216,7 +217,13 @@ fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<Pag
 
         // A reason could give away the answer to a note's question.
         if !input.view.notes.ask() {
-            row.reason = why::describe_row_problem(story, row_index, past_line_count, &input.outlook());
+            row.reason = why::describe_row_problem(
+                story,
+                row_index,
+                past_line_count,
+                &input.outlook(),
+                CommandPrefix::Colon,
+            );
         }
         if let Some(selected_row) = selected_row {
             row.is_explained = row_index == selected_row;

@@ -1,7 +1,9 @@
 //! Feedback on a typed line: its canonical form, or the command that a newcomer may have meant.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::{CanonicalLine, split_command_and_arguments};
+use raft_play_files::__private::language::{
+    CanonicalLine, compact_spaced_assignment, split_at_prepositions, split_command_and_arguments,
+};
 use raft_play_syntax::__private::normalize_name;
 use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::NodeView;
@@ -31,11 +33,11 @@ pub(crate) fn prepare_command_feedback(typed: &str, scope: &CommandScope<'_>) ->
         return CommandFeedback::default();
     };
 
-    let success_remark = if is_reworded(command, &line, scope) {
-        Some(format!("That was :{}", line_to_show(command, &row)))
-    } else {
-        explain_surprising_effect(&normalize_first_word(typed), &line, scope)
-    };
+    let mut success_remark = explain_surprising_effect(&normalize_first_word(typed), &line, scope);
+    if success_remark.is_none() && is_reworded(command, &line, scope) {
+        let colon = scope.command_prefix;
+        success_remark = Some(format!("That was {colon}{}", line_to_show(command, &row)));
+    }
 
     CommandFeedback {
         on_success: success_remark,
@@ -53,7 +55,8 @@ fn suggest_crash_before_restart(line: &CanonicalLine, scope: &CommandScope<'_>) 
 
     let id = scope.parse_server(&line.arguments).ok()?;
     let is_running = scope.cluster.node(id).is_some_and(NodeView::is_up);
-    is_running.then(|| format!(":crash {} stops it first", scope.format_server_argument(id)))
+    let colon = scope.command_prefix;
+    is_running.then(|| format!("{colon}crash {} stops it first", scope.format_server_argument(id)))
 }
 
 /// Describes what Enter would do at the prompt, e.g. `run: let time run` for the synonym `play`.
@@ -122,17 +125,23 @@ fn explain_surprising_effect(
         return Some(explanation);
     }
 
+    let colon = scope.command_prefix;
     match line.name {
-        "crash" if first_word == "stop" && arguments.is_empty() => {
-            Some("That crashed the selected server. :pause stops time".to_owned())
-        }
-        "home" if first_word == "reset" => {
-            Some("That went back to the beginning. :nodes 5 begins a new cluster".to_owned())
-        }
-        "loss" if arguments.starts_with("0.") && !arguments.ends_with('%') => Some(format!(
-            "That set the loss to {arguments}%. For a tenth of all messages, type :loss 10%"
+        "crash" if first_word == "stop" && arguments.is_empty() => Some(format!(
+            "That crashed the selected server. {colon}pause stops time"
         )),
-        "propose" if !scope.machine_vtable.is_custom_machine() => suggest_assignment(arguments, scope),
+        "home" if first_word == "reset" => Some(format!(
+            "That went back to the beginning. {colon}nodes 5 begins a new cluster"
+        )),
+        "loss" if arguments.starts_with("0.") && !arguments.ends_with('%') => Some(format!(
+            "That set the loss to {arguments}%. For a tenth of all messages, type {colon}loss 10%"
+        )),
+        "wait" if arguments.parse::<f64>().is_ok() => Some(format!(
+            "That waited for {arguments} seconds. For milliseconds, type {colon}wait {arguments}ms"
+        )),
+        "propose" if !scope.machine_vtable.is_custom_machine() => {
+            suggest_assignment(arguments, scope).or_else(|| explain_server_in_text(arguments, scope))
+        }
         _ => None,
     }
 }
@@ -151,21 +160,44 @@ fn explain_surprising_server_argument(
     let name = scope.names.of(server);
     let server_argument = scope.format_server_argument(server);
 
+    let colon = scope.command_prefix;
+    let undo_and = |command: &str| format!("type {colon}undo and {colon}{command} {server_argument}");
+
+    // Only a bare number can also be an amount.
+    let is_number = typed_argument.parse::<u64>().is_ok();
     let explanation = match line.name {
-        "election-timeout" => format!(
-            "That set all election timeouts to {typed_argument} ms. \
-             To let {name} time out, type :undo and :elect {server_argument}"
+        "election-timeout" if is_number => format!(
+            "That set all election timeouts to {typed_argument} ms. To let {name} time out, {}",
+            undo_and("elect")
+        ),
+        "heartbeat" if is_number => format!(
+            "That set the time between heartbeats to {typed_argument} ms. To let {name}'s timer expire, {}",
+            undo_and("fire-timer")
+        ),
+        "disk" if is_number => format!(
+            "That made all disks take {typed_argument} ms. To look at {name}'s disk, {}, then {colon}tab disk",
+            undo_and("node")
         ),
         "nodes" if first_word == "server" => {
-            format!("That began a new cluster. To select {name}, type :undo and :node {server_argument}")
+            format!("That began a new cluster. To select {name}, {}", undo_and("node"))
         }
-        "join" if !typed_argument.is_empty() => {
-            format!(
-                "That added a new server through {name}. To reconnect {name}, type :heal {server_argument}"
-            )
-        }
+        "logs" if is_number => format!(
+            "That began a new cluster with the log `{typed_argument}`. To see {name}'s log, {}",
+            undo_and("node")
+        ),
+        "reconfigure" if first_word == "voter" => format!(
+            "That asked to remove all voters but {name}. To add {name} to the voters, {}",
+            undo_and("promote")
+        ),
+        "reconfigure" if first_word != "reconfigure" => format!(
+            "That asked to remove all voters but {name}. To let {name} ask for votes, {}",
+            undo_and("elect")
+        ),
+        "join" if !typed_argument.is_empty() => format!(
+            "That added a new server through {name}. To reconnect {name}, type {colon}heal {server_argument}"
+        ),
         "readdress" if first_word == "move" => {
-            format!("That gave {name} a new address. :transfer moves the leadership")
+            format!("That gave {name} a new address. {colon}transfer moves the leadership")
         }
         _ => return None,
     };
@@ -183,14 +215,35 @@ fn suggest_assignment(proposal: &str, scope: &CommandScope<'_>) -> Option<String
     };
 
     // The proposal is fine if the store understands it, or if its first word is the receiver.
-    let mut command = proposal.to_owned();
-    scope.correct_typed_write(&mut command);
-    let is_store_command = KeyValueCommand::parse(command.as_bytes()).is_ok();
-    if is_store_command || scope.parse_server(key).is_ok() {
+    if is_store_command(proposal) || scope.parse_server(key).is_ok() {
+        return None;
+    }
+
+    let key = key.trim_end_matches(':');
+    Some(format!(
+        "That wrote the text `{proposal}`, which sets no key. To set {key}, type {}{key}={value}",
+        scope.command_prefix
+    ))
+}
+
+/// Explains a proposal such as `hello at S3`, whose server has become part of its text. That also
+/// happens to the Story's abbreviations, such as `-x at S3` for a deletion.
+fn explain_server_in_text(proposal: &str, scope: &CommandScope<'_>) -> Option<String> {
+    let (text, server) = split_at_prepositions(proposal).pop()?;
+    let (first_word, _) = split_command_and_arguments(text);
+
+    // A bare number, as in `meet at 3`, is rarely meant as a server.
+    let ends_with_server = scope.parse_server(server).is_ok() && server.parse::<u64>().is_err();
+    let is_understood = is_store_command(proposal) || is_store_command(text);
+    if !ends_with_server || is_understood || scope.parse_server(first_word).is_ok() {
         return None;
     }
 
     Some(format!(
-        "That wrote the text `{proposal}`, which sets no key. To set {key}, type :{key}={value}"
+        "That wrote the whole text `{proposal}`. A server can only follow x=1, delete x, append x 1 or cas x 1 2"
     ))
+}
+
+fn is_store_command(text: &str) -> bool {
+    KeyValueCommand::parse(text.as_bytes()).is_ok() || compact_spaced_assignment(text).is_some()
 }

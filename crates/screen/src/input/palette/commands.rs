@@ -192,10 +192,8 @@ impl PaletteCommand {
                     return result;
                 }
 
-                if let [Command::Propose { command, .. } | Command::ProposeIn { command, .. }] =
-                    &mut parsed.commands[..]
-                {
-                    scope.correct_typed_write(command);
+                for command in &mut parsed.commands {
+                    scope.correct_typed_request(command)?;
                 }
                 Ok(commands_to_intent(parsed.commands))
             }

@@ -1,7 +1,8 @@
 //! The vocabulary of the screen: its commands, and the synonyms that only it has.
 
 use raft_play_files::__private::language::{
-    CanonicalLine, CommandLookupError, CommandSynonym, CommandVocabulary, means, unclear_phrase,
+    CanonicalLine, CommandLookupError, CommandSynonym, CommandVocabulary, means, split_at_prepositions,
+    unclear_phrase,
 };
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::shipped_names;
@@ -112,7 +113,7 @@ pub(super) fn find_command_by_prefix(
     let vocabulary = build_vocabulary(vtable);
     let lookup_entry = vocabulary
         .find_by_name_or_prefix(prefix)
-        .map_err(|error| format_lookup_error(error, PALETTE_ADVICE))?;
+        .map_err(|error| format_lookup_error(error, PALETTE_ADVICE, vtable))?;
 
     let command = find_command_by_name(lookup_entry.name, vtable);
     Ok(command.expect("the vocabulary consists of these words"))
@@ -152,8 +153,29 @@ pub(crate) fn canonicalize_line(
         Ok(line) => Ok(line),
         // The name of an included scene opens that scene.
         Err(_) if shipped_names().any(|name| name == trimmed) => Ok(translate_to("open", trimmed)),
-        Err(error) => Err(format_lookup_error(error, advice)),
+        Err(error) => resolve_request_with_server(trimmed, scope)
+            .ok_or_else(|| format_lookup_error(error, advice, scope.machine_vtable)),
     }
+}
+
+/// Resolves a synonym of a request that ends with its server: `append x 1 at S3` becomes
+/// `propose append x 1 at S3`.
+fn resolve_request_with_server(typed: &str, scope: &CommandScope<'_>) -> Option<CanonicalLine> {
+    if !scope.corrects_requests() {
+        return None;
+    }
+
+    let vocabulary = build_vocabulary(scope.machine_vtable);
+    for (request, server) in split_at_prepositions(typed) {
+        if let Ok(mut line) = vocabulary.resolve_line(request)
+            && ["propose", "read"].contains(&line.name)
+            && scope.parse_server(server).is_ok()
+        {
+            line.arguments = format!("{} at {server}", line.arguments);
+            return Some(line);
+        }
+    }
+    None
 }
 
 /// Resolves the alias, abbreviation or synonym in a line without a cluster, e.g. in a lecture file.
@@ -161,12 +183,12 @@ pub(crate) fn canonicalize_line(
 /// `advice` is appended to the error for an unknown command.
 pub(crate) fn canonicalize_line_without_scope(typed: &str, advice: &str) -> Result<CanonicalLine, String> {
     let line = build_vocabulary(MachineVtable::key_value()).resolve_line(typed);
-    line.map_err(|error| format_lookup_error(error, advice))
+    line.map_err(|error| format_lookup_error(error, advice, MachineVtable::key_value()))
 }
 
 /// Returns e.g. ``Unknown command `crsh`. Did you mean `crash`?``. If no command is similar,
 /// `advice` replaces the suggestion.
-fn format_lookup_error(error: CommandLookupError, advice: &str) -> String {
+fn format_lookup_error(error: CommandLookupError, advice: &str, vtable: &'static MachineVtable) -> String {
     match error {
         CommandLookupError::Unknown { word, .. } if word.is_empty() => {
             "Type a command, or select one with ↓.".to_owned()
@@ -182,6 +204,17 @@ fn format_lookup_error(error: CommandLookupError, advice: &str) -> String {
                 "Unknown command `{}`. Did you mean `{similar_name}`?",
                 brief(&word)
             )
+        }
+        CommandLookupError::WrongArguments { word, name } => {
+            let hint = match name.and_then(|name| find_command_by_name(name, vtable)) {
+                Some(command) => format!(
+                    "Did you mean `{}`? {}",
+                    command.name,
+                    command.format_usage(vtable)
+                ),
+                None => advice.to_owned(),
+            };
+            format!("`{}` has missing or wrong arguments. {hint}", brief(&word))
         }
         CommandLookupError::Ambiguous { .. }
         | CommandLookupError::Unclear(_)

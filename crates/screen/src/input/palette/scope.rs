@@ -2,13 +2,14 @@
 
 use raft_consensus::types::NodeId;
 use raft_play_files::__private::language::{
-    DiskOverrides, ParseContext, ServerNameResolver, compact_spaced_assignment,
+    DiskOverrides, ParseContext, ServerNameResolver, correct_typed_request,
 };
 use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::ClusterView;
+use raft_simulator::playground::{ClusterView, Command};
 
 use super::commands::{PaletteCommand, iter_commands};
 use crate::cluster::position::Journey;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::state::servers::{KEY_VALUE_COMMANDS, Servers};
 use crate::state::view::Host;
 
@@ -27,6 +28,7 @@ pub(crate) struct CommandScope<'a> {
     pub(crate) machine_vtable: &'static MachineVtable,
     /// True if a write must keep its text, as in a file. That holds for the lines of `--do`.
     pub(crate) keeps_text_of_writes: bool,
+    pub(crate) command_prefix: CommandPrefix,
 }
 
 impl<'a> CommandScope<'a> {
@@ -44,15 +46,18 @@ impl<'a> CommandScope<'a> {
         }
     }
 
-    /// Removes the spaces around `=` from a typed write such as `x = 1`, which would set nothing.
-    pub(crate) fn correct_typed_write(&self, command: &mut String) {
-        // A custom state machine may give the spaces a meaning.
-        if self.keeps_text_of_writes || self.machine_vtable.is_custom_machine() {
-            return;
+    /// True if a request may have spaces around its `=`, and may end with its server.
+    pub(super) fn corrects_requests(&self) -> bool {
+        // A custom state machine may give such texts a meaning.
+        !self.keeps_text_of_writes && !self.machine_vtable.is_custom_machine()
+    }
+
+    /// Corrects a request such as `x = 1` or `x=1 at S3`, which the store would reject.
+    pub(crate) fn correct_typed_request(&self, command: &mut Command) -> Result<(), String> {
+        if !self.corrects_requests() {
+            return Ok(());
         }
-        if let Some(assignment) = compact_spaced_assignment(command) {
-            *command = assignment;
-        }
+        correct_typed_request(command, &self.parse_context())
     }
 
     /// Parses an existing server: `3`, `S3`, `node 3`, `leader` or its custom name.

@@ -7,6 +7,7 @@ use raft_play_files::save::script::Script;
 
 use super::{Desk, Homework, Store};
 use crate::cluster::session::Recording;
+use crate::describe::command_prefix::CommandPrefix;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::store::error::{FileError, TaskActionError};
@@ -62,10 +63,14 @@ impl<S: Store> TaskFiles for Desk<S> {
         homework.grade_recording(recording, &self.watcher).ok()
     }
 
-    fn grade_run(&mut self, recording: Recording<'_>) -> Result<TaskProgress, FileError> {
+    fn grade_run(
+        &mut self,
+        recording: Recording<'_>,
+        colon: CommandPrefix,
+    ) -> Result<TaskProgress, FileError> {
         let homework = self.task.as_ref().ok_or(TaskActionError::NothingToGrade)?;
         let assignment = homework.grade_recording(recording, &self.watcher)?;
-        Ok(assignment.to_task_progress())
+        Ok(assignment.to_task_progress(colon))
     }
 
     fn store_answer(&mut self, number: usize, text: &str) -> Result<String, FileError> {

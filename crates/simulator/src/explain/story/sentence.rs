@@ -141,8 +141,8 @@ impl StoryRow {
     }
 
     /// Returns why the row has gone wrong after `line_count` lines, if the row itself knows that,
-    /// e.g. `S2 can't reach any other voter`.
-    pub fn explain_problem(&self, line_count: usize) -> Option<String> {
+    /// e.g. `S2 can't reach any other voter`. `colon` stands before a command that the user can type.
+    pub fn explain_problem(&self, line_count: usize, colon: &str) -> Option<String> {
         let names = &*self.names;
         match self.content_after(line_count) {
             RowContent::Election(election) => explain_election_problem(election, names),
@@ -150,7 +150,7 @@ impl StoryRow {
                 Some(unsafe_step) if !violation.is_side_effect => Some(unsafe_step.describe_step(names)),
                 Some(_) | None => Some(violation.detail.clone()),
             },
-            RowContent::Actions(commands) => self.suggest_partition_keeping_earlier_cut(commands),
+            RowContent::Actions(commands) => self.suggest_partition_keeping_earlier_cut(commands, colon),
             RowContent::Event(RowEventKind::NewServer(id), _) => {
                 let mut other_servers = self.lifelines.iter().filter(|server| server.id != *id);
                 let is_cut_off = other_servers.all(|server| self.faults.is_cut(server.id, *id));
@@ -176,7 +176,7 @@ impl StoryRow {
 
     /// Returns a hint such as `:partition 1|2|3,4,5 keeps the earlier cut`, if the user isolates a
     /// server and thereby reconnects another one. Such a user expects the first to stay cut off.
-    fn suggest_partition_keeping_earlier_cut(&self, commands: &[Command]) -> Option<String> {
+    fn suggest_partition_keeping_earlier_cut(&self, commands: &[Command], colon: &str) -> Option<String> {
         let [Command::Partition(groups)] = commands else {
             return None;
         };
@@ -192,7 +192,7 @@ impl StoryRow {
         let combined_groups = self.repartition_side_effect()?.groups;
         let arguments: Vec<String> = combined_groups.iter().map(format_group).collect();
         Some(format!(
-            ":partition {} keeps the earlier cut",
+            "{colon}partition {} keeps the earlier cut",
             arguments.join("|")
         ))
     }
@@ -225,7 +225,7 @@ impl StoryRow {
             return sentences.join(". ");
         }
 
-        match self.explain_problem(usize::MAX) {
+        match self.explain_problem(usize::MAX, "") {
             Some(reason) => format!("{longest_text} ({reason})"),
             None => longest_text,
         }

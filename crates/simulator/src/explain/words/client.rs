@@ -6,7 +6,7 @@ use raft_server::node::ClientAnswer;
 
 use super::forwarding::format_refusal_reason;
 use super::line_draft::LineDraft;
-use super::naming::{format_answer_to_entry, format_range_briefly};
+use super::naming::{format_answer_to_entry, format_answer_to_payload, format_range_briefly};
 use super::{format_label, format_trailing_label, reads, session};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
@@ -62,7 +62,7 @@ pub(crate) fn describe_applied_entry(
     match execution {
         Execution::Executed(answer) => draft.with_fact(format!(
             "the answer of the state machine: {}",
-            wording.machine_vtable.answer_text(answer)
+            format_answer_to_payload(wording, payload, answer)
         )),
         _ => draft,
     }

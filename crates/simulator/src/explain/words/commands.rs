@@ -6,12 +6,12 @@ use raft_server::machine::readable;
 
 use super::line_draft::LineDraft;
 use super::{
-    SHORT_WIDTH, format_label, format_ppm_as_percent, format_servers_or_count, gossip, manual_delivery,
-    max_display_width, session, to_amount_and_unit,
+    SHORT_WIDTH, format_label, format_servers_or_count, gossip, manual_delivery, max_display_width, session,
+    to_amount_and_unit,
 };
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
-use crate::explain::phrases::format_count;
+use crate::explain::phrases::{Percentage, format_count};
 use crate::explain::story::Mark;
 use crate::playground::names::{ServerName, ServerNames};
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings, Load, Span, Switch};
@@ -409,7 +409,7 @@ fn describe_read_request(target: Option<ServerName<'_>>, query: &str, way: ReadW
 
 /// Returns e.g. the line `you make S2's clock 5 % fast`. The drift is in parts per million.
 fn describe_clock_drift(node: ServerName<'_>, drift_ppm: i32) -> LineDraft {
-    let percentage = format_ppm_as_percent(drift_ppm.unsigned_abs());
+    let percentage = Percentage(drift_ppm.unsigned_abs());
     let text = match drift_ppm {
         0 => format!("you correct {node}'s clock"),
         1.. => format!("you make {node}'s clock {percentage} fast"),
@@ -813,7 +813,7 @@ fn summarize_link_faults(settings: &LinkSettings, loss_phrase: &str) -> String {
     ];
     for (ppm, effect) in rates {
         if ppm > 0 {
-            faults.push(format!("{} {effect}", format_ppm_as_percent(ppm)));
+            faults.push(format!("{} {effect}", Percentage(ppm)));
         }
     }
 

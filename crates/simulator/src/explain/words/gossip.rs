@@ -221,7 +221,7 @@ pub(crate) fn add_address_problem_hint(
     let hint = if is_gossip_on {
         "Gossip will bring the address, from any server that knows it."
     } else {
-        "Gossip is off. With :gossip on, servers exchange addresses."
+        "Gossip is off. With `gossip on`, servers exchange addresses."
     };
 
     draft.with_fact(problem).with_counterfactual(hint)

@@ -9,6 +9,7 @@ use crate::explain::line_facts::LabelledLogEntry;
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::explain::phrases::format_entry_range;
+use crate::playground::label::describe_answer_to_label;
 use crate::playground::names::released_texts::configuration_with_names;
 
 /// Maximum number of entries of a range that are all named.
@@ -159,6 +160,21 @@ pub(crate) fn format_answer_to_entry(wording: Wording<'_>, entry: Option<&Entry>
         Some(Payload::Configuration(configuration)) if !wording.names.is_empty() => {
             configuration_with_names(configuration, wording.names)
         }
+        Some(payload) => format_answer_to_payload(wording, payload, answer),
+        None => wording.machine_vtable.answer_text(answer),
+    }
+}
+
+/// Formats the state machine's answer to the command in `payload`.
+pub(crate) fn format_answer_to_payload(wording: Wording<'_>, payload: &Payload, answer: &[u8]) -> String {
+    match payload {
+        Payload::Command(command) => format_answer_to_command(wording, command, answer),
+        Payload::SessionCommand(request) => format_answer_to_command(wording, &request.command, answer),
         _ => wording.machine_vtable.answer_text(answer),
     }
+}
+
+/// Formats the state machine's answer to `command`, e.g. `ok`.
+pub(crate) fn format_answer_to_command(wording: Wording<'_>, command: &[u8], answer: &[u8]) -> String {
+    describe_answer_to_label(command, answer).unwrap_or_else(|| wording.machine_vtable.answer_text(answer))
 }

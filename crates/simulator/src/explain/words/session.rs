@@ -7,6 +7,7 @@ use raft_consensus::{RoleName, Rule};
 use raft_server::machine::SessionRefusal;
 
 use super::line_draft::LineDraft;
+use super::naming::format_answer_to_command;
 use super::{format_duration, format_nanos};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
@@ -245,7 +246,7 @@ pub(crate) fn describe_duplicate_command(
         ))
         .with_unseen_fact(format!(
             "the stored answer: {}",
-            wording.machine_vtable.answer_text(stored_answer)
+            format_answer_to_command(wording, &request.command, stored_answer)
         ))
         .with_counterfactual("Without the serial number, it would have been executed twice.")
         .with_entry_index(index)

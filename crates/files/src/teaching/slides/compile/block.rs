@@ -193,7 +193,15 @@ impl LectureCompiler<'_> {
             "seed" => ScriptStatement::Seed(parse_seed(arguments)?),
             "figure-2" => ScriptStatement::Figure2(arguments.is_empty() || parse_switch(arguments)?.is_on()),
             "until" => ScriptStatement::Until(arguments.to_owned()),
-            "wait" => ScriptStatement::Wait(WaitCommand::parse_wait(arguments)?),
+            "wait" => {
+                let wait = WaitCommand::parse_wait(arguments)?;
+                if arguments.parse::<f64>().is_ok() {
+                    let remark =
+                        format!("This waits for {arguments} seconds. Write {arguments}s or {arguments}ms");
+                    self.report_remark(line.number, remark);
+                }
+                ScriptStatement::Wait(wait)
+            }
             name => match find_verb_by_name(name) {
                 Some(verb) => ScriptStatement::Typed(verb, arguments.to_owned()),
                 None => ScriptStatement::View(format!("{name} {arguments}").trim_end().to_owned()),

@@ -3,8 +3,8 @@
 use raft_consensus::types::{LogIndex, VirtualTime};
 use raft_play_files::__private::language::require_argument;
 use raft_play_files::__private::slides::SlideAddress;
+use raft_play_files::__private::{DefaultTimeUnit, RunStretch, parse_time_range};
 use raft_play_files::course::parse_place;
-use raft_play_files::save::seconds;
 use raft_simulator::playground::MessageId;
 
 use super::form::parse_choice;
@@ -163,24 +163,28 @@ pub(super) fn parse_homework_answer(text: &str, _: &CommandScope<'_>) -> Result<
     Ok(Action::Answer(number, answer.to_owned()))
 }
 
-/// Parses a time range in seconds: `1.5..2`.
-fn parse_time_range(text: &str) -> Option<(VirtualTime, VirtualTime)> {
-    let (from, to) = text.split_once("..")?;
-    let parse_time = |text: &str| seconds::parse(text.trim().trim_end_matches('s')).ok();
-    Some((parse_time(from)?, parse_time(to)?))
+/// True for a word such as `1.5..2` or `100..300ms`, even if its times are in the wrong order.
+fn is_time_range(word: &str) -> bool {
+    parse_time_range(word, DefaultTimeUnit::Seconds).is_some()
+}
+
+/// Parses a part of the run, e.g. `1.5..2`, for an [`Action`].
+fn parse_stretch(text: &str) -> Result<(VirtualTime, VirtualTime), String> {
+    let stretch = RunStretch::parse(text).map_err(|error| error.to_string())?;
+    Ok(stretch.bounds())
 }
 
 /// Rewrites a time range in words: `run.svg 1.5 to 2` becomes `run.svg 1.5..2`.
 fn join_time_range_in_words(text: &str) -> String {
     // Next to a range such as `0..1`, the words `1 to 2` belong to the file name.
     let words: Vec<&str> = text.split_whitespace().collect();
-    if words.iter().any(|word| parse_time_range(word).is_some()) {
+    if words.iter().any(|word| is_time_range(word)) {
         return text.to_owned();
     }
 
     for (start, window) in words.windows(3).enumerate() {
         let range = format!("{}..{}", window[0], window[2]);
-        if ["to", "-", ".."].contains(&window[1]) && parse_time_range(&range).is_some() {
+        if ["to", "-", ".."].contains(&window[1]) && is_time_range(&range) {
             let words_before = words[..start].strip_suffix(&["from"]).unwrap_or(&words[..start]);
             return [words_before, &[&range], &words[start + 3..]].concat().join(" ");
         }
@@ -203,19 +207,15 @@ pub(super) fn parse_record_arguments(text: &str, _: &CommandScope<'_>) -> Result
     }
 
     // Take out the first time range. The remaining words are the file name.
-    let range_index = words.iter().position(|word| parse_time_range(word).is_some());
+    let range_index = words.iter().position(|word| is_time_range(word));
     let range_text = words.remove(range_index.ok_or(USAGE)?);
-    let (from, to) = parse_time_range(range_text).ok_or(USAGE)?;
     if words.is_empty() {
         return Err(USAGE.to_owned());
-    }
-    if from >= to {
-        return Err(format!("{from} must be before {to}, as in 0.1..0.6"));
     }
 
     Ok(Action::Record {
         file: words.join(" "),
-        stretch: (from, to),
+        stretch: parse_stretch(range_text)?,
         steps: has_steps_flag,
     })
 }
@@ -227,27 +227,21 @@ pub(super) fn parse_diagram_arguments(text: &str, _: &CommandScope<'_>) -> Resul
     let joined_text = join_time_range_in_words(text);
     let (file, time_range) = if let Some((other_words, last_word)) =
         joined_text.rsplit_once(char::is_whitespace)
-        && let Some(time_range) = parse_time_range(last_word)
+        && is_time_range(last_word)
     {
-        (other_words.trim(), Some(time_range))
+        (other_words.trim(), Some(last_word))
     } else {
         (text.trim(), None)
     };
 
-    let is_file_missing =
-        file.is_empty() || parse_time_range(joined_text.trim()).is_some() || parse_time_range(file).is_some();
+    let is_file_missing = file.is_empty() || is_time_range(&joined_text) || is_time_range(file);
     if is_file_missing {
         return Err("Name a file, as in lamport election.svg 1.5..2".to_owned());
-    }
-    if let Some((from, to)) = time_range
-        && from >= to
-    {
-        return Err(format!("{from} must be before {to}, as in 1.5..2"));
     }
 
     Ok(Action::Lamport {
         file: file.to_owned(),
-        stretch: time_range,
+        stretch: time_range.map(parse_stretch).transpose()?,
     })
 }
 

@@ -1,17 +1,13 @@
 //! Parsers and completions for times, bookmarks and branches.
 
-use std::time::Duration;
-
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{WaitCommand, require_argument};
+use raft_play_files::__private::language::require_argument;
+use raft_play_files::__private::{DefaultTimeUnit, parse_time};
 
 use super::Completion;
 use crate::cluster::speed::parse_speed;
 use crate::input::palette::CommandScope;
 use crate::state::action::Action;
-
-/// The latest time that can be entered, in seconds.
-const MAX_SECONDS: f64 = 1e9;
 
 /// Parses the target of `go`: `2`, `to 1.5s`, `300ms`, `back 2s` or the name of a bookmark.
 pub(super) fn parse_go_target(text: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
@@ -25,33 +21,18 @@ pub(super) fn parse_go_target(text: &str, scope: &CommandScope<'_>) -> Result<Ac
     let start = VirtualTime::default();
 
     // `back 2s`
-    if let Some(step_back) = target.strip_prefix("back ").and_then(parse_duration) {
+    if let Some(time) = target.strip_prefix("back ")
+        && let Some(step_back) = parse_time(time, DefaultTimeUnit::Seconds)
+    {
         let elapsed = scope.cluster.now.since(start).saturating_sub(step_back);
         return Ok(Action::GoTo(start.after(elapsed)));
     }
 
-    // `300ms`
-    if target.ends_with("ms")
-        && let Some(elapsed) = parse_duration(target)
-    {
-        return Ok(Action::GoTo(start.after(elapsed)));
-    }
-
-    // `2` or `1.5s`. Anything else is the name of a bookmark.
-    match target.trim_end_matches('s').trim_end().parse::<f64>() {
-        Ok(seconds) if (0.0..=MAX_SECONDS).contains(&seconds) => {
-            Ok(Action::GoTo(start.after(Duration::from_secs_f64(seconds))))
-        }
-        Ok(_) => Err(format!("`{target}` is not a time")),
-        Err(_) => Ok(Action::GoToBookmark(target.to_owned())),
-    }
-}
-
-/// Parses a duration as `wait` does, e.g. `2s` or `300ms`.
-fn parse_duration(text: &str) -> Option<Duration> {
-    match WaitCommand::parse_wait(text) {
-        Ok(WaitCommand::For(duration)) => Some(duration),
-        Ok(_) | Err(_) => None,
+    // `2`, `1.5s` or `300ms`. Anything else but a number is the name of a bookmark.
+    match parse_time(target, DefaultTimeUnit::Seconds) {
+        Some(elapsed) => Ok(Action::GoTo(start.after(elapsed))),
+        None if target.parse::<f64>().is_ok() => Err(format!("`{target}` is not a time")),
+        None => Ok(Action::GoToBookmark(target.to_owned())),
     }
 }
 
