@@ -172,7 +172,7 @@ impl ClientsView {
     }
 }
 
-/// Like [`ClientsView::of`], but a [label](super::label) shows no error.
+/// Like [`ClientsView::of`], but a label such as `hello` shows no error.
 pub fn view_clients_for_display<M: Inspect + Default>(world: &World<M>) -> ClientsView {
     ClientsView::from_world(world, to_bar_for_display::<M>)
 }
