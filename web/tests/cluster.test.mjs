@@ -264,7 +264,7 @@ test("links, messages, keys and branches are shown beside the picture", async ()
     await choose("Delay and loss of one link");
     await page.getByRole("heading", { name: "Link S" }).waitFor();
     await page.getByRole("button", { name: "Lose more" }).click();
-    await page.locator("#cluster").getByText("10% are lost").waitFor();
+    await page.locator("#cluster").getByText("10 % are lost").waitFor();
 
     await choose("Drop or hold a message");
     await page.getByRole("heading", { name: /Messages on their way/ }).waitFor();
