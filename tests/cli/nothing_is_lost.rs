@@ -92,6 +92,10 @@ fn assert_damaged_server_is_down(damage: fn(&Path), reason: &str) {
         );
     }
 
+    let details = type_lines(&folder, &resume, "node 2; tab disk").out;
+    let health = details.lines().find(|line| line.contains("healthy?")).unwrap();
+    assert!(health.contains(reason), "{health}");
+
     // After `undo`, all other folders are written again.
     let ran = type_lines(
         &folder,

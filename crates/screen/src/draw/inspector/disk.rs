@@ -110,9 +110,9 @@ pub fn visible_write_range(input: &PaneInput<'_>, inner: Rect) -> Option<(u64, u
     records::visible_write_range(disk_records, input.view.disk_scroll, areas.records)
 }
 
-/// True if the disk's syncs fail, or its space is limited.
+/// True if the disk's syncs fail, its space is limited, or its files may be damaged.
 fn has_disk_fault(node: &NodeView) -> bool {
-    node.disk.syncs_fail || node.disk.room.is_some()
+    node.disk.syncs_fail || node.disk.room.is_some() || node.failure.is_some()
 }
 
 /// Returns the number of answers that must be visible: what a power failure would lose, and the
@@ -206,12 +206,13 @@ fn describe_disk_health(node: &NodeView, colon: CommandPrefix) -> String {
     }
 
     let number = node.id.number();
-    if faults.is_empty() {
-        format!("yes. Try {colon}disk {number} fails, or {colon}disk {number} full")
-    } else {
-        format!(
-            "no, {}. {colon}disk {number} repaired repairs it",
-            faults.join(", ")
-        )
+    if !faults.is_empty() {
+        let faults = faults.join(", ");
+        return format!("no, {faults}. {colon}disk {number} repaired repairs it");
+    }
+
+    match &node.failure {
+        Some(reason) => format!("it can write, but the server failed: {reason}"),
+        None => format!("yes. Try {colon}disk {number} fails, or {colon}disk {number} full"),
     }
 }
