@@ -162,6 +162,7 @@ impl CommandLines {
         if let StoryEvent::Request {
             id,
             content: RequestContent::Members(_),
+            ..
         } = event
         {
             self.membership_changes.insert(*id, StoryLineId(record.ordinal));

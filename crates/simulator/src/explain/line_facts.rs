@@ -56,6 +56,8 @@ pub enum StoryEvent {
         id: ProposalId,
         /// What the request asks for.
         content: RequestContent,
+        /// The words of a write that `content` abbreviates, e.g. `delete x` for `-x`.
+        full_command: Option<String>,
     },
     /// A client of the workload sends a request.
     WorkloadRequest(ProposalId),

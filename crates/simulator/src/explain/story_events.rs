@@ -11,7 +11,7 @@ use raft_consensus::types::{
     NodeId, ProposalId,
 };
 use raft_consensus::{ChangeCause, Event, RoleName};
-use raft_server::machine::readable;
+use raft_server::machine::{KeyValueCommand, readable};
 use raft_server::node::ClientAnswer;
 
 use super::faults::reach::apply_rules_to_members;
@@ -21,7 +21,7 @@ use super::line_facts::{
 use super::memory::NarratorMemory;
 use super::narrator::Wording;
 use super::words::naming::{NAMED_MAX, format_answer_to_entry, label_log_entry};
-use super::words::{format_label, format_trailing_label};
+use super::words::{format_label, format_trailing_label, format_wide_label};
 use crate::playground::{Command, Handling, Loss, Stop, TraceEvent};
 
 /// Derives the [`StoryEvent`] of a record from the record and the narrator's memory.
@@ -43,6 +43,7 @@ impl StoryEventTranslator<'_> {
                 Some(id) => StoryEvent::Request {
                     id,
                     content: self.to_request_content(command),
+                    full_command: self.spell_out_abbreviated_write(command),
                 },
                 None => StoryEvent::Action(command.clone()),
             },
@@ -94,6 +95,22 @@ impl StoryEventTranslator<'_> {
             | TraceEvent::Violated { .. }
             | TraceEvent::Compared { .. }
             | TraceEvent::Printed { .. } => StoryEvent::Other,
+        }
+    }
+
+    /// Returns e.g. `delete x` for the write that the logs show as `-x`. Users type what they read
+    /// in the Story, and the store does not understand its own abbreviations.
+    fn spell_out_abbreviated_write(&self, command: &Command) -> Option<String> {
+        let Command::Propose { command: text, .. } = command else {
+            return None;
+        };
+        if self.wording.machine_vtable.is_custom_machine() {
+            return None;
+        }
+
+        match KeyValueCommand::parse(text.as_bytes()).ok()? {
+            KeyValueCommand::Set(..) => None,
+            _ => Some(format_wide_label(text)),
         }
     }
 

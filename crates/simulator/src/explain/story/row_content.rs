@@ -155,6 +155,8 @@ pub struct TrackedRequest {
     pub node: Option<NodeId>,
     /// What the request asks for.
     pub content: RequestContent,
+    /// The words of a write that `content` abbreviates, e.g. `delete x` for `-x`.
+    pub(super) full_command: Option<String>,
     /// The answer that the client has received.
     pub answer: Option<RequestAnswer>,
     /// The request's log entry. A read has none.

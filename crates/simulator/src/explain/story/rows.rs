@@ -321,7 +321,11 @@ impl StoryRows {
             StoryEvent::Detail => None,
             StoryEvent::Other | StoryEvent::Failed => Some(self.record_standalone_event(incoming)),
             StoryEvent::Action(command) => Some(self.record_command(incoming, command)),
-            StoryEvent::Request { id, content } => Some(self.record_request(incoming, *id, content)),
+            StoryEvent::Request {
+                id,
+                content,
+                full_command,
+            } => Some(self.record_request(incoming, *id, content, full_command.clone())),
             StoryEvent::WorkloadRequest(id) => Some(self.record_workload_request(incoming, *id)),
             StoryEvent::RequestStep(Some(id)) => self.find_request_row(*id),
             StoryEvent::RequestStep(None) => self.latest_request_row,

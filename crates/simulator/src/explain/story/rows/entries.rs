@@ -27,6 +27,7 @@ impl StoryRows {
         incoming: IncomingStoryLine<'_>,
         id: ProposalId,
         content: &RequestContent,
+        full_command: Option<String>,
     ) -> usize {
         let IncomingStoryLine { line, facts } = incoming;
 
@@ -47,6 +48,7 @@ impl StoryRows {
             at: line.at,
             node: line.node,
             content: content.clone(),
+            full_command,
             answer: None,
             entry: None,
             holders: BTreeSet::new(),

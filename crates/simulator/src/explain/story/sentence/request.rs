@@ -223,13 +223,11 @@ pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow)
             } else {
                 "You write "
             };
+            let name = format_request_name(request);
+            let command = styled_part(request.full_command.as_ref().unwrap_or(&name.text), name.tone);
             Wordings::from([
-                vec![
-                    plain_part(client_writes),
-                    format_request_name(request),
-                    plain_part(&at_server),
-                ],
-                vec![format_request_name(request), plain_part(&at_server)],
+                vec![plain_part(client_writes), command, plain_part(&at_server)],
+                vec![name, plain_part(&at_server)],
             ])
         }
         RequestContent::Read(key, way) => {
