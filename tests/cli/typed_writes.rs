@@ -85,6 +85,40 @@ fn a_request_may_end_with_its_server() {
 }
 
 #[test]
+fn a_request_can_be_typed_again_as_the_story_shows_it() {
+    let lines = "set x 1; append x a; cas x 1a 2; write get x; read x; read x by log; delete x";
+    let out = type_lines(lines).out;
+
+    let rows = out.lines().filter_map(|line| line.split_once("  You "));
+    let requests: Vec<&str> = rows.map(|(_, row)| row.split_once(": ").unwrap().0).collect();
+    assert_eq!(requests.len(), 7, "{out}");
+
+    let [first_run, second_run] = [lines, &requests.join("; ")].map(|lines| {
+        let status = type_lines(&format!("{lines}; status json")).status();
+        status["nodes"][0]["log"].clone()
+    });
+    assert_eq!(first_run, second_run);
+}
+
+#[test]
+fn a_request_that_does_something_unexpected_names_the_likely_line() {
+    for (line, advice) in [
+        ("write y=2 S3", "type write y=2 at S3"),
+        ("write delete y 3", "type write delete y at S3"),
+        ("read x S3", "type read x at S3"),
+        ("x+=1", "the key `x+`"),
+        ("write 2 x=2,y=3", "set x to `2,y=3`"),
+        ("x=2;y=3 at S2", "set x to `2;y=3`"),
+    ] {
+        let out = type_lines(line).out;
+        assert!(out.contains(advice), "{line}: {out}");
+    }
+
+    let out = type_lines("x=1,2; c++=fast; x=YQ==; write 2 x=S3; read 2 S3; write set x S3").out;
+    assert!(!out.contains("That set") && !out.contains("To send"), "{out}");
+}
+
+#[test]
 fn a_text_that_swallows_its_server_says_so() {
     for text in ["hello to leader", "-x at S3", "x+5 at S3", "x:1>2 at S3"] {
         let out = type_lines(&format!("write {text}")).out;

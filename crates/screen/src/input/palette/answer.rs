@@ -1,18 +1,17 @@
 //! Feedback on a typed line: its canonical form, or the command that a newcomer may have meant.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::{
-    CanonicalLine, compact_spaced_assignment, split_at_prepositions, split_command_and_arguments,
-};
+use raft_play_files::__private::language::{CanonicalLine, split_command_and_arguments};
 use raft_play_syntax::__private::normalize_name;
-use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::NodeView;
 
 use super::commands::PaletteCommand;
 use super::lookup::identify_command;
+use super::request_hints::explain_surprising_request;
 use super::{
     CommandScope, ResolvedPaletteLine, needs_full_screen, resolve_and_complete_line, split_command_line,
 };
+use crate::state::action::Action;
 use crate::state::view::PaletteRow;
 
 /// The remarks to show after a typed line has run, depending on its outcome.
@@ -29,11 +28,11 @@ pub(crate) fn prepare_command_feedback(typed: &str, scope: &CommandScope<'_>) ->
     let Ok((command, line)) = identify_command(typed, scope) else {
         return CommandFeedback::default();
     };
-    let ResolvedPaletteLine::Runnable(row, _) = resolve_and_complete_line(typed, scope) else {
+    let ResolvedPaletteLine::Runnable(row, action) = resolve_and_complete_line(typed, scope) else {
         return CommandFeedback::default();
     };
 
-    let mut success_remark = explain_surprising_effect(&normalize_first_word(typed), &line, scope);
+    let mut success_remark = explain_surprising_effect(&normalize_first_word(typed), &line, &action, scope);
     if success_remark.is_none() && is_reworded(command, &line, scope) {
         let colon = scope.command_prefix;
         success_remark = Some(format!("That was {colon}{}", line_to_show(command, &row)));
@@ -64,7 +63,7 @@ fn suggest_crash_before_restart(line: &CanonicalLine, scope: &CommandScope<'_>) 
 /// Returns `None` if the line is invalid, or if it does exactly what it says.
 pub(crate) fn preview_surprising_line(typed: &str, scope: &CommandScope<'_>) -> Option<String> {
     let (command, line) = identify_command(typed, scope).ok()?;
-    let ResolvedPaletteLine::Runnable(row, _) = resolve_and_complete_line(typed, scope) else {
+    let ResolvedPaletteLine::Runnable(row, action) = resolve_and_complete_line(typed, scope) else {
         return None;
     };
 
@@ -82,7 +81,7 @@ pub(crate) fn preview_surprising_line(typed: &str, scope: &CommandScope<'_>) -> 
     let is_surprising = !is_name_or_alias
         || is_reworded(command, &line, scope)
         || has_implicit_server
-        || explain_surprising_effect(&first_word, &line, scope).is_some();
+        || explain_surprising_effect(&first_word, &line, &action, scope).is_some();
 
     is_surprising.then(|| format!("{}: {}", line_to_show(command, &row), row.explanation))
 }
@@ -116,6 +115,7 @@ fn line_to_show<'a>(command: &PaletteCommand, row: &'a PaletteRow) -> &'a str {
 fn explain_surprising_effect(
     first_word: &str,
     line: &CanonicalLine,
+    action: &Action,
     scope: &CommandScope<'_>,
 ) -> Option<String> {
     let arguments = line.arguments.as_str();
@@ -139,9 +139,7 @@ fn explain_surprising_effect(
         "wait" if arguments.parse::<f64>().is_ok() => Some(format!(
             "That waited for {arguments} seconds. For milliseconds, type {colon}wait {arguments}ms"
         )),
-        "propose" if !scope.machine_vtable.is_custom_machine() => {
-            suggest_assignment(arguments, scope).or_else(|| explain_server_in_text(arguments, scope))
-        }
+        "propose" | "read" => explain_surprising_request(action, scope),
         _ => None,
     }
 }
@@ -202,48 +200,4 @@ fn explain_surprising_server_argument(
         _ => return None,
     };
     Some(explanation)
-}
-
-/// Suggests `x=5` if the user has proposed `x 5`. The log accepts any text, but that sets no key.
-fn suggest_assignment(proposal: &str, scope: &CommandScope<'_>) -> Option<String> {
-    let words: Vec<&str> = proposal
-        .split([' ', '='])
-        .filter(|word| !word.is_empty())
-        .collect();
-    let [key, value] = words[..] else {
-        return None;
-    };
-
-    // The proposal is fine if the store understands it, or if its first word is the receiver.
-    if is_store_command(proposal) || scope.parse_server(key).is_ok() {
-        return None;
-    }
-
-    let key = key.trim_end_matches(':');
-    Some(format!(
-        "That wrote the text `{proposal}`, which sets no key. To set {key}, type {}{key}={value}",
-        scope.command_prefix
-    ))
-}
-
-/// Explains a proposal such as `hello at S3`, whose server has become part of its text. That also
-/// happens to the Story's abbreviations, such as `-x at S3` for a deletion.
-fn explain_server_in_text(proposal: &str, scope: &CommandScope<'_>) -> Option<String> {
-    let (text, server) = split_at_prepositions(proposal).pop()?;
-    let (first_word, _) = split_command_and_arguments(text);
-
-    // A bare number, as in `meet at 3`, is rarely meant as a server.
-    let ends_with_server = scope.parse_server(server).is_ok() && server.parse::<u64>().is_err();
-    let is_understood = is_store_command(proposal) || is_store_command(text);
-    if !ends_with_server || is_understood || scope.parse_server(first_word).is_ok() {
-        return None;
-    }
-
-    Some(format!(
-        "That wrote the whole text `{proposal}`. A server can only follow x=1, delete x, append x 1 or cas x 1 2"
-    ))
-}
-
-fn is_store_command(text: &str) -> bool {
-    KeyValueCommand::parse(text.as_bytes()).is_ok() || compact_spaced_assignment(text).is_some()
 }
