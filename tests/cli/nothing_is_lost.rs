@@ -9,6 +9,7 @@ use serde_json::json;
 use tempfile::{TempDir, tempdir};
 
 use crate::common::program::{Ran, folder_with, piped, run};
+use crate::common::screen::Screen;
 
 /// Runs the prompt with the lines between `;`, and expects that none of them fails.
 #[track_caller]
@@ -119,6 +120,23 @@ fn assert_damaged_server_is_down(damage: fn(&Path), reason: &str) {
 #[test]
 fn a_server_with_a_damaged_log_opens_as_down() {
     assert_damaged_server_is_down(flip_a_byte_of_the_log, "damaged at byte");
+}
+
+#[test]
+fn a_damaged_log_is_not_shown_as_torn_or_empty() {
+    let folder = folder_with_cluster();
+    flip_a_byte_of_the_log(&folder.path().join("d").join("S2"));
+    type_lines(&folder, &["--data-dir", "d"], "save ./damaged.ron");
+
+    let path = folder.path().join("damaged.ron");
+    let mut screen = Screen::load(folder.path(), path.to_str().unwrap());
+    let drawn = screen.does("node 2; tab disk").drawn();
+    assert!(drawn.contains("damaged at byte"), "{drawn}");
+    assert!(!drawn.contains("torn:") && !drawn.contains("is empty"), "{drawn}");
+
+    let drawn = screen.does("tab node").drawn();
+    assert!(drawn.contains("no term, vote or entry can be read"), "{drawn}");
+    assert!(!drawn.contains("is empty"), "{drawn}");
 }
 
 #[test]

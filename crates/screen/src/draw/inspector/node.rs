@@ -5,7 +5,7 @@ mod outlook;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use raft_consensus::types::{LogIndex, NodeId};
+use raft_consensus::types::{LogIndex, NodeId, Term};
 use raft_play_files::lesson::Step;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
@@ -233,7 +233,7 @@ fn answer_for_simulated_server(
     let failure = node.failure.clone();
     let answers = [
         failure.map(|reason| ("Why is it down?".to_owned(), reason)),
-        Some(commit_status),
+        (!has_failed_without_state(node)).then_some(commit_status),
         early_addresses,
         sessions,
         early_election,
@@ -249,6 +249,10 @@ fn answer_for_simulated_server(
 /// Lists the state of a server, e.g. `term 3`, `voted for S1` and `last entry 5`. `hides_commits`
 /// leaves out what is committed and applied, because that can be the answer to a note's question.
 fn list_server_facts(node: &NodeView, names: &ServerNames, hides_commits: bool) -> Vec<String> {
+    if has_failed_without_state(node) {
+        return vec!["no term, vote or entry can be read from its disk".to_owned()];
+    }
+
     let last_index = node.log.last_index();
     let term = format!("term {}", node.term);
     let vote = match node.vote {
@@ -293,6 +297,12 @@ fn list_server_facts(node: &NodeView, names: &ServerNames, hides_commits: bool) 
         )),
     }
     facts
+}
+
+/// True if the server has failed, and its disk yields no state. Its files may be damaged or missing,
+/// so its log must not be called empty.
+pub(super) fn has_failed_without_state(node: &NodeView) -> bool {
+    node.failure.is_some() && node.term == Term::default() && node.log.last_index() == LogIndex::GENESIS
 }
 
 /// Returns `fact`, or e.g. `vote unknown` if the field's value is unknown.

@@ -134,6 +134,15 @@ impl<M: Inspect + Default> World<M> {
                 .stopped
                 .as_ref()
                 .expect("the world keeps the disk of a stopped node");
+
+            // A listing alone would show damage as a torn write, which the next start would cut away.
+            if let Err(error) = node::inspect(&server.settings, &stopped.disk) {
+                return Some(DiskRecords::unreadable(
+                    id,
+                    server.describe_unreadable_disk(&error),
+                ));
+            }
+
             let listing = node::list(&server.settings, &stopped.disk, LISTED);
             return Some(match listing {
                 Ok(listing) => DiskRecords::from_listing(id, &stopped.disk, listing, None),

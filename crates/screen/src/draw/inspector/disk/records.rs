@@ -8,7 +8,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::super::super::text::{Pen, fit, width};
+use super::super::super::text::{Pen, fit, width, wrap_rows};
 use super::super::node::format_duration;
 use crate::cluster::story::Story;
 use crate::describe::content;
@@ -121,7 +121,12 @@ pub fn visible_write_range(records: &DiskRecords, scroll: Option<u64>, inner: Re
 /// Draws the table's header and as many rows as fit.
 pub fn draw(input: &PaneInput<'_>, records: &DiskRecords, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     if let Some(reason) = &records.unreadable {
-        Pen::new(buffer, inner, 0).skip(1).prose(reason, theme.bad, theme);
+        let lines = wrap_rows(reason, inner.width.saturating_sub(2), inner.height);
+        for (row, line) in (0..inner.height).zip(lines) {
+            Pen::new(buffer, inner, row)
+                .skip(1)
+                .prose(&line, theme.bad, theme);
+        }
         return;
     }
     if records.writes.is_empty() && records.torn.is_none() {
