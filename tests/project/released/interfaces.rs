@@ -35,11 +35,12 @@ fn subcommands(help: &str) -> BTreeSet<&str> {
 }
 
 fn is_built(command: &str) -> bool {
-    match command {
-        "serve" | "watch" => cfg!(feature = "serve"),
-        "web" => cfg!(feature = "web"),
-        _ => true,
-    }
+    let optional_commands = [
+        ("serve", cfg!(feature = "serve")),
+        ("watch", cfg!(feature = "serve")),
+        ("web", cfg!(feature = "web")),
+    ];
+    !optional_commands.contains(&(command, false))
 }
 
 #[test]
