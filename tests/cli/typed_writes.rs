@@ -104,11 +104,15 @@ fn a_request_can_be_typed_again_as_the_story_shows_it() {
 fn a_request_that_does_something_unexpected_names_the_likely_line() {
     for (line, advice) in [
         ("write y=2 S3", "type write y=2 at S3"),
-        ("write delete y 3", "type write delete y at S3"),
+        ("write delete y S3", "type write delete y at S3"),
+        ("read x 3", "type read x at S3"),
         ("read x S3", "type read x at S3"),
         ("x+=1", "the key `x+`"),
         ("write 2 x=2,y=3", "set x to `2,y=3`"),
         ("x=2;y=3 at S2", "set x to `2;y=3`"),
+        ("write \"x=2\"", "Quotes are part of the text"),
+        ("read 'x'", "Quotes are part of the text"),
+        ("x==2", "To set it to 2, type x=2"),
     ] {
         let out = type_lines(line).out;
         assert!(out.contains(advice), "{line}: {out}");
@@ -116,6 +120,21 @@ fn a_request_that_does_something_unexpected_names_the_likely_line() {
 
     let out = type_lines("x=1,2; c++=fast; x=YQ==; write 2 x=S3; read 2 S3; write set x S3").out;
     assert!(!out.contains("That set") && !out.contains("To send"), "{out}");
+}
+
+#[test]
+fn a_faulty_request_gets_no_hint_that_changes_its_meaning() {
+    for text in [
+        "cas 5 x 1 2",
+        "append S3 x 2",
+        "del x",
+        "DELETE x",
+        "read x",
+        "append x",
+    ] {
+        let out = type_lines(&format!("write {text}")).out;
+        assert!(!out.contains("To se"), "{text}: {out}");
+    }
 }
 
 #[test]
@@ -137,8 +156,9 @@ fn a_request_needs_exactly_one_existing_server() {
     for (line, problem) in [
         ("write 2 x=1 at S3", "names both S2 and S3"),
         ("read 2 x from 3", "names both S2 and S3"),
-        ("write x=2 at S3 at S1", "names several servers"),
-        ("write x=2 at S2 and S3", "names several servers"),
+        ("write x=2 at S3 at S1", "must end with one server"),
+        ("write x=2 at S2 and S3", "must end with one server"),
+        ("write x=2 at S3: committed, 3 copies", "must end with one server"),
         ("write x=2 at S9", "There is no S9"),
     ] {
         let ran = type_lines(line);

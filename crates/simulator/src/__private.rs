@@ -6,6 +6,7 @@ pub use crate::fuzz::plan::unusual_start;
 pub use crate::playground::clients::{list_latest_attempts, view_clients_for_display};
 pub use crate::playground::data_dir::{has_figure_2, stored_nodes_of};
 pub use crate::playground::history::history_in;
+pub use crate::playground::label::begins_with_store_verb;
 pub use crate::playground::machine_vtable::{InvalidCommandError, MachineVtable, WrongMachineError};
 pub use crate::playground::names::released_texts::{
     configuration_with_names, detail_with_names, error_with_names,

@@ -86,9 +86,10 @@ fn parse_ending(ending: &str, context: &ParseContext<'_>) -> Result<Option<NodeI
     match words.filter(names_server).count() {
         0 => Ok(None),
         1 => Err(error),
-        _ => {
-            Err("This line names several servers. A request goes to one server, so keep only that".to_owned())
-        }
+        _ => Err(
+            "A request must end with one server, as in x=1 at S3. Delete what follows the first one"
+                .to_owned(),
+        ),
     }
 }
 

@@ -13,15 +13,19 @@ pub(crate) fn describe_answer_to_label(command: &[u8], answer: &[u8]) -> Option<
     let text = str::from_utf8(command).ok()?;
 
     // `x == 1` and `set x` were meant as commands, so their author needs the error.
-    let first_word = text.split_whitespace().next()?;
-    let has_verb = STORE_VERBS
-        .iter()
-        .any(|verb| verb.eq_ignore_ascii_case(first_word));
-    if has_verb || text.contains('=') {
+    if text.trim().is_empty() || begins_with_store_verb(text) || text.contains('=') {
         return None;
     }
 
     // A user's state machine can have such a command.
     let is_answer_of_store = KeyValue::default().apply(command) == answer;
     is_answer_of_store.then(|| "this text sets no key".to_owned())
+}
+
+/// True if the first word of `text` is a verb of the key-value store, in any letter case.
+pub fn begins_with_store_verb(text: &str) -> bool {
+    let first_word = text.split_whitespace().next().unwrap_or_default();
+    STORE_VERBS
+        .iter()
+        .any(|verb| verb.eq_ignore_ascii_case(first_word))
 }

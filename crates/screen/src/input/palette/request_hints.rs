@@ -4,10 +4,14 @@
 
 use raft_play_files::__private::language::split_at_prepositions;
 use raft_server::machine::KeyValueCommand;
+use raft_simulator::__private::begins_with_store_verb;
 use raft_simulator::playground::Command;
 
-use super::CommandScope;
+use super::{CommandScope, parse_action};
 use crate::state::action::Action;
+
+/// Straight quotes, and those that a word processor puts in their place.
+const QUOTES: [char; 6] = ['"', '\'', '“', '”', '‘', '’'];
 
 /// Returns e.g. `To send it to S3, type :read x at S3` for `read x S3`.
 pub(super) fn explain_surprising_request(action: &Action, scope: &CommandScope<'_>) -> Option<String> {
@@ -16,6 +20,11 @@ pub(super) fn explain_surprising_request(action: &Action, scope: &CommandScope<'
     }
 
     match action {
+        Action::Propose { command: text, .. } | Action::Do(Command::Read { query: text, .. })
+            if text.starts_with(QUOTES) && text.ends_with(QUOTES) && text.contains(char::is_alphanumeric) =>
+        {
+            Some("Quotes are part of the text. If you did not mean that, leave them out".to_owned())
+        }
         Action::Propose { command: text, .. } => match KeyValueCommand::parse(text.as_bytes()) {
             Ok(KeyValueCommand::Set(key, value)) => explain_surprising_assignment(&key, &value, scope),
             Ok(_) => None,
@@ -31,7 +40,8 @@ pub(super) fn explain_surprising_request(action: &Action, scope: &CommandScope<'
     }
 }
 
-/// Explains `x+=1`, which sets the key `x+`, and `x=1,y=2`, which only sets `x`.
+/// Explains `x+=1`, which sets the key `x+`, `x==1`, which sets `x` to `=1`, and `x=1,y=2`, which
+/// only sets `x`.
 fn explain_surprising_assignment(key: &str, value: &str, scope: &CommandScope<'_>) -> Option<String> {
     let colon = scope.command_prefix;
 
@@ -40,6 +50,14 @@ fn explain_surprising_assignment(key: &str, value: &str, scope: &CommandScope<'_
     {
         return Some(format!(
             "That set the key `{key}`. To set {name}, type {colon}{name}={value}"
+        ));
+    }
+
+    if let Some(later_text) = value.strip_prefix('=')
+        && later_text.starts_with(char::is_alphanumeric)
+    {
+        return Some(format!(
+            "That set {key} to `{value}`. To set it to {later_text}, type {colon}{key}={later_text}"
         ));
     }
 
@@ -58,6 +76,11 @@ fn suggest_preposition(
     let (request, last_word) = text.rsplit_once(' ')?;
     let server = scope.names.of(scope.parse_server(last_word).ok()?);
 
+    // In `cas 5 x 1 2`, the number at the end is a value, and another word is the server.
+    if request.contains(' ') && last_word.parse::<u64>().is_ok() {
+        return None;
+    }
+
     let colon = scope.command_prefix;
     is_request(request).then(|| format!("To send it to {server}, type {colon}{verb} {request} at {server}"))
 }
@@ -68,6 +91,15 @@ fn suggest_assignment(text: &str, scope: &CommandScope<'_>) -> Option<String> {
     let [key, value] = words[..] else {
         return None;
     };
+
+    // The first word of `del x` or `append x` is a verb, and was not meant as a key.
+    let is_request = matches!(
+        parse_action(text, scope),
+        Ok(Action::Propose { .. } | Action::Do(Command::Read { .. }))
+    );
+    if !text.contains('=') && (is_request || begins_with_store_verb(text)) {
+        return None;
+    }
 
     let key = key.trim_end_matches(':');
     Some(format!(
