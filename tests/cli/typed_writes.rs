@@ -105,6 +105,9 @@ fn a_request_that_does_something_unexpected_names_the_likely_line() {
     for (line, advice) in [
         ("write y=2 S3", "type write y=2 at S3"),
         ("write delete y S3", "type write delete y at S3"),
+        ("write y=2 on S3", "type write y=2 at S3"),
+        ("write y = 2 S3", "type write y = 2 at S3"),
+        ("read x on 3", "type read x at S3"),
         ("read x 3", "type read x at S3"),
         ("read x S3", "type read x at S3"),
         ("x+=1", "the key `x+`"),

@@ -8,7 +8,7 @@ use raft_simulator::playground::Command;
 use super::arguments::{ParseContext, parse_server_word};
 
 /// The words that can stand between a request and its server.
-const PREPOSITIONS: [&str; 5] = ["at", "via", "to", "from", "on"];
+const PREPOSITIONS: [&str; 4] = ["at", "via", "to", "from"];
 /// The number of words in the store's longest request, `cas x 1 2`.
 const REQUEST_WORDS_MAX: usize = 4;
 

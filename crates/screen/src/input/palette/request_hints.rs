@@ -2,7 +2,7 @@
 //!
 //! The log accepts any text, so these requests still run. The hint follows their result.
 
-use raft_play_files::__private::language::split_at_prepositions;
+use raft_play_files::__private::language::{compact_spaced_assignment, split_at_prepositions};
 use raft_server::machine::KeyValueCommand;
 use raft_simulator::__private::begins_with_store_verb;
 use raft_simulator::playground::Command;
@@ -66,7 +66,8 @@ fn explain_surprising_assignment(key: &str, value: &str, scope: &CommandScope<'_
         .then(|| format!("That set {key} to `{value}`. Type each write on a line of its own"))
 }
 
-/// Suggests `write x=1 at S3` for `write x=1 S3`, whose server has become part of its text.
+/// Suggests `write x=1 at S3` for `write x=1 S3` and `write x=1 on S3`, whose server has become part
+/// of the text.
 fn suggest_preposition(
     verb: &str,
     text: &str,
@@ -74,6 +75,7 @@ fn suggest_preposition(
     scope: &CommandScope<'_>,
 ) -> Option<String> {
     let (request, last_word) = text.rsplit_once(' ')?;
+    let request = request.strip_suffix(" on").unwrap_or(request);
     let server = scope.names.of(scope.parse_server(last_word).ok()?);
 
     // In `cas 5 x 1 2`, the number at the end is a value, and another word is the server.
@@ -116,11 +118,12 @@ fn explain_server_in_text(text: &str, scope: &CommandScope<'_>) -> Option<String
     let ends_with_server = scope.parse_server(server).is_ok() && server.parse::<u64>().is_err();
     (ends_with_server && !is_store_command(request)).then(|| {
         format!(
-            "That wrote the whole text `{text}`. A server can only follow x=1, delete x, append x 1 or cas x 1 2"
+            "That wrote the whole text `{text}`. \
+             A server can only follow x=1, delete x, append x 1 or cas x 1 2"
         )
     })
 }
 
 fn is_store_command(text: &str) -> bool {
-    KeyValueCommand::parse(text.as_bytes()).is_ok()
+    KeyValueCommand::parse(text.as_bytes()).is_ok() || compact_spaced_assignment(text).is_some()
 }

@@ -66,7 +66,8 @@ pub(super) fn describe_unusable_files(error: &WorldError) -> Option<String> {
         _ => return None,
     };
     Some(format!(
-        "{problem}; put its files back and start the program again, or replace it with `remove`, `join` and `promote`"
+        "{problem}; put its files back and start the program again, \
+         or replace it with `remove`, `join` and `promote`"
     ))
 }
 
