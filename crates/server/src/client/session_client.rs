@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::Client;
 use super::error::AskError;
-use super::requester::RetryingRequester;
+use super::requester::{RetryingRequester, await_ticket};
 use super::ticket::{Done, ReadDone};
 use super::waiting::block_on;
 
@@ -65,9 +65,8 @@ impl SessionClient {
     ///
     /// The same as for [`propose`](Self::propose).
     pub async fn propose_async(&mut self, command: impl Into<Bytes>) -> Result<Done, AskError> {
-        self.requester
-            .propose_exactly_once(command.into(), Client::propose_in)
-            .await
+        let attempt = |server: &Client, command, expiry| await_ticket(server.propose_in(command), expiry);
+        self.requester.propose_exactly_once(command.into(), attempt).await
     }
 
     /// Sends a query to the state machine. The read is linearizable, like [`Client::read`].

@@ -119,6 +119,15 @@ fn to_result<T>(reply: ClientAnswer, extract: fn(&ClientAnswer) -> Option<T>) ->
     Err(AskError::Unknown)
 }
 
+/// Converts the answer to a command, without cloning it.
+#[inline]
+pub(super) fn into_done(reply: ClientAnswer) -> Result<Done, AskError> {
+    match reply {
+        ClientAnswer::Done { index, answer } => Ok(Done { index, answer }),
+        reply => to_result(reply, as_done),
+    }
+}
+
 pub(crate) fn as_done(reply: &ClientAnswer) -> Option<Done> {
     let ClientAnswer::Done { index, answer } = reply else {
         return None;
