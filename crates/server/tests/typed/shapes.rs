@@ -1,21 +1,31 @@
 //! Random values of serde's shapes come back equal, or are refused by name.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU8;
 
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use raft_server::Typed;
-use serde::{Deserialize, Serialize};
+use raft_server::machine::StateMachine;
+use ron::value::RawValue;
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 
-use super::encoding::{Cell, round_trip};
+use super::encoding::{Cell, Value, round_trip};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 enum Shape {
     Unit,
     Empty {},
     Numbers(i8, u64, f32, f64),
+    Wide(i128, u128, Vec<f64>),
+    Structs(Nothing, Pair),
+    Keys(
+        BTreeMap<String, bool>,
+        BTreeMap<i8, Option<()>>,
+        BTreeMap<Option<Side>, Side>,
+    ),
     Letters(char, String, bool, ()),
     #[serde(rename = "re-named")]
     Bytes(bytes::Bytes),
@@ -34,6 +44,18 @@ enum Shape {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Newtype<V>(V);
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Nothing;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Pair(Option<bool>, Vec<Side>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum Side {
+    Left,
+    None,
+}
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Fields {
@@ -70,7 +92,17 @@ struct Flat {
 }
 
 fn leaves() -> impl Strategy<Value = Shape> {
+    let side = || prop::sample::select(vec![Side::Left, Side::None]);
+    let keys = (
+        btree_map("[a:}]{0,2}", any::<bool>(), 0..3),
+        btree_map(any::<i8>(), any::<Option<()>>(), 0..3),
+        btree_map(proptest::option::of(side()), side(), 0..3),
+    );
     prop_oneof![
+        keys.prop_map(|all| Shape::Keys(all.0, all.1, all.2)),
+        (any::<(i128, u128)>(), vec(-9.0..9.0, 0..3)).prop_map(|(all, list)| Shape::Wide(all.0, all.1, list)),
+        (any::<Option<bool>>(), vec(side(), 0..3))
+            .prop_map(|all| Shape::Structs(Nothing, Pair(all.0, all.1))),
         Just(Shape::Unit),
         Just(Shape::Empty {}),
         any::<(i8, u64, f32, f64)>().prop_map(|all| Shape::Numbers(all.0, all.1, all.2, all.3)),
@@ -166,15 +198,68 @@ proptest! {
         let (front, back) = letters.split_at(place.index(letters.len()));
         let insertions = [
             "", " ", ",", "(", ")", "-", "+", "0", "_", ".", "u8", "r#", "\"", "/**/", "//", "new:1,",
-            "#![enable(implicit_some)]",
+            "#![enable(implicit_some)]", "[", "]", "{", "}", ":", "e1", "Some(", "None", "new:None,",
         ];
         for insertion in insertions {
             for back in [back, &back[1..]] {
                 let text = String::from_iter(front) + insertion + &String::from_iter(back);
                 let own = Typed::<Cell<Shape>>::decode(text.as_bytes());
                 prop_assert_eq!(own.ok(), ron::from_str(&text).ok(), "{}", text);
+
+                // After a space at the end, RON reads the whole text. It must find the same lost fields.
+                let refusal_of = |text: &str| Typed::<Cell<Shape>>::substitute_for(text.as_bytes()).is_some();
+                prop_assert_eq!(refusal_of(&text), refusal_of(&format!("{text} ")), "{}", text);
             }
         }
+    }
+}
+
+#[track_caller]
+fn assert_read_as_by_ron<V: Value>(text: &str) {
+    let own = Typed::<Cell<V>>::decode(text.as_bytes());
+    assert_eq!(own.ok(), ron::from_str(text).ok(), "{text}");
+}
+
+#[test]
+fn type_that_catches_errors_gets_the_value_that_ron_gives_it() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(bound(deserialize = "V: Deserialize<'de>"))]
+    struct OrNothing<V>(#[serde(deserialize_with = "discard_error")] Option<V>);
+
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct OrMessage(#[serde(deserialize_with = "keep_message")] Result<NonZeroU8, String>);
+
+    #[expect(clippy::unnecessary_wraps, reason = "serde needs this type")]
+    fn discard_error<'de, V: Deserialize<'de>, D: Deserializer<'de>>(
+        input: D,
+    ) -> Result<Option<V>, D::Error> {
+        Ok(V::deserialize(input).ok())
+    }
+
+    #[expect(clippy::unnecessary_wraps, reason = "serde needs this type")]
+    fn keep_message<'de, D: Deserializer<'de>>(input: D) -> Result<Result<NonZeroU8, String>, D::Error> {
+        Ok(NonZeroU8::deserialize(input).map_err(|error| error.to_string()))
+    }
+
+    for text in ["(1)", "(0)", "(300)", "()", "(x)"] {
+        assert_read_as_by_ron::<OrNothing<NonZeroU8>>(text);
+        assert_read_as_by_ron::<OrMessage>(text);
+    }
+    for text in ["([1])", "([0])", "([0)", "([1,0)", "([1)"] {
+        assert_read_as_by_ron::<OrNothing<Vec<NonZeroU8>>>(text);
+    }
+    for text in ["((1)", "((1,)", "((1))"] {
+        assert_read_as_by_ron::<OrNothing<(u8, u8)>>(text);
+    }
+}
+
+#[test]
+fn raw_values_and_flattened_keys_are_read_as_ron_reads_them() {
+    for text in ["( 1 ,Some( 2 ))", "(1,Some(2))", "((1),None)"] {
+        assert_read_as_by_ron::<(Box<RawValue>, Option<Box<RawValue>>)>(text);
+    }
+    for text in [r#"{"type":1,"größe":"Unit"}"#, r#"{type:1,größe:"Unit"}"#] {
+        assert_read_as_by_ron::<Flat>(text);
     }
 }
 

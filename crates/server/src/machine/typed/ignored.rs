@@ -30,11 +30,11 @@ pub(super) fn deserialize<'de, V: Deserialize<'de>, D: Deserializer<'de>>(
 ) -> Result<(V, IgnoredFields), D::Error> {
     let notes = IgnoredFieldNotes::default();
     let value = V::deserialize(IgnoredFieldAdapter::new(deserializer, &notes))?;
-    Ok((value, notes.ignored.into_inner()))
+    Ok((value, notes.into_ignored_fields()))
 }
 
 #[derive(Default)]
-struct IgnoredFieldNotes<'de> {
+pub(super) struct IgnoredFieldNotes<'de> {
     /// The last string that was visited. When a value is ignored, this is the name of its field.
     last_text: Cell<Cow<'de, str>>,
     /// True if `None` was visited.
@@ -42,16 +42,28 @@ struct IgnoredFieldNotes<'de> {
     ignored: RefCell<IgnoredFields>,
 }
 
+impl<'de> IgnoredFieldNotes<'de> {
+    #[inline]
+    pub(super) fn record_text(&self, text: &'de str) {
+        self.last_text.set(text.into());
+    }
+
+    #[inline]
+    pub(super) fn into_ignored_fields(self) -> IgnoredFields {
+        self.ignored.into_inner()
+    }
+}
+
 /// Wraps a deserializer, a visitor or one of their helpers. It also wraps everything that it passes on, so
 /// that it sees nested values.
-struct IgnoredFieldAdapter<'notes, 'de, X> {
+pub(super) struct IgnoredFieldAdapter<'notes, 'de, X> {
     inner: X,
     notes: &'notes IgnoredFieldNotes<'de>,
 }
 
 impl<'notes, 'de, X> IgnoredFieldAdapter<'notes, 'de, X> {
     #[inline]
-    fn new(inner: X, notes: &'notes IgnoredFieldNotes<'de>) -> Self {
+    pub(super) fn new(inner: X, notes: &'notes IgnoredFieldNotes<'de>) -> Self {
         Self { inner, notes }
     }
 }
@@ -130,7 +142,7 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for IgnoredFieldAdapter<'_, 'd
         if !name.is_empty() {
             ignored.all.insert(name);
         }
-        ignored.all.extend(value_notes.ignored.into_inner().all);
+        ignored.all.extend(value_notes.into_ignored_fields().all);
         Ok(value)
     }
 }
@@ -167,7 +179,7 @@ impl<'de, X: Visitor<'de>> Visitor<'de> for IgnoredFieldAdapter<'_, 'de, X> {
     }
 
     fn visit_borrowed_str<E: Error>(self, text: &'de str) -> Result<X::Value, E> {
-        self.notes.last_text.set(text.into());
+        self.notes.record_text(text);
         self.inner.visit_borrowed_str(text)
     }
 
