@@ -67,6 +67,11 @@ fn command(serial: u64) -> SessionCommand {
     }
 }
 
+pub(crate) fn unanswered_batch() -> BatchReply {
+    let (batch, _) = CallBatch::begin(command(1), Instant::now() + HOUR, 1);
+    BatchReply::new(batch)
+}
+
 #[expect(clippy::unnecessary_wraps, reason = "tests compare it with results")]
 fn done(index: u64) -> Result<Done, AskError> {
     Ok(Done {
