@@ -302,7 +302,7 @@ impl SimulatedHost {
             keeper: PieceKeeper::default(),
             reads: VecDeque::new(),
         };
-        self.set_timers(&mut process, now);
+        process.set_timers(now, self.draw_election_timeout());
         Ok(process)
     }
 
@@ -318,10 +318,24 @@ impl SimulatedHost {
         }
         process.expire_timers(now);
         process.admit_inputs(local_time(now))?;
-        process
-            .node
-            .act(local_time(now), &mut process.effects, &mut NoopObserver)?;
 
+        // As in `Engine::step_node_until_no_work_is_left`, other threads start before postponed entries are
+        // applied.
+        let timeout = self.draw_election_timeout();
+        let mut sent = Vec::new();
+        let mut must_still_apply = true;
+        while must_still_apply {
+            let SimulatedProcess { node, effects, .. } = process;
+            must_still_apply = node.act_and_postpone_applying(local_time(now), effects, &mut NoopObserver)?;
+            sent.append(&mut effects.sent);
+            self.execute_effects(process, now);
+            process.set_timers(now, timeout);
+        }
+        process.effects.sent = sent;
+        Ok(())
+    }
+
+    fn execute_effects(&mut self, process: &mut SimulatedProcess, now: u64) {
         self.run_apply_thread(process, now);
         let effects = &mut process.effects;
         process
@@ -334,22 +348,11 @@ impl SimulatedHost {
         self.snapshot_failures.extend(effects.snapshot_failure.take());
         effects.commit = None;
         effects.routes.clear();
-        self.set_timers(process, now);
-        Ok(())
     }
 
-    fn set_timers(&mut self, process: &mut SimulatedProcess, now: u64) {
-        let effects = &mut process.effects;
-        let timeout = ELECTION_TIMEOUT + self.random.u64(..ELECTION_TIMEOUT * 4 / 10);
-        let timers = [
-            (effects.election.take(), &mut process.election, timeout),
-            (effects.heartbeat.take(), &mut process.heartbeat, HEARTBEAT),
-        ];
-        for (change, timer, time) in timers {
-            if let Some(change) = change {
-                *timer = (change == TimerChange::Restart).then_some(now + time);
-            }
-        }
+    /// A tick draws once, however many steps it has. So a seed keeps its later faults.
+    fn draw_election_timeout(&mut self) -> u64 {
+        ELECTION_TIMEOUT + self.random.u64(..ELECTION_TIMEOUT * 4 / 10)
     }
 
     /// Does the work of the threads for syncs, snapshots and reads.
@@ -417,6 +420,18 @@ impl SimulatedHost {
 }
 
 impl SimulatedProcess {
+    fn set_timers(&mut self, now: u64, election_timeout: u64) {
+        let timers = [
+            (self.effects.election.take(), &mut self.election, election_timeout),
+            (self.effects.heartbeat.take(), &mut self.heartbeat, HEARTBEAT),
+        ];
+        for (change, timer, time) in timers {
+            if let Some(change) = change {
+                *timer = (change == TimerChange::Restart).then_some(now + time);
+            }
+        }
+    }
+
     fn expire_timers(&mut self, now: u64) {
         if self.election.take_if(|due| *due <= now).is_some() {
             self.inputs.push(NodeInput::ElectionTimeout);
