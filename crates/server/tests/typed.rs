@@ -1,6 +1,8 @@
 //! A `Typed` state machine never loses a write silently, whatever its types are and however they change.
 
+mod batches;
 mod changes;
+mod copies;
 mod encoding;
 mod failures;
 mod handle;

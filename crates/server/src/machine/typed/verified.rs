@@ -1,72 +1,83 @@
 //! Sorts and verifies a snapshot on the thread that stores it. That takes longer than writing it, and
-//! commands need not wait for it.
+//! commands need not wait for it. With [a copy of the state](Machine::copy_for_snapshot), that thread also
+//! does the writing.
 
 use std::io::{self, Read};
-use std::sync::Arc;
-
-use bytes::{Buf, Bytes};
+use std::panic::{AssertUnwindSafe, UnwindSafe};
+use std::sync::{Arc, LazyLock};
 
 use super::Machine;
 use super::encoding::{RoundTripError, to_write_error};
 use super::fingerprint::ValueFingerprint;
-use super::round_trip::{RoundTripWarning, check_round_trip};
+use super::round_trip::check_round_trip;
 use super::unsorted::UnsortedRonText;
 use super::writer::write_text_and_fingerprint;
 
-/// An encoded state that is verified on its first read. Reading fails if it would come back changed.
+/// A state that is verified on its first read. Reading fails if it would come back changed.
+///
+/// Clones share the work and its result, and each has its own position.
 #[derive(Clone, Debug)]
 pub(super) struct LazilyVerifiedSnapshot {
-    /// `None` after the verification. A server drops its own clone first, so the text is not copied.
-    unverified: Option<Arc<UnverifiedSnapshot>>,
-    /// `None` until the verification has succeeded.
-    bytes: Option<Bytes>,
+    result: Arc<LazyLock<Verification, PendingVerification>>,
+    /// The number of bytes that were read.
+    position: usize,
 }
 
-/// An encoded state that is neither sorted nor verified.
-#[derive(Clone, Debug)]
-struct UnverifiedSnapshot {
-    text: UnsortedRonText,
-    fingerprint: ValueFingerprint,
-    check_round_trip: fn(&str, &ValueFingerprint) -> Result<Option<RoundTripWarning>, RoundTripError>,
-}
+type Verification = Result<String, RoundTripError>;
+type PendingVerification = Box<dyn FnOnce() -> Verification + Send + UnwindSafe>;
 
 impl LazilyVerifiedSnapshot {
-    pub(super) fn encode<T: Machine>(state: &T) -> Result<Self, RoundTripError> {
-        let (text, fingerprint) = write_text_and_fingerprint(state).map_err(to_write_error::<T>)?;
-        let unverified = UnverifiedSnapshot {
-            text,
-            fingerprint,
-            check_round_trip: check_round_trip::<T>,
+    /// Copies a state, or writes it if it has no copy. Later changes of the state do not affect the result.
+    pub(super) fn capture<T: Machine>(state: &T, may_warn: bool) -> Result<Self, RoundTripError> {
+        let pending: PendingVerification = if let Some(copy) = state.copy_for_snapshot() {
+            // A panic drops the copy, so no code sees it afterwards.
+            let copy = AssertUnwindSafe(copy);
+            Box::new(move || {
+                let (text, fingerprint) = write_state::<T>(&copy)?;
+                // While the copy exists, each command may have to clone what it changes.
+                drop(copy);
+                sort_and_verify::<T>(text, &fingerprint, may_warn)
+            })
+        } else {
+            let (text, fingerprint) = write_state(state)?;
+            Box::new(move || sort_and_verify::<T>(text, &fingerprint, may_warn))
         };
+
         Ok(Self {
-            unverified: Some(Arc::new(unverified)),
-            bytes: None,
+            result: Arc::new(LazyLock::new(pending)),
+            position: 0,
         })
     }
 
-    /// Sorts and verifies the state. Only the first call does anything.
-    pub(super) fn verify(&mut self) -> Result<Option<RoundTripWarning>, RoundTripError> {
-        let Some(unverified) = self.unverified.take() else {
-            return Ok(None);
-        };
-
-        let unverified = Arc::unwrap_or_clone(unverified);
-        let text = unverified.text.into_sorted();
-        let warning = (unverified.check_round_trip)(&text, &unverified.fingerprint)?;
-        self.bytes = Some(text.into());
-        Ok(warning)
+    /// Returns the verified text. Only the first call does the work.
+    pub(super) fn verify(&self) -> io::Result<&str> {
+        let verification = LazyLock::force(&self.result).as_deref();
+        verification.map_err(|mismatch| io::Error::other(mismatch.to_string()))
     }
+}
+
+fn write_state<T: Machine>(state: &T) -> Result<(UnsortedRonText, ValueFingerprint), RoundTripError> {
+    write_text_and_fingerprint(state).map_err(to_write_error::<T>)
+}
+
+fn sort_and_verify<T: Machine>(
+    text: UnsortedRonText,
+    fingerprint: &ValueFingerprint,
+    may_warn: bool,
+) -> Verification {
+    let text = text.into_sorted();
+    let warning = check_round_trip::<T>(&text, fingerprint)?;
+    if may_warn && let Some(warning) = warning {
+        warning.warn_once();
+    }
+    Ok(text)
 }
 
 impl Read for LazilyVerifiedSnapshot {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if let Some(warning) = self.verify().map_err(io::Error::other)? {
-            warning.warn_once();
-        }
-
-        match &mut self.bytes {
-            Some(bytes) => bytes.reader().read(buffer),
-            None => Err(io::Error::other("the state has failed its verification")),
-        }
+        let mut unread = &self.verify()?.as_bytes()[self.position..];
+        let count = unread.read(buffer)?;
+        self.position += count;
+        Ok(count)
     }
 }
