@@ -62,6 +62,12 @@ def etcd(clients: int) -> Result:
         return driver(PEERS / "peer-etcd", f"{WRITES} --endpoints {','.join(urls)}", clients)
 
 
+def batching_openraft(clients: int) -> Result:
+    """Returns the better result, with one or with two open batches."""
+    options = [f"--seconds 1 --openraft-batches {batches}" for batches in (1, 2)]
+    return max(driver(PEERS / "peers-deployed", words, clients) for words in options)
+
+
 def compare(name: str, own: Measure, peer: Measure) -> None:
     for clients in (1, 64, 1024):
         rounds = [(*own(clients), *peer(clients)) for _ in range(ROUNDS)]
@@ -83,6 +89,7 @@ def main() -> None:
     ]:
         compare(name, partial(driver, OWN, f"bench {work} {own}"), partial(driver, PEERS / program, f"{work} {peer}"))
     compare("handle", partial(driver, PEERS / "own-handle", work), partial(driver, PEERS / "peer-openraft", work))
+    compare("handle, deployed", partial(driver, PEERS / "peers-deployed", "--seconds 1"), batching_openraft)
     compare("service", service, etcd)
 
 

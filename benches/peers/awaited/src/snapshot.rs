@@ -1,6 +1,9 @@
 //! Measures how long the snapshot of a large `Machine` delays writes, and how much memory it takes.
+//!
+//! With `--copy yes`, the state machine gives the snapshot a copy of its state.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use peers_common::Args;
@@ -10,27 +13,37 @@ use serde::{Deserialize, Serialize};
 /// An account takes 100 bytes in a snapshot.
 const ACCOUNTS_PER_MB: u64 = 10_000;
 
-#[derive(Debug, Default, Serialize, Deserialize)]
-struct Bank(HashMap<String, Account>);
+const SHARDS: u64 = 1024;
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Bank<const HAS_COPY: bool> {
+    shards: HashMap<u64, Arc<HashMap<String, Account>>>,
+    accounts: u64,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Account {
     owner: String,
     balance: u64,
 }
 
-impl Machine for Bank {
+impl<const HAS_COPY: bool> Machine for Bank<HAS_COPY> {
     /// The number of new accounts.
     type Command = u64;
     type Answer = ();
 
     fn apply(&mut self, accounts: u64) {
         for _ in 0..accounts {
-            let number = self.0.len();
+            let number = self.accounts;
+            self.accounts += 1;
             let owner = format!("{number:060}");
-            self.0
-                .insert(format!("{number:016}"), Account { owner, balance: 0 });
+            let shard = Arc::make_mut(self.shards.entry(number % SHARDS).or_default());
+            shard.insert(format!("{number:016}"), Account { owner, balance: 0 });
         }
+    }
+
+    fn copy_for_snapshot(&self) -> Option<Self> {
+        HAS_COPY.then(|| self.clone())
     }
 }
 
@@ -43,15 +56,23 @@ fn peak_memory_mb() -> u64 {
 
 fn main() {
     let args = Args::parse();
+    if args.opt_bool("copy", false) {
+        measure_snapshot::<Bank<true>>(&args);
+    } else {
+        measure_snapshot::<Bank<false>>(&args);
+    }
+}
+
+fn measure_snapshot<B: Machine<Command = u64, Answer = ()>>(args: &Args) {
     let folder = tempfile::tempdir_in(&args.dir).unwrap();
-    let cluster = Cluster::in_directory(args.nodes as u64, folder.path(), Typed::<Bank>::default).unwrap();
-    let bank = cluster.wait_for_leader().handle::<Bank>().unwrap();
+    let cluster = Cluster::in_directory(args.nodes as u64, folder.path(), Typed::<B>::default).unwrap();
+    let bank = cluster.wait_for_leader().handle::<B>().unwrap();
     let bank = bank.with_timeout(Duration::MAX);
     for _ in 0..args.opt_u64("state-mb", 100) {
         bank.execute(ACCOUNTS_PER_MB).wait().unwrap();
     }
     for server in cluster.servers() {
-        server.handle::<Bank>().unwrap().read(|_| ()).wait().unwrap();
+        server.handle::<B>().unwrap().read(|_| ()).wait().unwrap();
     }
 
     let memory = peak_memory_mb();
@@ -64,7 +85,7 @@ fn main() {
     let mut pause = Duration::ZERO;
     while !cluster.servers().iter().all(has_snapshot) {
         let sent = Instant::now();
-        bank.execute(0).wait().unwrap();
+        bank.execute(1).wait().unwrap();
         pause = pause.max(sent.elapsed());
         std::thread::sleep(Duration::from_millis(10));
     }
