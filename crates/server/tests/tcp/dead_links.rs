@@ -196,6 +196,22 @@ mod with_few_files {
     }
 
     #[test]
+    fn links_that_have_ended_do_not_count_towards_the_limit() {
+        run_with_few_files(|| {
+            let (server, address) = start_single(PlainTcp);
+
+            for _ in 0..2 * LINK_LIMIT {
+                let mut link = open_link(2, 0, address);
+                link.shutdown(Shutdown::Write).unwrap();
+
+                // A refusal would have a reason.
+                assert_eq!(link.read(&mut [0]).unwrap(), 0);
+            }
+            assert_eq!(server.status().unwrap().link_errors, 0);
+        });
+    }
+
+    #[test]
     fn both_servers_report_a_link_beyond_the_limit() {
         run_with_few_files(|| {
             let (server, address) = start_single(PlainTcp);

@@ -180,6 +180,28 @@ fn refuses_another_untagged_variant_although_its_content_may_differ() {
 }
 
 #[test]
+fn reordered_collection_excuses_no_change_beside_it() {
+    /// Differences are ordered by the names of their fields.
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct Between {
+        a_list: Vec<u8>,
+        b_number: u8,
+        c_list: Vec<u8>,
+    }
+
+    let original = "(a_list:[1,2],b_number:1,c_list:[1,2])";
+    for copy in [
+        "(a_list:[2,1],b_number:2,c_list:[1,2])",
+        "(a_list:[1,2],b_number:2,c_list:[2,1])",
+    ] {
+        assert_change_is_refused::<Between>(original, copy);
+    }
+
+    COPY.set("(a_list:[2,1],b_number:1,c_list:[2,1])");
+    assert!(is_accepted(&Misread(ron::from_str::<Between>(original).unwrap())));
+}
+
+#[test]
 fn skipped_field_inside_a_field_excuses_no_change_outside() {
     #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
     struct Outer {
