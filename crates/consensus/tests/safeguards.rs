@@ -1,7 +1,7 @@
 //! The precautions of real servers. They are off until `Raft::enable_safeguards` is called.
 
 use raft_consensus::__private::{LogRoom, take_contradicting_leader, take_failing_follower};
-use raft_consensus::types::NodeId;
+use raft_consensus::types::{Message, NodeId};
 
 use crate::common::server::{
     Boot, Server, append, heartbeat_round, in_round, matched, messages, of, piece, received,
@@ -44,6 +44,40 @@ fn leader_that_contradicts_committed_entry_is_reported_once() {
             Some(NodeId::new(3))
         );
         assert_eq!(take_contradicting_leader(&mut follower.raft), None);
+    }
+}
+
+/// Returns the leader that a follower reports after `message`. It has compacted entries of the terms 1, 2, 2.
+fn report_after_compaction(message: Message) -> Option<NodeId> {
+    let mut follower = of(2, 3).start().with_safeguards();
+    follower.receive(1, 2, append((0, 0), &[1, 2, 2], 3));
+    follower.snapshot();
+    assert_eq!(follower.raft.state().persistent.log.base().index.number(), 3);
+
+    follower.receive(3, 3, message);
+    take_contradicting_leader(&mut follower.raft)
+}
+
+#[test]
+fn leader_with_later_term_at_compacted_index_is_reported() {
+    for contradiction in [
+        append((1, 1), &[3], 0),
+        append((2, 3), &[], 0),
+        piece((2, 3), 7, 0..24),
+    ] {
+        assert_eq!(report_after_compaction(contradiction), Some(NodeId::new(3)));
+    }
+}
+
+#[test]
+fn leader_that_repeats_compacted_entries_is_not_reported() {
+    for repetition in [
+        append((0, 0), &[1], 0),
+        append((1, 1), &[2], 0),
+        append((1, 1), &[2, 2, 3], 0),
+        piece((2, 2), 7, 0..24),
+    ] {
+        assert_eq!(report_after_compaction(repetition), None);
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::event::IgnoreReason;
 use crate::raft::Raft;
 use crate::state::Role;
-use crate::types::{AppendEntries, Message, NodeId, Term};
+use crate::types::{AppendEntries, LogPosition, Message, NodeId, Term};
 
 impl Raft {
     /// Returns the reason to ignore a message, or `None` if it must be processed.
@@ -77,12 +77,19 @@ impl Raft {
         } else {
             request.entries.entry(index).map(|entry| entry.term)
         };
+        leader_term.is_some_and(|term| self.contradicts_committed_entry(LogPosition::new(index, term)))
+    }
 
-        // The terms of compacted entries are unknown and can't contradict the request.
-        let own_term = self.state.persistent.log.term_at(index);
-        match (leader_term, own_term) {
-            (Some(leader_term), Some(own_term)) => leader_term != own_term,
-            (None, _) | (_, None) => false,
+    /// True if a leader can't have an entry at `position`, whose index must be committed.
+    pub(super) fn contradicts_committed_entry(&self, position: LogPosition) -> bool {
+        let log = &self.state.persistent.log;
+        if let Some(own_term) = log.term_at(position.index) {
+            return position.term != own_term;
         }
+
+        // The entry was compacted. Terms never decrease in a log, so its term was at most that of the last
+        // compacted entry. Only real servers use this bound, because it would change saved runs with a broken
+        // rule.
+        self.safeguards.is_some() && position.term > log.base().term
     }
 }

@@ -446,7 +446,7 @@ impl Raft {
         if last.index > commit {
             log.term_at(commit).is_some_and(|term| term > last.term)
         } else {
-            log.term_at(last.index).is_some_and(|term| term != last.term)
+            self.contradicts_committed_entry(last)
         }
     }
 

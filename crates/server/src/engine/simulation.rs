@@ -65,6 +65,8 @@ const FILLING_FAULTS: [InjectedHostFault; 3] = [
 enum SimulationViolation {
     #[error("{0} has stopped: {1}")]
     Stopped(NodeId, String),
+    #[error("{0} has raised a false alarm")]
+    FalseAlarm(NodeId),
     #[error("the log of {0} takes {1} bytes of memory")]
     Memory(NodeId, u64),
     #[error("request {0} has a wrong result")]

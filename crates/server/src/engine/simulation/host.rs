@@ -247,6 +247,9 @@ impl SimulatedHost {
             free,
         });
         self.step(&mut process, now).map_err(stopped)?;
+        if process.node.take_contradicting_leader().is_some() {
+            return Err(SimulationViolation::FalseAlarm(id));
+        }
 
         if self.has_fault(InjectedHostFault::CutOff) {
             process.effects.sent.clear();
