@@ -12,7 +12,7 @@ mod shapes;
 mod tcp_cluster;
 mod time;
 mod upgrade;
-mod warnings;
+pub(crate) mod warnings;
 
 use std::path::Path;
 use std::time::Duration;

@@ -43,9 +43,11 @@ impl DataLossAlarm {
             Self::ContradictedCommit { leader } => format!(
                 "the leader {leader} has contradicted an entry that {node} knew to be committed. {node} may have \
                  the only copy of acknowledged writes, which a start would overwrite. Stop all servers, and copy \
-                 their folders. To keep the data of {node}, recover the cluster from this folder, with `serve \
-                 --recover` or `Recovery`. To keep that of {leader}, start the other servers, remove {node}, and \
-                 let a new server join"
+                 their folders. Then choose whose data to keep: that of {node}, or that of {leader}. If you have just \
+                 recovered {leader}, choose {leader} again. Recover the cluster from that server's folder, with \
+                 `serve --recover` or `Recovery`: continue alone, and let the others join with empty folders. If \
+                 {leader} has a majority without {node}, you can instead start the other servers, remove {node}, \
+                 and let a new server join"
             ),
         }
     }

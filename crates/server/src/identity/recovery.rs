@@ -35,6 +35,10 @@ const ALARM_TERM_GAP: u64 = 1_000_000;
 const KEPT_MAJORITY_RISK: &str = "the other members are a majority of the old voters. They can elect a leader \
     that overwrites the entries that only this server has. Keep fewer of them, and add new servers later";
 
+const KEPT_HISTORY_RISK: &str = "the others may have the history that this recovery discards. If one has it in a \
+    snapshot, it raises an alarm, and no longer takes part. To be safe, continue alone, and let the others join with \
+    empty folders";
+
 /// A stopped server that can continue without the majority of its old cluster.
 ///
 /// **This can lose acknowledged writes**: the lost servers may have had entries that no other
@@ -128,6 +132,9 @@ impl Recovery {
     /// configuration, so they can elect a leader without this server. That leader would overwrite the new
     /// configuration, and every entry that only this server has. Without an alarm, the call only warns of that.
     ///
+    /// **After an alarm, continue alone, and let the others join with empty folders.** A kept server can't
+    /// discard the contradicting entries if they are in its snapshot. The call warns if it keeps another server.
+    ///
     /// # Errors
     ///
     /// Returns an error if this server is not a voter of the configuration, or if the disk fails. A server
@@ -153,7 +160,7 @@ impl Recovery {
         self.write_as_leader(term, None, append)
     }
 
-    /// Fails if this server can't continue with `members`. Warns if they could overwrite its entries.
+    /// Fails if this server can't continue with `members`. Warns if they could overwrite or contradict its entries.
     fn check_new_members(&self, members: &Configuration) -> Result<(), ServerError> {
         let refuse = |reason| {
             let source = BeginError::Configuration {
@@ -171,17 +178,16 @@ impl Recovery {
         let is_kept_other = |voter: &&NodeId| **voter != self.id && members.is_member(**voter);
         let is_majority_kept =
             |voters: &BTreeSet<NodeId>| voters.iter().filter(is_kept_other).count() >= majority_of(voters);
-        if !self.configuration().electorates().any(is_majority_kept) {
-            return Ok(());
-        }
+        let keeps_majority = self.configuration().electorates().any(is_majority_kept);
+        let keeps_others = members.members().len() > 1;
 
-        if self.alarm.is_some() {
-            return refuse(KEPT_MAJORITY_RISK);
-        }
-        stderr_log::warn(format_args!(
-            "{} continues with {members}, but {KEPT_MAJORITY_RISK}",
-            self.id
-        ));
+        let risk = match (self.alarm.is_some(), keeps_majority) {
+            (true, true) => return refuse(KEPT_MAJORITY_RISK),
+            (false, true) => KEPT_MAJORITY_RISK,
+            (true, false) if keeps_others => KEPT_HISTORY_RISK,
+            (_, false) => return Ok(()),
+        };
+        stderr_log::warn(format_args!("{} continues with {members}, but {risk}", self.id));
         Ok(())
     }
 

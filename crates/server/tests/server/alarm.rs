@@ -13,6 +13,7 @@ use raft_server::{
 use super::PATIENCE;
 use super::identity::{founders, patiently};
 use super::lost_folder::{Three, read, write};
+use crate::typed::warnings::check_printed_lines;
 
 fn copy_folder(from: &Path, to: &Path) {
     fs::create_dir(to).unwrap();
@@ -198,6 +199,69 @@ fn a_recovery_that_keeps_a_minority_keeps_its_data() {
 
     let servers = [kept_id, alarmed_id].map(|id| three.start(id, Begin::Continue));
     assert_eq!(servers.each_ref().map(read), ["new", "new"]);
+}
+
+/// Takes a snapshot of all that a server has applied.
+fn take_whole_snapshot(server: &Server) {
+    let applied = server.status().unwrap().applied;
+    server.take_snapshot();
+    let has_snapshot = |status: &Status| status.snapshot >= applied;
+    server.watch().wait_for(has_snapshot, PATIENCE).unwrap();
+}
+
+#[test]
+fn a_server_that_has_compacted_its_log_raises_the_alarm_too() {
+    let three = Three::new(0);
+
+    // The others commit a few entries before the alarm, and those must all be at compacted indices.
+    let compact = |server: &Server| {
+        for _ in 0..20 {
+            write(server, "x=new");
+        }
+
+        // A leader keeps the entries of a follower that it has heard from within an election timeout.
+        std::thread::sleep(three.options(server.id()).election_timeout);
+        take_whole_snapshot(server);
+    };
+    let start = |id| three.start(id, Begin::Continue);
+    let [alarmed, _second, _third] = raise_alarm(&three, three.found(), start, "x=new", compact);
+
+    let read = alarmed.read("x").wait();
+    assert!(matches!(read, Err(AskError::NotLeader { .. })), "{read:?}");
+}
+
+#[test]
+fn a_recovery_warns_of_a_kept_server_whose_advice_then_keeps_the_recovered_data() {
+    let scenario = || {
+        let three = Three::new(0);
+        let [alarmed, kept, third] = raise_alarm_about_x(&three);
+        write(&kept, "x=newest");
+        take_whole_snapshot(&kept);
+        let [alarmed, kept, _] = [alarmed, kept, third].map(|server| server.id());
+        let recover = |voters: &[NodeId]| {
+            let recovery = Recovery::open(&three.options(alarmed), &three.folder(alarmed)).unwrap();
+            recovery
+                .continue_with(Configuration::of_voters(voters.iter().copied()))
+                .unwrap();
+        };
+
+        recover(&[alarmed, kept]);
+        let servers = [alarmed, kept].map(|id| three.start(id, Begin::Continue));
+        let has_alarm = |_: &Status| servers[1].health().contradicting_leader.is_some();
+        servers[1].watch().wait_for(has_alarm, PATIENCE).unwrap();
+        drop(servers);
+
+        let advice = three.refusal(kept, Begin::Continue);
+        assert!(advice.contains(&format!("choose {alarmed} again")), "{advice}");
+        recover(&[alarmed]);
+        assert_eq!(read(&three.start(alarmed, Begin::Continue)), "new");
+    };
+    check_printed_lines(scenario, |lines| {
+        let warnings = lines.iter().filter(|line| line.contains("continues with"));
+        let warnings: Vec<_> = warnings.collect();
+        assert_eq!(warnings.len(), 1, "{lines:?}");
+        assert!(warnings[0].contains("continue alone"), "{lines:?}");
+    });
 }
 
 #[test]

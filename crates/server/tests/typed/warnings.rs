@@ -17,7 +17,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const IS_CHILD: &str = "RAFT_TEST_IS_CHILD";
 
 /// Runs `scenario` in a child process, and passes the lines that its servers have printed to `check`.
-fn check_printed_lines(scenario: fn(), check: fn(&[&str])) {
+pub(crate) fn check_printed_lines(scenario: fn(), check: fn(&[&str])) {
     if std::env::var_os(IS_CHILD).is_some() {
         return scenario();
     }
