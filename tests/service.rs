@@ -1,6 +1,7 @@
 //! The key-value service, as users start it. Each server is a separate process.
 
 mod alarm;
+mod certificates;
 mod cluster;
 mod crashes;
 mod edges;

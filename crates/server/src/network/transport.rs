@@ -46,6 +46,12 @@ pub trait Transport: Send + 'static {
 
     /// Called when the server is idle. Implementations can drop cached frames.
     fn rest(&mut self) {}
+
+    /// Returns when this server's certificate expires, as the time since 1970. This is not public API.
+    #[doc(hidden)]
+    fn __private_certificate_expiry(&self) -> Option<std::time::Duration> {
+        None
+    }
 }
 
 /// Connects servers in one process by channels. Clones belong to the same network.

@@ -1,7 +1,7 @@
 //! Measurements of a server, for the recorder of the application.
 
 use std::collections::BTreeMap;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use metrics::{Counter, Gauge, Histogram};
 use raft_consensus::RoleName;
@@ -142,6 +142,13 @@ impl ServerMetrics {
 
     pub(crate) fn raise_alarm(&self) {
         self.alarm.set(1);
+    }
+
+    /// Only a server with a certificate has this metric.
+    pub(crate) fn set_certificate_time_left(&self, time_left: Duration) {
+        const NAME: &str = "raft_certificate_expiry_seconds";
+        metrics::describe_gauge!(NAME, "Time until the certificate of the server expires");
+        metrics::gauge!(NAME, "server" => self.server.clone()).set(time_left.as_secs_f64().floor());
     }
 
     pub(crate) fn set_shortage(&self, shortage: Option<Shortage>) {

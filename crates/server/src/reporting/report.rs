@@ -26,6 +26,9 @@ const LINK_ERROR_INTERVAL: Duration = Duration::from_secs(60);
 /// A lasting shortage or alert is logged once in this time.
 const TROUBLE_INTERVAL: Duration = Duration::from_secs(60);
 
+/// A server warns of the end of its certificate this long before.
+const CERTIFICATE_WARNING_DAYS: u64 = 30;
+
 /// Maximum number of link errors that are remembered, so that they are not logged again.
 const MAX_LINK_ERRORS: usize = 16;
 
@@ -55,6 +58,28 @@ pub(crate) enum OperatorAlert {
          `ulimit -n`"
     )]
     TooManyLinks(usize),
+    #[error(
+        "its certificate expires within {}, and other servers will then refuse its links. Replace the \
+         certificate, and restart this server",
+        if *days == 1 { "a day".to_owned() } else { format!("{days} days") }
+    )]
+    CertificateExpires { days: u64 },
+    #[error(
+        "its certificate has expired, so other servers refuse its new links. Replace the certificate, and restart \
+         this server"
+    )]
+    CertificateExpired,
+}
+
+impl OperatorAlert {
+    /// Returns the alert for a certificate that is valid for `time_left`, or `None` if it needs none.
+    fn for_certificate(time_left: Duration) -> Option<Self> {
+        match time_left.as_secs().div_ceil(24 * 3600) {
+            0 => Some(Self::CertificateExpired),
+            days @ 1..=CERTIFICATE_WARNING_DAYS => Some(Self::CertificateExpires { days }),
+            _ => None,
+        }
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -79,6 +104,8 @@ pub(crate) struct StatusChangeReporter {
     alerts: BTreeMap<OperatorAlert, LocalTime>,
     /// The link errors that were logged last, oldest first.
     link_errors: VecDeque<(Instant, LinkError)>,
+    /// The last alert about the certificate. It changes once a day.
+    certificate_alert: Option<OperatorAlert>,
     stderr: StderrWarningLog,
     #[cfg(feature = "metrics")]
     metrics: ServerMetrics,
@@ -96,6 +123,7 @@ impl StatusChangeReporter {
             shortage: None,
             alerts: BTreeMap::new(),
             link_errors: VecDeque::new(),
+            certificate_alert: None,
             stderr: StderrWarningLog::new(node),
             #[cfg(feature = "metrics")]
             metrics: ServerMetrics::new(node),
@@ -261,6 +289,20 @@ impl StatusChangeReporter {
         self.report_alert(OperatorAlert::Contradiction(leader), now, log);
     }
 
+    /// Reports how long the server's certificate is still valid. Near its end, logs an alert once a day.
+    pub(crate) fn report_certificate(&mut self, time_left: Duration, now: LocalTime, log: TracingObserver) {
+        #[cfg(feature = "metrics")]
+        self.metrics.set_certificate_time_left(time_left);
+
+        let alert = OperatorAlert::for_certificate(time_left);
+        let previous_alert = std::mem::replace(&mut self.certificate_alert, alert);
+        if alert != previous_alert
+            && let Some(alert) = alert
+        {
+            self.report_alert(alert, now, log);
+        }
+    }
+
     /// Reports an alert. The same alert is logged only once in [`TROUBLE_INTERVAL`].
     pub(crate) fn report_alert(&mut self, alert: OperatorAlert, now: LocalTime, log: TracingObserver) {
         self.stderr.print_once(StderrWarningTopic::Alert(alert), alert);
@@ -336,4 +378,22 @@ impl SyncTimeHistogram {
 
     #[expect(clippy::unused_self, reason = "the feature `metrics` needs it")]
     pub(crate) fn record(&self, _: Duration) {}
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn certificate_gets_an_alert_in_its_last_thirty_days_and_afterwards() {
+        let alert_at = |hours: u64| OperatorAlert::for_certificate(Duration::from_secs(hours * 3600));
+
+        assert_eq!(alert_at(30 * 24 + 1), None);
+        assert_eq!(
+            alert_at(30 * 24),
+            Some(OperatorAlert::CertificateExpires { days: 30 })
+        );
+        assert_eq!(alert_at(1), Some(OperatorAlert::CertificateExpires { days: 1 }));
+        assert_eq!(alert_at(0), Some(OperatorAlert::CertificateExpired));
+    }
 }

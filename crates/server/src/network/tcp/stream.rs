@@ -2,6 +2,7 @@
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
+use std::time::Duration;
 
 use raft_consensus::types::Address;
 
@@ -31,6 +32,12 @@ pub trait StreamLayer: Send + Sync + 'static {
 
     /// Returns the TCP connection that a stream wraps.
     fn socket(stream: &Self::Stream) -> &TcpStream;
+
+    /// Returns when this server's certificate expires, as the time since 1970. This is not public API.
+    #[doc(hidden)]
+    fn __private_certificate_expiry(&self) -> Option<Duration> {
+        None
+    }
 }
 
 /// Plain TCP, neither encrypted nor authenticated.

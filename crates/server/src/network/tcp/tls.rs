@@ -3,15 +3,17 @@
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::sync::Arc;
+use std::time::Duration;
 
 use raft_consensus::types::Address;
 use rustls::client::ClientConnection;
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{ServerConnection, WebPkiClientVerifier};
 use rustls::version::TLS13;
-use rustls::{ClientConfig, Connection, RootCertStore, ServerConfig, StreamOwned};
+use rustls::{CertificateError, ClientConfig, Connection, RootCertStore, ServerConfig, StreamOwned};
 
 use super::stream::StreamLayer;
 
@@ -19,6 +21,8 @@ use super::stream::StreamLayer;
 ///
 /// Use a separate certificate authority for each cluster, because every certificate of the authority is
 /// accepted. A certificate must contain the host of the server's [`Address`].
+///
+/// From 30 days before its certificate expires, a server warns in its log.
 ///
 /// ```no_run
 /// use raft_server::{MutualTls, TcpLinks};
@@ -34,6 +38,8 @@ use super::stream::StreamLayer;
 pub struct MutualTls {
     client: Arc<ClientConfig>,
     server: Arc<ServerConfig>,
+    /// When the first certificate of this server's chain expires, as the time since 1970.
+    expiry: Option<Duration>,
 }
 
 impl MutualTls {
@@ -55,6 +61,7 @@ impl MutualTls {
         let verifier =
             WebPkiClientVerifier::builder_with_provider(roots.clone().into(), Arc::clone(&provider));
         let verifier = verifier.build().map_err(invalid_input("authority"))?;
+        let expiry = find_expiry(&*verifier, &certificates);
         let server = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(&[&TLS13])
             .and_then(|config| {
@@ -71,6 +78,7 @@ impl MutualTls {
         Ok(Self {
             client: client.map_err(invalid_input("certificate"))?.into(),
             server: server.map_err(invalid_input("certificate"))?.into(),
+            expiry,
         })
     }
 
@@ -105,6 +113,26 @@ impl MutualTls {
             }
         }
         Ok(())
+    }
+}
+
+/// Returns the earliest end of the certificates in a chain, as the time since 1970. The verifier ignores that of
+/// the authority.
+fn find_expiry(verifier: &dyn ClientCertVerifier, chain: &[CertificateDer<'_>]) -> Option<Duration> {
+    // The verifier parses the dates, and its error has the end of the first certificate that has expired. So ask
+    // it about the far future, and then about each end that it names, until the whole chain is valid.
+    let (own, intermediates) = chain.split_first()?;
+    let mut expiry = None;
+    loop {
+        let time = UnixTime::since_unix_epoch(expiry.unwrap_or(Duration::MAX));
+        match verifier.verify_client_cert(own, intermediates, time) {
+            Err(rustls::Error::InvalidCertificate(CertificateError::ExpiredContext {
+                not_after, ..
+            })) if not_after < time => {
+                expiry = Some(Duration::from_secs(not_after.as_secs()));
+            }
+            Ok(_) | Err(_) => return expiry,
+        }
     }
 }
 
@@ -217,5 +245,9 @@ impl StreamLayer for MutualTls {
             TlsStream::Client(stream) => stream.get_ref(),
             TlsStream::Server(stream) => stream.get_ref(),
         }
+    }
+
+    fn __private_certificate_expiry(&self) -> Option<Duration> {
+        self.expiry
     }
 }
