@@ -4,6 +4,7 @@ pub mod demo;
 mod error;
 mod folder;
 pub mod join;
+mod leaderless;
 pub mod output;
 pub mod recovery;
 pub mod running;

@@ -13,6 +13,7 @@ use raft_play_system::__private::{format_command, quote_for_shell};
 use raft_server::{AskError, Begin, BeginError, Server, ServerError, ServerOptions, StreamLayer, TcpLinks};
 use tokio::sync::{mpsc, watch};
 
+use super::leaderless::advise_leaderless_server;
 use super::stored::{MemberOrigin, StoredOptions};
 use super::{
     Credentials, DATA_FOLDER, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError,
@@ -200,7 +201,6 @@ fn wait_and_warn_if_leaderless(
 ) -> std::io::Result<()> {
     const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-    let id = server.id();
     let started = Instant::now();
     let mut has_checked_leader = false;
     while should_keep_running() {
@@ -209,12 +209,10 @@ fn wait_and_warn_if_leaderless(
             continue;
         }
         has_checked_leader = true;
-        if server.status().is_ok_and(|status| status.leader.is_none()) {
-            writeln!(
-                out,
-                "{id} hears from no leader. The other servers must reach this computer at {own_address}. Its \
-                 firewall must allow connections to this port"
-            )?;
+        if let Ok(status) = server.status()
+            && status.leader.is_none()
+        {
+            writeln!(out, "{}", advise_leaderless_server(&status, own_address))?;
             out.flush()?;
         }
     }
