@@ -312,3 +312,54 @@ fn no_session_of_another_cluster_counts() {
     };
     assert_eq!([write(&new), write(&old)], [201, 409]);
 }
+
+/// Sends a request, and returns the head of its answer in lower case.
+fn head_of_answer(server: &Single, request: &str, headers: &str, body: &str) -> String {
+    let mut connection = TcpStream::connect(server.host()).unwrap();
+    write!(
+        connection,
+        "{request} HTTP/1.1\r\nhost: localhost\r\n{headers}\r\n{body}"
+    )
+    .unwrap();
+
+    let lines = BufReader::new(connection).lines().map(Result::unwrap);
+    let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
+    head.join("\n").to_lowercase()
+}
+
+#[test]
+fn answer_announces_the_close_exactly_if_it_leaves_a_body_unread() {
+    let server = Single::with(&[]);
+    let long = "x".repeat(100_000);
+    let sized = ("content-length: 100000\r\n", long.as_str());
+    let chunked = ("transfer-encoding: chunked\r\n", "1\r\nx\r\n0\r\n\r\n");
+
+    for (request, (headers, body), status, closes) in [
+        ("PUT /kv/x", sized, 201, false),
+        ("PUT /kv/x", chunked, 204, false),
+        ("GET /kv/x", ("", ""), 200, false),
+        ("PUT /kv/x?unknown", ("content-length: 0\r\n", ""), 400, false),
+        ("PUT /kv/x?unknown", sized, 400, true),
+        // The server reads a short body itself, unless it stays away or must be asked for.
+        ("PUT /kv/x?unknown", chunked, 400, false),
+        ("PUT /kv/x?unknown", ("content-length: 1\r\n", "x"), 400, false),
+        ("PUT /kv/x?unknown", ("content-length: 2\r\n", "x"), 400, true),
+        (
+            "PUT /kv/x?unknown",
+            ("content-length: 1\r\nexpect: 100-continue\r\n", ""),
+            400,
+            true,
+        ),
+        ("PUT /nowhere", sized, 404, true),
+        ("GET /kv/x", sized, 200, true),
+        ("PUT /kv/x", ("content-length: 999999999\r\n", "x"), 413, true),
+    ] {
+        let head = head_of_answer(&server, request, headers, body);
+
+        assert!(
+            head.starts_with(&format!("http/1.1 {status}")),
+            "{request}: {head}"
+        );
+        assert_eq!(head.contains("connection: close"), closes, "{request}: {head}");
+    }
+}

@@ -1,5 +1,6 @@
 //! The HTTP server of the service and of the web page: hyper, with a connection limit and timeouts.
 
+mod body;
 mod closing;
 mod socket;
 
@@ -11,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::body::{Body, Incoming};
+use hyper::header::{CONNECTION, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
@@ -21,6 +23,8 @@ use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::sync::{Semaphore, watch};
 use tokio_io_timeout::TimeoutWriter;
 
+pub use self::body::RequestBody;
+use self::body::track_body;
 use self::closing::{REFUSALS_MAX, close_after_client, refuse_connection};
 pub(crate) use self::socket::ClientSocket;
 
@@ -94,7 +98,7 @@ pub async fn serve<A, F, B>(
     mut stop: watch::Receiver<bool>,
     handler: A,
 ) where
-    A: Fn(Request<Incoming>, bool) -> F + Clone + Send + 'static,
+    A: Fn(Request<RequestBody>, bool) -> F + Clone + Send + 'static,
     F: Future<Output = Result<Response<B>, Infallible>> + Send + 'static,
     B: Body<Data: Send, Error: std::error::Error + Send + Sync> + Send + 'static,
 {
@@ -141,13 +145,24 @@ pub async fn serve<A, F, B>(
                 let mut timed_socket = TimeoutWriter::new(socket.clone());
                 timed_socket.set_timeout(Some(STALLED_MAX));
                 let request_socket = socket.clone();
-                let service = service_fn(move |mut request: Request<Incoming>| {
+                let service = service_fn(move |request: Request<Incoming>| {
+                    let (mut request, rest) = track_body(request);
                     // A request that waits for a change has a query. It needs the socket to notice that its
                     // client has left.
                     if request.uri().query().is_some() {
                         request.extensions_mut().insert(request_socket.clone());
                     }
-                    handler(request, is_local)
+
+                    let response = handler(request, is_local);
+                    async move {
+                        let Ok(mut response) = response.await;
+                        if !rest.try_finish().await {
+                            response
+                                .headers_mut()
+                                .insert(CONNECTION, HeaderValue::from_static("close"));
+                        }
+                        Ok::<_, Infallible>(response)
+                    }
                 });
                 let mut connection =
                     pin!(builder.serve_connection(TokioIo::new(Box::pin(timed_socket)), service));

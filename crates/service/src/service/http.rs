@@ -13,7 +13,6 @@ use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{delete, get, post};
 use axum::{Json, Router};
-use hyper::body::Incoming;
 use hyper::service::Service as _;
 use hyper_util::service::TowerToHyperService;
 use raft_consensus::RoleName;
@@ -36,7 +35,7 @@ use super::metrics::Metrics;
 use super::tags::{self, EtagMappingCache};
 use super::waiters::{self, KeyWaiters};
 use super::{alarm, backup, journal, keys, refusals};
-use crate::http_server;
+use crate::http_server::{self, RequestBody};
 
 /// The most open client sessions.
 const SESSIONS_MAX: usize = 10_000;
@@ -222,7 +221,7 @@ impl Service {
 async fn handle_request_with_no_cache(
     state: Arc<HandlerState>,
     router: Router,
-    request: Request<Incoming>,
+    request: Request<RequestBody>,
     is_local: bool,
 ) -> Result<Response, Infallible> {
     let mut response = check_and_route(&state, router, request, is_local).await?;
@@ -240,7 +239,7 @@ async fn handle_request_with_no_cache(
 async fn check_and_route(
     state: &HandlerState,
     router: Router,
-    request: Request<Incoming>,
+    request: Request<RequestBody>,
     is_local: bool,
 ) -> Result<Response, Infallible> {
     let (head, body) = request.into_parts();

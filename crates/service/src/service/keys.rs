@@ -12,7 +12,7 @@ use axum::http::{HeaderMap, Method, StatusCode, request};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http_body_util::BodyExt;
-use hyper::body::{Body, Incoming};
+use hyper::body::Body;
 use raft_consensus::ReadWay;
 use raft_consensus::types::{LogIndex, SerialNumber, SessionCommand};
 use raft_play_files::recording::{CallAction, CallEnd};
@@ -29,6 +29,7 @@ use super::http::HandlerState;
 use super::store::{Change, InternalStoreQuery, ListedKey, Outcome, Value, accounted_size};
 use super::tags::EtagMapping;
 use super::waiters::{self, KeyWaitResult};
+use crate::http_server::RequestBody;
 
 /// The longest value that a client may write.
 const VALUE_MAX: usize = 16 << 20;
@@ -118,7 +119,7 @@ pub(super) async fn handle_key_request(
     state: &HandlerState,
     key: &str,
     head: &request::Parts,
-    body: Incoming,
+    body: RequestBody,
 ) -> Result<Response, RequestError> {
     let key = percent_encoding::percent_decode_str(key).decode_utf8();
     let key = key.map_err(|_| RequestError::bad_request("a key must be UTF-8"))?;
@@ -300,7 +301,7 @@ fn precondition_failed(written: Option<LogIndex>) -> RequestError {
 /// Reads the body of a write. Returns the value, and its share of the memory for uploads.
 async fn receive_value(
     state: &HandlerState,
-    mut body: Incoming,
+    mut body: RequestBody,
 ) -> Result<(Bytes, SemaphorePermit<'_>), RequestError> {
     let reserve = |bytes: usize| {
         let permit = state

@@ -6,13 +6,17 @@ use axum::http::header::{
     TRANSFER_ENCODING,
 };
 use axum::http::{HeaderName, Method, StatusCode, request};
-use hyper::body::{Body, Incoming};
+use hyper::body::Body;
 
 use super::failure::RequestError;
 use super::keys::{ACKNOWLEDGED, SERIAL, SESSION};
+use crate::http_server::RequestBody;
 
 /// Fails if a request changes something, and has an unsupported header, parameter or body.
-pub(super) fn reject_unsupported_write(head: &request::Parts, body: &Incoming) -> Result<(), RequestError> {
+pub(super) fn reject_unsupported_write(
+    head: &request::Parts,
+    body: &RequestBody,
+) -> Result<(), RequestError> {
     if head.method.is_safe() {
         return Ok(());
     }
