@@ -41,7 +41,11 @@ impl TracingObserver {
 
     /// Logs trouble that only an operator can fix.
     pub(super) fn alert(self, alert: OperatorAlert) {
-        tracing::error!(node = %self.node, "{alert}");
+        if matches!(alert, OperatorAlert::CertificateExpires { .. }) {
+            tracing::warn!(node = %self.node, "{alert}");
+        } else {
+            tracing::error!(node = %self.node, "{alert}");
+        }
     }
 
     /// Logs that a follower falls further behind.

@@ -67,7 +67,7 @@ pub enum SetupError {
     File { path: PathBuf, source: io::Error },
     #[error("{}: the secret must have at least 16 characters", .0.display())]
     ShortSecret(PathBuf),
-    #[error("{}: other servers would refuse this certificate: {source}", folder.display())]
+    #[error("{}: other servers would refuse this certificate: {source}. Replace server.pem and server.key", folder.display())]
     Certificate { folder: PathBuf, source: io::Error },
 
     // The folder of the server.

@@ -23,7 +23,10 @@ pub(super) fn advise_leaderless_server(status: &Status, own_address: &Address) -
 
     let mut lines = vec![format!("{id} hears from no leader.")];
     for (peer, reason) in unreachable {
-        lines.push(format!("  It can't send to {peer}: {reason}"));
+        // After a start, a server also tries former members. One that joins knows no members yet.
+        if configuration.is_member(*peer) || configuration.voters.is_empty() {
+            lines.push(format!("  It can't send to {peer}: {reason}"));
+        }
     }
     if let Some(link) = last_link_error {
         lines.push(format!(
@@ -76,7 +79,8 @@ mod tests {
         let advice = advice_if(|_| {});
         assert!(advice.contains("laptop:7101. Its firewall"), "{advice}");
 
-        let advice = advice_if(|status| fail_links(status, &[2]));
+        let advice = advice_if(|status| fail_links(status, &[2, 9]));
+        assert!(!advice.contains("S9"), "{advice}");
         assert!(
             advice.contains("S2: reason 2") && advice.contains("firewall"),
             "{advice}"
