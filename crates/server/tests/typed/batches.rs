@@ -151,7 +151,7 @@ impl Wake for CallerWaker {
     }
 }
 
-/// What a caller has learned about its command.
+/// The result of a command, as its caller knows it.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Outcome {
     At(usize),

@@ -1,6 +1,6 @@
-//! The body of a request, and what happens to its connection if the handler does not read all of it.
+//! Tracks whether a handler has read the whole body of its request.
 //!
-//! hyper may close such a connection without a word, and the client's next request on it would fail. So the
+//! If not, hyper may close the connection silently, and the client's next request on it would fail. So the
 //! server discards the rest of a short body, and otherwise answers with `Connection: close`.
 
 use std::pin::Pin;
