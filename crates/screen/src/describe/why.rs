@@ -9,7 +9,7 @@ mod elections;
 mod lost;
 mod pending;
 mod repairs;
-mod requests;
+pub(crate) mod requests;
 mod stale;
 pub(crate) mod subject;
 mod violations;

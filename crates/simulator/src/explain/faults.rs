@@ -72,6 +72,8 @@ pub enum FaultKind {
     BrokenDisk(NodeId),
     /// The server's clock runs fast.
     FastClock(NodeId),
+    /// The server's clock runs slow.
+    SlowClock(NodeId),
     /// Election timeouts can be shorter than usual.
     ShortTimeouts,
     /// All election timeouts are equal.
@@ -118,36 +120,6 @@ impl FaultKind {
                 *loss_ppm == LinkSettings::ALL_PPM && includes_link(*links, from, to)
             }
             _ => false,
-        }
-    }
-
-    /// Names the fault in a few words, e.g. `a slow disk`. Returns `None` for a rule, and for a
-    /// setting that restores the usual value.
-    pub fn describe_briefly(&self) -> Option<&'static str> {
-        match *self {
-            Self::Down(_) => Some("a stopped server"),
-            Self::Frozen(_) => Some("a frozen server"),
-            Self::Partition(_) => Some("a partition"),
-            Self::Cut(..) => Some("a cut link"),
-            Self::NoAddress(..) => Some("an unknown address"),
-
-            Self::Loss(_, 1..) => Some("lost messages"),
-            Self::Latency(_, latency) if latency.max() > SLOW_MESSAGE => Some("slow messages"),
-            Self::Stragglers(_, true) => Some("slow messages"),
-            Self::DiskLatency(None, latency) if latency.max() > SLOW_SYNC => Some("slow disks"),
-            Self::DiskLatency(_, latency) if latency.max() > SLOW_SYNC => Some("a slow disk"),
-            Self::BrokenDisk(_) => Some("a failing disk"),
-
-            Self::FastClock(_) => Some("a fast clock"),
-            Self::ShortTimeouts => Some("short timeouts"),
-            Self::EqualTimeouts => Some("equal timeouts"),
-            Self::RareHeartbeats => Some("rare heartbeats"),
-
-            Self::Loss(..)
-            | Self::Latency(..)
-            | Self::Stragglers(..)
-            | Self::DiskLatency(..)
-            | Self::RuleOff(_) => None,
         }
     }
 
@@ -519,7 +491,10 @@ impl FaultHistory {
                 self.set_fault_active(FaultKind::BrokenDisk(node), fault != DiskFault::Mended, line);
             }
 
-            Command::Drift { node, ppm } => self.set_fault_active(FaultKind::FastClock(node), ppm > 0, line),
+            Command::Drift { node, ppm } => {
+                self.set_fault_active(FaultKind::FastClock(node), ppm > 0, line);
+                self.set_fault_active(FaultKind::SlowClock(node), ppm < 0, line);
+            }
             Command::ElectionTimeout { min_ms, max_ms } => {
                 self.set_fault_active(FaultKind::EqualTimeouts, min_ms == max_ms, line);
                 let is_short = Duration::from_millis(min_ms) < defaults.election_timeout.min();

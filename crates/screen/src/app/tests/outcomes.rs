@@ -192,7 +192,7 @@ impl StoryChecker {
         }
 
         if let RowContent::Repair(repair) = content
-            && repair.is_done
+            && repair.done_at.is_some()
         {
             let follower = cluster.node(repair.follower).unwrap();
             assert!(

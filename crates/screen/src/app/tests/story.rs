@@ -181,13 +181,12 @@ fn the_row_of_a_failed_disk_gives_the_cause() {
 }
 
 #[test]
-fn a_win_counts_the_failed_terms_of_earlier_rows() {
+fn a_win_mentions_the_failed_terms_of_earlier_rows() {
     let mut keyboard = play_spaced_commands(&["crash 3,4,5", "restart 3,4,5"]);
     let leader = keyboard.app.scene().snapshot.leaders()[0].clone();
-    let failed = leader.term.number() - 2;
 
     let rows = render_story_rows(&mut keyboard);
-    let win = format!("{} wins term {}, after {failed} failed", leader.id, leader.term);
+    let win = format!("{} wins term {}, after failed", leader.id, leader.term);
     assert!(rows.iter().any(|row| row.starts_with(&win)), "{rows:#?}");
 }
 

@@ -40,7 +40,7 @@ use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
-    AppendPurpose, EventReason, StoryEvent, StoryLineId, format_server_list,
+    AppendPurpose, EventReason, LifelineRole, StoryEvent, StoryLineId, format_server_list,
 };
 use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::{
@@ -241,6 +241,18 @@ impl<'a> CauseChain<'a> {
         self.add_step_and_causes_recursively(line, 0);
     }
 
+    /// Adds every command that the causes of the steps so far lead back to.
+    pub(super) fn add_all_root_causes(&mut self) {
+        // A cause is earlier than its effect, so taking the latest line first visits each line once.
+        let mut lines: BTreeSet<usize> = self.step_lines().collect();
+        while let Some(line) = lines.pop_last() {
+            if self.is_command(line) {
+                self.add_step_with_causes(line);
+            }
+            lines.extend(self.direct_causes(line));
+        }
+    }
+
     /// Adds the end of each fault in the chain that was over before `before_line`. Without that
     /// step, a server would seem to take part while it is cut off.
     pub(super) fn add_ends_of_faults(&mut self, before_line: usize) {
@@ -359,7 +371,7 @@ impl<'a> CauseChain<'a> {
             section,
             why,
             is_headline: step.is_headline,
-            is_essential: step.is_essential,
+            is_essential: step.is_essential || is_step_down(self.story, line),
         }
     }
 
@@ -451,7 +463,16 @@ pub(super) fn id_of_line(story: &Story, line: usize) -> StoryLineId {
     StoryLineId(story[line].ordinal)
 }
 
-pub(super) fn is_user_action(story: &Story, line: usize) -> bool {
+/// True if the server of a line leads before it, and follows after it.
+fn is_step_down(story: &Story, line: usize) -> bool {
+    let has_role = |role_line: usize, role| {
+        let mut servers = story.line_facts(role_line).lifelines.iter();
+        servers.any(|server| Some(server.id) == story[line].node && server.role == role)
+    };
+    has_role(line.saturating_sub(1), LifelineRole::Leader) && has_role(line, LifelineRole::Follower)
+}
+
+fn is_user_action(story: &Story, line: usize) -> bool {
     matches!(story.line_facts(line).event, StoryEvent::Action(_))
 }
 

@@ -24,6 +24,16 @@ pub(super) fn add_election_steps_and_get_verdict(
         let win_line = row.deciding_line_index(passed_lines);
         chain.add_step_with_causes(win_line);
         chain.add_ends_of_faults(win_line);
+
+        // The winner's campaign names only the last failure, and an earlier one can be about a log.
+        let names_old_log = |line: &usize| {
+            let timeout = story.line_facts(*line).cause.timeout_reasons();
+            let failure = timeout.and_then(|timeout| timeout.failure.filter(|_| timeout.silence.is_none()));
+            failure.is_some_and(|failure| failure.kind == ElectionFailureKind::OldLog)
+        };
+        if let Some(line) = (row.first_line_index..win_line).rfind(names_old_log) {
+            chain.add_step(line);
+        }
         return describe_removed_candidate(election, outlook, story.names());
     }
 

@@ -13,7 +13,7 @@ use raft_simulator::playground::Mark;
 
 use super::chain::CauseChain;
 use super::pending::find_end_of_leadership;
-use super::requests::SEARCH_LIMIT;
+use super::requests::{SEARCH_LIMIT, is_retried};
 use super::subject::election_wins_before;
 
 /// The most faults that are named for one moment at which a leader has lacked a majority.
@@ -179,7 +179,9 @@ fn add_overruled_entry_steps(
     if let Some((winner, win_line)) = latest_win {
         add_win_without_entry(chain, winner, win_line, entry, append_line);
     }
-    if let (Some(Mark::Commit), Some(leader)) = (story[doom_line].mark, story[doom_line].node) {
+    if let (Some(Mark::Commit), Some(leader)) = (story[doom_line].mark, story[doom_line].node)
+        && !is_retried(story, request)
+    {
         let leader = story.names().of(leader);
         let text = format!(
             "{leader} commits an entry of its own, so {} can never be committed",

@@ -220,6 +220,14 @@ pub(super) fn find_earlier_tries<'a>(
     tries
 }
 
+/// True if the client repeats a request anywhere in the Story. Its command can then be committed,
+/// although its entry is lost.
+pub(crate) fn is_retried(story: &Story, request: &TrackedRequest) -> bool {
+    let requests = story.history().recent_requests(story.len());
+    let mut repeated_requests = requests.flat_map(|retry| find_earlier_tries(story, retry, story.len() - 1));
+    repeated_requests.any(|repeated| repeated.id == request.id)
+}
+
 /// Returns the line at which a session keeps a server from executing an entry. A server applies an
 /// entry in the instant of its commit.
 fn find_session_decision(story: &Story, entry: &LabelledLogEntry, commit_line: usize) -> Option<usize> {

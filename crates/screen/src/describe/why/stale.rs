@@ -1,10 +1,9 @@
 //! Explains a stale read: one that has missed an acknowledged write.
 
 use raft_consensus::ReadWay;
-use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::explain::{RequestAnswer, RequestContent, StoryEvent};
+use raft_consensus::types::Term;
+use raft_simulator::__private::explain::{FaultKind, RequestAnswer, RequestContent, StoryEvent};
 use raft_simulator::__private::story::TrackedRequest;
-use raft_simulator::playground::Command;
 
 use super::chain::CauseChain;
 use super::subject::election_wins_before;
@@ -65,10 +64,16 @@ pub(super) fn add_stale_read_steps(chain: &mut CauseChain<'_>, violation_line: u
         chain.add_causes(reach.origins);
     }
 
-    if matches!(read.content, RequestContent::Read(_, ReadWay::Lease))
-        && let Some(drift_line) = find_clock_slowdown_line(story, server, request_line)
-    {
-        chain.add_step(drift_line);
+    // A lease outlasts an election if the leader's clock is slow, or if the voters' clocks are fast.
+    if matches!(read.content, RequestContent::Read(_, ReadWay::Lease)) {
+        let drifts = request_facts
+            .faults
+            .active_faults()
+            .filter(|fault| match fault.kind {
+                FaultKind::FastClock(id) => id != server,
+                ref kind => *kind == FaultKind::SlowClock(server),
+            });
+        chain.add_causes(drifts.filter_map(|fault| fault.origin));
     }
 }
 
@@ -110,18 +115,4 @@ fn find_last_confirmed_write(
         }
     }
     confirmed_writes.into_iter().max()
-}
-
-/// Returns the line of the last `drift` command for a server, if that command has made its clock
-/// slow.
-fn find_clock_slowdown_line(story: &Story, server: NodeId, before_line: usize) -> Option<usize> {
-    for line in (0..before_line).rev() {
-        if let StoryEvent::Action(Command::Drift { node, ppm }) = story.line_facts(line).event
-            && node == server
-        {
-            let is_slow = ppm < 0;
-            return is_slow.then_some(line);
-        }
-    }
-    None
 }

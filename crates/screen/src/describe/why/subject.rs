@@ -74,7 +74,7 @@ fn is_last_row_of_request(story: &Story, row_index: usize, passed_lines: usize) 
 fn is_routine(content: &RowContent) -> bool {
     match content {
         RowContent::Repair(repair) => {
-            repair.is_done && !repair.has_snapshot && repair.deleted.labelled_entries.is_empty()
+            repair.done_at.is_some() && !repair.has_snapshot && repair.deleted.labelled_entries.is_empty()
         }
         RowContent::Snapshots(_)
         | RowContent::Workload(_)

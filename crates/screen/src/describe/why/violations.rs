@@ -1,32 +1,25 @@
 //! Explains a violated guarantee: the rule that was off, the step at which that mattered, and the
-//! faults that turned it into harm.
-//!
-//! A broken rule does harm only in an *episode*: from the first vote of a term with two leaders,
-//! or from the write that gets lost. The chain begins with the steps of that episode. Then it adds
-//! the faults that were on when the episode began, and the user's actions during it. That includes
-//! each fault that the harm needed, which a test checks by replaying the run without each of them.
+//! commands that the recorded causes of these steps lead back to.
 
 use std::ops::Range;
 
-use raft_consensus::__private::AnyRule;
 use raft_consensus::Rule;
 use raft_consensus::types::{LogPosition, NodeId, Term};
 use raft_simulator::__private::explain::{
-    AppendPurpose, ExplainedViolation, FaultKind, InjectedFault, LabelledLogEntry, RequestContent,
-    StoryEvent, UnsafeStep,
+    AppendPurpose, ExplainedViolation, FaultKind, LabelledLogEntry, StoryEvent, UnsafeStep,
 };
-use raft_simulator::__private::phrases::join_with_and;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{Command, Mark, Switch};
 
-use super::chain::{CauseChain, is_user_action};
+use super::chain::CauseChain;
 use super::lost::add_power_cuts_erasing_entry;
 use super::requests::{add_execution_steps, find_earlier_tries};
 use super::stale;
+use super::subject::election_wins_before;
 use crate::cluster::story::Story;
 
-/// Adds the steps that have led to a violation. Returns a verdict if a fault that it needed is
-/// older than the Story, e.g. `The run began without one-vote-per-term.`
+/// Adds the steps that have led to a violation. Returns a verdict if the rule that it needed was
+/// off before the Story began, e.g. `The run began without one-vote-per-term.`
 pub(super) fn add_violation_steps_and_get_verdict(
     chain: &mut CauseChain<'_>,
     violation: &ExplainedViolation,
@@ -61,8 +54,15 @@ pub(super) fn add_violation_steps_and_get_verdict(
         chain.cite_disabled_rule(rule);
     }
 
-    let initial_faults = add_faults_of_episode(chain, violation, violation_line);
-    describe_initial_faults(violation, &initial_faults)
+    chain.add_all_root_causes();
+
+    let rule = violation.rule?;
+    let faults = &chain.story.line_facts(violation_line).faults;
+    let rule_off = faults.find_active(&FaultKind::RuleOff(rule.whole()))?;
+    rule_off
+        .origin
+        .is_none()
+        .then(|| format!("The run began without {}.", rule.word()))
 }
 
 /// Returns the last of `lines` whose event satisfies `is_match`.
@@ -179,6 +179,17 @@ fn add_disputed_entries(chain: &mut CauseChain<'_>, violation: &ExplainedViolati
         };
         if let Some(commit_line) = lines.clone().find(is_commit) {
             chain.add_step(commit_line);
+
+            // These faults have kept the entry from the latest leader.
+            if let Some(leader) = story[commit_line].node
+                && let Some((winner, _)) = election_wins_before(story, violation_line).next()
+            {
+                let faults = story
+                    .line_facts(commit_line)
+                    .faults
+                    .blocking_faults(leader, winner.id);
+                chain.add_causes(faults.filter_map(|fault| fault.origin));
+            }
         }
 
         // With all other rules, a power cut erases only copies that no leader has counted.
@@ -291,119 +302,5 @@ fn add_precondition_of_rule(chain: &mut CauseChain<'_>, rule: Rule, violation_li
 
     if let Some(line) = find_last_event(chain.story, 0..violation_line, is_precondition) {
         chain.add_step(line);
-    }
-}
-
-/// Returns the first line of the episode that the steps so far describe.
-fn find_start_of_episode(chain: &CauseChain<'_>, violation_line: usize) -> usize {
-    let story = chain.story;
-    let find_start = |line: usize| match &story.line_facts(line).event {
-        // A vote or a win has begun with its campaign.
-        StoryEvent::Vote { .. } | StoryEvent::Won { .. } => {
-            let campaign_line = chain.find_line(story.line_facts(line).cause.after.first().copied());
-            Some(campaign_line.unwrap_or(line))
-        }
-        StoryEvent::Action(Command::Restart(_) | Command::CheckQuorum(_)) => Some(line),
-        // Any other command can have been in force for long, without any effect.
-        StoryEvent::Action(_) => None,
-        _ => Some(line),
-    };
-    let step_starts = chain.step_lines().filter_map(find_start);
-    let first_line = step_starts.min().unwrap_or(violation_line);
-
-    // A message that was held brings its own past into the episode.
-    let hold_lines = (first_line..violation_line).filter_map(|line| find_hold_ended_at(story, line));
-    hold_lines.fold(first_line, usize::min)
-}
-
-/// If the line lets a held message go, returns the line of the command that has held it.
-fn find_hold_ended_at(story: &Story, line: usize) -> Option<usize> {
-    let StoryEvent::Action(Command::Deliver(id) | Command::Release(id)) = story.line_facts(line).event else {
-        return None;
-    };
-    find_last_event(story, 0..line, |event| {
-        *event == StoryEvent::Action(Command::Hold(id))
-    })
-}
-
-/// Adds the faults that were on when the episode began, and the user's actions during it. Returns
-/// the faults among them that are older than the Story.
-fn add_faults_of_episode<'a>(
-    chain: &mut CauseChain<'a>,
-    violation: &ExplainedViolation,
-    violation_line: usize,
-) -> Vec<&'a InjectedFault> {
-    let story = chain.story;
-
-    // A side effect needs only its rule. A mistake of a program or a state machine needs no fault.
-    let active_faults = story.line_facts(violation_line).faults.active_faults();
-    let mut disabled_rules: Vec<_> = active_faults
-        .filter(|fault| matches!(fault.kind, FaultKind::RuleOff(_)))
-        .collect();
-    let is_stale_read = violation.property == Some(Property::ReadsSeeAcknowledged);
-    let can_need_faults = violation.rule.is_some() || !disabled_rules.is_empty() || is_stale_read;
-    if violation.is_side_effect || !can_need_faults {
-        disabled_rules.retain(|fault| fault.origin.is_none() && can_matter(&fault.kind, violation));
-        return disabled_rules;
-    }
-
-    let first_line = find_start_of_episode(chain, violation_line);
-
-    // The first line can be a restart, which ends a fault. So look at the line before it.
-    let faults_at_start = story
-        .line_facts(first_line.saturating_sub(1))
-        .faults
-        .active_faults();
-    let (initial_faults, commanded_faults): (Vec<_>, Vec<_>) = faults_at_start
-        .filter(|fault| can_matter(&fault.kind, violation))
-        .partition(|fault| fault.origin.is_none());
-    chain.add_causes(commanded_faults.iter().filter_map(|fault| fault.origin));
-
-    // If the chain gets too long, the latest actions stay.
-    for line in (first_line..violation_line).rev() {
-        let changes_members = matches!(
-            story.line_facts(line).event,
-            StoryEvent::Request {
-                content: RequestContent::Members(_),
-                ..
-            }
-        );
-        if is_user_action(story, line) || changes_members {
-            chain.add_step(line);
-        }
-    }
-    initial_faults
-}
-
-/// True if a violation can have needed a fault that was on when its episode began.
-fn can_matter(fault: &FaultKind, violation: &ExplainedViolation) -> bool {
-    match *fault {
-        FaultKind::RuleOff(rule) => violation.rule.is_none_or(|blamed| blamed.whole() == rule),
-        FaultKind::FastClock(_) => violation.property == Some(Property::ReadsSeeAcknowledged),
-        _ => fault.describe_briefly().is_some(),
-    }
-}
-
-/// Returns e.g. `The run began without one-vote-per-term, and with a cut link.`
-fn describe_initial_faults(violation: &ExplainedViolation, faults: &[&InjectedFault]) -> Option<String> {
-    let mut rules = Vec::new();
-    let mut others = Vec::new();
-    for fault in faults {
-        if let FaultKind::RuleOff(rule) = fault.kind {
-            // Only the blamed rule knows which of its parts is off.
-            rules.push(violation.rule.map_or(rule.word(), AnyRule::word));
-        } else if let Some(name) = fault.kind.describe_briefly()
-            && !others.contains(&name)
-        {
-            others.push(name);
-        }
-    }
-
-    let [rules, others] = [rules, others].map(join_with_and);
-    match (rules.is_empty(), others.is_empty()) {
-        (true, true) => None,
-        (false, true) => Some(format!("The run began without {rules}.")),
-        (true, false) => Some(format!("The run began with {others}.")),
-        (false, false) => Some(format!("The run began without {rules}, and with {others}.")),
     }
 }

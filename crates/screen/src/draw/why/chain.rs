@@ -2,8 +2,7 @@
 //!
 //! The user's commands, the selected step and the verdict are always shown. If space is short, the
 //! values of the selected step are dropped first, then its rule, then the other steps. Finally,
-//! each command is cut to one line, and the selected step is shortened. The headline describes that
-//! step, too.
+//! each essential step is cut to one line. The selected step is never cut.
 //!
 //! In this module, a `step` is an index into the steps of the explanation.
 
@@ -16,15 +15,12 @@ use raft_simulator::playground::Weight;
 
 use super::sheet::{ExplanationLine, ExplanationTextRole, lay_out_rule_and_values, wrap_paragraph};
 use crate::describe::why::{CauseStep, RowExplanation};
-use crate::draw::text::{choose_longest_fitting, fit, width, wrap_rows};
+use crate::draw::text::{choose_longest_fitting, width};
 use crate::draw::theme::glyph;
 use crate::state::view::PaneInput;
 
 /// Width from which each step begins with its time.
 const MIN_WIDTH_FOR_TIME: u16 = 46;
-
-/// Number of rows to which the selected step may be cut.
-const MIN_SELECTED_STEP_ROWS: usize = 2;
 
 /// How much of a step is shown.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -32,8 +28,8 @@ enum StepDetail {
     FullSentence,
     /// Its sentence, and the section of the paper in place of its rule.
     WithSection,
-    /// Its sentence, cut to at most this number of rows.
-    MaxRows(usize),
+    /// Its sentence, shortened to one row.
+    OneRow,
 }
 
 /// Lays out a chain of causes for a given width.
@@ -71,8 +67,7 @@ impl<'a> ChainLayout<'a> {
         let mut essential_rows = 0;
         let mut max_extra_rows = 0;
         for step in self.step_indices() {
-            let compact_detail = StepDetail::MaxRows(MIN_SELECTED_STEP_ROWS);
-            let mut extra_rows_if_selected = self.lay_out_step(step, step, compact_detail).len();
+            let mut extra_rows_if_selected = self.lay_out_step(step, step, StepDetail::FullSentence).len();
             if self.is_essential_step(step) {
                 essential_rows += 1;
                 extra_rows_if_selected -= 1;
@@ -88,7 +83,7 @@ impl<'a> ChainLayout<'a> {
         let selected = self.selected_step();
         self.try_layout_with_rule(selected, max_rows)
             .or_else(|| self.try_layout_with_fewest_folds(selected, max_rows, StepDetail::FullSentence))
-            .or_else(|| self.try_layout_with_fewest_folds(selected, max_rows, StepDetail::MaxRows(1)))
+            .or_else(|| self.try_layout_with_fewest_folds(selected, max_rows, StepDetail::OneRow))
             .unwrap_or_else(|| self.lay_out_essential_steps(selected, max_rows))
     }
 
@@ -203,37 +198,26 @@ impl<'a> ChainLayout<'a> {
     /// Lays out only the essential steps, the selected step and the verdict. If even those need
     /// more than `max_rows`, scrolls so that the selected step stays in view.
     fn lay_out_essential_steps(&self, selected: usize, max_rows: usize) -> Vec<ExplanationLine> {
-        // The selected step gets the rows that the verdict and the other essential steps leave.
-        let verdict = self.lay_out_verdict();
-        let other_essential_count = self
-            .step_indices()
-            .filter(|step| *step != selected && self.is_essential_step(*step))
-            .count();
-        let selected_step_rows = max_rows
-            .saturating_sub(other_essential_count + verdict.len())
-            .max(MIN_SELECTED_STEP_ROWS);
-
         let mut lines = Vec::new();
         let mut selected_step_end = 0;
-        let mut first_fold_position = None;
+        let mut fold_positions = Vec::new();
         for step in self.step_indices() {
             if step == selected {
-                lines.extend(self.lay_out_step(step, selected, StepDetail::MaxRows(selected_step_rows)));
+                lines.extend(self.lay_out_step(step, selected, StepDetail::FullSentence));
                 selected_step_end = lines.len();
             } else if self.is_essential_step(step) {
-                lines.extend(self.lay_out_step(step, selected, StepDetail::MaxRows(1)));
-            } else if first_fold_position.is_none() {
-                first_fold_position = Some(lines.len());
+                lines.extend(self.lay_out_step(step, selected, StepDetail::OneRow));
+            } else {
+                fold_positions.push(lines.len());
             }
         }
-        lines.extend(verdict);
+        lines.extend(self.lay_out_verdict());
 
         // If a row is left, one mark stands for all folded steps.
-        if let Some(position) = first_fold_position
+        if let Some(&position) = fold_positions.first()
             && lines.len() < max_rows
         {
-            let folded_count = self.step_indices().len() - other_essential_count - 1;
-            lines.splice(position..position, self.lay_out_fold_mark(folded_count));
+            lines.splice(position..position, self.lay_out_fold_mark(fold_positions.len()));
         }
 
         let first_visible = selected_step_end.saturating_sub(max_rows);
@@ -333,16 +317,10 @@ fn format_step_text(cause: &CauseStep, detail: StepDetail, text_width: u16) -> S
         StepDetail::FullSentence => sentence,
         StepDetail::WithSection => format!("{sentence} {}", cause.section),
         // A shorter wording is better than a truncated sentence.
-        StepDetail::MaxRows(1) => {
+        StepDetail::OneRow => {
             let mut wordings = vec![sentence];
             wordings.extend(cause.short_texts.iter().map(|text| with_full_stop(text)));
             choose_longest_fitting(&wordings, text_width)
-        }
-        // The last line holds all remaining text, so it can need truncating.
-        StepDetail::MaxRows(max_rows) => {
-            let lines = wrap_rows(&sentence, text_width, u16::try_from(max_rows).unwrap_or(u16::MAX));
-            let truncated_lines: Vec<_> = lines.iter().map(|line| fit(line, text_width)).collect();
-            truncated_lines.join(" ")
         }
     }
 }

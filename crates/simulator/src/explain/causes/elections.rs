@@ -320,7 +320,11 @@ impl ElectionTriggers {
             lines.push(silence.line);
         }
         if is_first_attempt {
+            // A server's own step-down matters only if it has heard no leader since.
+            let server = &self.servers[&id];
+            let step_down_line = server.leadership_end.and_then(|end| end.line);
             lines.push(restart_line);
+            lines.push(step_down_line.filter(|line| *line == server.last_contact));
         }
         lines.extend(failure_lines.into_iter().map(Some));
 
@@ -449,8 +453,10 @@ impl ElectionTriggers {
         // The term goes back to its win, or else to the line at which the sender lost its leader.
         let win = memory.elections.win_in_term(term);
         let has_winner = win.is_some();
+        // If the sender has a leader again, its old message is from its latest campaign.
         let sender_leaderless_since = self.server_mut(sender).leaderless_since;
-        let term_origin = win.map_or(sender_leaderless_since, |win| win.win_line);
+        let campaign_line = sender_leaderless_since.or(context.campaign_start_line(sender));
+        let term_origin = win.map_or(campaign_line, |win| win.win_line);
 
         if was_leader {
             self.on_leader_stepped_down(context, id);

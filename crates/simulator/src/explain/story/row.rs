@@ -80,14 +80,14 @@ impl StoryRow {
 
     /// Returns the time and the server that the row is shown with after `line_count` lines.
     pub fn time_and_server(&self, line_count: usize) -> (VirtualTime, Option<NodeId>) {
-        let content = self.content_after(line_count);
-        if let RowContent::Violation(violation) = content {
-            return (violation.at, None);
+        let StoryLine { at, node, .. } = self.head_line;
+        match self.content_after(line_count) {
+            RowContent::Violation(violation) => (violation.at, None),
+            RowContent::Repair(repair) => (at.max(repair.done_at.unwrap_or_default()), node),
+            content => content
+                .winner()
+                .map_or((at, node), |winner| (winner.at, Some(winner.id))),
         }
-        if let Some(winner) = content.winner() {
-            return (winner.at, Some(winner.id));
-        }
-        (self.head_line.at, self.head_line.node)
     }
 
     /// Returns the index of the line that decided the row's state after `line_count` lines, e.g.

@@ -320,8 +320,8 @@ pub struct LogRepairSummary {
     pub deleted: LabelledEntryRange,
     /// True if the follower has installed a snapshot.
     pub has_snapshot: bool,
-    /// True if the follower has caught up.
-    pub is_done: bool,
+    /// If the follower has caught up, the time at which the missing entries reached it.
+    pub done_at: Option<VirtualTime>,
 }
 
 impl RowContent {

@@ -108,8 +108,8 @@ pub struct StoryRows {
 
     /// The row of each server's latest restart or log repair.
     recovery_row_by_server: BTreeMap<NodeId, usize>,
-    /// The followers whose log repair has begun, but not finished.
-    lagging_followers: BTreeSet<NodeId>,
+    /// The followers whose log repair has begun but not finished, each with the time of its last step.
+    lagging_followers: BTreeMap<NodeId, VirtualTime>,
 }
 
 impl StoryRows {
@@ -365,7 +365,12 @@ impl StoryRows {
                 Some(self.record_server_start(incoming, server?, unsynced, *last))
             }
             StoryEvent::Behind(follower) => self.record_lagging_follower(incoming, *follower),
-            StoryEvent::RepairStep(follower) => self.recovery_row_by_server.get(follower).copied(),
+            StoryEvent::RepairStep(follower) => {
+                if let Some(last_step_time) = server.and_then(|id| self.lagging_followers.get_mut(&id)) {
+                    *last_step_time = incoming.line.at;
+                }
+                self.recovery_row_by_server.get(follower).copied()
+            }
             StoryEvent::Deleted(entries) => Some(self.record_deleted_entries(incoming, server?, entries)),
             StoryEvent::Installed { last, keeps_rest } => {
                 Some(self.record_snapshot_installed(incoming, server?, *last, *keeps_rest))

@@ -508,11 +508,8 @@ fn describe_won_election(
     match winner.failed_terms {
         0 => Wordings::from([wins]),
         1 => Wordings::from([format!("{wins}, after a failed election"), wins]),
-        failed_terms => Wordings::from([
-            format!("{wins}, after {failed_terms} failed elections"),
-            format!("{wins}, after {failed_terms} failed tries"),
-            wins,
-        ]),
+        // A count would seem to be about the winner, but other servers can have used those terms.
+        _ => Wordings::from([format!("{wins}, after failed elections"), wins]),
     }
 }
 
@@ -654,7 +651,7 @@ fn describe_entries_without_requests(
 /// `S2 deletes x=1 x=2` and `S2 deletes 2 entries`.
 fn describe_log_repair(repair: &LogRepairSummary, names: &ServerNames) -> Wordings<StyledSentence> {
     let follower = names.of(repair.follower);
-    let progress = match (repair.is_done, repair.has_snapshot) {
+    let progress = match (repair.done_at.is_some(), repair.has_snapshot) {
         (true, true) => "catches up from a snapshot",
         (true, false) => "catches up",
         (false, true) => "installs a snapshot",
@@ -672,7 +669,7 @@ fn describe_log_repair(repair: &LogRepairSummary, names: &ServerNames) -> Wordin
     ));
 
     let mut variants = Wordings::default();
-    if repair.is_done {
+    if repair.done_at.is_some() {
         variants.push([&deletion[..], &[plain_part(format!(", and {progress}"))]].concat());
     }
     variants.push(deletion);

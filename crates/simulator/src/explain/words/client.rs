@@ -41,7 +41,7 @@ pub(crate) fn describe_applied_entry(
             return session::describe_duplicate_command(wording, server, index, command, answer);
         }
         (Execution::Refused(reason), Payload::SessionCommand(command)) => {
-            return session::describe_refused_command(wording, server, index, command, *reason);
+            return session::describe_refused_command(memory, wording, server, index, command, *reason);
         }
         (Execution::Executed(_) | Execution::Nothing | Execution::Repeated(_) | Execution::Refused(_), _) => {
         }

@@ -49,12 +49,17 @@ pub(crate) fn describe_leader_commit(
         LineDraft::new_milestone(leader, format!("{leader} commits {short_range}"))
             .with_long_form(format!("{leader} commits {long_range}"))
     } else if entry_term == leader_term {
+        // Stored recordings of real servers must keep their lines.
+        let knows_counted_copies = !memory.is_observed && memory.keeps_rule(Rule::LeaderCountsFlushedOnly);
+        let lacks_own_copy = knows_counted_copies && state.durable < through;
+        let remark = lacks_own_copy.then(|| format!(", without {leader}'s own disk"));
         LineDraft::new_milestone(
             leader,
             format!("{leader} commits {short_range}: {copies} of {voters}"),
         )
         .with_long_form(format!(
-            "{leader} commits {long_range}: {copies} of {voters} voters acknowledged {pronoun} (§5.4.2)"
+            "{leader} commits {long_range}: {copies} of {voters} voters acknowledged {pronoun}{} (§5.4.2)",
+            remark.unwrap_or_default()
         ))
         .with_counterfactual(format!(
             "{leader} would have waited if fewer than {majority} voters had the entry, or if it \

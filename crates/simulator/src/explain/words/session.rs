@@ -254,6 +254,7 @@ pub(crate) fn describe_duplicate_command(
 
 /// Describes a committed command that its session refuses: `S1 does not execute command #2`.
 pub(crate) fn describe_refused_command(
+    memory: &NarratorMemory,
     wording: Wording<'_>,
     server: ServerName<'_>,
     index: LogIndex,
@@ -261,7 +262,15 @@ pub(crate) fn describe_refused_command(
     reason: SessionRefusal,
 ) -> LineDraft {
     let command_id = format_command_id(wording, request);
+
+    // A session that the log opens and never closes can only have expired.
+    let logged_payload = |number| Some(&memory.entry(server.id, LogIndex::new(number))?.payload);
+    let mut payloads = (request.session.number()..index.number()).map_while(logged_payload);
+    let has_expired = matches!(payloads.next(), Some(Payload::OpenSession { .. }))
+        && payloads.all(|payload| *payload != Payload::CloseSession(request.session));
+
     let explanation = match reason {
+        SessionRefusal::NoSession if has_expired => "its session has expired",
         SessionRefusal::NoSession => "its session is not open",
         SessionRefusal::Acknowledged => "its answer was already acknowledged",
         SessionRefusal::WindowFull => "too many answers are not acknowledged",

@@ -40,8 +40,8 @@ impl StoryRows {
     ) -> Option<usize> {
         self.requests.add_copies(server, entries);
 
-        if is_caught_up && self.lagging_followers.contains(&server) {
-            self.update_or_begin_repair_row(incoming, server, |repair| repair.is_done = true);
+        if is_caught_up && let Some(&arrival_time) = self.lagging_followers.get(&server) {
+            self.update_or_begin_repair_row(incoming, server, |repair| repair.done_at = Some(arrival_time));
             self.lagging_followers.remove(&server);
         }
         self.find_replication_row(Some(server), entries)
@@ -75,19 +75,19 @@ impl StoryRows {
                 follower,
                 deleted: LabelledEntryRange::default(),
                 has_snapshot: false,
-                is_done: false,
+                done_at: None,
             };
             self.begin_row(incoming, RowContent::Repair(repair))
         });
 
         self.mergeable.repairs.insert(follower, row_number);
         self.recovery_row_by_server.insert(follower, row_number);
-        self.lagging_followers.insert(follower);
+        self.lagging_followers.insert(follower, incoming.line.at);
 
         self.update_row(row_number, |content| {
             if let RowContent::Repair(repair) = content {
                 // A further step reopens a repair that was finished.
-                repair.is_done = false;
+                repair.done_at = None;
                 update(repair);
             }
         });
