@@ -11,7 +11,7 @@ use ratatui::backend::TestBackend;
 use serde_json::Value;
 
 use crate::common::actions::action;
-use crate::common::program::run;
+use crate::common::program::{piped, run};
 use crate::common::screen::Screen;
 
 /// Returns the output of `run --story`, which must succeed.
@@ -196,4 +196,50 @@ fn all_views_give_each_write_the_same_outcome() {
 #[ignore = "a wider search; tools/long-tests runs it"]
 fn all_views_agree_in_more_runs() {
     assert_views_agree(8..200);
+}
+
+#[test]
+fn a_write_from_before_a_restart_of_the_program_is_shown_as_deleted() {
+    let folder = tempfile::tempdir().unwrap();
+    let options = [
+        "--repl",
+        "--paused",
+        "--seed",
+        "11",
+        "--nodes",
+        "3",
+        "--data-dir",
+        "d",
+    ];
+    piped(
+        &folder,
+        &options,
+        "wait 500ms\nisolate 2\nwrite 2 x=1\nwait 20ms\n",
+    );
+
+    let resumed = piped(&folder, &options, "crash 2\nwait 1s\nrestart 2\nwait 500ms\n");
+    assert!(resumed.out.contains("S2 deletes x=1"), "{}", resumed.out);
+}
+
+#[test]
+fn the_command_in_a_saved_script_runs_to_the_same_end() {
+    let folder = tempfile::tempdir().unwrap();
+    let lines = "wait 900ms\ncrash 2\nwait 1s\nscript s.ron\n";
+    piped(&folder, &["--repl", "--paused", "--seed", "11"], lines);
+
+    let script = fs::read_to_string(folder.path().join("s.ron")).unwrap();
+    let (_, command) = script.lines().next().unwrap().split_once("raft-play ").unwrap();
+    let replay = run(&folder, command).out;
+    assert!(replay.contains("1.900  end: S3 leads term 3"), "{replay}");
+
+    // A run can begin at a save, and end at an event between two milliseconds.
+    run(&folder, "run --for 700ms --save start.ron");
+    let lines = "crash leader\nuntil leader\nscript t.ron\n";
+    piped(&folder, &["--repl", "--paused", "start.ron"], lines);
+
+    let script = fs::read_to_string(folder.path().join("t.ron")).unwrap();
+    let (_, command) = script.lines().next().unwrap().split_once("raft-play ").unwrap();
+    let replay = run(&folder, command).out;
+    let win = replay.lines().rfind(|line| line.contains("elected by")).unwrap();
+    assert_eq!(win[..11], replay.lines().last().unwrap()[..11], "{replay}");
 }

@@ -137,8 +137,15 @@ fn start_fresh_cluster<M: Inspect + Default>(
         scene.labels = read_labels(folder)?;
     }
 
-    let world = begin_world(vtable, options, started_programs)?;
-    let narrator = configure_narrator_for_world(&world, Narrator::new(M::describe));
+    // The logs in a data folder have entries that no record of this run names.
+    let has_data_folder = options.data_dir.is_some();
+    let mut world = begin_world(vtable, options, started_programs)?;
+    let narrator = if has_data_folder {
+        Narrator::from_here::<M>(&world.snapshot())
+    } else {
+        Narrator::new(M::describe)
+    };
+    let narrator = configure_narrator_for_world(&world, narrator);
     Ok(StartedCluster {
         world,
         narrator: with_server_names(narrator, scene.server_names()),

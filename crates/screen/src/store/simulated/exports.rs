@@ -200,10 +200,8 @@ impl<S: Store> Desk<S> {
     }
 
     /// Returns the text of a script that does not belong to a task. It starts with a comment such as
-    /// `To run it again: raft-play run figure-8 --for 3s --commands demo.ron`.
+    /// `To run it again: raft-play run figure-8 --for 2.5s --commands demo.ron`.
     fn format_plain_script(&self, recording: Recording<'_>, path: &Path) -> Result<String, FileError> {
-        const NANOS_PER_SECOND: u64 = 1_000_000_000;
-
         let mut script = recording_to_script(recording);
         if let Begun::Shipped(scene) = &self.begun {
             // Files don't name the second revision, with which new scenes begin.
@@ -213,13 +211,11 @@ impl<S: Store> Desk<S> {
             }
         }
 
-        // Run until the next full second after the last command.
-        let last_command_time = recording
-            .commands
-            .last()
-            .map(|timed| timed.at)
-            .unwrap_or_default();
-        let seconds = last_command_time.nanos() / NANOS_PER_SECOND + 1;
+        let start_time = match &self.begun {
+            Begun::Save(save) => save.image.now,
+            _ => VirtualTime::default(),
+        };
+        let seconds = recording.until.since(start_time).as_secs_f64();
         let comment = format!(
             "To run it again: {} --for {seconds}s --commands {}",
             self.headless,

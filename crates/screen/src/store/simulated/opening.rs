@@ -191,7 +191,7 @@ impl<S: Store> Desk<S> {
 
         let world = begin_world(self.machine_vtable(), options, BTreeMap::new())?;
         let mut opened =
-            OpenedCluster::from_world(NarratedWorld::from_the_start(world).with_files_in_data_folder());
+            OpenedCluster::from_world(NarratedWorld::from_here(world).with_files_in_data_folder());
         opened.world.set_labels(labels);
 
         // Saves and share codes can't refer to a folder, so the run starts from a save of this state.
