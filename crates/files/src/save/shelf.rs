@@ -49,9 +49,12 @@ pub const SCENES: Included = Included {
         "partial-connectivity", "single-server-bug", "slow-network", "split-vote", "stale-read",
         "three-groups"
     ], 5 => [
-        "behind-compaction", "duplicate-command", "election", "figure-7", "lost-entry", "stale-read"
+        "behind-compaction", "disruptive-server", "duplicate-command", "election", "figure-7", "lost-entry",
+        "lost-vote", "one-way-link", "single-server-bug", "stale-read"
     ], 6 => [
-        "duplicate-command", "stale-read"
+        "behind-compaction", "duplicate-command", "election", "lost-entry", "stale-read"
+    ], 7 => [
+        "stale-read"
     ]),
 };
 /// Folder for new saves, if it exists.
