@@ -406,6 +406,9 @@ fn print_findings(documents: &[DocumentFindings], out: &mut impl Write) -> Resul
     let has_changed_text = content_problems().any(SlideContentProblem::affects_visible_text);
 
     let verdict = match mistake_count {
+        0 if content_problems().any(|problem| problem == SlideContentProblem::Stuck) => {
+            "The lecture plays.".to_owned()
+        }
         0 if has_changed_text => "No command fails.".to_owned(),
         0 => "Everything plays.".to_owned(),
         count => format_count(count, "mistake", "mistakes") + ".",

@@ -224,3 +224,34 @@ fn an_export_says_that_its_svg_files_lack_the_pictures() {
     let says_so = |line| run(&folder, line).out.contains("only the descriptions");
     assert!(says_so("check a.md --slides a") && !says_so("check b.md --slides b"));
 }
+
+#[test]
+fn a_note_needs_only_one_text() {
+    let scene = r#"(nodes: 3, notes: [
+        (text: "Will `S1` lead?", answer: "Yes, at once.", lecture: (do: "elect 1", until: "S1 leads")),
+        (text: "Only for students.", lecture: (show: "", say: ["Only for the lecturer."])),
+    ])"#;
+    let folder = folder_with(&[("scene.ron", scene)]);
+    let ran = run(&folder, "check scene.ron");
+    assert_eq!(ran.code, 0, "{}{}", ran.out, ran.error);
+
+    let notes = raft_play::save::parse(scene, "scene.ron").unwrap().notes;
+    let slides = raft_play::lecture::notes_of(&notes);
+    assert_eq!(slides[0].show, "Will S1 lead?");
+    assert_eq!(slides[0].then.as_deref(), Some("Yes, at once."));
+    assert_eq!(slides[1].show, "");
+}
+
+#[test]
+fn check_warns_about_a_condition_that_fails_only_outside_a_lecture() {
+    let scene = r#"(nodes: "1 leader / 1 / 1", notes: [
+        (text: "S1 crashes.", lecture: (show: "S1 crashes.", do: "crash S1")),
+        (text: "Wait for S1.", until: "S1 leads"),
+    ])"#;
+    let ran = run(folder_with(&[("scene.ron", scene)]), "check scene.ron");
+
+    assert_eq!(ran.code, 0, "{}{}", ran.out, ran.error);
+    assert!(ran.out.contains("line 3: remark"), "{}", ran.out);
+    assert!(ran.out.contains("`until S1 leads`"), "{}", ran.out);
+    assert!(!ran.out.contains("Everything plays"), "{}", ran.out);
+}

@@ -317,7 +317,7 @@ fn scene_fields_page_is_current() {
         .flat_map(|file| fields_in(&format!("crates/files/src/{file}.rs")))
         .collect();
 
-    let mut by_hand = "These are the fields that you need to [write a scene](../SCENES.md#scenes). Only `nodes` is required. Times\n\
+    let mut by_hand = "These are the fields that you need to [write a scene](ron.md#scenes). Only `nodes` is required. Times\n\
         are in seconds, except in fields whose names end in `_ms`. Files that the program saves have more\n\
         fields, which the types in `crates/files/src/save/format.rs` and its modules describe.\n"
         .to_owned();

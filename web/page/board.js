@@ -37,7 +37,7 @@ const LOGS_SHARES = { subject: 0.58, aside: 0.38 };
  * @returns {Moment}
  */
 function describeLogs(stage, isEditing) {
-    const { picture, servers, course } = stage;
+    const { picture, servers, shown } = stage;
     return {
         servers,
         first: stage.first,
@@ -46,8 +46,8 @@ function describeLogs(stage, isEditing) {
         groups: picture.islands.map((island) => island.servers),
         hasCommits: picture.hasCommits,
         isAboutTerms: stage.activity === "quiz" || isEditing || stage.hasTypedLogs,
-        isQuiet: stage.runs || Boolean(course),
-        isPlain: stage.activity === "course",
+        isQuiet: stage.runs || !shown.tools,
+        isPlain: !shown.logDetails,
         cursor: stage.open?.entry,
         deciding: picture.deciding,
         isBoard: picture.isBoard,
@@ -117,7 +117,7 @@ export class Board {
     draw(stage, { hues, server, message, isStill, isEditing, projection }) {
         const { width, height } = this.#size;
         const unit = this.#size.unit * (projection ? PROJECTED_ZOOM : 1);
-        const { picture, servers, course, now } = stage;
+        const { picture, servers, shown, now } = stage;
         if (width === 0 || height === 0 || servers.length === 0) {
             return false;
         }
@@ -132,8 +132,7 @@ export class Board {
         const leastLogsWidth = width * (stage.slide?.isAboutLogs ? LOGS_SHARES.subject : LOGS_SHARES.aside);
         const logsWidth = projection === "wide" && picture.hasLogs ? Math.max(leastLogsWidth, measureLogs(sizes, moment)) : undefined;
 
-        const isLesson = Boolean(course && !course.level);
-        const size = isEditing ? "only" : !picture.hasLogs ? "none" : isLesson ? "subject" : stage.hasTypedLogs || picture.isBoard || projection ? "large" : "usual";
+        const size = isEditing ? "only" : !picture.hasLogs ? "none" : shown.largeLogs ? "subject" : stage.hasTypedLogs || picture.isBoard || projection ? "large" : "usual";
         const content = /** @type {const} */ ({ count: servers.length, hasClient: picture.client !== null && picture.showsClient, logs: size, logsWidth });
         const areas = divide({ x: 0, y: 0, width, height }, unit, content);
         const { seats, homes } = this.#seat(stage, areas.cluster, unit);
@@ -155,8 +154,8 @@ export class Board {
             if (!isHeld) {
                 drawRemarks(frame, stage);
             }
-            // In the course, an island or a server that is down says enough about lost messages.
-            if (stage.activity !== "course") {
+            // For a beginner, an island or a server that is down says enough about lost messages.
+            if (shown.logDetails) {
                 drawLost(frame, stage, ways);
             }
             drawMessages(frame, stage, ways);
@@ -167,7 +166,7 @@ export class Board {
         }
         if (areas.logs) {
             // Beside the servers, the logs of a lesson have room for larger letters.
-            const zoom = isLesson && areas.logs.width > 31 * unit && areas.logs.x > 0 ? 1.25 : 1;
+            const zoom = shown.largeLogs && areas.logs.width > 31 * unit && areas.logs.x > 0 ? 1.25 : 1;
             this.logs.draw({ ...frame, unit: zoom * unit, small: zoom * frame.small }, moment, areas.logs, isJump);
         }
 

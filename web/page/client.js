@@ -11,8 +11,12 @@ import { LINE, shortened, verdictLetters, widthOf } from "sheet";
 /**
  * Returns what the client was told, and its colour.
  * @param {Request} request
+ * @param {Stage["shown"]} shown
  */
-export function answerOf({ state, outcome }) {
+export function answerOf({ state, outcome }, shown) {
+    if (!shown.values) {
+        return { text: "?", fill: "var(--dim)" };
+    }
     if (state === "answered") {
         return { text: `${outcome} ✓`, fill: "var(--good)" };
     }
@@ -32,7 +36,7 @@ export function drawClient(frame, stage, area) {
 
     const request = stage.requests.at(-1);
     const seat = frame.seats.get(request?.to ?? 0);
-    if (seat && request?.state === "waiting") {
+    if (seat && stage.shown.values && request?.state === "waiting") {
         const way = wayOf({ ...edge, r: 0 }, seat, [...frame.seats.values()]);
         frame.room.note(way.at);
         frame.layers.links.put("way", "path", { d: way.d, fill: "none", stroke: "var(--you)", "stroke-width": 2, "stroke-dasharray": "3 5" });
@@ -45,9 +49,9 @@ export function drawClient(frame, stage, area) {
  * @param {Stage} stage
  * @param {number} place
  */
-function widthOfRequest({ small }, { requests }, place) {
+function widthOfRequest({ small }, { requests, shown }, place) {
     const letters = { size: small, weight: 700 };
-    const answer = answerOf(requests[place]);
+    const answer = answerOf(requests[place], shown);
     return widthOf(requests[place].sent, letters) + widthOf(answer.text, letters) + 1.7 * small;
 }
 
@@ -62,14 +66,14 @@ function drawRequest(frame, stage, place, box) {
     const letters = { size: small, weight: 700 };
     const height = small * 1.6;
     const hasTwoLines = box.height > 1.8 * height;
-    const answer = answerOf(request);
+    const answer = answerOf(request, stage.shown);
 
     // In one line, the answer matters more than the end of the request.
     const wanted = Math.min(widthOf(answer.text, letters), box.width * 0.62);
     const sent = shortened(request.sent, letters, box.width - small - (hasTwoLines ? 0 : wanted + 0.6 * small));
     const y = hasTwoLines ? box.y + box.height / 4 + 1 : centreOf(box).y;
     const chip = { x: box.x, y: y - height / 2, width: widthOf(sent, letters) + small, height };
-    const isFilled = request.state === "answered";
+    const isFilled = stage.shown.values && request.state === "answered";
     const look = card.term === null ? { box: { fill: "var(--soft)" }, ink: "var(--ink)" } : chipOf(hues(card.term), isFilled);
     layers.labels.put(`request${place}`, "rect", { ...chip, rx: small * 0.4, ...look.box });
     layers.labels.write(`request${place}sent`, centreOf(chip), sent, { ...letters, fill: look.ink });

@@ -25,13 +25,13 @@ export function networkOf({ picture: { islands, faults }, cut }) {
 }
 
 /** @param {Stage} stage */
-function clientOf({ picture: { client, showsClient }, requests }) {
+function clientOf({ picture: { client, showsClient }, requests, shown }) {
     if (!client || !showsClient) {
         return [];
     }
     const sentences = requests.map((request) => {
         const receiver = request.to === null ? "" : ` to ${serverName(request.to)}`;
-        return `The client has sent ${request.sent}${receiver}: ${answerOf(request).text}`;
+        return `The client has sent ${request.sent}${receiver}: ${answerOf(request, shown).text}`;
     });
     return sentences.length ? sentences : ["The client has sent no request"];
 }

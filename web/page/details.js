@@ -118,7 +118,7 @@ export class Details {
         const questions = answers.map(([question, answer]) => [question, wordsOfPage(answer)]);
         this.#draw(
             `${serverName(server.id)} · ${rolesOf(figure)[0]}`,
-            { fields: fieldsOf(server, stage.note?.hidesCommits), questions },
+            { fields: fieldsOf(server, !stage.shown.commits), questions },
             [],
             mayAsk(stage) ? questionsOnServer(server.id) : [],
         );

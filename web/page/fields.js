@@ -9,7 +9,7 @@ import { serverName } from "names";
  * @param {HTMLElement} element
  * @param {Stage} stage
  */
-export function drawFields(element, { servers, note }) {
+export function drawFields(element, { servers, shown }) {
     const leaders = servers.filter(({ role }) => role === "leader");
     const leader = leaders.sort((one, other) => other.currentTerm - one.currentTerm).at(0);
     const heads = ["server", "currentTerm", "votedFor", "last index", "commitIndex", "lastApplied", "nextIndex", "matchIndex"];
@@ -19,7 +19,7 @@ export function drawFields(element, { servers, note }) {
         votedFor ? serverName(votedFor) : "null",
         lastIndex,
         // A crash loses the volatile state. A question hides it.
-        ...[commitIndex, lastApplied].map((index) => (role === "crashed" ? "–" : note?.hidesCommits ? "?" : index)),
+        ...[commitIndex, lastApplied].map((index) => (role === "crashed" ? "–" : shown.commits ? index : "?")),
         leader?.nextIndex[id] ?? "–",
         leader?.matchIndex[id] ?? "–",
     ]);

@@ -46,7 +46,7 @@ export const firstStepOf = (stage) => hintOf(stage).at(0);
  */
 export function drawHint(element, stage) {
     const { runs, now, end, story, here, open, outcomes } = stage;
-    const event = runs || open ? undefined : story[here ?? -1];
+    const event = runs || open || outcomes.hidesLastEvent ? undefined : story[here ?? -1];
     const [step, key] = hintOf(stage);
     const usual = outcomes.rows.length ? "Click a row to see why." : "Nothing has happened yet.";
     const offersWhy = key === WHY || Boolean(event);

@@ -36,10 +36,10 @@ export class Inspector {
 
     /** Returns the server and the message that the picture marks. */
     chosen() {
-        const { course, verbs, servers, selected, picture, open } = this.#stage();
+        const { shown, verbs, servers, selected, picture, open } = this.#stage();
         // With two leaders, "the leader" does not say where a verb acts.
         const isUnclear = picture.servers.filter(leads).length > 1;
-        const isActedOn = course ? verbs.length > 0 && servers.length > 1 : isUnclear || picture.inspected !== null || open?.entry !== undefined;
+        const isActedOn = shown.tools ? isUnclear || picture.inspected !== null || open?.entry !== undefined : verbs.length > 0 && servers.length > 1;
         return { server: isActedOn ? selected?.[0] : undefined, message: open?.messages?.chosen ?? this.#caught?.message.id };
     }
 
@@ -52,7 +52,7 @@ export class Inspector {
             link: (one, other) => this.#cut(one, other),
             message: (id) => this.#catch(id),
             ground: () => (this.isOpen || this.#stage().open?.why) && this.close(),
-            mayDrag: () => !this.#stage().course && this.#stage().servers.length > 1,
+            mayDrag: () => this.#stage().shown.tools && this.#stage().servers.length > 1,
             drop: (id, groups) => this.#regroup(id, groups),
         };
     }
@@ -80,8 +80,8 @@ export class Inspector {
 
     /** @param {number} id */
     #chooseServer(id) {
-        const { course, open, picture } = this.#stage();
-        const isAnswer = course || (open && !open.why);
+        const { shown, open, picture } = this.#stage();
+        const isAnswer = !shown.tools || (open && !open.why);
         this.#caught = null;
         this.#host.act((lab) => {
             if (open?.why) {
@@ -98,7 +98,7 @@ export class Inspector {
     /** @type {(lab: Lab, id: number, index: number) => void} */
     #chooseEntry(lab, id, index) {
         const stage = this.#stage();
-        if (stage.course) {
+        if (!stage.shown.tools) {
             lab.tap(id);
         } else if (isEditing(stage)) {
             moveCursor(lab, id, index);
@@ -114,9 +114,9 @@ export class Inspector {
      * @param {number} id
      */
     #catch(id) {
-        const { course, messages, runs, open } = this.#stage();
+        const { shown, messages, runs, open } = this.#stage();
         const message = messages.find((own) => own.id === id);
-        if (course || !message) {
+        if (!shown.tools || !message) {
             return;
         }
 
@@ -149,8 +149,8 @@ export class Inspector {
      * @type {(one: number, other: number) => void}
      */
     #cut(one, other) {
-        const { course, open, servers, cut } = this.#stage();
-        if (course) {
+        const { shown, open, servers, cut } = this.#stage();
+        if (!shown.tools) {
             return;
         }
 
@@ -193,12 +193,12 @@ export class Inspector {
 
     draw() {
         const stage = this.#stage();
-        const { servers, messages, open, why, picture, course, runs } = stage;
+        const { servers, messages, open, why, picture, shown, runs } = stage;
         if (runs) {
             this.#caught = null;
         }
 
-        const place = course || open?.why || open?.partition || open?.linkFrom || isEditing(stage) ? -1 : servers.findIndex(({ id }) => id === picture.inspected);
+        const place = !shown.tools || open?.why || open?.partition || open?.linkFrom || isEditing(stage) ? -1 : servers.findIndex(({ id }) => id === picture.inspected);
         // A chain has its place in the Story.
         const isWhy = open?.why && !stage.outcomes.chain && why;
         this.#element.hidden = !(isWhy || open?.link || open?.messages || this.#caught || place >= 0);

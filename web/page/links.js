@@ -22,9 +22,9 @@ const isAboutVotes = ({ kind }) => kind === "requestVote" || kind === "voteGrant
  * Returns the messages that are drawn. A refusal without a label would only hide the votes.
  * @param {Stage} stage
  */
-function shownOf({ messages, picture, course }) {
+function shownOf({ messages, picture, shown }) {
     const hidden = new Set(picture.hidden);
-    return messages.filter(({ id, kind }) => !hidden.has(id) && (course || kind !== "voteDenied" || !picture.yielding.includes(id)));
+    return messages.filter(({ id, kind }) => !hidden.has(id) && (shown.allMessageLabels || kind !== "voteDenied" || !picture.yielding.includes(id)));
 }
 
 /** As `CROWDED_GROUP_SIZE` in crates/screen/src/state/focus.rs. */
@@ -78,7 +78,7 @@ const cross = ({ x, y }, size) => ({
  * @param {ReturnType<typeof waysOf>} ways
  */
 export function drawLinks(frame, stage, ways) {
-    const { picture, servers, cut, open, course } = stage;
+    const { picture, servers, cut, open, shown } = stage;
     const ofElection = shownOf(stage).filter(isAboutVotes);
     const { layers, hues, room, small, unit } = frame;
     /** @type {(from: number, to: number) => boolean} */
@@ -94,7 +94,7 @@ export function drawLinks(frame, stage, ways) {
         const vote = picture.votes.find(({ voter, candidate }) => ends.includes(voter) && ends.includes(candidate));
         const isAsking = ofElection.some(({ from, to }) => ends.includes(from) && ends.includes(to));
         /** @param {number} place */
-        const uses = (place) => isActive(picture.servers[place]) && (Boolean(course) || isAsking || !campaigns(picture.servers[place]));
+        const uses = (place) => isActive(picture.servers[place]) && (shown.candidateLinks || isAsking || !campaigns(picture.servers[place]));
         const sender = vote ? placeOf(vote.candidate) : ends.map(placeOf).find(uses);
         const cuts = [ends, [high, low]].filter(([from, to]) => isCut(from, to));
         const fault = picture.faults.find((own) => own.site === "link" && own.at.every((id) => ends.includes(id)));
@@ -102,7 +102,7 @@ export function drawLinks(frame, stage, ways) {
         // Beside a cut link, a missing line would look like another one.
         const isCompared = cut.length > 0 && servers.length < 6;
         // A beginner takes the lines for cables, so they must not come and go.
-        const isCable = Boolean(course) && servers.length < 4;
+        const isCable = shown.candidateLinks && servers.length < 4;
         const isOffered = Boolean(open?.link) || isCable || isCompared || ends.includes(frame.server ?? 0);
         const isUsed = sender !== undefined || isAsking;
         const isDrawn = (isUsed && isInFocus(picture, ends)) || cuts.length || fault || isOffered;
@@ -149,18 +149,18 @@ export const travelled = ({ sent, arrives, held }, now) => clamp(((held ?? now) 
 
 /**
  * Draws each message as what it carries. A heartbeat is a dot, and so is a message without room.
- * The texts of the course speak of messages, so there such a dot keeps its words, on a stem.
+ * If all labels are shown, such a dot keeps its words, on a stem.
  * @param {Frame} frame
  * @param {Stage} stage
  * @param {ReturnType<typeof waysOf>} ways
  */
 export function drawMessages(frame, stage, ways) {
-    const { messages, picture, now, course } = stage;
+    const { messages, picture, now, shown } = stage;
     const { layers, hues, room, small, unit } = frame;
     /** @param {Message & { label: string }} message */
     const rankOf = ({ id, held, label }) => (id === frame.message ? 0 : held !== null ? 1 : label && !picture.yielding.includes(id) ? 2 : 3);
-    const shown = new Set(shownOf(stage).map(({ id }) => id));
-    const all = messages.map((message, place) => ({ ...message, label: picture.labels[place] })).filter(({ id }) => shown.has(id));
+    const drawnIds = new Set(shownOf(stage).map(({ id }) => id));
+    const all = messages.map((message, place) => ({ ...message, label: picture.labels[place] })).filter(({ id }) => drawnIds.has(id));
     all.sort((one, other) => rankOf(one) - rankOf(other));
 
     /** @type {Map<string, number>} */
@@ -179,11 +179,11 @@ export function drawMessages(frame, stage, ways) {
         counts.set(`${from}>${to}`, count + 1);
 
         // A link of an election has one label, and so has the broadcast of a candidate.
-        const isRequest = message.kind === "requestVote" && !course;
+        const isRequest = message.kind === "requestVote" && !shown.allMessageLabels;
         const yields = picture.yielding.includes(message.id) || (isRequest && !isMarked && asking.has(from));
         const isSigned = isRequest && hasRivals;
         const label = isSigned ? `${serverName(from)}: ${message.label}` : message.label;
-        const words = held === null || (course && label) ? label : `‖ ${label || "heartbeat"}`;
+        const words = held === null || (shown.allMessageLabels && label) ? label : `‖ ${label || "heartbeat"}`;
         const text = yields ? "" : words;
         const height = small * 1.5;
         const width = Math.max(height, widthOf(text, { size: small, weight: 700 }) + small * (text.length > 1 ? 1 : 0));
@@ -202,7 +202,7 @@ export function drawMessages(frame, stage, ways) {
         const size = unit * (text ? 0.85 : 0.55);
         const dot = way.at(clamp(share, GAP, 1 - GAP));
         const home = /** @type {Box} */ (frame.homes.get(from));
-        const aside = (course || isSigned) && text ? room.takeNear(around(dot, width, height), home) : undefined;
+        const aside = (shown.allMessageLabels || isSigned) && text ? room.takeNear(around(dot, width, height), home) : undefined;
         if (aside) {
             asking.add(from);
             const colour = hues(message.term).full;

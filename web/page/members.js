@@ -56,7 +56,7 @@ function setsOf({ voters, outgoing, learners }, pending) {
  * @param {Stage} stage
  */
 export function drawMembers(element, stage) {
-    const { servers, course } = stage;
+    const { servers, shown } = stage;
     /** @type {Map<string, { members: Members, users: number[] }>} */
     const groups = new Map();
     for (const { id, members } of servers) {
@@ -65,12 +65,12 @@ export function drawMembers(element, stage) {
             groups.set(name, { members, users: [...(groups.get(name)?.users ?? []), id] });
         }
     }
-    const counting = stage.note?.hidesMajority ? [] : servers.toSorted((one, other) => other.currentTerm - one.currentTerm);
+    const counting = servers.toSorted((one, other) => other.currentTerm - one.currentTerm);
     /** @param {number[]} users */
     const pendingOf = (users) => counting.find(({ id, pending }) => pending && users.includes(id))?.pending ?? undefined;
     const all = [...groups.values()].map((group) => ({ ...group, pending: pendingOf(group.users) }));
     const isPlain = all.every(({ members }) => !members.outgoing && names(members.voters) === names(servers.map(({ id }) => id)));
-    element.hidden = isPlain || (course !== null && stage.activity !== "story");
+    element.hidden = isPlain || !shown.members;
     show(element, element.hidden || all, () =>
         (element.hidden ? [] : all).map(({ members, users, pending }) =>
             make("p", {}, all.length > 1 ? `For ${names(users)}: ` : "", setsOf(members, pending)),

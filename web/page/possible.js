@@ -58,7 +58,7 @@ export function ask(host, command) {
  * @param {Stage} stage
  * @returns {Verdict | null}
  */
-export const verdictOf = ({ verdict, course }) => (course ? null : verdict);
+export const verdictOf = ({ verdict, shown }) => (shown.tools ? verdict : null);
 
 /**
  * Shows a verdict, or hides the element.

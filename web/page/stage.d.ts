@@ -169,11 +169,9 @@ export interface Task {
 }
 
 export interface Note {
-    hidesMajority: boolean;
     text: string;
     number: number;
     waits: boolean;
-    hidesCommits: boolean;
     isFirstStep: boolean;
     isLarge: boolean;
     nextTurn: string | null;
@@ -215,8 +213,10 @@ export interface Stage {
     search: { input: string; found: import("./results.js").Result[] | null; notice: string | null; chosen: number } | null;
     offersName: boolean;
     verdict: { headline: string; reason: string; isBad: boolean } | null;
+    /** `Shown` in crates/screen/src/state/shown.rs. */
+    shown: Record<"tools" | "members" | "commits" | "values" | "largeLogs" | "logDetails" | "logHeadings" | "allMessageLabels" | "candidateLinks", boolean>;
     picture: Picture;
-    outcomes: { rows: Row[]; filter: string | null; wins: [at: number, term: number][]; compared: Row[][] | null; chain: Chain | null; isAtEvent: boolean };
+    outcomes: { rows: Row[]; filter: string | null; wins: [at: number, term: number][]; compared: Row[][] | null; chain: Chain | null; isAtEvent: boolean; hidesLastEvent: boolean };
     verbs: Verb[];
     now: number;
     end: number;

@@ -48,9 +48,9 @@ export function drawPlaces(element, { activity, title, course }) {
  * @param {HTMLElement} element
  * @param {Stage} stage
  */
-export function drawSettings(element, { picture, extensions, speed, course }) {
+export function drawSettings(element, { picture, extensions, speed, shown }) {
     const faults = picture.faults.map(nameOf);
-    const others = course ? [] : [...extensions, ...(speed === "auto" ? [] : [`speed ${speedOf(speed)}`])];
+    const others = shown.tools ? [...extensions, ...(speed === "auto" ? [] : [`speed ${speedOf(speed)}`])] : [];
     element.hidden = faults.length + others.length === 0;
     show(element, [faults, others], () => [
         ...faults.map((name) => make("span", { class: "chip bad" }, name)),

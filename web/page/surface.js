@@ -364,7 +364,7 @@ export class Surface {
             this.#more.shows = null;
         }
         const isChoice = [..."abcdefghijklmnopqrstuvwxyz"].slice(0, this.#stage.slide?.choices ?? 0).includes(key);
-        const isOwn = isPlain && !isChoice && !this.#stage.open && !this.#stage.course && this.#ownKey(key);
+        const isOwn = isPlain && !isChoice && !this.#stage.open && this.#stage.shown.tools && this.#ownKey(key);
         if (isOwn || this.#slideKey(key, ctrlKey)) {
             return true;
         }
@@ -429,7 +429,7 @@ export class Surface {
         const stage = this.#stage;
         const { course, note, servers, toast, open } = stage;
         const hues = this.#hues();
-        if (course) {
+        if (!stage.shown.tools) {
             this.#more.shows = null;
         }
 
@@ -437,7 +437,7 @@ export class Surface {
         this.element.classList.toggle("learning", Boolean(course));
         this.element.classList.toggle("level", Boolean(course?.level));
         this.element.classList.toggle("editing", isEditing(stage));
-        this.element.classList.toggle("untouched", stage.picture.isUntouched && !course);
+        this.element.classList.toggle("untouched", stage.picture.isUntouched && stage.shown.tools);
         this.element.classList.toggle("explaining", stage.outcomes.chain !== null);
         this.element.classList.toggle("presenting", Boolean(note?.isLarge));
         drawPlaces(this.#find(".places"), stage);
@@ -514,9 +514,9 @@ export class Surface {
 
         this.#story.draw(stage, hues);
         // In a level, only Undo goes back.
-        this.#find(".story").inert = Boolean(course);
+        this.#find(".story").inert = !stage.shown.tools;
         drawHint(this.#find(".hint"), stage);
-        this.#find(".fields").hidden = !showsFields || Boolean(course);
+        this.#find(".fields").hidden = !showsFields || !stage.shown.tools;
         if (showsFields) {
             drawFields(this.#find(".fields"), stage);
         }

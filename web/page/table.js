@@ -8,12 +8,12 @@ import { serverName } from "names";
 /**
  * Shows the logs of a moment in an element.
  * @param {HTMLElement} element
- * @param {Pick<Stage, "servers"> & { picture: Pick<Stage["picture"], "servers" | "hasLogs" | "hasCommits">, course?: unknown, activity?: string }} stage
+ * @param {Pick<Stage, "servers"> & { picture: Pick<Stage["picture"], "servers" | "hasLogs" | "hasCommits">, shown?: Stage["shown"] }} stage
  */
-export function drawTable(element, { servers, picture, course, activity }) {
-    const isPlain = activity === "course";
+export function drawTable(element, { servers, picture, shown }) {
+    const isPlain = shown?.logDetails === false;
     element.hidden = !picture.hasLogs;
-    const hasCommitColumn = picture.hasCommits && !course;
+    const hasCommitColumn = picture.hasCommits && shown?.logHeadings !== false;
     const indices = [...new Set(servers.flatMap(({ log }) => log.map(({ index }) => index)))].sort((a, b) => a - b);
     const rows = servers.map(({ id, log, snapshot, onDisk }, place) => {
         const { role, roleVerdict, hasTerm, commit } = picture.servers[place];

@@ -135,6 +135,21 @@ impl UserActivity {
         }
     }
 
+    /// Plays one frame of a scene's step or a lecture's slide, at a pace that follows its news. Returns
+    /// `None` if neither is being played.
+    pub(crate) fn play_frame<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        wall_time: Duration,
+    ) -> Option<Ticked> {
+        let pace = match self {
+            Self::Free(free) => free.playback.pace_mut()?,
+            Self::Lecture(lecture) if lecture.playback.is_playing() => &mut lecture.pace,
+            _ => return None,
+        };
+        Some(pace.advance_cluster_for_frame(cx, wall_time))
+    }
+
     /// Stops playing the current note. Must be called before another cluster is shown.
     pub(crate) fn stop_playback(&mut self) {
         match self {
@@ -199,13 +214,18 @@ impl UserActivity {
         cx: &mut ActivityContext<'_, W>,
         ticked: Ticked,
     ) -> bool {
+        // A step that is being played shows a violation, but doesn't stop for it.
+        if ticked == Ticked::Violation && self.is_playing_note() {
+            cx.view.violation = cx.session.violation();
+            cx.session.go_on();
+            return true;
+        }
+
         match self {
-            Self::Free(free) => free.playback.handle_violation_during_step(cx, ticked),
-            Self::Task(_) => false,
-            Self::Lecture(lecture) => lecture.playback.handle_violation_during_note(cx, ticked),
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
                 course.handle_tick_outcome(cx, ticked)
             }
+            Self::Free(_) | Self::Task(_) | Self::Lecture(_) => false,
         }
     }
 

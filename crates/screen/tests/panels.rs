@@ -71,7 +71,7 @@ fn five_servers_show_their_values_and_the_client() {
 }
 
 #[test]
-fn a_hidden_answer_hides_values_and_requests() {
+fn a_hidden_answer_hides_values_and_what_the_client_was_told() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner
@@ -79,7 +79,8 @@ fn a_hidden_answer_hides_values_and_requests() {
         .send_command("propose 1 x=1")
         .run_frames(6);
     assert!(learner.app.scene().view.notes.hide_answer());
-    assert!(learner.card_values().is_empty() && !learner.screen_words().contains("client x=1"));
+    assert!(learner.card_values().is_empty());
+    learner.assert_shows(&["client x=1 → S1: ?"]);
     learner.press("PgDn").assert_shows(&["client x=1 → S1: ok"]);
     assert_ne!(learner.card_values().len(), 0, "{}", learner.screen());
 }

@@ -199,7 +199,7 @@ fn slide_picture_is_current() {
 
 #[test]
 fn scene_picture_is_current() {
-    let page = include_str!("../../../docs/SCENES.md");
+    let page = include_str!("../../../docs/reference/ron.md");
     let (_, rest) = page.split_once("first.ron -->\n```ron\n").unwrap();
     let (scene, _) = rest.split_once("```").unwrap();
     let folder = tempfile::tempdir().unwrap();

@@ -56,6 +56,8 @@ pages! {
     fn examples_in_protocol_are_current() reads "docs/PROTOCOL.md";
     #[ignore = "slow; ./check runs it"]
     fn examples_in_scenes_are_current() reads "docs/SCENES.md";
+    #[ignore = "slow; ./check runs it"]
+    fn examples_in_ron_are_current() reads "docs/reference/ron.md";
 }
 
 /// Does what a page says, from top to bottom. Returns the page with the real output.
@@ -103,7 +105,10 @@ fn follow(name: &str) {
 }
 
 /// The commands in the previous release's manual whose output differs on purpose. Their exit codes stay.
-const REWORDED: &[&str] = &[];
+const REWORDED: &[&str] = &[
+    // A follower catches up when its entries arrive.
+    "raft-play run --nodes 3 --do 'loss 10%' --do 'write x=1' --do status --story",
+];
 
 #[test]
 #[ignore = "it needs the history of the repository; tools/long-tests runs it"]

@@ -1,11 +1,12 @@
 //! How a lecture shows a note of a scene. The lecturer only presses `PgDn`.
 
 use raft_simulator::playground::Command;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::step::Step;
 use crate::language::condition::{Condition, Fact, WrittenCondition};
 use crate::language::{ServerNameResolver, StoredCommand, StoredCommands};
+use crate::notation::scalar::serialize_without_some;
 
 /// Presentation of a note in a lecture: the text for the audience, points for the lecturer, and the
 /// commands that `PgDn` executes. In a save:
@@ -42,9 +43,11 @@ pub struct LectureNote {
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "LectureNote", deny_unknown_fields)]
 pub(super) struct LectureNoteFile {
-    /// Text for the audience. A second line can have the choices for a vote in the hall. Lectures omit
-    /// final notes without any text.
-    show: String,
+    /// Text for the audience. A second line can have the choices for a vote in the hall. Without it,
+    /// they see the note's `text` and `answer`. Lectures omit final notes without any text.
+    #[serde(default, deserialize_with = "deserialize_show")]
+    #[serde(serialize_with = "serialize_without_some")]
+    pub(super) show: Option<String>,
     /// Text for the lecturer, in short points.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     say: Vec<String>,
@@ -65,6 +68,11 @@ pub(super) struct LectureNoteFile {
     then: Option<String>,
 }
 
+/// Reads `show` as a plain string, even if the caller's RON has no implicit `Some`.
+fn deserialize_show<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+    String::deserialize(deserializer).map(Some)
+}
+
 impl LectureNoteFile {
     /// Converts to a note, and also returns all its commands as they were written.
     ///
@@ -77,7 +85,7 @@ impl LectureNoteFile {
             .filter_map(StoredCommand::as_serialized_command);
 
         let note = LectureNote {
-            show: self.show,
+            show: self.show.unwrap_or_default(),
             say: self.say,
             again: self.again,
             commands: serialized_commands.cloned().collect(),
@@ -95,7 +103,7 @@ impl LectureNoteFile {
 impl From<LectureNote> for LectureNoteFile {
     fn from(note: LectureNote) -> Self {
         Self {
-            show: note.show,
+            show: Some(note.show),
             say: note.say,
             again: note.again,
             commands: StoredCommands(note.commands.into_iter().map(StoredCommand::from).collect()),

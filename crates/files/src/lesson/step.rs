@@ -204,7 +204,12 @@ impl StepFile {
 
         if let Some(note_file) = fields.lecture {
             step_file.conditions.in_lecture.clone_from(&note_file.until);
-            let (note, stored_commands) = note_file.into_note_and_commands();
+            let has_own_text = note_file.show.is_some();
+            let (mut note, stored_commands) = note_file.into_note_and_commands();
+            if !has_own_text {
+                let LectureNote { show, then, .. } = LectureNote::of(&step_file.step);
+                (note.show, note.then) = (show, note.then.or(then));
+            }
             step_file.step.lecture = Some(Box::new(note));
             step_file.orders = stored_commands;
         }

@@ -554,11 +554,8 @@ impl CourseActivity {
         cx: &mut ActivityContext<'_, W>,
         ticked: Ticked,
     ) -> bool {
-        if self.playback.is_playing() {
-            return self.playback.handle_violation_during_note(cx, ticked);
-        }
-
         match (ticked, &mut self.attempt) {
+            _ if self.playback.is_playing() => return false,
             // A turn of a level has ended.
             (Ticked::Goal, Some(attempt)) => {
                 attempt.advance_to_next_turn(cx.session);
@@ -595,7 +592,7 @@ impl CourseActivity {
         if self.attempt.is_none() && !has_deviated {
             panel.marks = self.build_log_annotations(cx.session.snapshot(), cx.session.story());
         }
-        panel.shown = shown::choose_shown(&panel, &cx.view.notes, cx.session.snapshot());
+        panel.shown = shown::choose_shown(self.kind, &panel, &cx.view.notes, cx.session.snapshot());
         cx.view.course = Some(Box::new(panel));
     }
 

@@ -164,19 +164,24 @@ impl FreePlay {
         cx: &mut ActivityContext<'_, W>,
         wall_time: Option<Duration>,
     ) {
-        let Some(wall_time) = wall_time else {
+        if let Some(lecture) = &mut self.lecture {
+            lecture.add_elapsed_time(wall_time.unwrap_or_default());
+        }
+        if wall_time.is_none() {
             self.show_notes_of_current_branch(cx);
             if self.first_steps.is_some() {
                 self.advance_first_steps(cx);
             } else {
                 self.playback.follow_user_action(cx);
             }
-            return;
-        };
-
-        if let Some(lecture) = &mut self.lecture {
-            lecture.add_elapsed_time(wall_time);
         }
+
+        // Whatever has happened at the first note is the user's own run, even if a link has opened it.
+        let has_turned =
+            self.first_steps.is_none() && (cx.view.notes.current > 0 || cx.view.notes.is_answered);
+        let has_begun = cx.session.current_point() != cx.session.first_point();
+        let is_own_run = (has_begun && !has_turned) || self.playback.has_left_note(cx);
+        cx.session.set_at_note(!is_own_run);
     }
 
     /// Shows the next note or first-steps hint if the current one is over. Must be called after the

@@ -13,7 +13,7 @@ pub(crate) use self::showing::play_and_visit_each_slide;
 use super::context::ActivityContext;
 use super::pace::SlidePace;
 use super::playback::{ScenePlayback, position_of_linked_slide};
-use crate::cluster::session::{Playable, Ticked};
+use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::slide::{ChosenAnswer, ShownSlide, SlidePosition};
@@ -41,7 +41,7 @@ pub(crate) struct LectureActivity {
     shown_slide: ShownSlide,
     /// The student's latest answer to a multiple-choice question.
     chosen_answer: Option<ChosenAnswer>,
-    pace: SlidePace,
+    pub(super) pace: SlidePace,
 }
 
 impl LectureActivity {
@@ -230,15 +230,6 @@ impl LectureActivity {
             }
         }
         self.send_speaker_notes(cx);
-    }
-
-    /// Plays the current slide's run for one frame. It speeds up while nothing new happens.
-    pub(crate) fn play_frame<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        wall_time: Duration,
-    ) -> Ticked {
-        self.pace.advance_cluster_for_frame(cx, wall_time)
     }
 
     /// Ends the slide that is playing if its goal is met or its deadline has passed.

@@ -56,7 +56,7 @@ use raft_simulator::playground::CommandError;
 use serde::Serialize;
 
 use super::context::ActivityContext;
-use crate::cluster::session::{Playable, Ticked};
+use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 pub(super) use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace, View};
@@ -106,15 +106,6 @@ fn current_run_point<W: Playable>(cx: &ActivityContext<'_, W>) -> RunPoint {
     RunPoint {
         now: cluster.now,
         trace_hash: cluster.trace_hash,
-    }
-}
-
-/// Returns how many slides of its scene have been played at `position`.
-const fn count_played_slides(position: SlidePosition) -> usize {
-    if position.is_played {
-        position.note + 1
-    } else {
-        position.note
     }
 }
 
@@ -419,7 +410,8 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         }
 
         // A command itself can violate a guarantee. Show the violation, but don't stop for it.
-        self.show_violation(cx, self.position_after_playing());
+        cx.view.violation = cx.session.violation();
+        self.hide_violation_in_story(cx.view, self.position_after_playing());
         cx.session.go_on();
 
         self.goal_deadline = Some(cx.session.goal_deadline());
@@ -451,7 +443,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// True if a later scene continues the cluster of `position`, and asks a question about it.
     fn has_question_in_later_scene(&self, position: SlidePosition) -> bool {
-        let played_count = count_played_slides(position);
+        let played_count = position.count_done_steps();
         let Some(setup) = self.scenes[position.scene].find_latest_cluster_setup(played_count) else {
             return false;
         };
@@ -470,15 +462,11 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
             .any(|scene| scene.slides.iter().any(asks_about_cluster))
     }
 
-    /// Shows the checker's message about a violated guarantee, if there is one.
-    fn show_violation<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
-        cx.view.violation = cx.session.violation();
-
-        // The slides of a story describe the violation themselves.
-        let setup = self.scenes[position.scene].find_latest_cluster_setup(count_played_slides(position));
-        if setup.is_some_and(|setup| setup.is_story) {
-            cx.view.violation = None;
-        }
+    /// Hides the checker's message about a violation in a story, whose slides describe it themselves.
+    fn hide_violation_in_story(&self, view: &mut View, position: SlidePosition) {
+        let setup = self.scenes[position.scene].find_latest_cluster_setup(position.count_done_steps());
+        view.violation
+            .take_if(|_| setup.is_some_and(|setup| setup.is_story));
     }
 
     /// Applies the view commands of the slide at `position`, such as `zoom` and `speed`. If no slide
@@ -515,22 +503,6 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         }
     }
 
-    /// If a violation has stopped the note that is playing, shows the violation and resumes time.
-    /// Returns false in all other cases.
-    pub(super) fn handle_violation_during_note<W: Playable>(
-        &self,
-        cx: &mut ActivityContext<'_, W>,
-        ticked: Ticked,
-    ) -> bool {
-        if ticked != Ticked::Violation || !self.is_playing() {
-            return false;
-        }
-
-        self.show_violation(cx, self.position_after_playing());
-        cx.session.go_on();
-        true
-    }
-
     /// Ends the note that is playing if its goal is met or its deadline has passed, and returns true
     /// in that case. Must be called after the cluster's time has advanced.
     pub(super) fn finish_note_if_over<W: Playable>(
@@ -542,6 +514,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
             return false;
         };
 
+        self.hide_violation_in_story(cx.view, self.position_after_playing());
         let is_over = is_goal_met || cx.session.snapshot().now >= deadline;
         if is_over {
             self.finish_note(cx, is_goal_met);
@@ -599,7 +572,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         cx: &mut ActivityContext<'_, W>,
         position: SlidePosition,
     ) -> Result<(), String> {
-        self.open_scene(cx, position.scene, count_played_slides(position))?;
+        self.open_scene(cx, position.scene, position.count_done_steps())?;
         self.fast_forward_to(cx, position);
         Ok(())
     }
@@ -607,7 +580,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// Plays the slides before `position` without animation, and pauses there. The cluster must be
     /// at the latest start of the scene.
     fn fast_forward_to<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
-        let played_slides = &self.scenes[position.scene].slides[..count_played_slides(position)];
+        let played_slides = &self.scenes[position.scene].slides[..position.count_done_steps()];
         self.play_setup_run(cx, position.scene, played_slides.len());
 
         // The slides before the last restart belong to an earlier cluster.
@@ -631,11 +604,12 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     fn show_position<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
         self.position = position;
         self.planned_point = Some(current_run_point(cx));
-        self.show_violation(cx, position);
+        cx.view.violation = cx.session.violation();
+        self.hide_violation_in_story(cx.view, position);
         self.apply_view_settings(cx, position);
 
         // Highlight the server's decision that the last played slide was about.
-        let played_slides = &self.current_scene().slides[..count_played_slides(position)];
+        let played_slides = &self.current_scene().slides[..position.count_done_steps()];
         let last_run = played_slides.last().and_then(|slide| slide.run.as_ref());
         cx.session
             .move_cursor_to_decision_of(last_run.and_then(|run| run.decider));

@@ -30,6 +30,7 @@ impl<W: Playable> App<W> {
         } = recording;
         let replay_result = self.session.replay(commands, until, events);
 
+        self.session.set_at_note(false);
         self.view.pace = Pace::Paused;
         self.view.violation = self.session.violation();
         replay_result

@@ -1,19 +1,17 @@
 //! Moves between the slides of a lecture or the notes of a scene, and handles the answers to their
 //! questions.
 
-use std::time::Duration;
-
 use raft_play_files::__private::slides::SlideAddress;
 
 use super::App;
 use super::keys::KeyOutcome;
 use crate::activity::UserActivity;
-use crate::cluster::session::{Playable, Ticked};
+use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::lay_out_slide;
 use crate::export::html::{self, PictureExportMode};
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
-use crate::state::slide::ShownSlide;
+use crate::state::slide::{ShownSlide, SlidePosition};
 
 /// Goes to the slide at `address`, e.g. the one that a link or `--from` names.
 ///
@@ -155,22 +153,14 @@ impl<W: Playable> App<W> {
         if let (UserActivity::Free(free), mut cx) = self.activity_and_context()
             && jump == NoteJump::WithCluster
         {
-            free.playback.go_to_note(&mut cx, index, is_answered);
+            let target = SlidePosition::in_single_scene(index, is_answered);
+            free.playback.go_to_note(&mut cx, target);
         } else {
             self.view.notes.current = index;
             self.view.notes.is_answered = is_answered;
             self.view.notes.hidden = false;
         }
         Ok(())
-    }
-
-    /// Advances the run of the current slide by one frame, which took `elapsed` of wall time.
-    pub(super) fn play_slide_frame(&mut self, elapsed: Duration) -> Ticked {
-        match self.activity_and_context() {
-            (UserActivity::Lecture(lecture), mut cx) => lecture.play_frame(&mut cx, elapsed),
-            (UserActivity::Free(free), mut cx) => free.playback.play_frame(&mut cx, elapsed),
-            _ => Ticked::RunsOn,
-        }
     }
 
     /// Returns the index of the next or previous screenful of a long slide, or `None` if the step

@@ -7,7 +7,6 @@ use raft_play_files::__private::language::WaitCommand;
 use raft_simulator::playground::NodeView;
 
 use super::App;
-use crate::activity::UserActivity;
 use crate::cluster::clock::Clock;
 use crate::cluster::session::{Playable, Session, Ticked, WaitOutcome};
 use crate::cluster::speed;
@@ -121,19 +120,21 @@ impl<W: Playable> App<W> {
         let speed = self.current_speed();
         let current_note = self.view.notes.steps.get(self.view.notes.current);
         let note_goal = current_note.and_then(|note| note.until.clone());
-        let has_own_pace = matches!(self.activity, UserActivity::Free(_) | UserActivity::Lecture(_));
-        let note_sets_speed = self.is_playing_note() && self.view.speed == Speed::Auto && has_own_pace;
 
-        let ticked = match self.view.pace {
-            Pace::Running if note_sets_speed => self.play_slide_frame(elapsed),
-            Pace::Running => self.advance_session_with_guide(|session| {
+        let (activity, mut cx) = self.activity_and_context();
+        let is_automatic = cx.view.pace == Pace::Running && cx.view.speed == Speed::Auto;
+        let step_result = is_automatic.then(|| activity.play_frame(&mut cx, elapsed));
+
+        let ticked = match (step_result.flatten(), self.view.pace) {
+            (Some(ticked), _) => ticked,
+            (None, Pace::Running) => self.advance_session_with_guide(|session| {
                 session
                     .run_tick_capped_at_note_time(note_goal.as_ref(), |session| session.tick(elapsed, speed))
             }),
-            Pace::ToNextLine => {
+            (None, Pace::ToNextLine) => {
                 self.advance_session_with_guide(|session| session.tick_to_line(elapsed, speed))
             }
-            Pace::Paused => return,
+            (None, Pace::Paused) => return,
         };
 
         self.refresh_view();

@@ -36,6 +36,8 @@ pub struct Story {
     pub(crate) trace_facts: Option<TraceFacts>,
     /// True if a later part of a lecture asks about this run. The notes have only the current part.
     pub(crate) is_asked_in_later_part: bool,
+    /// True until the user moves the cluster that a scene's note has appeared with.
+    pub(crate) is_at_note: bool,
 }
 
 /// The lines that match the filter.
@@ -70,6 +72,7 @@ impl Story {
             initial_facts: None,
             trace_facts: None,
             is_asked_in_later_part: false,
+            is_at_note: false,
         }
     }
 

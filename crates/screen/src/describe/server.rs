@@ -260,12 +260,11 @@ pub(crate) fn election_timer_permille(node: &NodeView, cluster: &ClusterView) ->
 /// `x=1 has 2 copies, but S1 knows of only 1, and needs 3`.
 ///
 /// The number of copies is the one in the row below the logs. The leader's count follows if it
-/// differs. While a note asks the user a question, the text does not say why the entry waits.
+/// differs.
 pub(crate) fn describe_commit_progress_or_lease(
     leader: &NodeView,
     cluster: &ClusterView,
     story: &Story,
-    is_question_open: bool,
 ) -> Option<Wordings> {
     let RoleView::Leader { lease_end, .. } = leader.role else {
         return None;
@@ -281,7 +280,7 @@ pub(crate) fn describe_commit_progress_or_lease(
     let copies_text = describe_copies_on_disk(on_disk);
     let leader_belief = describe_differing_leader_count(leader_name, awaited.known, on_disk);
 
-    let wait_reason = if is_question_open || awaited.known.is_joint() {
+    let wait_reason = if awaited.known.is_joint() {
         String::new()
     } else if !awaited.is_of_earlier_term {
         format!(", and {}", awaited.known.format_needed_majority())

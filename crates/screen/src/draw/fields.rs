@@ -35,7 +35,7 @@ pub fn draw_fields_pane(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer
     };
 
     let names = input.story.names();
-    let mut groups = vec![collect_server_fields(node, names, input.view.notes.hide_answer())];
+    let mut groups = vec![collect_server_fields(node, names, !input.view.shown().commits)];
     if let Some(message) = choose_message_to_show(node.id, input.snapshot) {
         groups.push(collect_message_fields(message, names));
     }

@@ -60,12 +60,12 @@ pub(crate) fn count_note_rows(note: &str, screen_width: u16) -> u16 {
 pub(crate) fn draw_current_note(frame: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let input = &frame.pane_input;
     let notes = &input.view.notes;
-    let Some(step) = notes.steps.get(current_step_index(notes)) else {
+    let Some(note_text) = notes.format_text(current_step_index(notes), notes.is_answered) else {
         return;
     };
 
     let text_width = area.width.saturating_sub(MARGIN_WIDTH);
-    let (text, mut key_flags) = strip_backticks_and_flag_keys(&theme.spelled(step.shown(notes.is_answered)));
+    let (text, mut key_flags) = strip_backticks_and_flag_keys(&theme.spelled(&note_text));
     let mut lines = wrap_note(&text, text_width);
     if lines.len() > usize::from(area.height) {
         lines = wrap_rows(&text, text_width, area.height);
@@ -143,13 +143,12 @@ pub(super) fn draw_event_or_situation_headline(
 
 /// Returns the height of the notes. It is the same for all steps, so that the picture stays still.
 pub(super) fn measure_height(input: &PaneInput<'_>, screen: Rect) -> u16 {
-    let steps = &input.view.notes.steps;
+    let notes = &input.view.notes;
+    let steps = &notes.steps;
     // Each step has a text before its answer, and one after it.
-    let texts = || {
-        steps
-            .iter()
-            .flat_map(|step| [step.shown(false), step.shown(true)])
-    };
+    let texts_of_step = |index| [false, true].map(|is_answered| notes.format_text(index, is_answered));
+    let all_texts: Vec<String> = (0..steps.len()).flat_map(texts_of_step).flatten().collect();
+    let texts = || all_texts.iter().map(String::as_str);
 
     // Estimate the rows for the widest line and a hint after it.
     let widest_line = texts().flat_map(str::lines).map(width).max().unwrap_or(0);

@@ -32,7 +32,7 @@ pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mu
 
 /// Draws the requests, one per row, without the leader's progress.
 pub(super) fn draw_requests(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    for (row, request) in (0..).zip(input.view.shown_requests()) {
+    for (row, request) in (0..).zip(&input.view.requests) {
         let line = build_request_line(request, input, theme, area.width.saturating_sub(1));
         write_spans(&line, Pen::new(buffer, area, row).skip(1));
     }
@@ -82,7 +82,7 @@ fn write_spans(line: &StatusLine, pen: &mut Pen<'_>) {
 /// Builds a line for each request and one for the leader's progress. Returns the last `MAX_ROWS`.
 fn build_status_lines(input: &PaneInput<'_>, theme: &Theme, max_width: u16) -> Vec<StatusLine> {
     let mut lines = Vec::new();
-    for request in input.view.shown_requests() {
+    for request in &input.view.requests {
         lines.push(build_request_line(request, input, theme, max_width));
     }
     if let Some(forms) = describe_leader_progress(input) {
@@ -102,7 +102,7 @@ pub(super) fn describe_leader_progress(input: &PaneInput<'_>) -> Option<Wordings
 
     let presents_decision = view.presents && input.decision_annotations().is_some();
     let would_distract = presents_decision || !input.votes_for_rival_leaders().is_empty();
-    if would_distract || view.shown().copy_counts != CopyCounts::Known {
+    if would_distract || !view.shown().conclusions || view.shown().copy_counts != CopyCounts::Known {
         return None;
     }
 
@@ -122,20 +122,18 @@ pub(super) fn describe_leader_progress(input: &PaneInput<'_>) -> Option<Wordings
         }
     }
 
-    server::describe_commit_progress_or_lease(leader, cluster, input.story, view.notes.ask())
+    server::describe_commit_progress_or_lease(leader, cluster, input.story)
 }
 
-/// Returns what the client was told, truncated to `max_width`, and its style.
-pub(super) fn format_request_outcome(bar: &ClientBar, theme: &Theme, max_width: u16) -> (String, Style) {
+/// Returns what the client was told, and its style.
+pub(super) fn describe_outcome(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme) -> (String, Style) {
     let style = match bar.end {
+        _ if !input.view.shown().values => return ("?".to_owned(), theme.faint),
         BarEnd::Waiting => theme.warn,
         BarEnd::Answered { .. } => theme.good,
         BarEnd::Refused(_) | BarEnd::Unknown(_) => theme.bad,
     };
-    (
-        fit(&request::describe_outcome(bar), max_width).into_owned(),
-        style,
-    )
+    (request::describe_outcome(bar), style)
 }
 
 /// Returns e.g. `client x=1 → S2: pending (will be lost)`.
@@ -145,7 +143,8 @@ fn build_request_line(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme, max
         Some(id) => format!(" → {}: ", input.story.names().of(id)),
         None => ": ".to_owned(),
     };
-    let (outcome_text, outcome_style) = format_request_outcome(bar, theme, max_width / 3);
+    let (outcome, outcome_style) = describe_outcome(bar, input, theme);
+    let outcome_text = fit(&outcome, max_width / 3).into_owned();
     let remark = match input.hidden_fact_about_request(bar) {
         Some(verdict) => format!(" {}", verdict.without_subject()),
         None => String::new(),

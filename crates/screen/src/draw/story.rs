@@ -10,7 +10,7 @@ use std::ops::Range;
 use raft_simulator::__private::explain::LifelineServerState;
 use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::{
-    RowContent, SentencePart, SentenceTone, StoryRow, StyledSentence, line_sentence_variants,
+    RowContent, SentencePart, SentenceTone, StoryRow, StyledSentence, line_sentence_variants, plain_part,
 };
 use raft_simulator::playground::{Mark, Weight};
 use ratatui::buffer::Buffer;
@@ -245,11 +245,13 @@ fn draw_item_lifelines(
     let story = input.story;
     let passed_lines = input.journey.passed(story.len());
     let signs = match *item {
-        StoryPaneItem::Row(row) => RowLifelineSigns::for_row(story.history(), row, passed_lines),
+        StoryPaneItem::Row(row) if !input.hides_result_of_row(row) => {
+            RowLifelineSigns::for_row(story.history(), row, passed_lines)
+        }
         StoryPaneItem::Event(line) | StoryPaneItem::Match(line) => {
             RowLifelineSigns::for_event(story[line].node)
         }
-        StoryPaneItem::Gap(_) | StoryPaneItem::Reason(..) => RowLifelineSigns::default(),
+        _ => RowLifelineSigns::default(),
     };
 
     let server_states = lifeline_states_for_item(input, item, passed_lines);
@@ -271,7 +273,9 @@ fn draw_item_sentence(
     let line = &story[line_index];
     let row = item_as_row(input, item);
 
+    let hides_result = matches!(*item, StoryPaneItem::Row(index) if input.hides_result_of_row(index));
     let wordings = match row {
+        Some(row) if hides_result => Wordings::from([vec![plain_part(row.describe_command())]]),
         Some(row) => row.sentence_variants_for_list(passed_lines),
         None => line_sentence_variants(line, story.line_facts(line_index)),
     };

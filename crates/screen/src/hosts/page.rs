@@ -49,6 +49,7 @@ use crate::state::assignment::Assignment;
 use crate::state::first_steps::RAFT_PURPOSE;
 use crate::state::overlay::{Mode, Overlay};
 use crate::state::search::SearchSession;
+use crate::state::shown::Shown;
 use crate::state::view::PaneInput;
 
 /// Maximum number of log indices that the page shows at a time, one per column.
@@ -86,6 +87,7 @@ struct PageFrameData {
     groups: Vec<PartitionGroup>,
     #[serde(flatten)]
     doing: ActivityInfo,
+    shown: Shown,
     picture: PageClusterDiagram,
     outcomes: PageStory,
     verbs: Vec<PageActionButton>,
@@ -301,6 +303,7 @@ impl<W: Playable> App<W> {
             stage,
             groups: input.visible_or_drafted_partition_groups(),
             doing: self.activity_info(),
+            shown: input.view.shown(),
             picture,
             outcomes: PageStory::from_frame(&frame),
             verbs: match &input.view.course {
@@ -442,11 +445,7 @@ impl Stage {
             violation: input
                 .visible_violation()
                 .map(|banner| (banner.property.clone(), input.format_violation_detail(banner))),
-            requests: view
-                .shown_requests()
-                .iter()
-                .map(Request::from_client_bar)
-                .collect(),
+            requests: view.requests.iter().map(Request::from_client_bar).collect(),
             members: cluster.configuration().map(Members::from_configuration),
             extensions: list_enabled_extensions(cluster),
             longest_timeout: u64::try_from(longest_timeout.as_millis()).unwrap_or(u64::MAX),
@@ -596,12 +595,12 @@ fn build_current_note(input: &PaneInput<'_>) -> Option<Note> {
 
     let step = notes.steps.get(notes.current)?;
     Some(Note {
-        text: step.shown(notes.is_answered).to_owned(),
+        text: notes.format_text(notes.current, notes.is_answered)?,
         number: notes.current + 1,
         of: notes.steps.len(),
         asks: step.asks() && !notes.is_answered,
-        hides_majority: notes.ask(),
-        hides_commits: notes.hide_answer(),
+        hides_majority: !input.view.shown().conclusions,
+        hides_commits: !input.view.shown().commits,
         waits: step.until.is_some(),
         is_large: input.view.presents,
         // `App::stage` fills these in.

@@ -1,6 +1,6 @@
 //! Finds the event at which time is stopped, and the headline and marks that describe it.
 
-use raft_simulator::__private::explain::EventReason;
+use raft_simulator::__private::explain::{EventReason, StoryEvent};
 use raft_simulator::__private::phrases::Wordings;
 use raft_simulator::__private::story::{StyledSentence, line_sentence_variants, plain_part};
 
@@ -15,18 +15,11 @@ impl PaneInput<'_> {
         !self.view.notes.hidden && !self.view.notes.steps.is_empty()
     }
 
-    /// True if showing an event could give away the answer to the open question. A question that
-    /// shows what is committed is about the future, so it hides nothing.
-    fn hides_events(&self) -> bool {
-        let notes = &self.view.notes;
-        notes.ask() && notes.current_step().is_some_and(|step| !step.shows_commits)
-    }
-
     /// True while the user steps from event to event, including while time runs to the next one.
     pub(crate) fn is_stepping(&self) -> bool {
         let is_paused_at_step = self.journey.cursor.is_some() && self.view.pace == Pace::Paused;
         let is_running_to_step = self.view.pace == Pace::ToNextLine;
-        (is_paused_at_step || is_running_to_step) && !self.hides_events()
+        (is_paused_at_step || is_running_to_step) && self.view.shown().events
     }
 
     /// True if `↑` and `↓` move by rows of the Story, and false if they move by single events.
@@ -66,7 +59,7 @@ impl PaneInput<'_> {
         let is_explaining = matches!(self.view.overlay, Some(Overlay::Why(_)));
         let is_time_stopped =
             is_explaining || self.view.pace == Pace::Paused || self.snapshot.settings.manual;
-        if !self.view.shown().events || !is_time_stopped || self.hides_events() {
+        if !self.view.shown().events || !is_time_stopped {
             return None;
         }
 
@@ -111,7 +104,10 @@ impl PaneInput<'_> {
         // Show no marks while the user asks about something else.
         let explains_other_line = self.view.explained().is_some_and(|explained| explained != line);
         let has_log_cursor = matches!(self.view.overlay, Some(Overlay::Point(_)));
-        if explains_other_line || has_log_cursor {
+        // A saved entry carries the check of its arrival, but "Why?" explains the save.
+        let is_explained_save = self.view.explained().is_some()
+            && matches!(self.story.line_facts(line).event, StoryEvent::Saved { .. });
+        if explains_other_line || has_log_cursor || is_explained_save {
             return None;
         }
 

@@ -4,7 +4,7 @@
 //! shows only what it has introduced, and adds some aids for beginners.
 //!
 //! To hide one more thing in the course, add a field to [`Shown`] and to `Shown::PLAYGROUND`, set
-//! it in `activity/course/shown.rs`, and read it in the pane.
+//! it in `activity/course/shown.rs`, and read it in the pane. The page gets it as `stage.shown`.
 //!
 //! The submodules apply these choices to the cluster, and word it for the terminal and the page.
 
@@ -13,21 +13,29 @@ mod cluster;
 mod logs;
 mod messages;
 mod requests;
+mod story;
+
+use serde::Serialize;
 
 use super::view::View;
 
 /// The parts of the picture. A `bool` is true if its part is shown.
 #[expect(clippy::struct_excessive_bools, reason = "independent choices")]
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Shown {
     pub(crate) headline: Headline,
     pub(crate) story: StoryRows,
+    /// What follows from the state: the reasons beneath rows, conflicts, and who can win or commit.
+    pub(crate) conclusions: bool,
     /// The event at which time is stopped. It gets the headline, and marks in the logs.
     pub(crate) events: bool,
     /// Facts that a server or a client doesn't know, such as `(S1 is stale)`.
     pub(crate) observer_facts: bool,
-    /// The page's labels for slow and lossy links, disks and clocks.
-    pub(crate) faults: bool,
+    /// The page's inspector, its table of fields, and its labels for settings and faults.
+    pub(crate) tools: bool,
+    /// The page's sets of voters.
+    pub(crate) members: bool,
 
     pub(crate) terms: bool,
     /// Commit indices, and which entries are committed. A note can hide them, too.
@@ -51,6 +59,10 @@ pub(crate) struct Shown {
     pub(crate) copy_counts: CopyCounts,
 
     pub(crate) logs: bool,
+    /// On the page, the logs are larger than the servers.
+    pub(crate) large_logs: bool,
+    /// On the page, a log has more than its entries: numbers beside it, and marks for unsaved entries.
+    pub(crate) log_details: bool,
     pub(crate) notation: EntryNotation,
     /// The role and the numbers beside each log, such as `commit` and `next`.
     pub(crate) log_headings: bool,
@@ -73,7 +85,7 @@ pub(crate) struct Shown {
 }
 
 /// The subject of the page's headline, unless there is a violation.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) enum Headline {
     #[default]
     ServerCount,
@@ -83,7 +95,7 @@ pub(crate) enum Headline {
 }
 
 /// The rows of the Story.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) enum StoryRows {
     #[default]
     None,
@@ -93,7 +105,7 @@ pub(crate) enum StoryRows {
 }
 
 /// The copies that are counted beside a leader.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) enum CopyCounts {
     #[default]
     None,
@@ -104,7 +116,7 @@ pub(crate) enum CopyCounts {
 }
 
 /// How the logs write an entry.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) enum EntryNotation {
     /// `t2 x=1 ✓`. Texts can refer to these cells, so they don't grow with the pane. A narrow cell
     /// keeps the command.
@@ -118,9 +130,11 @@ impl Shown {
     const PLAYGROUND: Self = Self {
         headline: Headline::Situation,
         story: StoryRows::All,
+        conclusions: true,
         events: true,
         observer_facts: true,
-        faults: true,
+        tools: true,
+        members: true,
 
         terms: true,
         commits: true,
@@ -136,6 +150,8 @@ impl Shown {
         copy_counts: CopyCounts::Known,
 
         logs: true,
+        large_logs: false,
+        log_details: true,
         notation: EntryNotation::Full,
         log_headings: true,
         snapshot_blocks: true,
@@ -148,32 +164,32 @@ impl Shown {
         commit_labels: false,
         previous_term_labels: false,
     };
-
-    /// While a note asks a question, which the outlook or the size of a majority could answer.
-    const DURING_QUESTION: Self = Self {
-        headline: Headline::Leaders,
-        majority_of_servers: false,
-        majority_of_voters: false,
-        ..Self::PLAYGROUND
-    };
-
-    /// While the hidden answer to that question can be about what is committed.
-    const WITH_HIDDEN_ANSWER: Self = Self {
-        commits: false,
-        values: false,
-        copy_counts: CopyCounts::None,
-        ..Self::DURING_QUESTION
-    };
 }
 
 impl View {
-    /// Returns what the frame shows.
-    pub(crate) fn shown(&self) -> &Shown {
-        match &self.course {
-            Some(panel) => &panel.shown,
-            None if !self.notes.ask() => &Shown::PLAYGROUND,
-            None if self.notes.hide_answer() => &Shown::WITH_HIDDEN_ANSWER,
-            None => &Shown::DURING_QUESTION,
+    /// Returns what the frame shows. This alone decides what the question of a note hides.
+    pub(crate) fn shown(&self) -> Shown {
+        if let Some(panel) = &self.course {
+            return panel.shown;
         }
+
+        // The outlook, the voters or the size of a majority could answer any question. One that shows what is
+        // committed is about the future, so no event answers it.
+        let mut shown = Shown::PLAYGROUND;
+        if self.notes.ask() {
+            shown.headline = Headline::Leaders;
+            shown.conclusions = false;
+            shown.members = false;
+            shown.events = self.notes.current_step().is_some_and(|step| step.shows_commits);
+            shown.majority_of_servers = false;
+            shown.majority_of_voters = false;
+        }
+
+        if self.notes.hide_answer() {
+            shown.commits = false;
+            shown.values = false;
+            shown.copy_counts = CopyCounts::None;
+        }
+        shown
     }
 }

@@ -16,7 +16,7 @@ const CAPTION_BLOCK_LIMIT: usize = 4;
 /// text, where it can continue over several screens.
 const TITLE_CHAR_LIMIT: usize = 120;
 
-/// A position in a lecture. Earlier positions are smaller.
+/// A position in a lecture, or in the notes of a single scene. Earlier positions are smaller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SlidePosition {
     /// The scene, by index.
@@ -25,6 +25,21 @@ pub(crate) struct SlidePosition {
     pub(crate) note: usize,
     /// True if the note was played, and the audience sees its end.
     pub(crate) is_played: bool,
+}
+
+impl SlidePosition {
+    pub(crate) const fn in_single_scene(note: usize, is_played: bool) -> Self {
+        Self {
+            scene: 0,
+            note,
+            is_played,
+        }
+    }
+
+    /// Returns how many notes of its scene have been played.
+    pub(crate) fn count_done_steps(self) -> usize {
+        self.note + usize::from(self.is_played)
+    }
 }
 
 /// The answer that a student has chosen.

@@ -376,6 +376,24 @@ impl Notes {
         self.steps.get(self.current)
     }
 
+    /// Returns the text of the step at `index`, or its answer. If the previous step is a question
+    /// that only a lecture answers in words, that answer comes first, in a line of its own.
+    pub(crate) fn format_text(&self, index: usize, is_answered: bool) -> Option<String> {
+        let text = self.steps.get(index)?.shown(is_answered);
+        let done_steps = &self.steps[..index + usize::from(is_answered)];
+        let question = done_steps
+            .last()
+            .filter(|step| step.is_question() && !step.asks());
+
+        let answer = question.and_then(|step| step.lecture.as_ref()?.then.as_deref());
+        let lines: Vec<&str> = answer
+            .map(strip_choice_letter)
+            .into_iter()
+            .chain([text])
+            .collect();
+        Some(lines.join("\n"))
+    }
+
     /// True if the notes show a question whose answer is not revealed yet. Meanwhile, the picture
     /// must not say how many servers are a majority.
     pub fn ask(&self) -> bool {
@@ -385,20 +403,14 @@ impl Notes {
 
     /// True if the notes are visible, and a question is open or follows in a later step.
     pub(crate) fn has_question_left(&self) -> bool {
-        if self.hidden {
-            return false;
-        }
-
         let mut later_steps = self.steps.iter().skip(self.current + 1);
-        self.ask() || later_steps.any(lesson::Step::is_question)
+        self.ask() || (!self.hidden && later_steps.any(lesson::Step::is_question))
     }
 
     /// True if the picture must not show what is committed, because that can be the hidden answer.
     pub fn hide_answer(&self) -> bool {
-        let Some(step) = self.current_step() else {
-            return false;
-        };
-        self.ask() && step.asks() && !step.shows_commits
+        let hides_commits = |step: &lesson::Step| step.asks() && !step.shows_commits;
+        self.ask() && self.current_step().is_some_and(hides_commits)
     }
 
     /// Goes to the next or the previous step. If the step hides an answer, going forward shows the
@@ -418,6 +430,14 @@ impl Notes {
                 }
             }
         }
+    }
+}
+
+/// Returns e.g. `Yes` for `B) Yes`.
+fn strip_choice_letter(answer: &str) -> &str {
+    match answer.as_bytes() {
+        [b'A'..=b'Z', b')', b' ', ..] => &answer["A) ".len()..],
+        _ => answer,
     }
 }
 
@@ -504,12 +524,6 @@ impl View {
     /// Returns the words that the course has introduced. `None` outside of the course.
     pub(crate) fn course_vocabulary(&self) -> Option<&IntroducedVocabulary> {
         self.course.as_ref().map(|panel| &panel.knows)
-    }
-
-    /// Returns the client requests to draw. Empty while their responses could give away the answer
-    /// to a question.
-    pub(crate) fn shown_requests(&self) -> &[ClientBar] {
-        if self.shown().values { &self.requests } else { &[] }
     }
 
     /// Returns the default target of a proposal: the selected server if it leads, else the leader

@@ -2,9 +2,9 @@
 
 use raft_simulator::playground::ImageError;
 
-use super::{AuthorFinding, REPORTED_MISTAKES_LIMIT};
+use super::{AuthorFinding, REPORTED_MISTAKES_LIMIT, SlideContentProblem};
 use crate::language::{StoredCommand, StoredCommandError, TimedStoredCommand, describe_ambiguous_claims};
-use crate::lesson::LectureNote;
+use crate::lesson::{LectureNote, Step};
 use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::save::Save;
 use crate::save::locate::{SaveProblemLocation, find_line_and_column};
@@ -85,7 +85,20 @@ fn find_ambiguous_conditions(scene: &Save, scene_text: &str) -> Vec<AuthorFindin
     findings
 }
 
-/// Plays the notes of a scene as a lecture does, and returns a finding for each note that fails.
+/// Returns what `PgDn` plays for a note outside of a lecture.
+///
+/// The commands are those of the note's `lecture` part. If the note has a condition of its own, the
+/// step ends there, because the next note describes that moment.
+pub fn step_of_note(note: &Step) -> LectureNote {
+    let mut step = note.lecture.as_deref().cloned().unwrap_or_default();
+    if note.until.is_some() {
+        step.until.clone_from(&note.until);
+        step.for_ms = None;
+    }
+    step
+}
+
+/// Plays the notes of a scene for a lecture and for a student, and returns what fails.
 fn rehearse_scene_notes(
     scene: &Save,
     scene_text: &str,
@@ -96,23 +109,43 @@ fn rehearse_scene_notes(
     let played_indexes =
         (0..scene.notes.len()).filter(|index| !has_lecture_notes || scene.notes[*index].lecture.is_some());
 
+    let lecture_notes = played_indexes.zip(notes_of(&scene.notes));
+    let findings = rehearse_notes(scene, scene_text, lecture_notes, |line, problem| {
+        if has_lecture_notes || is_in_lecture {
+            return AuthorFinding::mistake(line, problem);
+        }
+        // Outside a lecture, a note can wait for the user, so an unmet condition is no mistake.
+        AuthorFinding::remark(
+            line,
+            format!("{problem}. So this note needs an action of the user"),
+        )
+    })?;
+    if !has_lecture_notes || !findings.is_empty() {
+        return Ok(findings);
+    }
+
+    let student_notes = scene.notes.iter().map(step_of_note).enumerate();
+    rehearse_notes(scene, scene_text, student_notes, |line, problem| {
+        let remark = format!("{problem}. So `PgDn` can't play this note for students");
+        AuthorFinding::from_content_problem(SlideContentProblem::Stuck, line, remark)
+    })
+}
+
+/// Plays notes, which come with their indices. `report` gets the line and the problem of a failure.
+fn rehearse_notes(
+    scene: &Save,
+    scene_text: &str,
+    notes: impl Iterator<Item = (usize, LectureNote)>,
+    report: impl Fn(usize, String) -> AuthorFinding,
+) -> Result<Vec<AuthorFinding>, ImageError> {
     let mut findings = Vec::new();
     let mut rehearsal = Rehearsal::of(scene)?;
-    for (note_index, note) in played_indexes.zip(notes_of(&scene.notes)) {
+    for (note_index, note) in notes {
         if note.again {
             rehearsal = Rehearsal::of(scene)?.with_event_budget(rehearsal.remaining_event_budget());
         }
-        let Err(problem) = rehearse_note(&mut rehearsal, &note) else {
-            continue;
-        };
-
-        let line = find_scene_note_line(scene_text, note_index);
-        if has_lecture_notes || is_in_lecture {
-            findings.push(AuthorFinding::mistake(line, problem));
-        } else {
-            // Outside a lecture, a note can wait for the user, so an unmet condition is no mistake.
-            let remark = format!("{problem}. So this note needs an action of the user");
-            findings.push(AuthorFinding::remark(line, remark));
+        if let Err(problem) = rehearse_note(&mut rehearsal, &note) {
+            findings.push(report(find_scene_note_line(scene_text, note_index), problem));
         }
     }
     Ok(findings)

@@ -34,6 +34,8 @@ pub enum SlideContentProblem {
     TooLong,
     /// A recorded block has another result than it had.
     Shifted,
+    /// A note plays in a lecture, but not for a student.
+    Stuck,
 }
 
 impl AuthorFinding {
@@ -76,7 +78,8 @@ impl fmt::Display for AuthorFinding {
 }
 
 impl SlideContentProblem {
-    const SUMMARY_ORDER: [Self; 6] = [
+    const SUMMARY_ORDER: [Self; 7] = [
+        Self::Stuck,
         Self::Shifted,
         Self::Exposed,
         Self::Unshown,
@@ -117,6 +120,7 @@ impl SlideContentProblem {
     fn format_problem_count(self, count: usize) -> String {
         let (singular, plural) = match self {
             Self::Unshown => ("item can't be shown", "items can't be shown"),
+            Self::Stuck => ("note fails for students", "notes fail for students"),
             Self::Exposed => ("hidden item is shown", "hidden items are shown"),
             Self::OtherFile => (
                 "save may not be the one that you mean",

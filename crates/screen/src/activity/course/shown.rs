@@ -3,6 +3,7 @@
 
 use raft_simulator::playground::ClusterView;
 
+use super::CourseActivityKind;
 use crate::describe::word::CourseWord::{
     Client, Committed, Heartbeat, Leader, Log, Majority, NextIndex, Partition, Term, UpToDate, Voter,
 };
@@ -11,7 +12,12 @@ use crate::state::shown::{CopyCounts, EntryNotation, Headline, Shown, StoryRows}
 use crate::state::view::Notes;
 
 /// Returns what the picture shows beside `panel`.
-pub(crate) fn choose_shown(panel: &Panel, notes: &Notes, cluster: &ClusterView) -> Shown {
+pub(crate) fn choose_shown(
+    kind: CourseActivityKind,
+    panel: &Panel,
+    notes: &Notes,
+    cluster: &ClusterView,
+) -> Shown {
     let knows = |word| panel.knows.has(word);
     let is_asking = !panel.choices.is_empty();
     let is_level = panel.level.is_some();
@@ -27,10 +33,12 @@ pub(crate) fn choose_shown(panel: &Panel, notes: &Notes, cluster: &ClusterView) 
             Some(level) => StoryRows::MovesFrom(level.prepared),
             None => StoryRows::None,
         },
+        conclusions: !notes.ask(),
         events: false,
         observer_facts: false,
         // The course describes its faults in its own words.
-        faults: false,
+        tools: false,
+        members: matches!(kind, CourseActivityKind::Story(_)),
 
         terms: knows(Term),
         commits: knows(Committed),
@@ -51,6 +59,8 @@ pub(crate) fn choose_shown(panel: &Panel, notes: &Notes, cluster: &ClusterView) 
         },
 
         logs: knows(Log),
+        large_logs: !is_level,
+        log_details: !matches!(kind, CourseActivityKind::Course),
         notation: EntryNotation::Simple,
         log_headings: false,
         snapshot_blocks: false,

@@ -4,9 +4,9 @@
 
 use std::collections::BTreeMap;
 
+use raft_play_files::__private::slides::step_of_note;
 use raft_play_files::lesson::{LectureNote, Step as Note};
 
-use super::step::step_of_note;
 use crate::activity::context::ActivityContext;
 use crate::activity::playback::execute_note_and_set_goal;
 use crate::cluster::session::{Playable, TimelinePoint};

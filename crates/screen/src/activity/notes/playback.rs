@@ -3,20 +3,20 @@
 //! A note describes the cluster before its step. Its answer, and the next note, describe the cluster
 //! after that step. So `PgDn` plays the step before it turns the note, unless the user has done it.
 
-use std::time::Duration;
-
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::format_condition_with_names;
 use raft_play_files::__private::player::{create_player_for_current_step, restart_step};
+use raft_play_files::__private::slides::step_of_note;
 use raft_play_files::lesson::{Guide, LectureNote, Step as Note};
 
 use super::plan::ScenePlan;
-use super::step::{changes_cluster, has_user_done_step, is_condition_met, step_of_note};
+use super::step::{has_user_done_step, is_condition_met};
 use super::{advance_note_if_condition_met, show_end_of_notes_notice, turn_note};
 use crate::activity::context::ActivityContext;
 use crate::activity::pace::SlidePace;
-use crate::cluster::session::{Playable, Ticked, TimelinePoint};
+use crate::cluster::session::{Playable, TimelinePoint};
 use crate::cluster::story::Step;
+use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace};
 
 /// Plays the notes of a scene, or those of an answer to "Can this happen?".
@@ -34,17 +34,10 @@ pub(crate) struct NotePlayback {
     has_user_moved_cluster: bool,
 }
 
-/// A note, and whether its step is done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct NotePosition {
-    index: usize,
-    is_answered: bool,
-}
-
 /// The situation in which the current note has appeared.
 #[derive(Clone, Copy, Debug)]
 struct ShownNote {
-    position: NotePosition,
+    position: SlidePosition,
     point: TimelinePoint,
     /// True if the condition of its step held even then.
     was_condition_met: bool,
@@ -73,18 +66,8 @@ struct LeftRun {
     user_action_count: u64,
 }
 
-impl NotePosition {
-    const fn from_notes(notes: &Notes) -> Self {
-        Self {
-            index: notes.current,
-            is_answered: notes.is_answered,
-        }
-    }
-
-    /// Returns the number of steps that lead to this position.
-    fn count_done_steps(self) -> usize {
-        self.index + usize::from(self.is_answered)
-    }
+const fn current_position(notes: &Notes) -> SlidePosition {
+    SlidePosition::in_single_scene(notes.current, notes.is_answered)
 }
 
 /// Returns the step that must be done before the notes turn on. It can be empty.
@@ -98,7 +81,7 @@ fn pending_step(notes: &Notes) -> LectureNote {
 /// True if `PgDn` can show another note or an answer, or play the step of the last note.
 pub(crate) fn can_go_forward(notes: &Notes) -> bool {
     let has_hidden_answer = notes.steps.get(notes.current).is_some_and(Note::asks) && !notes.is_answered;
-    notes.current + 1 < notes.steps.len() || has_hidden_answer || changes_cluster(&pending_step(notes))
+    notes.current + 1 < notes.steps.len() || has_hidden_answer || pending_step(notes).plays()
 }
 
 /// Turns to the text that follows the current step. The last note stays, but counts as answered.
@@ -138,7 +121,7 @@ impl NotePlayback {
         let notes = &cx.view.notes;
         let is_watched = self
             .shown_note
-            .is_some_and(|shown| shown.position == NotePosition::from_notes(notes));
+            .is_some_and(|shown| shown.position == current_position(notes));
         if !is_watched && !notes.steps.is_empty() {
             self.record_shown_note(cx);
         }
@@ -147,7 +130,7 @@ impl NotePlayback {
     /// Remembers that the current note has appeared beside the current cluster.
     fn record_shown_note<W: Playable>(&mut self, cx: &ActivityContext<'_, W>) {
         let notes = &cx.view.notes;
-        let position = NotePosition::from_notes(notes);
+        let position = current_position(notes);
         let point = cx.session.current_point();
         let is_scripted = self.plan.is_scripted(&notes.steps);
         let is_first_call = self.shown_note.is_none();
@@ -205,37 +188,14 @@ impl NotePlayback {
     ) {
         let has_turned = advance_note_if_condition_met(&mut self.guide, cx, has_time_passed);
         if has_turned {
-            self.detect_move_by_user(cx);
+            self.has_user_moved_cluster |= self.has_left_note(cx);
             self.record_shown_note(cx);
         }
     }
 
-    /// Plays the current step for one frame. It speeds up while nothing new happens.
-    pub(crate) fn play_frame<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        wall_time: Duration,
-    ) -> Ticked {
-        match &mut self.playing_step {
-            Some(playing) => playing.pace.advance_cluster_for_frame(cx, wall_time),
-            None => Ticked::RunsOn,
-        }
-    }
-
-    /// If a violation has stopped the step that is being played, shows it and resumes time. Returns
-    /// false in all other cases.
-    pub(crate) fn handle_violation_during_step<W: Playable>(
-        &self,
-        cx: &mut ActivityContext<'_, W>,
-        ticked: Ticked,
-    ) -> bool {
-        if ticked != Ticked::Violation || !self.is_playing() {
-            return false;
-        }
-
-        cx.view.violation = cx.session.violation();
-        cx.session.go_on();
-        true
+    /// Returns the pace of the step that is being played.
+    pub(in crate::activity) fn pace_mut(&mut self) -> Option<&mut SlidePace> {
+        Some(&mut self.playing_step.as_mut()?.pace)
     }
 
     /// Handles `PgDn` or `PgUp`.
@@ -243,7 +203,7 @@ impl NotePlayback {
         if self.is_playing() {
             return match step {
                 Step::Forward => self.skip_to_end_of_step(cx),
-                Step::Back => self.return_to_position(cx, NotePosition::from_notes(&cx.view.notes)),
+                Step::Back => self.return_to_position(cx, current_position(&cx.view.notes)),
             };
         }
 
@@ -259,14 +219,8 @@ impl NotePlayback {
         }
     }
 
-    /// Shows the note at `index`, or its answer, with its cluster.
-    pub(crate) fn go_to_note<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        index: usize,
-        is_answered: bool,
-    ) {
-        let target = NotePosition { index, is_answered };
+    /// Shows a note or its answer, with its cluster.
+    pub(crate) fn go_to_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, target: SlidePosition) {
         if self.must_leave_cluster_alone(cx) {
             return self.show_position(cx, target);
         }
@@ -274,7 +228,7 @@ impl NotePlayback {
 
         // Without a script, the only way to a later note is to run through the steps before it.
         while self.plan.point_after(target.count_done_steps()).is_none()
-            && NotePosition::from_notes(&cx.view.notes).count_done_steps() < target.count_done_steps()
+            && current_position(&cx.view.notes).count_done_steps() < target.count_done_steps()
         {
             if self.plan.is_scripted(&cx.view.notes.steps) {
                 self.return_to_plan(cx, target);
@@ -283,10 +237,10 @@ impl NotePlayback {
                 }
             }
 
-            let position = NotePosition::from_notes(&cx.view.notes);
+            let position = current_position(&cx.view.notes);
             self.go_forward(cx);
             self.skip_to_end_of_step(cx);
-            if NotePosition::from_notes(&cx.view.notes) == position {
+            if current_position(&cx.view.notes) == position {
                 // The user has asked for this note, so a step that can't be played is skipped.
                 cx.view.toast = None;
                 turn_past_step(&mut cx.view.notes);
@@ -298,13 +252,14 @@ impl NotePlayback {
 
     /// True if a script has changed the cluster. Its later lines rely on that change.
     fn must_leave_cluster_alone<W: Playable>(&mut self, cx: &ActivityContext<'_, W>) -> bool {
-        self.detect_move_by_user(cx);
+        self.has_user_moved_cluster |= self.has_left_note(cx);
         cx.toast_state.is_in_script && self.has_user_moved_cluster
     }
 
-    fn detect_move_by_user<W: Playable>(&mut self, cx: &ActivityContext<'_, W>) {
-        let point = cx.session.current_point();
-        self.has_user_moved_cluster |= self.shown_note.is_some_and(|shown| shown.point != point);
+    /// True if the cluster has moved since the current note appeared.
+    pub(crate) fn has_left_note<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
+        self.shown_note
+            .is_some_and(|shown| shown.point != cx.session.current_point())
     }
 
     /// Plays the current step, or only turns the note if nothing is left to play.
@@ -313,13 +268,14 @@ impl NotePlayback {
             return;
         };
         let step = pending_step(&cx.view.notes);
-        if !changes_cluster(&step) {
+        if !step.plays() {
             return self.turn_without_step(cx, shown);
         }
 
         // After `PgUp`, the condition can hold at the note's own cluster. The step is played again then.
-        let has_moved = shown.point != cx.session.current_point();
-        if has_moved && has_user_done_step(&step, cx.session, shown.point.moment, shown.was_condition_met) {
+        if self.has_left_note(cx)
+            && has_user_done_step(&step, cx.session, shown.point.moment, shown.was_condition_met)
+        {
             return self.show_next_text(cx);
         }
 
@@ -341,7 +297,7 @@ impl NotePlayback {
                 self.return_to_plan(cx, shown.position);
             }
         } else if point == shown.point
-            && let Some(next_point) = self.plan.point_after(shown.position.index + 1)
+            && let Some(next_point) = self.plan.point_after(shown.position.note + 1)
         {
             // The user has been at the next text before, and has turned back.
             cx.session.go_to_point(next_point);
@@ -355,11 +311,11 @@ impl NotePlayback {
 
     /// Shows the previous note with its cluster. At the first note, only restores its cluster.
     fn go_back<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
-        let mut position = NotePosition::from_notes(&cx.view.notes);
-        if position.is_answered {
-            position.is_answered = false;
-        } else if position.index > 0 {
-            position.index -= 1;
+        let mut position = current_position(&cx.view.notes);
+        if position.is_played {
+            position.is_played = false;
+        } else if position.note > 0 {
+            position.note -= 1;
         } else if self
             .plan
             .point_after(0)
@@ -371,14 +327,14 @@ impl NotePlayback {
     }
 
     /// Shows a note with its cluster. If that cluster is unknown, the current one stays.
-    fn return_to_position<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: NotePosition) {
+    fn return_to_position<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
         self.return_to_plan(cx, position);
         self.show_position(cx, position);
     }
 
     /// Goes to the cluster of `position`. If that leaves commands of the user behind, undo returns to
     /// them.
-    fn return_to_plan<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: NotePosition) {
+    fn return_to_plan<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
         let was_playing = self.playing_step.take().is_some();
         cx.session.forget_goal();
 
@@ -564,18 +520,18 @@ impl NotePlayback {
 
     fn show_next_text<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         turn_past_step(&mut cx.view.notes);
-        self.show_position(cx, NotePosition::from_notes(&cx.view.notes));
+        self.show_position(cx, current_position(&cx.view.notes));
     }
 
     /// Shows a note beside the current cluster, and pauses.
-    fn show_position<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: NotePosition) {
+    fn show_position<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
         self.stop_playing();
         cx.session.forget_goal();
         cx.pause();
         cx.view.story_scroll = None;
 
-        cx.view.notes.current = position.index;
-        cx.view.notes.is_answered = position.is_answered;
+        cx.view.notes.current = position.note;
+        cx.view.notes.is_answered = position.is_played;
         cx.view.notes.hidden = false;
 
         // The banner of a violation could give away the answer to a question.

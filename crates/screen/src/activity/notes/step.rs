@@ -1,29 +1,11 @@
-//! The step that a note asks for: commands, and a condition or a time to wait for.
+//! Finds out whether the user has done the step of a note by hand.
 
 use std::time::Duration;
 
-use raft_play_files::lesson::{CommandKind, LectureNote, Step as Note, Watch};
+use raft_play_files::lesson::{CommandKind, LectureNote, Watch};
 use raft_simulator::playground::{ClusterView, Command, Moment, TimedCommand};
 
 use crate::cluster::session::{Playable, Session};
-
-/// Returns the step of a note, in the form in which a lecture plays it.
-///
-/// The commands are those of the note's `lecture` part. If the note has a condition of its own, the
-/// step ends there, because the next note describes that moment.
-pub(super) fn step_of_note(note: &Note) -> LectureNote {
-    let mut step = note.lecture.as_deref().cloned().unwrap_or_default();
-    if note.until.is_some() {
-        step.until.clone_from(&note.until);
-        step.for_ms = None;
-    }
-    step
-}
-
-/// True if playing `step` changes the cluster.
-pub(super) fn changes_cluster(step: &LectureNote) -> bool {
-    step.again || !step.commands.is_empty() || step.until.is_some() || step.for_ms.is_some()
-}
 
 /// True if `step` has a condition, and `cluster` meets it after the user has given `commands`.
 pub(super) fn is_condition_met(step: &LectureNote, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {

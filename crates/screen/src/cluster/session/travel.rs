@@ -218,6 +218,11 @@ impl<W: Playable> Session<W> {
         self.story.is_asked_in_later_part = is_asked;
     }
 
+    /// Sets whether the cluster is that of the current note. If so, the Story keeps its answer back.
+    pub(crate) const fn set_at_note(&mut self, is_at_note: bool) {
+        self.story.is_at_note = is_at_note;
+    }
+
     /// Puts the cursor on the decision that a server has just answered, so that the logs mark its reason.
     pub(crate) fn move_cursor_to_decision_of(&mut self, server: Option<NodeId>) {
         if server.is_none() {

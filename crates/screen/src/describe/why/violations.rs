@@ -58,11 +58,9 @@ pub(super) fn add_violation_steps_and_get_verdict(
 
     let rule = violation.rule?;
     let faults = &chain.story.line_facts(violation_line).faults;
-    let rule_off = faults.find_active(&FaultKind::RuleOff(rule.whole()))?;
-    rule_off
-        .origin
-        .is_none()
-        .then(|| format!("The run began without {}.", rule.word()))
+    let origin = faults.find_active(&FaultKind::RuleOff(rule.whole()))?.origin;
+    let verdict = format!("The run began without {}.", rule.word());
+    origin.is_none().then_some(verdict)
 }
 
 /// Returns the last of `lines` whose event satisfies `is_match`.

@@ -123,7 +123,7 @@ impl ClientCardAreas {
 
     /// Returns the latest requests, as many as the card has rows for.
     fn visible_requests<'a>(&self, input: &PaneInput<'a>) -> &'a [ClientBar] {
-        let requests = input.view.shown_requests();
+        let requests = &input.view.requests;
         let row_count = usize::from(pane::area_inside_frame(self.card).height);
         &requests[requests.len().saturating_sub(row_count)..]
     }
@@ -195,10 +195,12 @@ impl ClientCardAreas {
         Pen::new(buffer, pane::edge_row(self.card, self.card.y), 0).write(" client ", theme.accent);
 
         for (row, request) in (0..).zip(requests) {
-            draw_request_row(request, theme, pane::area_inside_frame(self.card), row, buffer);
+            let mut pen = Pen::new(buffer, pane::area_inside_frame(self.card), row);
+            draw_request_row(request, input, theme, &mut pen);
         }
 
         if latest_request.end == BarEnd::Waiting
+            && input.view.shown().values
             && let Some(receiver) = request::last_receiver(latest_request)
             && let Some(server_card) = servers.find_card(receiver)
         {
@@ -214,19 +216,18 @@ impl ClientCardAreas {
 }
 
 /// Draws one row of the client's card: the request on the left, and its outcome on the right.
-fn draw_request_row(request: &ClientBar, theme: &Theme, area: Rect, row: u16, buffer: &mut Buffer) {
+fn draw_request_row(request: &ClientBar, input: &PaneInput<'_>, theme: &Theme, pen: &mut Pen<'_>) {
     // One space before, between and after the two texts.
     let spacing = 3;
     let request_text = request::describe_request(request);
 
     // A long request is truncated, so that the outcome keeps more than half of the row.
-    let room_after_request = area.width.saturating_sub(width(&request_text) + spacing);
-    let outcome_room = room_after_request.max(area.width / 2 + 4);
-    let (outcome, outcome_style) = status::format_request_outcome(request, theme, outcome_room);
-    let request_room = area.width.saturating_sub(width(&outcome) + spacing);
+    let room_after_request = pen.left().saturating_sub(width(&request_text) + spacing);
+    let (outcome, outcome_style) = status::describe_outcome(request, input, theme);
+    let outcome = fit(&outcome, room_after_request.max(pen.left() / 2 + 4));
+    let request_room = pen.left().saturating_sub(width(&outcome) + spacing);
 
-    Pen::new(buffer, area, row)
-        .skip(1)
+    pen.skip(1)
         .write(&fit(&request_text, request_room), theme.strong)
         .align_right(width(&outcome) + 1)
         .write(&outcome, outcome_style);

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term};
-use raft_play_files::lesson::Step;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
     ClusterOutlook, FaultKind, format_server_list, is_slower_than_usual,
@@ -51,7 +50,7 @@ pub fn draw(
     inner: Rect,
     buffer: &mut Buffer,
 ) -> usize {
-    let facts = list_server_facts(node, input.story.names(), input.view.notes.hide_answer());
+    let facts = list_server_facts(node, input.story.names(), !input.view.shown().commits);
     let fact_lines = fill(&facts, FACT_GAP, inner.width.saturating_sub(2));
     let answers = answer_server_questions(node, input, "PgDn shows the answer");
 
@@ -193,15 +192,13 @@ fn answer_for_simulated_server(
 ) -> Vec<QuestionAndAnswer> {
     let cluster = input.snapshot;
     let names = input.story.names();
-    let notes = &input.view.notes;
 
     let mut commit_status = answer_commit_status_question(node, outlook, names);
     let mut election = answer_election_question(node, outlook, names);
 
     // Hide the answers that would give away the prediction that the note asks for.
-    if notes.ask() {
-        let note_has_answer = notes.steps.get(notes.current).is_some_and(Step::asks);
-        let hint = if note_has_answer {
+    if !input.view.shown().conclusions {
+        let hint = if input.view.offers_to_play_note() {
             reveal_hint
         } else {
             "Then run the cluster"

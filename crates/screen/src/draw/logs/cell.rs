@@ -242,9 +242,8 @@ fn choose_entry_status_symbol(
     let leader = input.snapshot.current_leader();
     let term_in_leader_log = leader.and_then(|leader| leader.log.term_at(index));
     let conflicts_with_leader = term_in_leader_log.is_some_and(|term| term != entry_term);
-    let is_question_open = input.view.notes.ask();
 
-    if conflicts_with_leader && !is_question_open {
+    if conflicts_with_leader && input.view.shown().conclusions {
         Some(glyph::CONFLICT)
     } else if index > node.durable {
         Some(glyph::PENDING)

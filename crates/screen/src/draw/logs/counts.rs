@@ -16,6 +16,7 @@ use super::{cell_area, write_centred};
 use crate::describe::prediction::{Count, QuorumCount, count_copies_on_disk};
 use crate::draw::text::{Pen, choose_longest_fitting};
 use crate::draw::theme::{Theme, glyph};
+use crate::state::shown::CopyCounts;
 use crate::state::view::PaneInput;
 
 /// The replica count of the last entry in a column.
@@ -99,13 +100,9 @@ pub(super) fn draw_replica_counts(
         return;
     };
 
-    // During a question the row is always shown, so that it doesn't give away whether an entry is
-    // uncommitted.
-    let is_question_open = input.view.notes.ask();
     let has_uncommitted_entries = node.log.last_index() > node.commit;
-    let is_shown =
-        has_uncommitted_entries || is_question_open || input.explicitly_selected_server().is_some();
-    if !is_shown {
+    let is_shown = has_uncommitted_entries || input.explicitly_selected_server().is_some();
+    if !is_shown || table.shown.copy_counts == CopyCounts::None {
         return;
     }
 
@@ -115,7 +112,7 @@ pub(super) fn draw_replica_counts(
 
     if let Some([old_voters, new_voters]) = find_joint_voters(input)
         && area.height > 1
-        && !is_question_open
+        && table.shown.majority_of_voters
     {
         let voter_sets = [(VoterSet::Old, old_voters), (VoterSet::New, new_voters)];
         for ((voter_set, voters), row) in voter_sets.into_iter().zip(area.rows()) {
@@ -156,17 +153,13 @@ impl<'t> ReplicaCounts<'t> {
         row: Rect,
         buffer: &mut Buffer,
     ) {
-        // During a question, neither the label nor the colours may reveal what a majority is.
-        let is_question_open = input.view.notes.ask();
-
         // The label names the server, because its entries can differ from the leader's.
         let short_label = format!("{}'s copies", table.heading.format_name(self.node.id, input));
-        let label = if is_question_open {
-            choose_longest_fitting(&[short_label], self.label_width)
-        } else {
-            let long_label = format!("{short_label} ({})", self.newest_count.format_needed_majority());
-            choose_longest_fitting(&[long_label, short_label], self.label_width)
-        };
+        let shows_majority = table.shown.majority_of_servers;
+        let long_label =
+            shows_majority.then(|| format!("{short_label} ({})", self.newest_count.format_needed_majority()));
+        let labels: Vec<String> = long_label.into_iter().chain([short_label]).collect();
+        let label = choose_longest_fitting(&labels, self.label_width);
         Pen::new(buffer, row, 0).skip(1).write(&label, theme.faint);
 
         for &ColumnCount { column, index, count } in &self.columns {
@@ -177,10 +170,10 @@ impl<'t> ReplicaCounts<'t> {
             } else {
                 count.has()
             };
-            let style = if is_question_open {
-                theme.base
-            } else {
+            let style = if shows_majority {
                 majority_style(count.is_enough(), theme)
+            } else {
+                theme.base
             };
             write_centred(&replica_count.to_string(), style, cell_area(column, row), buffer);
         }

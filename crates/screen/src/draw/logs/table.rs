@@ -334,7 +334,7 @@ impl<'a> LogTableLayout<'a> {
             heading,
             columns,
             decision_annotations: input.decision_annotations(),
-            shown: *input.view.shown(),
+            shown: input.view.shown(),
             servers_with_remark: BTreeSet::new(),
         }
     }

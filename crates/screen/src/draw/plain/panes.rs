@@ -45,7 +45,7 @@ pub(crate) fn print_inspector_tab(tab: Tab, frame: &FrameInput<'_>, out: &mut Pl
 
 /// Prints a server's fields, its log and its state machine, followed by questions and answers.
 fn print_server_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
-    let hides_commits = input.view.notes.hide_answer();
+    let hides_commits = !input.view.shown().commits;
     let field_group = fields::collect_server_fields(server, input.story.names(), hides_commits);
     out.push_text(&field_group.heading);
 
@@ -151,14 +151,16 @@ pub(crate) fn format_current_note(frame: &FrameInput<'_>) -> PlainPrintout {
         return out;
     };
 
-    let text = step.shown(notes.is_answered);
+    let text = notes
+        .format_text(notes.current, notes.is_answered)
+        .unwrap_or_default();
     out.push_text(&format!(
         "Note {} of {}: {text}",
         notes.current + 1,
         notes.steps.len()
     ));
 
-    let mut hints = list_command_hints_for_note_keys(text);
+    let mut hints = list_command_hints_for_note_keys(&text);
     if let Some(hint) = describe_how_to_continue(step, frame) {
         hints.push(hint);
     }

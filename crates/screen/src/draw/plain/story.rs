@@ -31,11 +31,10 @@ pub(crate) fn count_lines_so_far(input: &PaneInput<'_>) -> u64 {
 
 /// Prints the time and the situation, e.g. `Now: S3 leads term 4.`
 pub(crate) fn print_current_situation(input: &PaneInput<'_>, out: &mut PlainPrintout) {
-    // The full situation could give away the answer to a note's question.
-    let situation = if input.view.notes.ask() {
-        describe_who_leads(input.snapshot, input.story.names(), true)
-    } else {
+    let situation = if input.view.shown().conclusions {
         unstyled_sentence_text(&input.describe_situation())
+    } else {
+        describe_who_leads(input.snapshot, input.story.names(), true)
     };
     out.push_with_time(input.snapshot.now, &format!("Now: {situation}"));
 }
@@ -122,7 +121,7 @@ pub(crate) fn print_single_step_effects(
         print_event(input, line_index, out);
     }
     print_sent_messages(input, newest_old_message, out);
-    if !input.view.notes.ask() {
+    if input.view.shown().conclusions {
         print_newly_lost_or_doomed_requests(input, &new_lines, out);
     }
 }
@@ -276,6 +275,11 @@ fn describe_row_change(
         return describe_new_commands(story, row, new_lines);
     }
 
+    if input.hides_result_of_row(row_index) {
+        let has_new_command = is_new_row && !input.omits_row(row_index);
+        return Vec::from_iter(has_new_command.then(|| (row.head_line.at, row.describe_command())));
+    }
+
     // A new row is described in full, and an older one only by its new state.
     let (time, mut text) = if is_new_row {
         let (time, _) = row.time_and_server(end);
@@ -295,10 +299,10 @@ fn describe_row_change(
         (story[deciding_line].at, row.describe_without_command(end))
     };
 
-    // Add why the row is stuck or has failed, unless a note asks the user for a prediction.
+    // Add why the row is stuck or has failed.
     if let Some(reason) =
         why::describe_row_problem(story, row_index, end, &input.outlook(), CommandPrefix::Nothing)
-        && !input.view.notes.ask()
+        && input.view.shown().conclusions
         && !text.contains(&reason)
     {
         text = format!("{text} ({reason})");

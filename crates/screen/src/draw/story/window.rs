@@ -3,11 +3,13 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use raft_simulator::__private::story::unstyled_sentence_text;
 use raft_simulator::playground::Weight;
 
+use super::REASON_INDENT;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::describe::why::{self, RowExplanation, subject};
-use crate::draw::text::wrap_rows;
+use crate::draw::text::{width, wrap_rows};
 use crate::state::view::{Pace, PaneInput};
 
 /// Number of events that a row unfolds while the user steps at the present.
@@ -77,7 +79,8 @@ pub(super) fn choose_visible_items(
     }
 
     // Reserve space for the main reason.
-    let shows_reasons = story.filter().is_none() && !input.view.notes.ask() && height > 2 * MAX_REASON_LINES;
+    let shows_reasons =
+        story.filter().is_none() && input.view.shown().conclusions && height > 2 * MAX_REASON_LINES;
     let mut main_reason = if shows_reasons {
         find_selected_or_latest_row_reason(input, reason_width)
     } else {
@@ -123,8 +126,8 @@ fn find_selected_or_latest_row_reason(input: &PaneInput<'_>, reason_width: u16) 
     Some(MainReason { row, lines })
 }
 
-/// Returns the lines that say why a row is stuck or has gone wrong. If neither is the case, only
-/// the selected row gets lines, which name its cause.
+/// Returns the lines that say why a row is stuck or has gone wrong. If neither is the case, the
+/// selected row names its cause, and a win continues with the words that its row has no room for.
 fn lay_out_row_problem_or_cause(input: &PaneInput<'_>, row: usize, reason_width: u16) -> Vec<StoryPaneItem> {
     let story = input.story;
     let passed_lines = input.journey.passed(story.len());
@@ -135,7 +138,7 @@ fn lay_out_row_problem_or_cause(input: &PaneInput<'_>, row: usize, reason_width:
         reason =
             RowExplanation::for_row(story, row, passed_lines, &input.outlook()).format_blamed_command(story);
     }
-    let Some(reason) = reason else {
+    let Some(reason) = reason.or_else(|| find_rest_of_win(input, row, reason_width)) else {
         return Vec::new();
     };
 
@@ -144,6 +147,17 @@ fn lay_out_row_problem_or_cause(input: &PaneInput<'_>, row: usize, reason_width:
         .into_iter()
         .map(|line| StoryPaneItem::Reason(row, line))
         .collect()
+}
+
+/// Returns e.g. `after failed elections`, if the row of a win is too narrow for these words.
+fn find_rest_of_win(input: &PaneInput<'_>, row: usize, reason_width: u16) -> Option<String> {
+    let row = &input.story.rows().all()[row];
+    let passed_lines = input.journey.passed(input.story.len());
+    row.content_after(passed_lines).winner()?;
+
+    let sentence = unstyled_sentence_text(row.sentence_variants(passed_lines).longest());
+    let (_, rest) = sentence.rsplit_once(", ")?;
+    (width(&sentence) > reason_width + REASON_INDENT).then(|| rest.to_owned())
 }
 
 /// Inserts reasons beneath their rows: the main reason, and as many others as fit into `max_items`,
@@ -276,6 +290,10 @@ fn build_items_for_row(input: &PaneInput<'_>, row: usize, max_items: usize) -> V
             Some(line) => vec![StoryPaneItem::Match(line)],
             None => Vec::new(),
         };
+    }
+
+    if input.omits_row(row) {
+        return Vec::new();
     }
 
     let mut items = vec![StoryPaneItem::Row(row)];

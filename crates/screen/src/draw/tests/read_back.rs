@@ -14,6 +14,7 @@ use ratatui::layout::Rect;
 
 use super::reader::{LogRow, Screen};
 use super::render_screen;
+use crate::activity::course::CourseActivityKind;
 use crate::activity::course::shown::choose_shown;
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::describe::word::CourseWord;
@@ -284,7 +285,12 @@ fn course_panel_with_all_words(input: &PaneInput<'_>) -> Box<Panel> {
         },
         ..Panel::default()
     });
-    panel.shown = choose_shown(&panel, &input.view.notes, input.snapshot);
+    panel.shown = choose_shown(
+        CourseActivityKind::Course,
+        &panel,
+        &input.view.notes,
+        input.snapshot,
+    );
     panel
 }
 

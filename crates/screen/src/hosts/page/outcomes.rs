@@ -47,6 +47,8 @@ pub(super) struct PageStory {
     chain: Option<PageCauseChain>,
     /// True if "Why?" explains the event at which time is stopped, rather than a row.
     is_at_event: bool,
+    /// True if the last event could answer the open question.
+    hides_last_event: bool,
 }
 
 /// The steps from a command to an outcome.
@@ -139,6 +141,7 @@ impl PageStory {
             filter: story.filter().map(|filter| filter.text().to_owned()),
             wins: collect_election_wins(story),
             is_at_event: input.row_to_explain().is_none(),
+            hides_last_event: story.is_at_note && !input.view.shown().events,
             chain: frame
                 .explanation
                 .map(|explanation| PageCauseChain::from_explanation(explanation, story)),
@@ -212,11 +215,15 @@ fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<Pag
     };
 
     let mut rows = Vec::new();
-    for row_index in select_visible_story_rows(frame, past_line_count) {
+    let row_indices = select_visible_story_rows(frame, past_line_count).into_iter();
+    for row_index in row_indices.filter(|row| !input.omits_row(*row)) {
         let mut row = PageStoryRow::from_story_row(story, row_index, past_line_count, input.view.explained());
 
-        // A reason could give away the answer to a note's question.
-        if !input.view.notes.ask() {
+        if input.hides_result_of_row(row_index) {
+            row.sentence = vec![plain_part(story.rows().all()[row_index].describe_command())];
+            row.signs = RowLifelineSigns::default();
+        }
+        if input.view.shown().conclusions {
             row.reason = why::describe_row_problem(
                 story,
                 row_index,

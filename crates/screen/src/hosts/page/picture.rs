@@ -202,7 +202,7 @@ impl PageClusterDiagram {
             focused: input.focused_servers(),
             votes,
             client: build_request_cards(input),
-            faults: if shown.faults { faults } else { Vec::new() },
+            faults: if shown.tools { faults } else { Vec::new() },
             has_logs: shown.logs,
             has_commits: shown.commits,
             is_safe: cluster.broken.is_empty(),
@@ -241,17 +241,9 @@ fn label_messages(input: &PaneInput<'_>) -> Vec<String> {
 
 /// Builds a card for each request of the stage. Returns `None` if the picture has no client.
 fn build_request_cards(input: &PaneInput<'_>) -> Option<Vec<PageRequestCard>> {
-    if !input.view.shown().client {
-        return None;
-    }
-
-    let requests = input.view.shown_requests();
-    Some(
-        requests
-            .iter()
-            .map(|bar| PageRequestCard::from_client_bar(bar, input))
-            .collect(),
-    )
+    let build_card = |bar| PageRequestCard::from_client_bar(bar, input);
+    let cards = input.view.requests.iter().map(build_card);
+    input.view.shown().client.then(|| cards.collect())
 }
 
 /// Maps default names, such as `S1`, to the names on the screen, for all servers where they differ.

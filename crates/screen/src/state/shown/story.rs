@@ -1,0 +1,33 @@
+//! The results that the Story keeps back, because they would answer a question or mislead.
+
+use raft_simulator::__private::story::{RequestStatus, RowContent};
+use raft_simulator::playground::Mark;
+
+use crate::describe::why::requests::is_retried;
+use crate::state::view::PaneInput;
+
+impl PaneInput<'_> {
+    /// True if a row must not say how its request has ended. It then shows only the command.
+    pub(crate) fn hides_result_of_row(&self, row_index: usize) -> bool {
+        let story = self.story;
+        let row = &story.rows().all()[row_index];
+        let content = row.content_after(self.past_line_count());
+        let hides_commits = story.is_at_note && !self.view.shown().commits;
+
+        match (content, content.requests().last()) {
+            _ if story.chosen_row() == Some(row_index) => false,
+            (_, Some(request)) if request.status() == RequestStatus::Doomed => {
+                is_retried(story, request) || (story.is_at_note && !self.may_reveal_hidden_facts())
+            }
+            (_, Some(_)) | (RowContent::Entries(_), _) => hides_commits,
+            (RowContent::Violation(violation), _) => hides_commits && violation.is_side_effect,
+            _ => hides_commits && row.head_line.mark == Some(Mark::Commit),
+        }
+    }
+
+    /// True if a row is left out, because it has nothing but a hidden result.
+    pub(crate) fn omits_row(&self, row_index: usize) -> bool {
+        let content = self.story.rows().all()[row_index].latest_content();
+        !matches!(content, RowContent::Request(_)) && self.hides_result_of_row(row_index)
+    }
+}
