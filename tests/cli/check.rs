@@ -229,6 +229,7 @@ fn an_export_says_that_its_svg_files_lack_the_pictures() {
 fn a_note_needs_only_one_text() {
     let scene = r#"(nodes: 3, notes: [
         (text: "Will `S1` lead?", answer: "Yes, at once.", lecture: (do: "elect 1", until: "S1 leads")),
+        (text: "S1 fails.", until: "a new leader", lecture: (do: "crash 1")),
         (text: "Only for students.", lecture: (show: "", say: ["Only for the lecturer."])),
     ])"#;
     let folder = folder_with(&[("scene.ron", scene)]);
@@ -239,7 +240,8 @@ fn a_note_needs_only_one_text() {
     let slides = raft_play::lecture::notes_of(&notes);
     assert_eq!(slides[0].show, "Will S1 lead?");
     assert_eq!(slides[0].then.as_deref(), Some("Yes, at once."));
-    assert_eq!(slides[1].show, "");
+    assert_eq!(slides[1].until, notes[1].until);
+    assert_eq!(slides[2].show, "");
 }
 
 #[test]

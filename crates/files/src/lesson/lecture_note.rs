@@ -44,10 +44,10 @@ pub struct LectureNote {
 #[serde(rename = "LectureNote", deny_unknown_fields)]
 pub(super) struct LectureNoteFile {
     /// Text for the audience. A second line can have the choices for a vote in the hall. Without it,
-    /// they see the note's `text` and `answer`. Lectures omit final notes without any text.
+    /// the lecture uses the note's `text`, `answer` and `until`. Lectures omit final notes without any text.
     #[serde(default, deserialize_with = "deserialize_show")]
     #[serde(serialize_with = "serialize_without_some")]
-    pub(super) show: Option<String>,
+    show: Option<String>,
     /// Text for the lecturer, in short points.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     say: Vec<String>,
@@ -74,6 +74,15 @@ fn deserialize_show<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option
 }
 
 impl LectureNoteFile {
+    /// If `show` is missing, takes the texts and the written condition from `step`.
+    pub(super) fn fill_in_from(&mut self, step: &Step, until: Option<&WrittenCondition>) {
+        if self.show.is_none() {
+            let LectureNote { show, then, .. } = LectureNote::of(step);
+            (self.show, self.then) = (Some(show), self.then.take().or(then));
+            self.until = self.until.take().or(until.cloned());
+        }
+    }
+
     /// Converts to a note, and also returns all its commands as they were written.
     ///
     /// The note lacks the parts that depend on the cluster: typed commands such as `"crash leader"`,

@@ -202,14 +202,10 @@ impl StepFile {
         });
         step_file.conditions.on_screen = fields.until;
 
-        if let Some(note_file) = fields.lecture {
+        if let Some(mut note_file) = fields.lecture {
+            note_file.fill_in_from(&step_file.step, step_file.conditions.on_screen.as_ref());
             step_file.conditions.in_lecture.clone_from(&note_file.until);
-            let has_own_text = note_file.show.is_some();
-            let (mut note, stored_commands) = note_file.into_note_and_commands();
-            if !has_own_text {
-                let LectureNote { show, then, .. } = LectureNote::of(&step_file.step);
-                (note.show, note.then) = (show, note.then.or(then));
-            }
+            let (note, stored_commands) = note_file.into_note_and_commands();
             step_file.step.lecture = Some(Box::new(note));
             step_file.orders = stored_commands;
         }

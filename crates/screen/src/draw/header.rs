@@ -3,7 +3,7 @@
 use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::phrases::{Wordings, format_count};
-use raft_simulator::playground::{ClusterView, Condition};
+use raft_simulator::playground::{ClusterView, Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -429,7 +429,7 @@ fn build_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
         .snapshot
         .leaders()
         .into_iter()
-        .partition(|leader| is_stale(leader, input.snapshot));
+        .partition(|leader| input.view.shown().conclusions && is_stale(leader, input.snapshot));
 
     if working_leaders.is_empty() {
         let warning = if stale_leaders.is_empty() {
@@ -475,11 +475,9 @@ fn build_stale_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderP
     let style = with_screen_background(theme.hidden_fact_style(), theme);
 
     let mut parts = Vec::new();
-    for leader in input.snapshot.leaders() {
-        if !is_stale(leader, input.snapshot) {
-            continue;
-        }
-
+    let is_shown_as_stale =
+        |leader: &&NodeView| input.view.shown().conclusions && is_stale(leader, input.snapshot);
+    for leader in input.snapshot.leaders().into_iter().filter(is_shown_as_stale) {
         let name = input.story.names().of(leader.id).to_string();
         let short_name = fit(&name, label::ORDINARY_NAME_WIDTH);
         let forms = [

@@ -84,6 +84,13 @@ fn the_picture_names_neither_the_voters_nor_the_message_that_a_question_asks_for
 }
 
 #[test]
+fn the_header_does_not_say_which_of_two_leaders_works() {
+    let screen = render_plain_text(&open_note("minority-leader", 2), 80, 24);
+    let header = screen.lines().next().unwrap();
+    assert!(header.contains("★ S1") && header.contains("★ S3"), "{header}");
+}
+
+#[test]
 fn the_answer_of_the_lecture_stands_above_the_next_note() {
     let mut keyboard = open_note("election", 2);
     keyboard.page_down(1);

@@ -101,8 +101,8 @@ pub(super) fn draw_replica_counts(
     };
 
     let has_uncommitted_entries = node.log.last_index() > node.commit;
-    let is_shown = has_uncommitted_entries || input.explicitly_selected_server().is_some();
-    if !is_shown || table.shown.copy_counts == CopyCounts::None {
+    let is_wanted = has_uncommitted_entries || input.explicitly_selected_server().is_some();
+    if !is_wanted || table.shown.copy_counts == CopyCounts::None {
         return;
     }
 
