@@ -311,7 +311,12 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "lesson",
-                may_use: &["language", "raft_consensus::types", "raft_simulator::playground"],
+                may_use: &[
+                    "language",
+                    "raft_consensus::types",
+                    "raft_simulator::playground",
+                    "notation",
+                ],
                 never: SCREENS,
             },
             Layer {
