@@ -60,7 +60,7 @@ pub(crate) struct CauseStep {
     pub(crate) line: usize,
     /// A sentence without a full stop.
     pub(crate) text: String,
-    /// For a command, its wordings for a narrow pane.
+    /// For a command or a step-down, its wordings for a narrow pane.
     pub(crate) short_texts: Wordings,
     /// The first source of the rule behind the step, such as `§5.2`. Empty for a command.
     pub(crate) section: String,

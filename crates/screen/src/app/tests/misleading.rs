@@ -38,7 +38,7 @@ fn a_small_screen_keeps_the_step_down_in_a_chain() {
     let mut keyboard = play(5, 23, DISRUPTION);
     assert_says(
         &render_plain_text(keyboard.press("Enter"), 80, 24),
-        "S2 steps down",
+        "S2 sees term 8, and steps down.",
     );
 }
 

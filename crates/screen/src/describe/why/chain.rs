@@ -367,7 +367,7 @@ impl<'a> CauseChain<'a> {
         CauseStep {
             line,
             text: step.custom_text.unwrap_or_else(|| self.describe_line(line)),
-            short_texts: self.format_action_texts(line),
+            short_texts: self.format_short_texts(line),
             section,
             why,
             is_headline: step.is_headline,
@@ -380,9 +380,8 @@ impl<'a> CauseChain<'a> {
         Some(&self.story.rows().all()[row_index])
     }
 
-    /// For a command in a row of user actions, returns that row's text. Returns no texts for other
-    /// lines.
-    fn format_action_texts(&self, line: usize) -> Wordings {
+    /// Returns the wordings for a narrow pane. Only a row of user actions and a step-down have any.
+    fn format_short_texts(&self, line: usize) -> Wordings {
         if self.is_command(line)
             && let Some(row) = self.row_containing(line)
             && matches!(row.latest_content(), RowContent::Actions(_))
@@ -390,7 +389,7 @@ impl<'a> CauseChain<'a> {
             let final_sentences = row.sentence_variants(usize::MAX);
             return final_sentences.map(|sentence| unstyled_sentence_text(sentence));
         }
-        Wordings::default()
+        Wordings::from_iter(is_step_down(self.story, line).then(|| self.story[line].short.clone()))
     }
 
     /// Returns the first source that a line cites for its rule, e.g. `§5.2`. A command has none.
