@@ -140,8 +140,11 @@ fn start_fresh_cluster<M: Inspect + Default>(
     // The logs in a data folder have entries that no record of this run names.
     let has_data_folder = options.data_dir.is_some();
     let mut world = begin_world(vtable, options, started_programs)?;
-    let resumed_narrator = has_data_folder.then(|| Narrator::from_here::<M>(&world.snapshot()));
-    let narrator = resumed_narrator.unwrap_or_else(|| Narrator::new(M::describe));
+    let narrator = if has_data_folder {
+        Narrator::from_here::<M>(&world.snapshot())
+    } else {
+        Narrator::new(M::describe)
+    };
     let narrator = configure_narrator_for_world(&world, narrator);
     Ok(StartedCluster {
         world,

@@ -78,7 +78,8 @@ impl LectureNoteFile {
     pub(super) fn fill_in_from(&mut self, step: &Step, until: Option<&WrittenCondition>) {
         if self.show.is_none() {
             let LectureNote { show, then, .. } = LectureNote::of(step);
-            (self.show, self.then) = (Some(show), self.then.take().or(then));
+            self.show = Some(show);
+            self.then = self.then.take().or(then);
             self.until = self.until.take().or(until.cloned());
         }
     }

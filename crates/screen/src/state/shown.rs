@@ -26,7 +26,7 @@ use super::view::View;
 pub(crate) struct Shown {
     pub(crate) headline: Headline,
     pub(crate) story: StoryRows,
-    /// What follows from the state: the reasons beneath rows, conflicts, and who can win or commit.
+    /// Conclusions from the state: reasons beneath rows, conflicts, stale leaders and possible winners.
     pub(crate) conclusions: bool,
     /// The event at which time is stopped. It gets the headline, and marks in the logs.
     pub(crate) events: bool,

@@ -31,17 +31,21 @@ fn each_step_shows_the_same_cluster_as_travelling_to_its_line() {
             );
             assert_eq!(input.view.requests, visitor.app.session.latest_client_requests(2));
 
-            // The steps and the verdict of a joint configuration need the room of the cards at 80×24.
-            let small_size = if lines == JOINT { (100, 30) } else { (80, 24) };
-            for (width, height) in [small_size, (120, 36)] {
+            for (width, height) in [(80, 24), (120, 36)] {
+                // The chain of a joint configuration takes the room of the cards, so the logs show the servers.
+                let has_cards = lines != JOINT || width > 80;
+                let signs: &[&str] = if has_cards {
+                    &["─", "━"]
+                } else {
+                    &["●", "★", "✗"]
+                };
+
                 let picture = render_screen(&mut keyboard, width, height);
                 for name in ["S1 ", "S2 ", "S3 ", "S4 ", "S5 "] {
-                    assert!(
-                        ["─", "━"]
-                            .iter()
-                            .any(|edge| picture.contains(&format!("{name}{edge}"))),
-                        "{picture}"
-                    );
+                    let is_drawn = signs
+                        .iter()
+                        .any(|sign| picture.contains(&format!("{name}{sign}")));
+                    assert!(is_drawn, "{picture}");
                 }
             }
             keyboard.press("↑");

@@ -26,12 +26,7 @@ pub(super) fn add_election_steps_and_get_verdict(
         chain.add_ends_of_faults(win_line);
 
         // The winner's campaign names only the last failure, and an earlier one can be about a log.
-        let names_old_log = |line: &usize| {
-            let timeout = story.line_facts(*line).cause.timeout_reasons();
-            let failure = timeout.and_then(|timeout| timeout.failure.filter(|_| timeout.silence.is_none()));
-            failure.is_some_and(|failure| failure.kind == ElectionFailureKind::OldLog)
-        };
-        if let Some(line) = (row.first_line_index..win_line).rfind(names_old_log) {
+        if let Some(line) = (row.first_line_index..win_line).rfind(|line| blames_old_log(story, *line)) {
             chain.add_step(line);
         }
         return describe_removed_candidate(election, outlook, story.names());
@@ -54,6 +49,15 @@ pub(super) fn add_election_steps_and_get_verdict(
         }
         None => predict_defeat_by_old_log(election, outlook, story.names()),
     }
+}
+
+/// True if a line is a timeout whose step says that a candidate's log was too old.
+fn blames_old_log(story: &Story, line: usize) -> bool {
+    let Some(timeout) = story.line_facts(line).cause.timeout_reasons() else {
+        return false;
+    };
+    let failure_kind = timeout.failure.map(|failure| failure.kind);
+    timeout.silence.is_none() && failure_kind == Some(ElectionFailureKind::OldLog)
 }
 
 /// Returns the line of the campaign that best explains an election without a winner.

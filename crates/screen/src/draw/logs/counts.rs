@@ -156,9 +156,11 @@ impl<'t> ReplicaCounts<'t> {
         // The label names the server, because its entries can differ from the leader's.
         let short_label = format!("{}'s copies", table.heading.format_name(self.node.id, input));
         let shows_majority = table.shown.majority_of_servers;
-        let long_label =
-            shows_majority.then(|| format!("{short_label} ({})", self.newest_count.format_needed_majority()));
-        let labels: Vec<String> = long_label.into_iter().chain([short_label]).collect();
+        let mut labels = vec![short_label.clone()];
+        if shows_majority {
+            let needed_majority = self.newest_count.format_needed_majority();
+            labels.insert(0, format!("{short_label} ({needed_majority})"));
+        }
         let label = choose_longest_fitting(&labels, self.label_width);
         Pen::new(buffer, row, 0).skip(1).write(&label, theme.faint);
 
