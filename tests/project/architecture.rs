@@ -558,8 +558,19 @@ const CRATES: &[Crate] = &[
 ];
 
 /// The folders of the screen. Each uses only those after it.
-const SCREEN: [&str; 11] = [
-    "hosts", "app", "activity", "levels", "store", "export", "draw", "input", "state", "describe", "cluster",
+const SCREEN: [&str; 12] = [
+    "hosts",
+    "app",
+    "activity",
+    "workspace",
+    "levels",
+    "store",
+    "export",
+    "draw",
+    "input",
+    "state",
+    "describe",
+    "cluster",
 ];
 
 impl Crate {

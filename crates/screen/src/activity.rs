@@ -8,8 +8,6 @@
 //!
 //! In all of them, the user's own work is saved, and what a script plays is not.
 
-pub(crate) mod autosave;
-pub(crate) mod context;
 pub(crate) mod course;
 pub(crate) mod free;
 pub(crate) mod lecture;
@@ -22,7 +20,6 @@ use std::time::Duration;
 
 use raft_play_files::lesson::Guide;
 
-use self::context::ActivityContext;
 use self::course::CourseActivity;
 use self::free::FreePlay;
 use self::lecture::LectureActivity;
@@ -32,6 +29,7 @@ use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
 use crate::state::opening::Opening;
 use crate::state::view::View;
+use crate::workspace::Workspace;
 
 /// What the user is doing. It decides which note comes next, and who controls the cluster.
 pub(crate) enum UserActivity {
@@ -139,7 +137,7 @@ impl UserActivity {
     /// `None` if neither is being played.
     pub(crate) fn play_frame<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         wall_time: Duration,
     ) -> Option<Ticked> {
         let pace = match self {
@@ -166,13 +164,9 @@ impl UserActivity {
     }
 
     /// Goes to the next or the previous note.
-    pub(crate) fn go_to_adjacent_note_or_slide<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        step: Step,
-    ) {
+    pub(crate) fn go_to_adjacent_note_or_slide<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
         if let Self::Free(free) = self
-            && free.should_resume_lecture(cx.view, step)
+            && free.should_resume_lecture(&cx.view, step)
         {
             // The lecture replaces the user's cluster, so that cluster must be saved first.
             if let Err(error) = cx.save_before_opening() {
@@ -192,11 +186,7 @@ impl UserActivity {
 
     /// Updates the activity's notes, panels and timers. Must be called after each tick with the
     /// tick's `wall_time`, and after each user action with `None`.
-    pub(crate) fn update<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        wall_time: Option<Duration>,
-    ) {
+    pub(crate) fn update<W: Playable>(&mut self, cx: &mut Workspace<W>, wall_time: Option<Duration>) {
         match self {
             Self::Free(free) => free.update(cx, wall_time),
             Self::Task(task) => task.advance_notes_and_regrade(cx, wall_time),
@@ -209,11 +199,7 @@ impl UserActivity {
 
     /// Lets the activity react to the reason why a tick stopped, such as a violation. Returns false
     /// if the activity leaves that to the application.
-    pub(crate) fn handle_tick_result<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        ticked: Ticked,
-    ) -> bool {
+    pub(crate) fn handle_tick_result<W: Playable>(&mut self, cx: &mut Workspace<W>, ticked: Ticked) -> bool {
         // A step that is being played shows a violation, but doesn't stop for it.
         if ticked == Ticked::Violation && self.is_playing_note() {
             cx.view.violation = cx.session.violation();
@@ -233,7 +219,7 @@ impl UserActivity {
     /// time has advanced.
     pub(crate) fn advance_if_note_or_goal_is_done<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         ticked: Ticked,
     ) {
         let is_goal_met = ticked == Ticked::Goal;
@@ -259,7 +245,7 @@ impl UserActivity {
     }
 
     /// Starts to watch the current note, if it is new. Must be called before the cluster can change.
-    pub(crate) fn watch_current_note<W: Playable>(&mut self, cx: &ActivityContext<'_, W>) {
+    pub(crate) fn watch_current_note<W: Playable>(&mut self, cx: &Workspace<W>) {
         match self {
             Self::Free(free) if free.first_steps.is_none() => free.playback.watch_current_note(cx),
             Self::Task(task) => notes::watch_current_note(&mut task.guide, cx),

@@ -41,20 +41,15 @@ mod why;
 mod windows;
 
 use raft_play_files::lesson::Step as Note;
-use raft_simulator::__private::{MachineVtable, ServerNames};
-use ratatui::layout::Rect;
 
 pub(crate) use self::activity_info::ActivityInfo;
 pub use self::opening::Navigation;
 use self::pointer::MousePressTarget;
 use crate::activity::UserActivity;
-use crate::activity::autosave::AutosaveState;
-use crate::activity::context::{self, ToastState};
 use crate::activity::free::FreePlay;
-use crate::activity::notes::notes_from_steps;
 pub use crate::activity::playback::NextTurn;
 use crate::cluster::progress::Watcher;
-use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
+use crate::cluster::session::{Playable, Session};
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
@@ -62,77 +57,27 @@ use crate::describe::request;
 use crate::draw::draw_frame;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
-use crate::input::palette::CommandScope;
-use crate::state::action::{Exit, Size};
+use crate::state::action::Exit;
 use crate::state::first_steps::FirstSteps;
 use crate::state::frame::FrameInput;
 use crate::state::overlay::Mode;
 use crate::state::servers::Servers;
-use crate::state::view::{Host, Motion, OpenRow, Pace, PaneInput, View};
+use crate::state::view::{Host, Motion, Notes, OpenRow, Pace, PaneInput, View};
 pub use crate::store::files::Repeat;
 use crate::store::files::ScreenFilesOwner;
-
-/// The screen size until the host reports the real one.
-const DEFAULT_SIZE: Size = Size {
-    width: 80,
-    height: 24,
-};
+use crate::workspace::Workspace;
+pub use crate::workspace::pending::AppRequest;
 
 /// The application: a cluster, the user's view of it, and the saves.
 pub struct App<W: Playable> {
-    /// The cluster, with its Story and its history.
-    session: Session<W>,
-    /// The running recovery of an opened save's history. Time stands still until it has finished.
-    recovery: Option<Box<SessionHistoryRecovery<W>>>,
-    /// The run of a script or a share code, until [`App::catch_up`] has replayed it.
-    pending_run_replay: replay::PendingRunReplay,
-    /// The number in the last proposal of `Action::ProposeNext`.
-    last_proposed_number: u64,
-
+    pub(crate) workspace: Workspace<W>,
     activity: UserActivity,
     navigation_history: opening::NavigationHistory,
-
-    /// The open window, the selection and the display settings.
-    view: View,
     windows: windows::WindowStates,
-    toast_state: ToastState,
-    size: Size,
-    /// True if the host lays out the slides itself. Their text is then never split into screenfuls.
-    is_laid_out_by_host: bool,
 
     pending_keys: keys::PendingKeys,
     /// The start of a drag, while the mouse button is down.
     drag_start: Option<MousePressTarget>,
-    /// The name of the typed command that is being executed.
-    typed_verb: Option<&'static str>,
-
-    files: ScreenFilesOwner<W>,
-    autosave: AutosaveState,
-    background_save: Option<saving::BackgroundSave>,
-    host_output: PendingHostOutput,
-}
-
-/// Results of actions that wait until the host asks for them.
-#[derive(Default)]
-struct PendingHostOutput {
-    request: Option<AppRequest>,
-    /// The most recent share code.
-    share_code: Option<String>,
-    /// The file name of the latest screenshot, until the web page has taken it.
-    exported_file: Option<String>,
-}
-
-/// A request to the host of the screen.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AppRequest {
-    /// Exit the program.
-    Leave(Exit),
-    /// Suspend the program until the shell resumes it.
-    Suspend,
-    /// Repaint the whole screen.
-    Repaint,
-    /// Copy this text to the clipboard.
-    Copy(String),
 }
 
 /// Start options.
@@ -177,7 +122,7 @@ impl<W: Playable> App<W> {
             let (first_steps, notes) = FirstSteps::new(session.snapshot());
             (Some(first_steps), notes)
         } else {
-            (None, notes_from_steps(start.notes))
+            (None, Notes::from_steps(start.notes))
         };
 
         let pace = if start.is_paused {
@@ -204,47 +149,14 @@ impl<W: Playable> App<W> {
         let mut free_play = Box::<FreePlay>::default();
         free_play.first_steps = first_steps;
 
-        let mut app = Self {
-            session,
-            recovery: None,
-            pending_run_replay: replay::PendingRunReplay::default(),
-            last_proposed_number: 0,
+        Self {
+            workspace: Workspace::new(session, view, files),
             activity: UserActivity::Free(free_play),
             navigation_history: opening::NavigationHistory::default(),
-            view,
             windows: windows::WindowStates::default(),
-            toast_state: ToastState::default(),
-            size: DEFAULT_SIZE,
-            is_laid_out_by_host: false,
             pending_keys: keys::PendingKeys::default(),
             drag_start: None,
-            typed_verb: None,
-            files,
-            autosave: AutosaveState::default(),
-            background_save: None,
-            host_output: PendingHostOutput::default(),
-        };
-        app.activity_context().reset_autosave(None);
-        app
-    }
-
-    /// Borrows the current activity together with the context that it operates on.
-    fn activity_and_context(&mut self) -> (&mut UserActivity, context::ActivityContext<'_, W>) {
-        let cx = context::ActivityContext {
-            session: &mut self.session,
-            view: &mut self.view,
-            files: self.files.get_mut(),
-            toast_state: &mut self.toast_state,
-            autosave: &mut self.autosave,
-            recovery: &mut self.recovery,
-            last_proposed_value: &mut self.last_proposed_number,
-        };
-        (&mut self.activity, cx)
-    }
-
-    /// Borrows the session, the view, the files and the other state that an activity operates on.
-    fn activity_context(&mut self) -> context::ActivityContext<'_, W> {
-        self.activity_and_context().1
+        }
     }
 
     /// Lets the activity and the automatic saves react to changes in the cluster.
@@ -254,39 +166,46 @@ impl<W: Playable> App<W> {
         // Report a background save that has finished in the meantime, without blocking.
         self.wait_for_background_save(std::time::Duration::ZERO);
 
-        let (activity, mut cx) = self.activity_and_context();
-        activity.update(&mut cx, elapsed);
+        let cx = &mut self.workspace;
+        let activity = &mut self.activity;
+        activity.update(cx, elapsed);
         cx.autosave_if_due(elapsed.unwrap_or_default());
     }
 
     /// Updates the parts of the view that are derived from the cluster, such as the followed
     /// leader, the server that `r` restarts, and the latest requests.
     fn refresh_view(&mut self) {
-        self.view.last_leader = self.view.followed_leader(self.session.snapshot());
-        self.view.stopped_last = self.find_server_to_restart();
+        self.workspace.view.last_leader = self
+            .workspace
+            .view
+            .followed_leader(self.workspace.session.snapshot());
+        self.workspace.view.stopped_last = self.find_server_to_restart();
         self.close_outdated_explanation();
-        self.view.requests = match self.session.moment_preview() {
+        self.workspace.view.requests = match self.workspace.session.moment_preview() {
             Some(moment_preview) => moment_preview.requests.clone(),
-            None => self.session.latest_client_requests(request::SHOWN_REQUEST_COUNT),
+            None => self
+                .workspace
+                .session
+                .latest_client_requests(request::SHOWN_REQUEST_COUNT),
         };
 
         // Once the welcome has ended, it never comes back.
-        if !self.has_first_steps() || !self.session.commands().is_empty() {
-            self.view.welcomes = false;
+        if !self.has_first_steps() || !self.workspace.session.commands().is_empty() {
+            self.workspace.view.welcomes = false;
         }
 
-        self.activity.observe_cluster(self.session.snapshot());
+        self.activity.observe_cluster(self.workspace.session.snapshot());
         self.drop_outdated_toast();
     }
 
     /// Returns the cluster, its story and the view.
     pub fn scene(&self) -> PaneInput<'_> {
-        FrameInput::from_session(&self.session, &self.view).pane_input
+        FrameInput::from_session(&self.workspace.session, &self.workspace.view).pane_input
     }
 
     /// Collects all the state that is needed to draw a frame.
     pub(crate) fn frame_input(&self) -> FrameInput<'_> {
-        let overlay = self.view.overlay.as_ref();
+        let overlay = self.workspace.view.overlay.as_ref();
         FrameInput {
             slide: self.shown_slide(),
             search: self.active_search(),
@@ -295,14 +214,14 @@ impl<W: Playable> App<W> {
             is_unsaved: self.unsaved().is_some(),
             offers_previous_name: self.windows.save_dialog.offers_name(overlay),
             scene_to_overwrite: self.windows.save_dialog.scene_to_overwrite(overlay),
-            resumes_lecture: self.activity.resumes_lecture(&self.view, Step::Forward),
-            ..FrameInput::from_session_with_preview(&self.session, &self.view)
+            resumes_lecture: self.activity.resumes_lecture(&self.workspace.view, Step::Forward),
+            ..FrameInput::from_session_with_preview(&self.workspace.session, &self.workspace.view)
         }
     }
 
     /// Returns the most recently lost messages, oldest first.
     pub fn lost(&self) -> &[LostMessage] {
-        self.session.lost()
+        self.workspace.session.lost()
     }
 
     /// Returns true if the notes are the hints for a user's first cluster.
@@ -312,7 +231,7 @@ impl<W: Playable> App<W> {
 
     /// Returns what `PgDn` does next. `None` if no lecture runs.
     pub fn next_turn(&self) -> Option<NextTurn> {
-        self.activity.next_page_down_effect(&self.view)
+        self.activity.next_page_down_effect(&self.workspace.view)
     }
 
     /// Returns true while a note of the lecture is being played.
@@ -327,78 +246,47 @@ impl<W: Playable> App<W> {
 
     /// Returns the current key mode.
     pub fn mode(&self) -> Mode {
-        self.view.mode()
+        self.workspace.view.mode()
     }
 
     /// Returns true if a request to the host is pending.
     pub fn has_request(&self) -> bool {
-        self.host_output.request.is_some()
+        self.workspace.host_output.request.is_some()
     }
 
     /// Takes the pending request to the host.
     pub fn take_request(&mut self) -> Option<AppRequest> {
-        self.host_output.request.take()
+        self.workspace.host_output.request.take()
     }
 
     /// Returns the most recent share code. Terminals without a clipboard print it on exit.
     pub fn shared(&self) -> Option<&str> {
-        self.host_output.share_code.as_deref()
+        self.workspace.host_output.share_code.as_deref()
     }
 
     /// Sets the watcher that receives the progress of long operations, and can cancel them.
     pub fn watch(&mut self, watcher: Watcher) {
-        self.files.get_mut().set_watcher(&watcher);
-        self.session.watch(watcher);
-    }
-
-    /// Returns the vtable of the state machine that the cluster replicates.
-    fn machine_vtable(&self) -> &'static MachineVtable {
-        self.session.story().machine_vtable()
-    }
-
-    /// Returns the names of the servers.
-    fn server_names(&self) -> &ServerNames {
-        self.session.story().names()
-    }
-
-    /// Returns the rectangle that covers the whole screen.
-    fn screen_area(&self) -> Rect {
-        Rect::new(0, 0, self.size.width, self.size.height)
-    }
-
-    /// Returns everything that a typed command can refer to.
-    pub(crate) fn command_scope(&self) -> CommandScope<'_> {
-        let cluster = self.session.snapshot();
-        CommandScope {
-            names: self.server_names(),
-            machine_vtable: self.machine_vtable(),
-            cluster,
-            selected: self.view.selected(cluster),
-            journey: self.session.journey(),
-            host: self.view.host,
-            servers: self.view.servers,
-            keeps_text_of_writes: false,
-            command_prefix: self.toast_state.command_prefix(),
-        }
+        self.workspace.files.get_mut().set_watcher(&watcher);
+        self.workspace.session.watch(watcher);
     }
 
     /// Returns the key bindings of the main screen, as the help lists them.
     pub fn keys(&self) -> Vec<KeyHint> {
-        keymap::list_main_screen_keys(self.view.servers, self.machine_vtable())
+        keymap::list_main_screen_keys(self.workspace.view.servers, self.workspace.machine_vtable())
     }
 
     /// Starts the journal of events and messages to the user, see
     /// [`drain_journal`](Self::drain_journal).
     pub fn keep_journal(&mut self) {
-        self.toast_state.journal = Some(Vec::new());
-        self.session.keep_journal();
+        self.workspace.toast_state.journal = Some(Vec::new());
+        self.workspace.session.keep_journal();
     }
 
     /// Returns the journal lines since the last call. Empty if no journal is kept.
     pub fn drain_journal(&mut self) -> Vec<String> {
-        self.activity_context().flush_story_to_journal();
+        self.workspace.flush_story_to_journal();
 
-        match &mut self.toast_state.journal {
+        match &mut self.workspace.toast_state.journal {
             Some(journal) => std::mem::take(journal),
             None => Vec::new(),
         }
@@ -406,21 +294,8 @@ impl<W: Playable> App<W> {
 
     /// Shows an error that did not come from the cluster, and stops keeping the journal.
     pub fn warn(&mut self, message: &str) {
-        self.toast_state.journal = None;
-        self.show_error(message);
-    }
-
-    fn show_notice(&mut self, text: impl Into<String>) {
-        self.activity_context().show_notice(text);
-    }
-
-    /// Shows a notice that names keys. Hosts with buttons show `for_buttons` instead.
-    fn show_notice_with_keys(&mut self, text: impl Into<String>, for_buttons: impl Into<String>) {
-        self.activity_context().show_notice_with_keys(text, for_buttons);
-    }
-
-    fn show_error(&mut self, text: impl Into<String>) {
-        self.activity_context().show_error(text);
+        self.workspace.toast_state.journal = None;
+        self.workspace.show_error(message);
     }
 
     /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.

@@ -8,6 +8,7 @@
 //! | [`hosts`] | Where does it run? |
 //! | [`app`] | What does an action do? |
 //! | `activity` | What is the user doing? |
+//! | `workspace` | What can an action or an activity change? |
 //! | `levels` | Which moves win a level of the course? |
 //! | [`store`] | How is it saved and opened? |
 //! | [`export`] | How does it become an image? |
@@ -35,3 +36,4 @@ pub mod state;
 pub mod store;
 #[cfg(test)]
 mod testing;
+mod workspace;

@@ -22,7 +22,6 @@ use raft_play_files::quiz::Plan;
 
 use self::lists::CourseListKind;
 pub(crate) use self::tools::restore_default_rules_and_timers;
-use super::context::ActivityContext;
 use super::lecture::LectureActivity;
 use super::playback::{ScenePlayback, SlidePosition};
 use crate::cluster::session::{Playable, Ticked};
@@ -33,6 +32,7 @@ use crate::state::course::{Learn, Panel, Tool};
 use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::view::{Pace, Selection};
+use crate::workspace::Workspace;
 
 /// The learner's state in the course, a quiz or a story.
 #[derive(Clone, Debug)]
@@ -117,7 +117,7 @@ impl CourseActivity {
     /// Starts the activity at `start`, the indices of a chapter and a step. The screen must already
     /// show the initial cluster of that chapter.
     pub(crate) fn start_at<W: Playable>(
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         kind: CourseActivityKind,
         course: Course,
         start: (usize, usize),
@@ -187,7 +187,7 @@ impl CourseActivity {
 
     /// Skips to the end of the step that is playing. Playback could not resume in the middle of a
     /// step after another cluster was shown.
-    pub(crate) fn skip_to_step_end<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    pub(crate) fn skip_to_step_end<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if self.playback.is_playing() {
             self.playback.skip_to_end_of_note(cx);
         }
@@ -248,7 +248,7 @@ impl CourseActivity {
     }
 
     /// Moves the playback one position forward or back.
-    pub(super) fn step_playback<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, direction: Step) {
+    pub(super) fn step_playback<W: Playable>(&mut self, cx: &mut Workspace<W>, direction: Step) {
         let was_at_unplayed_step = self.playback.has_unplayed_note();
         self.playback.go_to_adjacent_position(cx, direction);
         if direction == Step::Back || !self.is_story() {
@@ -270,7 +270,7 @@ impl CourseActivity {
     /// Handles an action of the learner. An open list gets the action before the step does.
     pub(crate) fn handle_action<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         action: Learn,
     ) -> CourseResult {
         let Some(panel) = cx.view.course.clone() else {
@@ -308,7 +308,7 @@ impl CourseActivity {
 
     fn go_to_chapter<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         chapter_index: usize,
     ) -> Result<(), String> {
         // Reset the step's state even if the learner is already at the start of this chapter.
@@ -324,7 +324,7 @@ impl CourseActivity {
     /// Dispatches an action that no open list has consumed.
     fn handle_step_action<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         action: Learn,
         panel: &Panel,
     ) -> CourseResult {
@@ -384,11 +384,7 @@ impl CourseActivity {
 
     /// Handles `Enter`: returns to the planned state, or continues. Shows a hint if the step needs
     /// another action first.
-    fn handle_next_button<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        panel: &Panel,
-    ) -> CourseResult {
+    fn handle_next_button<W: Playable>(&mut self, cx: &mut Workspace<W>, panel: &Panel) -> CourseResult {
         if self.has_deviated_from_step(cx) {
             self.playback.restore_position(cx, self.playback.position)?;
             return Ok(None);
@@ -408,7 +404,7 @@ impl CourseActivity {
 
     /// Handles “Back”: withdraws a prediction whose task is still to be done, or else goes back one
     /// position.
-    fn handle_back_button<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+    fn handle_back_button<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
         let phase = self.step_phase();
         let has_deviated = self.has_deviated_from_step(cx);
 
@@ -433,11 +429,7 @@ impl CourseActivity {
     }
 
     /// Handles “Show me”: plays the step for the learner, or replays it if it is done.
-    fn handle_show_me<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        panel: &Panel,
-    ) -> Result<(), String> {
+    fn handle_show_me<W: Playable>(&mut self, cx: &mut Workspace<W>, panel: &Panel) -> Result<(), String> {
         let phase = self.step_phase();
         if phase == CourseStepPhase::Predicting && self.current_exercise().is_some() {
             self.shows_hint = true;
@@ -460,12 +452,7 @@ impl CourseActivity {
     }
 
     /// Records the choice with this number, from 1. Shows a hint if there is no such choice.
-    fn choose_prediction<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        number: usize,
-        panel: &Panel,
-    ) {
+    fn choose_prediction<W: Playable>(&mut self, cx: &mut Workspace<W>, number: usize, panel: &Panel) {
         if !(1..=panel.choices.len()).contains(&number) {
             self.shows_hint = true;
             return;
@@ -486,7 +473,7 @@ impl CourseActivity {
     /// learner experiment with the tool.
     fn use_tool_in_step<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         tool: Tool,
         panel: &Panel,
     ) -> Result<(), String> {
@@ -521,7 +508,7 @@ impl CourseActivity {
 
     /// Continues with what follows the chapter: the next chapter, the map, a new quiz, the
     /// playground or the lecture.
-    fn continue_after_chapter<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> CourseResult {
+    fn continue_after_chapter<W: Playable>(&mut self, cx: &mut Workspace<W>) -> CourseResult {
         let next_chapter = self.playback.position.scene + 1;
         let chapter_count = self.course().chapters.len();
 
@@ -549,16 +536,12 @@ impl CourseActivity {
 
     /// Handles a tick that has reached its goal or found a violation. Returns false if the screen
     /// must handle the tick instead.
-    pub(super) fn handle_tick_outcome<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        ticked: Ticked,
-    ) -> bool {
+    pub(super) fn handle_tick_outcome<W: Playable>(&mut self, cx: &mut Workspace<W>, ticked: Ticked) -> bool {
         match (ticked, &mut self.attempt) {
             _ if self.playback.is_playing() => return false,
             // A turn of a level has ended.
             (Ticked::Goal, Some(attempt)) => {
-                attempt.advance_to_next_turn(cx.session);
+                attempt.advance_to_next_turn(&mut cx.session);
                 self.sync_view_and_record_win(cx);
             }
             // The learner's experiment has ended.
@@ -573,7 +556,7 @@ impl CourseActivity {
     }
 
     /// Rebuilds the panel. Stores the progress if the learner has reached another step.
-    pub(super) fn refresh_step_and_panel<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    pub(super) fn refresh_step_and_panel<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         let current_step = Some((self.playback.position.scene, self.playback.position.note));
         if self.tracked_step != current_step {
             self.tracked_step = current_step;
@@ -598,7 +581,7 @@ impl CourseActivity {
 
     /// Clears the state of the previous step, starts the level if there is one, and stores the
     /// learner's new position.
-    fn enter_step<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    fn enter_step<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         let chapter_index = self.playback.position.scene;
         let step_number = self.playback.position.note + 1;
 
@@ -630,7 +613,7 @@ impl CourseActivity {
 
     /// Selects the server that the step's task names. If the learner then selects another server,
     /// that selection stays.
-    fn select_task_server<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    fn select_task_server<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         let CourseStepPhase::Acting(_, Some(server)) = self.step_phase() else {
             return;
         };
@@ -649,7 +632,7 @@ impl CourseActivity {
     }
 
     /// True if the learner has tried something that the step did not ask for.
-    fn has_deviated_from_step<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
+    fn has_deviated_from_step<W: Playable>(&self, cx: &Workspace<W>) -> bool {
         // The cluster runs by itself here, so only the learner's commands count.
         if self.is_awaiting_first_command() {
             return cx.session.user_action_count() > 0;
@@ -658,32 +641,33 @@ impl CourseActivity {
     }
 
     /// Forgets what the learner has finished, and restarts the course.
-    fn reset_progress<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+    fn reset_progress<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
         self.progress = Progress::default();
         self.searched_chapter = None;
 
         if self.should_store_progress {
             cx.files
+                .get_mut()
                 .save_course_progress(&self.progress.text())
                 .map_err(|reason| format!("Your stored progress is not reset: {reason}"))?;
         }
         self.go_to_chapter(cx, 0)
     }
 
-    fn store_progress<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    fn store_progress<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if !self.should_store_progress {
             return;
         }
 
         // Another window may have finished other chapters, so merge with the stored progress.
-        if let Some(Ok(stored_text)) = cx.files.load_course_progress()
+        if let Some(Ok(stored_text)) = cx.files.get_mut().load_course_progress()
             && let Ok(stored) = Progress::parse(&stored_text)
         {
             self.progress.finished.extend(stored.finished);
             self.progress.solved.extend(stored.solved);
         }
 
-        let result = cx.files.save_course_progress(&self.progress.text());
+        let result = cx.files.get_mut().save_course_progress(&self.progress.text());
         if let Err(reason) = result {
             self.should_store_progress = false;
             cx.show_error(format!("Your progress is not stored: {reason}"));

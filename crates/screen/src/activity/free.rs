@@ -5,7 +5,6 @@ use std::time::Duration;
 use raft_play_files::lesson::{Guide, Step as Note};
 use raft_simulator::playground::BranchId;
 
-use super::context::ActivityContext;
 use super::lecture::LectureActivity;
 use super::notes::{self, NotePlayback};
 use super::playback::NextTurn;
@@ -14,6 +13,7 @@ use crate::cluster::story::Step;
 use crate::state::first_steps::FirstSteps;
 use crate::state::overlay::Mode;
 use crate::state::view::{Notes, View};
+use crate::workspace::Workspace;
 
 #[derive(Default)]
 pub(crate) struct FreePlay {
@@ -84,7 +84,7 @@ impl FreePlay {
     }
 
     /// Handles `PgDn` or `PgUp`.
-    pub(super) fn go_to_adjacent_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
+    pub(super) fn go_to_adjacent_note<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
         if self.first_steps.is_some() {
             notes::turn_note(&Guide::default(), cx, step);
         } else {
@@ -95,7 +95,7 @@ impl FreePlay {
     /// Marks the current branch as an answer to "Can this happen?", and shows `steps` as its notes.
     pub(crate) fn attach_answer_notes_to_branch<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         steps: Vec<Note>,
     ) {
         if self.first_steps.is_some() {
@@ -105,14 +105,14 @@ impl FreePlay {
 
         self.answers.push(AnswerBranch {
             branch: cx.session.journey().branch,
-            notes: notes::notes_from_steps(steps),
+            notes: Notes::from_steps(steps),
             playback: NotePlayback::default(),
         });
         self.show_notes_of_current_branch(cx);
     }
 
     /// Swaps the notes on the screen if the user has entered or left the branch of an answer.
-    fn show_notes_of_current_branch<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    fn show_notes_of_current_branch<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         // A branch inherits the notes of its nearest ancestor that is an answer.
         let lineage = cx.session.branch_lineage(cx.session.journey().branch);
         let answer_index = lineage.iter().find_map(|branch| self.find_answer(*branch));
@@ -137,7 +137,7 @@ impl FreePlay {
         // A save has only one list of notes. It gets an answer's notes only if the cluster has none.
         cx.autosave.note_to_save = None;
         if cluster_notes.steps.is_empty() {
-            cx.files.replace_notes(&cx.view.notes.steps);
+            cx.files.get_mut().replace_notes(&cx.view.notes.steps);
         } else if answer_index.is_some() {
             cx.autosave.note_to_save = Some((cluster_notes.current, cluster_notes.is_answered));
         }
@@ -159,11 +159,7 @@ impl FreePlay {
 
     /// Updates the notes after a user action, when `wall_time` is `None`. After a tick, only keeps
     /// the clock of an interrupted lecture running.
-    pub(super) fn update<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        wall_time: Option<Duration>,
-    ) {
+    pub(super) fn update<W: Playable>(&mut self, cx: &mut Workspace<W>, wall_time: Option<Duration>) {
         if let Some(lecture) = &mut self.lecture {
             lecture.add_elapsed_time(wall_time.unwrap_or_default());
         }
@@ -186,7 +182,7 @@ impl FreePlay {
 
     /// Shows the next note or first-steps hint if the current one is over. Must be called after the
     /// cluster's time has advanced.
-    pub(super) fn follow_time<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, is_goal_met: bool) {
+    pub(super) fn follow_time<W: Playable>(&mut self, cx: &mut Workspace<W>, is_goal_met: bool) {
         if self.first_steps.is_some() {
             self.advance_first_steps(cx);
         } else {
@@ -195,7 +191,7 @@ impl FreePlay {
     }
 
     /// Shows the next first-steps hint if the user has followed the current one.
-    fn advance_first_steps<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    fn advance_first_steps<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         let Some(first_steps) = &mut self.first_steps else {
             return;
         };

@@ -10,7 +10,6 @@ use raft_play_files::lecture::{Lecture, SpeakerNotes};
 
 use self::editing::WatchedFile;
 pub(crate) use self::showing::play_and_visit_each_slide;
-use super::context::ActivityContext;
 use super::pace::SlidePace;
 use super::playback::{ScenePlayback, position_of_linked_slide};
 use crate::cluster::session::Playable;
@@ -22,6 +21,7 @@ use crate::store::error::FileError;
 use crate::store::markdown::{LectureOrigin, OpenMarkdownLecture};
 use crate::store::open::lecture::{PreparedLecture, resolve_slide_link};
 use crate::store::typed_path::quote_typed_path;
+use crate::workspace::Workspace;
 
 /// A lecture that is being presented, or that a student works through alone.
 #[derive(Clone, Debug)]
@@ -46,7 +46,7 @@ pub(crate) struct LectureActivity {
 
 impl LectureActivity {
     /// Begins a lecture. The screen must show the start of its first part.
-    pub(crate) fn begin<W: Playable>(cx: &mut ActivityContext<'_, W>, prepared: PreparedLecture) -> Self {
+    pub(crate) fn begin<W: Playable>(cx: &mut Workspace<W>, prepared: PreparedLecture) -> Self {
         let playback = ScenePlayback::begin(cx, prepared.lecture, prepared.parts, prepared.start_indices);
         let watched_file = match &prepared.markdown {
             Some(markdown) => WatchedFile::from_markdown(markdown, cx.view.host),
@@ -83,7 +83,7 @@ impl LectureActivity {
     }
 
     /// Warns the lecturer if the audience won't see the slides as they were written.
-    fn warn_about_content_problems<W: Playable>(&self, cx: &mut ActivityContext<'_, W>) {
+    fn warn_about_content_problems<W: Playable>(&self, cx: &mut Workspace<W>) {
         if self.is_self_study() {
             return;
         }
@@ -118,7 +118,7 @@ impl LectureActivity {
     /// Jumps to the slide that a link names, and restores its cluster.
     pub(crate) fn go_to_slide<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         address: SlideAddress,
     ) -> Result<(), FileError> {
         let playback = &mut self.playback;
@@ -168,7 +168,7 @@ impl LectureActivity {
     }
 
     /// Shows the current slide again, after something else was on the screen.
-    pub(crate) fn resume<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    pub(crate) fn resume<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         cx.view.presents = !self.is_self_study();
         if let Err(error) = self.playback.restore_position(cx, self.playback.position) {
             cx.show_error(error);
@@ -211,7 +211,7 @@ impl LectureActivity {
     }
 
     /// Handles `PgDn` or `PgUp`. The first call starts the lecture's clock.
-    pub(super) fn go_to_adjacent_slide<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
+    pub(super) fn go_to_adjacent_slide<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
         self.elapsed.get_or_insert(Duration::ZERO);
         self.pace = SlidePace::new(self.playback.end_of_next_run());
 
@@ -233,11 +233,7 @@ impl LectureActivity {
     }
 
     /// Ends the slide that is playing if its goal is met or its deadline has passed.
-    pub(super) fn finish_slide_if_over<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        is_goal_met: bool,
-    ) {
+    pub(super) fn finish_slide_if_over<W: Playable>(&mut self, cx: &mut Workspace<W>, is_goal_met: bool) {
         let has_finished = self.playback.finish_note_if_over(cx, is_goal_met);
         if has_finished {
             self.send_speaker_notes(cx);
@@ -246,11 +242,7 @@ impl LectureActivity {
 
     /// Advances the lecture's clock, reloads an edited lecture file, and refreshes the slide.
     /// `wall_time` is the duration of a tick, or `None` after a user action.
-    pub(super) fn update<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        wall_time: Option<Duration>,
-    ) {
+    pub(super) fn update<W: Playable>(&mut self, cx: &mut Workspace<W>, wall_time: Option<Duration>) {
         let wall_time = wall_time.unwrap_or_default();
         self.add_elapsed_time(wall_time);
         self.reload_markdown_if_edited(cx, wall_time);
@@ -272,13 +264,13 @@ impl LectureActivity {
     }
 
     /// Updates the speaker notes in the other window.
-    fn send_speaker_notes<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    fn send_speaker_notes<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if self.is_self_study() {
             return;
         }
 
         let speaker_notes = self.playback.build_speaker_notes(self.elapsed);
-        let result = cx.files.send_speaker_notes(&speaker_notes);
+        let result = cx.files.get_mut().send_speaker_notes(&speaker_notes);
 
         // Show a failure only once, because the audience sees it.
         if let Err(error) = result

@@ -6,17 +6,17 @@ mod step;
 
 use raft_play_files::__private::language::awaited_clock_time;
 use raft_play_files::__private::player::{awaited_condition, watch_step};
-use raft_play_files::lesson::{Guide, Step as Note};
+use raft_play_files::lesson::Guide;
 
 pub(crate) use self::playback::NotePlayback;
 pub(super) use self::playback::can_go_forward;
-use super::context::ActivityContext;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::state::view::{Notes, Pace};
+use crate::state::view::Pace;
+use crate::workspace::Workspace;
 
 /// Lets the guide watch the current note's condition. Must be called before the cluster can change.
-pub(super) fn watch_current_note<W: Playable>(guide: &mut Guide, cx: &ActivityContext<'_, W>) {
+pub(super) fn watch_current_note<W: Playable>(guide: &mut Guide, cx: &Workspace<W>) {
     let notes = &cx.view.notes;
     guide.look(cx.session.snapshot());
     watch_step(guide, &notes.steps, notes.current, cx.session.commands().len());
@@ -26,7 +26,7 @@ pub(super) fn watch_current_note<W: Playable>(guide: &mut Guide, cx: &ActivityCo
 /// `has_time_passed` is true if the cluster has run since the last call.
 pub(super) fn advance_note_if_condition_met<W: Playable>(
     guide: &mut Guide,
-    cx: &mut ActivityContext<'_, W>,
+    cx: &mut Workspace<W>,
     has_time_passed: bool,
 ) -> bool {
     // While time runs, the guide is checked after each event. Another check between two events would
@@ -58,7 +58,7 @@ pub(super) fn advance_note_if_condition_met<W: Playable>(
 }
 
 /// Says why time has stopped, and how to go on.
-fn announce_next_note<W: Playable>(cx: &mut ActivityContext<'_, W>) {
+fn announce_next_note<W: Playable>(cx: &mut Workspace<W>) {
     // Letting time run could change what the note describes, or give its answer away. But in a task,
     // the notes play nothing.
     if cx.view.assignment.is_some() {
@@ -77,7 +77,7 @@ fn announce_next_note<W: Playable>(cx: &mut ActivityContext<'_, W>) {
 
 /// Turns to the next or the previous note, and leaves the cluster as it is. If the notes are hidden,
 /// only shows them again.
-pub(super) fn turn_note<W: Playable>(guide: &Guide, cx: &mut ActivityContext<'_, W>, step: Step) {
+pub(super) fn turn_note<W: Playable>(guide: &Guide, cx: &mut Workspace<W>, step: Step) {
     let notes = &mut cx.view.notes;
     if notes.steps.is_empty() {
         cx.show_notice("There are no notes");
@@ -104,7 +104,7 @@ pub(super) fn turn_note<W: Playable>(guide: &Guide, cx: &mut ActivityContext<'_,
 }
 
 /// Tells the user that there is no further note in the direction of `step`.
-fn show_end_of_notes_notice<W: Playable>(cx: &mut ActivityContext<'_, W>, step: Step) {
+fn show_end_of_notes_notice<W: Playable>(cx: &mut Workspace<W>, step: Step) {
     match step {
         Step::Back => cx.show_notice("This is the first note."),
         Step::Forward => {
@@ -114,15 +114,5 @@ fn show_end_of_notes_notice<W: Playable>(cx: &mut ActivityContext<'_, W>, step: 
                 "This is the last note.",
             );
         }
-    }
-}
-
-/// Creates notes that show the step at which they were saved, or the first one.
-pub(crate) fn notes_from_steps(steps: Vec<Note>) -> Notes {
-    let saved_index = steps.iter().position(|step| step.is_current);
-    Notes {
-        current: saved_index.unwrap_or(0),
-        steps,
-        ..Notes::default()
     }
 }

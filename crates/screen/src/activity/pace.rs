@@ -10,10 +10,10 @@ use std::time::Duration;
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, VirtualTime};
 use raft_simulator::playground::{BarEnd, ClusterView, Condition, NodeView, RoleView};
 
-use crate::activity::context::ActivityContext;
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::speed::{Rate, Speed};
 use crate::describe::request;
+use crate::workspace::Workspace;
 
 /// The wall time without news after which a run speeds up. It is long enough to watch an election
 /// timer run out.
@@ -96,7 +96,7 @@ impl SlidePace {
     /// Advances the cluster for one frame. The longer there has been no news, the further it goes.
     pub(super) fn advance_cluster_for_frame<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         wall_time: Duration,
     ) -> Ticked {
         self.time_without_news += wall_time;
@@ -123,7 +123,7 @@ impl SlidePace {
     }
 
     /// Returns the speed for the next tick: the view's speed, unless a message must be watched.
-    fn choose_speed<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> Speed {
+    fn choose_speed<W: Playable>(&self, cx: &Workspace<W>) -> Speed {
         let cluster = cx.session.snapshot();
 
         // Heartbeats usually pass quickly. But a read waits for them, and they can carry a commit.
@@ -157,7 +157,7 @@ impl SlidePace {
 }
 
 /// Counts the clients' reads on the screen that are still waiting for an answer.
-fn count_waiting_reads<W: Playable>(cx: &ActivityContext<'_, W>) -> usize {
+fn count_waiting_reads<W: Playable>(cx: &Workspace<W>) -> usize {
     let requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
     requests
         .iter()

@@ -55,7 +55,6 @@ use raft_play_files::lesson::LectureNote;
 use raft_simulator::playground::CommandError;
 use serde::Serialize;
 
-use super::context::ActivityContext;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 pub(super) use crate::state::slide::SlidePosition;
@@ -63,6 +62,7 @@ use crate::state::view::{Notes, Pace, View};
 use crate::store::markdown::apply_view_command;
 use crate::store::open::LectureClusterOpener;
 use crate::store::open::lecture::open_cluster_of_lecture_part;
+use crate::workspace::Workspace;
 
 /// Scenes with their notes, and a position in them.
 #[derive(Clone, Debug)]
@@ -101,7 +101,7 @@ pub enum NextTurn {
     End,
 }
 
-fn current_run_point<W: Playable>(cx: &ActivityContext<'_, W>) -> RunPoint {
+fn current_run_point<W: Playable>(cx: &Workspace<W>) -> RunPoint {
     let cluster = cx.session.snapshot();
     RunPoint {
         now: cluster.now,
@@ -123,7 +123,7 @@ pub(super) fn position_of_linked_slide(
 
 /// Executes the commands of a slide, and sets the goal that it waits for.
 fn execute_slide_and_set_goal<W: Playable>(
-    cx: &mut ActivityContext<'_, W>,
+    cx: &mut Workspace<W>,
     slide: &LectureSlide,
 ) -> Result<(), String> {
     let Some(run) = &slide.run else {
@@ -140,7 +140,7 @@ fn execute_slide_and_set_goal<W: Playable>(
 
 /// Executes the commands of a note, and sets the goal that it waits for.
 pub(super) fn execute_note_and_set_goal<W: Playable>(
-    cx: &mut ActivityContext<'_, W>,
+    cx: &mut Workspace<W>,
     note: &LectureNote,
 ) -> Result<(), CommandError> {
     cx.session.go_on();
@@ -161,7 +161,7 @@ pub(super) fn execute_note_and_set_goal<W: Playable>(
 impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// Begins at a scene and a note, by index. The screen must show the start of that scene.
     pub(super) fn begin<W: Playable>(
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         source: S,
         scenes: Vec<LecturePart>,
         indices: (usize, usize),
@@ -310,11 +310,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Goes to the next or the previous position. A failure is shown to the user.
-    pub(super) fn go_to_adjacent_position<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        step: Step,
-    ) {
+    pub(super) fn go_to_adjacent_position<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
         if step == Step::Forward && self.is_playing() {
             self.skip_to_end_of_note(cx);
             return;
@@ -331,7 +327,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Plays the current note, or else shows the next one. If the user has changed the cluster, the
     /// planned state is restored.
-    fn go_forward<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+    fn go_forward<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
         let is_disturbed = self.needs_cluster_restore(cx);
         if let Some(position) = self.find_position_to_play() {
             if is_disturbed {
@@ -361,7 +357,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Restores the current position if the cluster has changed. Otherwise goes to the previous one.
-    fn go_back<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+    fn go_back<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
         // A filler is played from the slide that it repeats, so return to that one.
         let is_playing_filler = self.is_playing() && self.current_slide().is_filler;
         if !is_playing_filler && (self.needs_cluster_restore(cx) || self.is_playing()) {
@@ -376,7 +372,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// True if the cluster must be restored before the playback can continue.
-    pub(super) fn needs_cluster_restore<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
+    pub(super) fn needs_cluster_restore<W: Playable>(&self, cx: &Workspace<W>) -> bool {
         if self.planned_point.is_none() {
             return true;
         }
@@ -388,13 +384,13 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// True if the cluster is not where the playback has left it, with or without a script.
-    pub(super) fn has_cluster_changed<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
+    pub(super) fn has_cluster_changed<W: Playable>(&self, cx: &Workspace<W>) -> bool {
         self.planned_point != Some(current_run_point(cx))
     }
 
     /// Executes the commands of the current note, and lets time run towards its goal. A note whose
     /// goal is met immediately also ends immediately.
-    fn play_current_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+    fn play_current_note<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
         let restarts_scene = self.current_note().again;
         if restarts_scene {
             self.open_scene(cx, self.position.scene, self.position.note + 1)?;
@@ -411,7 +407,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
         // A command itself can violate a guarantee. Show the violation, but don't stop for it.
         cx.view.violation = cx.session.violation();
-        self.hide_violation_in_story(cx.view, self.position_after_playing());
+        self.hide_violation_in_story(&mut cx.view, self.position_after_playing());
         cx.session.go_on();
 
         self.goal_deadline = Some(cx.session.goal_deadline());
@@ -420,13 +416,13 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Runs to the end of the current note without animation.
-    pub(super) fn skip_to_end_of_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    pub(super) fn skip_to_end_of_note<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         let is_goal_met = cx.session.finish_goal(self.goal_deadline.unwrap_or_default());
         self.finish_note(cx, is_goal_met);
     }
 
     /// Pauses, and shows the position that follows the played note.
-    fn pause_after_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    fn pause_after_note<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         cx.session.forget_goal();
         cx.pause();
         self.goal_deadline = None;
@@ -471,7 +467,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Applies the view commands of the slide at `position`, such as `zoom` and `speed`. If no slide
     /// of the lecture has any, the lecturer's settings stay.
-    fn apply_view_settings<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
+    fn apply_view_settings<W: Playable>(&self, cx: &mut Workspace<W>, position: SlidePosition) {
         let mut slides = self.scenes.iter().flat_map(|scene| &scene.slides);
         if slides.all(|slide| slide.view_commands.is_empty()) {
             return;
@@ -491,12 +487,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Plays the run that leads from a newly opened cluster to its first slide, without animation.
     /// `played_count` selects the cluster, because a slide can restart its scene.
-    fn play_setup_run<W: Playable>(
-        &self,
-        cx: &mut ActivityContext<'_, W>,
-        scene: usize,
-        played_count: usize,
-    ) {
+    fn play_setup_run<W: Playable>(&self, cx: &mut Workspace<W>, scene: usize, played_count: usize) {
         if let Some(setup) = self.scenes[scene].find_latest_cluster_setup(played_count) {
             cx.session.set_goal_from_run_segment(&setup.run);
             cx.session.finish_goal(setup.run.until);
@@ -507,14 +498,14 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// in that case. Must be called after the cluster's time has advanced.
     pub(super) fn finish_note_if_over<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         is_goal_met: bool,
     ) -> bool {
         let Some(deadline) = self.goal_deadline else {
             return false;
         };
 
-        self.hide_violation_in_story(cx.view, self.position_after_playing());
+        self.hide_violation_in_story(&mut cx.view, self.position_after_playing());
         let is_over = is_goal_met || cx.session.snapshot().now >= deadline;
         if is_over {
             self.finish_note(cx, is_goal_met);
@@ -523,7 +514,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Ends the current note, and shows an error if its goal was not met.
-    fn finish_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, is_goal_met: bool) {
+    fn finish_note<W: Playable>(&mut self, cx: &mut Workspace<W>, is_goal_met: bool) {
         // Read the goal first, because ending the note can move on to the next one.
         let goal = match &self.current_note().until {
             Some(condition) => condition.to_string(),
@@ -543,14 +534,18 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// opens the latest start within the first `played_count` slides.
     pub(super) fn open_scene<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         scene: usize,
         played_count: usize,
     ) -> Result<(), String> {
         cx.save_before_opening()?;
         let closed_work = cx.capture_work_being_closed();
-        let opened =
-            open_cluster_of_lecture_part(&self.source, cx.files, &self.scenes, (scene, played_count))?;
+        let opened = open_cluster_of_lecture_part(
+            &self.source,
+            cx.files.get_mut(),
+            &self.scenes,
+            (scene, played_count),
+        )?;
 
         // The audience keeps seeing the same note.
         let notes = std::mem::take(&mut cx.view.notes);
@@ -569,7 +564,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// Reopens the scene of `position`, and replays it up to that position.
     pub(super) fn restore_position<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         position: SlidePosition,
     ) -> Result<(), String> {
         self.open_scene(cx, position.scene, position.count_done_steps())?;
@@ -579,7 +574,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Plays the slides before `position` without animation, and pauses there. The cluster must be
     /// at the latest start of the scene.
-    fn fast_forward_to<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
+    fn fast_forward_to<W: Playable>(&mut self, cx: &mut Workspace<W>, position: SlidePosition) {
         let played_slides = &self.scenes[position.scene].slides[..position.count_done_steps()];
         self.play_setup_run(cx, position.scene, played_slides.len());
 
@@ -601,11 +596,11 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Makes `position` the current one and shows its note. Doesn't run the cluster: its current state
     /// becomes the planned one.
-    fn show_position<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
+    fn show_position<W: Playable>(&mut self, cx: &mut Workspace<W>, position: SlidePosition) {
         self.position = position;
         self.planned_point = Some(current_run_point(cx));
         cx.view.violation = cx.session.violation();
-        self.hide_violation_in_story(cx.view, position);
+        self.hide_violation_in_story(&mut cx.view, position);
         self.apply_view_settings(cx, position);
 
         // Highlight the server's decision that the last played slide was about.

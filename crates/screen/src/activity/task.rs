@@ -5,10 +5,10 @@ use std::time::Duration;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::lesson::Guide;
 
-use super::context::ActivityContext;
 use super::notes;
 use crate::cluster::session::Playable;
 use crate::state::view::{Overlay, Pace};
+use crate::workspace::Workspace;
 
 /// Wall time between two gradings while time runs. Each grading replays the whole run.
 const GRADING_INTERVAL: Duration = Duration::from_secs(1);
@@ -34,7 +34,7 @@ impl TaskActivity {
     /// of a tick, or `None` after a user action.
     pub(super) fn advance_notes_and_regrade<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         wall_time: Option<Duration>,
     ) {
         match wall_time {
@@ -60,6 +60,7 @@ impl TaskActivity {
         self.time_since_grading = Duration::ZERO;
         cx.view.assignment = cx
             .files
+            .get_mut()
             .grade_for_task_panel(cx.session.run_so_far())
             .map(Box::new);
 

@@ -4,11 +4,11 @@ use serde::Serialize;
 
 use super::App;
 use crate::activity::UserActivity;
-use crate::activity::context::CanThisHappenVerdict;
 use crate::activity::playback::NextTurn;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
+use crate::workspace::toast::CanThisHappenVerdict;
 
 /// What the user is doing, in the form that is serialized for the web page.
 #[derive(Serialize)]
@@ -35,8 +35,8 @@ impl<W: Playable> App<W> {
     /// Describes the current activity and the open dialog for the web page.
     pub(crate) fn activity_info(&self) -> ActivityInfo {
         // The stored verdict can outlive the toast that showed it.
-        let verdict = if self.view.toast.is_some() {
-            self.toast_state.verdict.clone()
+        let verdict = if self.workspace.view.toast.is_some() {
+            self.workspace.toast_state.verdict.clone()
         } else {
             None
         };
@@ -44,20 +44,26 @@ impl<W: Playable> App<W> {
         ActivityInfo {
             activity: self.activity.kind_name(),
             has_typed_logs: self.has_typed_logs(),
-            may_ask: self.activity.check_may_ask_possibility(&self.view).is_ok(),
+            may_ask: self
+                .activity
+                .check_may_ask_possibility(&self.workspace.view)
+                .is_ok(),
             verdict,
             note_turn: match &self.activity {
-                UserActivity::Free(free) => free.next_turn_of_notes(&self.view),
+                UserActivity::Free(free) => free.next_turn_of_notes(&self.workspace.view),
                 _ => None,
             },
             shows_keys: self.mode() == Mode::Help && self.active_search().is_none(),
-            offers_name: self.windows.save_dialog.offers_name(self.view.overlay.as_ref()),
+            offers_name: self
+                .windows
+                .save_dialog
+                .offers_name(self.workspace.view.overlay.as_ref()),
         }
     }
 
     /// True if the user has given a command or an answer.
     pub(crate) fn has_undoable_action(&self) -> bool {
-        !self.session.commands().is_empty() || !self.navigation_history.replaced_answers.is_empty()
+        !self.workspace.session.commands().is_empty() || !self.navigation_history.replaced_answers.is_empty()
     }
 
     /// Returns the URL parameters that change without a [`Navigation`](super::Navigation): the

@@ -9,12 +9,12 @@ use raft_play_files::save::shelf::{LAST, SPARE};
 use super::saving::SaveOutcome;
 use super::{App, AppRequest, Navigation};
 use crate::activity::UserActivity;
-use crate::activity::autosave::LeaveReason;
 use crate::cluster::clock::Clock;
 use crate::cluster::session::Playable;
 use crate::state::action::Exit;
 use crate::state::opening::Opening;
 use crate::state::view::OpenRow;
+use crate::workspace::autosave::LeaveReason;
 
 /// Number of automatic saves that are listed right after the user's named saves. Older automatic
 /// saves are listed after the included scenes.
@@ -25,17 +25,21 @@ impl<W: Playable> App<W> {
     ///
     /// Actions before this call count as the host's, not the user's.
     pub fn save_automatically(&mut self, clock: Clock) {
-        self.autosave.saver.clock = Some(clock);
+        self.workspace.autosave.saver.clock = Some(clock);
         self.navigation_history.action_count = 0;
     }
 
     /// Saves the cluster as `last` and returns the path of the save.
     pub fn save_last(&mut self) -> Result<PathBuf, String> {
-        self.autosave.saver.wait_for_pending_save();
-        self.session.sync_files();
+        self.workspace.autosave.saver.wait_for_pending_save();
+        self.workspace.session.sync_files();
 
-        let pose = self.activity_context().prepare_plain_save();
-        Ok(self.files.get_mut().save_last(self.session.world_mut(), pose)?)
+        let pose = self.workspace.prepare_plain_save();
+        Ok(self
+            .workspace
+            .files
+            .get_mut()
+            .save_last(self.workspace.session.world_mut(), pose)?)
     }
 
     /// Asks the host to exit, unless the user must first be warned that work would be lost.
@@ -52,32 +56,33 @@ impl<W: Playable> App<W> {
             return;
         }
 
-        match self.activity_context().save_before_closing(LeaveReason::Quitting) {
+        match self.workspace.save_before_closing(LeaveReason::Quitting) {
             Ok(()) => self.request_exit(exit),
-            Err(warning) => self.activity_context().show_lasting_error(warning),
+            Err(warning) => self.workspace.show_lasting_error(warning),
         }
     }
 
     /// Asks the host to suspend the program. It may never resume, so the work is saved first.
     pub(super) fn save_and_suspend(&mut self) {
-        if self.has_autosave_history() && self.activity_context().has_work() {
-            let save_result = self.activity_context().flush_autosave();
+        if self.has_autosave_history() && self.workspace.has_work() {
+            let save_result = self.workspace.flush_autosave();
             if let Err(reason) = save_result {
-                self.show_error(format!("Your work is not saved automatically: {reason}"));
+                self.workspace
+                    .show_error(format!("Your work is not saved automatically: {reason}"));
             }
         }
 
-        self.host_output.request = Some(AppRequest::Suspend);
+        self.workspace.host_output.request = Some(AppRequest::Suspend);
     }
 
     /// True if the host keeps a history of automatic saves, and this cluster can be saved in it.
     fn has_autosave_history(&self) -> bool {
-        self.autosave.saver.slots.is_some() && self.files.get().can_save_last()
+        self.workspace.autosave.saver.slots.is_some() && self.workspace.files.get().can_save_last()
     }
 
     /// Asks the host to exit, without checking for unsaved work.
     pub(crate) fn request_exit(&mut self, exit: Exit) {
-        self.host_output.request = Some(AppRequest::Leave(exit));
+        self.workspace.host_output.request = Some(AppRequest::Leave(exit));
     }
 
     /// Saves the cluster as `last` before the program exits, and returns the text to print then,
@@ -85,8 +90,8 @@ impl<W: Playable> App<W> {
     ///
     /// A cluster that the user has only watched does not replace earlier work in `last`.
     pub fn leave(&mut self) -> Result<String, String> {
-        self.session.sync_files();
-        let mut lines = self.session.drain_complaints();
+        self.workspace.session.sync_files();
+        let mut lines = self.workspace.session.drain_complaints();
         let farewell = self.save_before_exit()?;
 
         if let Some(instruction) = self.describe_return_to_search_origin() {
@@ -98,7 +103,7 @@ impl<W: Playable> App<W> {
 
     /// Saves the cluster if it is worth saving. Returns the message that says how to continue.
     fn save_before_exit(&mut self) -> Result<String, String> {
-        let has_work = self.activity_context().has_work();
+        let has_work = self.workspace.has_work();
 
         // The cluster of a lecture or the course is not the user's until the user changes it.
         if self.activity.is_scripted() && !has_work {
@@ -106,16 +111,19 @@ impl<W: Playable> App<W> {
         }
 
         if self.has_autosave_history() {
-            self.autosave.saver.wait_for_pending_save();
+            self.workspace.autosave.saver.wait_for_pending_save();
             // Forget the last saved state, so that the run is written even if it has not changed.
-            self.autosave.saver.saved_fingerprint = None;
-            self.activity_context().flush_autosave()?;
+            self.workspace.autosave.saver.saved_fingerprint = None;
+            self.workspace.flush_autosave()?;
             return Ok(self.format_farewell_after_autosave(has_work));
         }
 
         // Without a history, an untouched cluster must not overwrite the earlier work in `last`.
         let is_untouched = !has_work && self.navigation_history.action_count == 0;
-        if is_untouched && self.files.get().can_save_last() && self.files.get().has_last_save() {
+        if is_untouched
+            && self.workspace.files.get().can_save_last()
+            && self.workspace.files.get().has_last_save()
+        {
             return Ok(self.format_unchanged_farewell());
         }
 
@@ -129,16 +137,18 @@ impl<W: Playable> App<W> {
         let resume_hint = self.format_resume_hint();
 
         // There is no name if the run was not worth saving.
-        let Some(save_name) = self.autosave.saver.last_save_name else {
+        let Some(save_name) = self.workspace.autosave.saver.last_save_name else {
             return resume_hint.unwrap_or_else(|| self.format_unchanged_farewell());
         };
-        let program = self.machine_vtable().program;
+        let program = self.workspace.machine_vtable().program;
         let load_command = format!("{program} --load {save_name}");
 
         match resume_hint {
             Some(hint) if has_work => format!("Your own actions: {load_command}\n{hint}"),
             Some(hint) => hint,
-            None if matches!(self.activity, UserActivity::Task(_)) => self.files.get().farewell_message(),
+            None if matches!(self.activity, UserActivity::Task(_)) => {
+                self.workspace.files.get().farewell_message()
+            }
             None if save_name == SPARE => {
                 format!("`{LAST}` can't be read, and stays as it is. To continue: {load_command}")
             }
@@ -148,14 +158,14 @@ impl<W: Playable> App<W> {
 
     /// Returns the exit message for a cluster that was not saved, because the user changed nothing.
     fn format_unchanged_farewell(&self) -> String {
-        let program = self.machine_vtable().program;
+        let program = self.workspace.machine_vtable().program;
         format!("You changed nothing in this cluster. To continue your earlier work: {program} --load last")
     }
 
     /// Returns the message to print after the program exits, e.g. `To continue: raft-play learn`.
     pub fn farewell(&self) -> String {
         self.format_resume_hint()
-            .unwrap_or_else(|| self.files.get().farewell_message())
+            .unwrap_or_else(|| self.workspace.files.get().farewell_message())
     }
 
     /// Says how to resume the lecture, the course or the quiz, e.g. `To continue: raft-play learn`.
@@ -182,8 +192,8 @@ impl<W: Playable> App<W> {
 
     /// Returns why the automatic save has failed, or `None` if no work is at risk.
     pub fn unsaved(&self) -> Option<&str> {
-        let saver = &self.autosave.saver;
-        let work_done = self.session.user_action_count();
+        let saver = &self.workspace.autosave.saver;
+        let work_done = self.workspace.session.user_action_count();
 
         // Work is settled if the user has saved it by hand, or has agreed to drop it.
         let is_settled = saver.settled_work == Some(work_done);
@@ -197,11 +207,11 @@ impl<W: Playable> App<W> {
     pub fn changed_run(&mut self) -> Option<SavedRun> {
         let is_described_by_address =
             self.activity.opening_at_current_position().is_some() || self.is_editing_logs();
-        let is_changed = self.navigation_history.action_count > 0 || self.activity_context().has_work();
+        let is_changed = self.navigation_history.action_count > 0 || self.workspace.has_work();
         if is_described_by_address || !is_changed {
             return None;
         }
-        self.activity_context().capture_run_for_save()
+        self.workspace.capture_run_for_save()
     }
 
     /// Takes what the user has opened since the last call. Always `None` outside a web page.
@@ -212,8 +222,8 @@ impl<W: Playable> App<W> {
     /// Lists the saves in display order: the user's named saves, recent automatic saves, the
     /// included scenes, and older automatic saves.
     pub(super) fn list_saves(&self) -> Vec<OpenRow> {
-        let mut file_rows = self.files.get().list_saves();
-        let mut autosaves = match &self.autosave.saver.slots {
+        let mut file_rows = self.workspace.files.get().list_saves();
+        let mut autosaves = match &self.workspace.autosave.saver.slots {
             Some(slots) => slots.list_autosaves_as_open_dialog_rows(),
             None => Vec::new(),
         };

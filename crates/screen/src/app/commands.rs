@@ -29,7 +29,7 @@ impl<W: Playable> App<W> {
             return false;
         }
 
-        let result = self.session.command(command);
+        let result = self.workspace.session.command(command);
         let is_accepted = result.is_ok();
         match result {
             Ok(()) => self.announce_new_branch(),
@@ -39,11 +39,13 @@ impl<W: Playable> App<W> {
                     "There is no leader now. Let time run until one is elected".to_owned(),
                 );
             }
-            Err(error) => self.show_error(error_with_names(&error, self.server_names())),
+            Err(error) => self
+                .workspace
+                .show_error(error_with_names(&error, self.workspace.server_names())),
         }
 
-        self.session.resume_after_secondary_violation();
-        self.view.violation = self.session.violation();
+        self.workspace.session.resume_after_secondary_violation();
+        self.workspace.view.violation = self.workspace.session.violation();
         is_accepted
     }
 
@@ -51,17 +53,19 @@ impl<W: Playable> App<W> {
     /// error gives that reason instead of `advice_to_wait`.
     pub(super) fn show_no_leader_error(&mut self, advice_to_wait: String) {
         match self.scene().explain_why_no_leader() {
-            Some(reason) => self.show_error(format!("There is no leader. {reason}")),
-            None => self.show_error(advice_to_wait),
+            Some(reason) => self.workspace.show_error(format!("There is no leader. {reason}")),
+            None => self.workspace.show_error(advice_to_wait),
         }
-        self.toast_state.reports_missing_leader = true;
+        self.workspace.toast_state.reports_missing_leader = true;
     }
 
     /// Removes a "There is no leader" toast once a leader has been elected.
     pub(super) fn drop_outdated_toast(&mut self) {
-        if self.toast_state.reports_missing_leader && !self.session.snapshot().leaders().is_empty() {
-            self.view.toast = None;
-            self.toast_state.reports_missing_leader = false;
+        if self.workspace.toast_state.reports_missing_leader
+            && !self.workspace.session.snapshot().leaders().is_empty()
+        {
+            self.workspace.view.toast = None;
+            self.workspace.toast_state.reports_missing_leader = false;
         }
     }
 
@@ -78,17 +82,17 @@ impl<W: Playable> App<W> {
             return;
         }
 
-        let count_before = self.session.commands().len();
+        let count_before = self.workspace.session.commands().len();
         for (index, command) in commands.into_iter().enumerate() {
             self.dispatch_if_supported(Action::Do(command));
 
             // The session records only the commands that the cluster accepts.
-            let is_accepted = self.session.commands().len() > count_before + index;
+            let is_accepted = self.workspace.session.commands().len() > count_before + index;
             if !is_accepted {
                 break;
             }
             if index > 0 {
-                self.session.join_last_command_for_undo();
+                self.workspace.session.join_last_command_for_undo();
             }
         }
     }
@@ -97,9 +101,9 @@ impl<W: Playable> App<W> {
     /// If the task refuses a command meanwhile, its error names the verb that the user typed.
     pub(super) fn with_typed_verb(&mut self, line: &str, execute: impl FnOnce(&mut Self)) {
         let canonical_line = palette::canonicalize_line_without_scope(line, "").ok();
-        self.typed_verb = canonical_line.map(|line| line.name);
+        self.workspace.typed_verb = canonical_line.map(|line| line.name);
         execute(self);
-        self.typed_verb = None;
+        self.workspace.typed_verb = None;
     }
 
     /// Returns true if the current task permits all these commands. Otherwise shows the reason.
@@ -108,15 +112,17 @@ impl<W: Playable> App<W> {
             return true;
         };
         let verb = self
+            .workspace
             .typed_verb
-            .unwrap_or_else(|| find_verb_for_command(first_command, self.session.snapshot()));
+            .unwrap_or_else(|| find_verb_for_command(first_command, self.workspace.session.snapshot()));
         let attempt = AttemptedCommands {
             verb: Some(verb),
             commands,
         };
 
-        let earlier_command_count = self.session.commands().len();
+        let earlier_command_count = self.workspace.session.commands().len();
         if let Err(refusal) = self
+            .workspace
             .files
             .get()
             .check_commands_permitted(attempt, earlier_command_count)
@@ -130,8 +136,12 @@ impl<W: Playable> App<W> {
     /// Gives the command of a key such as `c` (crash) to the selected server. `r` (restart) prefers
     /// a stopped server.
     pub(super) fn apply_server_verb(&mut self, verb: Verb) {
-        let cluster = self.session.snapshot();
-        let selected = self.view.selected(cluster).and_then(|id| cluster.node(id));
+        let cluster = self.workspace.session.snapshot();
+        let selected = self
+            .workspace
+            .view
+            .selected(cluster)
+            .and_then(|id| cluster.node(id));
         let target = match verb {
             Verb::Restart => {
                 let stopped = self.find_server_to_restart().and_then(|id| cluster.node(id));
@@ -140,7 +150,7 @@ impl<W: Playable> App<W> {
             Verb::Crash | Verb::CutPower | Verb::Freeze | Verb::FireTimer => selected,
         };
         let Some(node) = target else {
-            return self.show_error("There is no server.");
+            return self.workspace.show_error("There is no server.");
         };
 
         self.execute_cluster_command(verb.command(node));
@@ -149,13 +159,13 @@ impl<W: Playable> App<W> {
     /// Returns the selected server if it is stopped, else the stopped server that the user stopped
     /// last, else any stopped server.
     pub(super) fn find_server_to_restart(&self) -> Option<NodeId> {
-        let cluster = self.session.snapshot();
+        let cluster = self.workspace.session.snapshot();
         if cluster.nodes.iter().all(NodeView::is_up) {
             return None;
         }
 
-        let selected = self.view.selected(cluster);
-        let newest_commands_first = self.session.commands().iter().rev();
+        let selected = self.workspace.view.selected(cluster);
+        let newest_commands_first = self.workspace.session.commands().iter().rev();
         let stopped_by_user = newest_commands_first.filter_map(|timed| match timed.command {
             Command::Crash(id) | Command::CutPower(id) | Command::Tear(id) | Command::Freeze(id) => Some(id),
             _ => None,
@@ -172,18 +182,18 @@ impl<W: Playable> App<W> {
 
     /// Proposes the state machine's next example command: `x=1`, then `x=2`, and so on.
     pub(super) fn propose_next_value(&mut self) {
-        let value = self.activity_context().next_proposal_value();
-        let command = (self.machine_vtable().example)(value);
+        let value = self.workspace.next_proposal_value();
+        let command = (self.workspace.machine_vtable().example)(value);
 
         let is_accepted = self.propose(None, &command);
         if is_accepted {
-            self.last_proposed_number = value;
+            self.workspace.last_proposed_number = value;
         }
     }
 
     /// Starts or stops the simulated clients.
     pub(super) fn toggle_workload(&mut self) {
-        let is_running = self.session.snapshot().settings.load.is_some();
+        let is_running = self.workspace.session.snapshot().settings.load.is_some();
         let load = if is_running { None } else { Some(Load::default()) };
         self.execute_cluster_command(Command::Load(load));
     }
@@ -194,17 +204,21 @@ impl<W: Playable> App<W> {
     pub(super) fn propose(&mut self, to: Option<NodeId>, command: &str) -> bool {
         let command = command.trim();
         if command.is_empty() {
-            let example = (self.machine_vtable().example)(7);
-            self.show_error(format!("Type a value to propose, for example {example}"));
+            let example = (self.workspace.machine_vtable().example)(7);
+            self.workspace
+                .show_error(format!("Type a value to propose, for example {example}"));
             return false;
         }
-        if let Err(error) = self.machine_vtable().check_command(command) {
-            self.show_error(error.to_string());
+        if let Err(error) = self.workspace.machine_vtable().check_command(command) {
+            self.workspace.show_error(error.to_string());
             return false;
         }
 
         let receiver = to
-            .or(self.view.proposal_goal(self.session.snapshot()))
+            .or(self
+                .workspace
+                .view
+                .proposal_goal(self.workspace.session.snapshot()))
             .or_else(|| self.scene().write_target_without_leader());
         let is_default_receiver = to.is_none();
         let notice = receiver.and_then(|id| self.format_proposal_notice(command, id, is_default_receiver));
@@ -217,16 +231,16 @@ impl<W: Playable> App<W> {
         if !is_permitted {
             return false;
         }
-        let result = self.session.command(proposal);
+        let result = self.workspace.session.command(proposal);
         if let Err(error) = result {
             self.show_proposal_error(&error);
             return false;
         }
 
         if let Some(notice) = notice {
-            self.show_notice(notice.text);
+            self.workspace.show_notice(notice.text);
             if let Some(text) = notice.for_buttons {
-                self.activity_context().set_toast_text_for_buttons(text);
+                self.workspace.set_toast_text_for_buttons(text);
             }
         }
         self.announce_new_branch();
@@ -241,16 +255,16 @@ impl<W: Playable> App<W> {
         receiver: NodeId,
         is_default_receiver: bool,
     ) -> Option<ProposalNotice> {
-        let cluster = self.session.snapshot();
-        let receiver_name = self.server_names().of(receiver);
+        let cluster = self.workspace.session.snapshot();
+        let receiver_name = self.workspace.server_names().of(receiver);
 
         // The user may not know that there is another leader by now.
         if is_default_receiver
-            && !self.toast_state.is_at_prompt
+            && !self.workspace.toast_state.is_at_prompt
             && let Some(newest_leader) = cluster.leaders().first()
             && newest_leader.id != receiver
         {
-            let leader_name = self.server_names().of(newest_leader.id);
+            let leader_name = self.workspace.server_names().of(newest_leader.id);
             let leader_key = newest_leader.id.number();
             let warning = format!("{receiver_name} gets {command}, but {leader_name} leads now.");
             return Some(ProposalNotice {
@@ -259,7 +273,7 @@ impl<W: Playable> App<W> {
             });
         }
 
-        if self.view.selected(cluster) == Some(receiver) {
+        if self.workspace.view.selected(cluster) == Some(receiver) {
             return None;
         }
         let term = cluster.node(receiver)?.term;
@@ -271,17 +285,19 @@ impl<W: Playable> App<W> {
 
     fn show_proposal_error(&mut self, error: &CommandError) {
         if !matches!(error, CommandError::NoLeader) {
-            return self.show_error(error_with_names(error, self.server_names()));
+            return self
+                .workspace
+                .show_error(error_with_names(error, self.workspace.server_names()));
         }
 
         // The error advises to name a server, so add an example of that.
-        let example = (self.machine_vtable().example)(1);
-        let colon = self.toast_state.command_prefix();
+        let example = (self.workspace.machine_vtable().example)(1);
+        let colon = self.workspace.toast_state.command_prefix();
         self.show_no_leader_error(format!("{error}: {colon}propose 3 {example}"));
 
         let can_elect_leader = self.scene().explain_why_no_leader().is_none();
         if can_elect_leader {
-            self.activity_context()
+            self.workspace
                 .set_toast_text_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
         }
     }

@@ -20,7 +20,7 @@ impl<W: Playable> App<W> {
     pub(super) fn handle_learn_action(&mut self, action: Learn) {
         match action {
             Learn::Drill => {
-                let seed = self.session.snapshot().seed;
+                let seed = self.workspace.session.snapshot().seed;
                 let plan = to_drill_plan(plan_with_latest_generator(seed), &[]);
                 self.open_or_show_error(Opening::quiz_with_default_length(plan));
             }
@@ -38,19 +38,22 @@ impl<W: Playable> App<W> {
 
     /// Passes an action to the open course, quiz or story, and executes the resulting request.
     fn forward_to_course(&mut self, action: Learn) {
-        let (activity, mut cx) = self.activity_and_context();
+        let cx = &mut self.workspace;
+        let activity = &mut self.activity;
         let (UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course)) =
             activity
         else {
-            return self.show_error("The course is not open. :learn opens it");
+            return self
+                .workspace
+                .show_error("The course is not open. :learn opens it");
         };
 
-        match course.handle_action(&mut cx, action) {
+        match course.handle_action(cx, action) {
             Ok(Some(CourseAppRequest::SelectServer(id))) => self.select_server(id),
             Ok(Some(CourseAppRequest::Open(opening))) => self.open_or_show_error(opening),
             Ok(Some(CourseAppRequest::Leave)) => self.leave_course_quiz_or_story(),
             Ok(None) => {}
-            Err(message) => self.show_error(message),
+            Err(message) => self.workspace.show_error(message),
         }
     }
 
@@ -58,14 +61,14 @@ impl<W: Playable> App<W> {
     ///
     /// A story that has interrupted a lecture returns to that lecture instead.
     fn leave_course_quiz_or_story(&mut self) {
-        self.session.forget_goal();
+        self.workspace.session.forget_goal();
 
         let interrupted_lecture = match &mut self.activity {
             UserActivity::Story(story) => story.lecture.take(),
             _ => None,
         };
         if let Some(mut lecture) = interrupted_lecture {
-            lecture.resume(&mut self.activity_context());
+            lecture.resume(&mut self.workspace);
             self.activity = UserActivity::Lecture(lecture);
             return;
         }
@@ -75,28 +78,33 @@ impl<W: Playable> App<W> {
         let needs_new_cluster = self.shows_learners_as_followers();
 
         if matches!(self.activity, UserActivity::Course(_)) {
-            restore_default_rules_and_timers(&mut self.activity_context());
+            restore_default_rules_and_timers(&mut self.workspace);
         }
-        self.activity_context().pause();
+        self.workspace.pause();
         self.activity = UserActivity::default();
-        self.view.course = None;
-        self.view.notes = Notes::default();
-        self.view.violation = self.session.violation();
+        self.workspace.view.course = None;
+        self.workspace.view.notes = Notes::default();
+        self.workspace.view.violation = self.workspace.session.violation();
 
-        if self.is_unchanged_search_result() && self.view.host == Host::Terminal && !needs_new_cluster {
-            let undo_key = self.toast_state.key_or_command_for("undo");
-            return self.show_notice(format!(
+        if self.is_unchanged_search_result()
+            && self.workspace.view.host == Host::Terminal
+            && !needs_new_cluster
+        {
+            let undo_key = self.workspace.toast_state.key_or_command_for("undo");
+            return self.workspace.show_notice(format!(
                 "This is the playground. {undo_key} returns to where you were"
             ));
         }
         if was_story {
-            return self.show_notice("This is the playground, with the cluster of the counterexample.");
+            return self
+                .workspace
+                .show_notice("This is the playground, with the cluster of the counterexample.");
         }
 
         if needs_new_cluster {
             self.open_or_show_error(Opening::New(Some(SERVERS_AFTER_COURSE), None));
         }
-        self.show_notice_with_keys(
+        self.workspace.show_notice_with_keys(
             "The playground, with ordinary timers. ? lists its keys. H returns to the course",
             "This is the playground, with ordinary timers. “Learn” returns to the course.",
         );
@@ -105,12 +113,13 @@ impl<W: Playable> App<W> {
     /// True if the cluster has learners that the course shows as followers. The level without
     /// majorities does so, because it has not introduced voters yet.
     fn shows_learners_as_followers(&self) -> bool {
-        let nodes = &self.session.snapshot().nodes;
+        let nodes = &self.workspace.session.snapshot().nodes;
         let has_learners = nodes
             .iter()
             .any(|node| !node.log.configuration().learners.is_empty());
         has_learners
             && self
+                .workspace
                 .view
                 .course_vocabulary()
                 .is_some_and(|vocabulary| !vocabulary.has(CourseWord::Voter))

@@ -39,12 +39,12 @@ pub fn handout<S: Store + 'static>(
     };
     let mut app: App<NarratedWorld<KeyValue>> = showing(placeholder, desk, None, None, start)?;
 
-    let mut cx = app.activity_context();
+    let cx = &mut app.workspace;
     let ResolvedOpenRequest {
         opened,
         activity: ActivityAfterOpen::Lecture(prepared),
         ..
-    } = cx.files.open_cluster_and_choose_activity(opening)?
+    } = cx.files.get_mut().open_cluster_and_choose_activity(opening)?
     else {
         return Err("Only a lecture has slides".to_owned().into());
     };
@@ -64,11 +64,11 @@ pub fn handout<S: Store + 'static>(
         };
     }
 
-    play_and_visit_each_slide(&mut cx, *prepared, |cx, slide, position| {
+    play_and_visit_each_slide(cx, *prepared, |cx, slide, position| {
         cx.view.last_leader = cx.view.followed_leader(cx.session.snapshot());
         cx.view.requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
         cx.view.toast = None;
-        handout.add_slide(&FrameInput::from_session(cx.session, cx.view), slide, position);
+        handout.add_slide(&FrameInput::from_session(&cx.session, &cx.view), slide, position);
     });
     Ok(handout)
 }

@@ -22,11 +22,16 @@ pub(super) struct ReplacedAnswer {
 impl<W: Playable> App<W> {
     /// Grades the run so far, and shows the result in the task panel.
     pub(super) fn grade_task(&mut self) {
-        let colon = self.toast_state.command_prefix();
-        match self.files.get_mut().grade_run(self.session.run_so_far(), colon) {
+        let colon = self.workspace.toast_state.command_prefix();
+        match self
+            .workspace
+            .files
+            .get_mut()
+            .grade_run(self.workspace.session.run_so_far(), colon)
+        {
             Ok(progress) => {
-                self.show_notice(progress.summary.clone());
-                self.view.overlay = Some(Overlay::Task(Box::new(progress)));
+                self.workspace.show_notice(progress.summary.clone());
+                self.workspace.view.overlay = Some(Overlay::Task(Box::new(progress)));
             }
             Err(error) => self.show_file_error(&error),
         }
@@ -36,24 +41,29 @@ impl<W: Playable> App<W> {
     pub(super) fn answer_question(&mut self, question_number: usize, answer: &str) {
         // Reopen the task panel. Without it, the letters of the next answer would run as keys.
         let is_from_panel = std::mem::take(&mut self.navigation_history.is_answering_from_panel);
-        if is_from_panel && let Some(assignment) = &self.view.assignment {
-            self.view.overlay = Some(Overlay::Task(Box::new(
+        if is_from_panel && let Some(assignment) = &self.workspace.view.assignment {
+            self.workspace.view.overlay = Some(Overlay::Task(Box::new(
                 assignment.to_task_progress(CommandPrefix::Colon),
             )));
         }
 
         let previous_answer = self.current_answer(question_number);
-        match self.files.get_mut().store_answer(question_number, answer) {
+        match self
+            .workspace
+            .files
+            .get_mut()
+            .store_answer(question_number, answer)
+        {
             Ok(confirmation) => {
                 self.navigation_history.replaced_answers.push(ReplacedAnswer {
                     question_number,
                     answer: previous_answer,
-                    command_count: self.session.commands().len(),
+                    command_count: self.workspace.session.commands().len(),
                 });
-                self.session.count_user_action();
-                self.show_notice(confirmation);
+                self.workspace.session.count_user_action();
+                self.workspace.show_notice(confirmation);
             }
-            Err(message) => self.show_error(message),
+            Err(message) => self.workspace.show_error(message),
         }
     }
 
@@ -62,7 +72,7 @@ impl<W: Playable> App<W> {
         let Some(replaced) = self.navigation_history.replaced_answers.last() else {
             return false;
         };
-        replaced.command_count == self.session.commands().len()
+        replaced.command_count == self.workspace.session.commands().len()
     }
 
     /// Restores the answer that the user has replaced most recently.
@@ -74,21 +84,23 @@ impl<W: Playable> App<W> {
 
         let undone_answer = self.current_answer(question_number);
         match self
+            .workspace
             .files
             .get_mut()
             .store_answer(question_number, &replaced.answer)
         {
             Ok(_) => {
-                self.session.count_user_action();
-                self.show_notice(format!("Took back: answer {question_number} {undone_answer}"));
+                self.workspace.session.count_user_action();
+                self.workspace
+                    .show_notice(format!("Took back: answer {question_number} {undone_answer}"));
             }
-            Err(message) => self.show_error(message),
+            Err(message) => self.workspace.show_error(message),
         }
     }
 
     /// Returns a question of the open task. Questions are numbered from 1.
     fn find_question(&self, question_number: usize) -> Option<&Asked> {
-        let assignment = self.view.assignment.as_ref()?;
+        let assignment = self.workspace.view.assignment.as_ref()?;
         let index = question_number.checked_sub(1)?;
         assignment.questions.get(index)
     }
@@ -123,7 +135,7 @@ impl<W: Playable> App<W> {
         }
 
         if let Ok(Action::Answer(question_number, answer)) =
-            palette::parse_action(line, &self.command_scope())
+            palette::parse_action(line, &self.workspace.command_scope())
             && let Some(format_problem) = self.remark_on(question_number, &answer)
             && let Some(first_row) = palette.candidates.first_mut()
         {
@@ -134,27 +146,29 @@ impl<W: Playable> App<W> {
     /// Opens the palette with the current answer to a question.
     pub(super) fn edit_answer(&mut self, question_number: usize) {
         let Some(question) = self.find_question(question_number) else {
-            return self.show_error(format!("There is no question {question_number}"));
+            return self
+                .workspace
+                .show_error(format!("There is no question {question_number}"));
         };
         let question_text = question.text.clone();
 
         let line = format!("answer {question_number} {}", question.answer);
-        let mut palette = palette::open_with_text(&line, &self.command_scope());
+        let mut palette = palette::open_with_text(&line, &self.workspace.command_scope());
         self.add_answer_hints(&mut palette);
 
-        self.windows.behind_palette = self.view.overlay.replace(Overlay::Palette(palette));
+        self.windows.behind_palette = self.workspace.view.overlay.replace(Overlay::Palette(palette));
         self.navigation_history.is_answering_from_panel = true;
-        self.show_notice(question_text);
+        self.workspace.show_notice(question_text);
     }
 
     /// Restarts the task in the variant that belongs to this student. Answers are kept.
     pub(super) fn restart_task_for_student(&mut self, student_name: String) {
         let open_result = self.open(Opening::Student(student_name));
         if let Err(message) = open_result {
-            return self.show_error(message);
+            return self.workspace.show_error(message);
         }
 
-        let Some(assignment) = &self.view.assignment else {
+        let Some(assignment) = &self.workspace.view.assignment else {
             return;
         };
         let has_answers = assignment
@@ -162,23 +176,23 @@ impl<W: Playable> App<W> {
             .iter()
             .any(|question| !question.answer.is_empty());
         if has_answers {
-            self.session.count_user_action();
-            self.show_notice("The cluster has begun again, in your variant. Your answers are kept: check that they still fit");
+            self.workspace.session.count_user_action();
+            self.workspace.show_notice("The cluster has begun again, in your variant. Your answers are kept: check that they still fit");
         }
     }
 
     /// Writes the solution to the file that the task names, and says what it still lacks.
     pub(super) fn export_solution(&mut self) {
-        let Some(assignment) = &self.view.assignment else {
+        let Some(assignment) = &self.workspace.view.assignment else {
             return self.show_file_error(&TaskActionError::NothingToGrade.into());
         };
         let file = assignment.file.clone();
-        let advice = format_hand_in_advice(assignment, self.toast_state.command_prefix());
+        let advice = format_hand_in_advice(assignment, self.workspace.toast_state.command_prefix());
 
         self.export_script(&file);
 
         // If the file was written, the toast has its path.
-        if let Some(toast) = &mut self.view.toast
+        if let Some(toast) = &mut self.workspace.view.toast
             && !toast.is_error
         {
             toast.text = format!("{}. {advice}", toast.text);

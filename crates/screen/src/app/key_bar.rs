@@ -25,8 +25,8 @@ impl<W: Playable> App<W> {
 
         // A slide draws no hints itself, so the key bar shows them.
         if let Some(slide) = self.shown_slide()
-            && !self.view.presents
-            && self.view.overlay.is_none()
+            && !self.workspace.view.presents
+            && self.workspace.view.overlay.is_none()
         {
             prepend_slide_hints(&mut hints, slide);
         }

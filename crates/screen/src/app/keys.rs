@@ -100,13 +100,13 @@ impl<W: Playable> App<W> {
 
     /// Executes the action of a key, or tells the user that the key has no function.
     pub fn press_key(&mut self, key: KeyPress) {
-        self.view.last_key = Some(key.to_string());
+        self.workspace.view.last_key = Some(key.to_string());
 
         // A clicker has no `Esc`, so it can turn to the next note from any window.
         let is_page_key = matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
         let is_in_lecture = self.next_turn().is_some();
         if is_page_key && is_in_lecture {
-            self.view.overlay = None;
+            self.workspace.view.overlay = None;
         }
 
         // Only the very next key can be the second digit of a server.
@@ -136,7 +136,7 @@ impl<W: Playable> App<W> {
             self.pending_keys.server_digit = Some(PendingDigit {
                 number: id.number(),
                 time_left: SECOND_DIGIT_TIMEOUT,
-                draft: self.view.draft().cloned(),
+                draft: self.workspace.view.draft().cloned(),
             });
         }
         action
@@ -151,7 +151,7 @@ impl<W: Playable> App<W> {
         let first_digit = first_digit?;
         let second_digit = key_to_digit(key)?;
         let id = NodeId::new(10 * first_digit.number + second_digit);
-        let server_exists = self.session.snapshot().node(id).is_some();
+        let server_exists = self.workspace.session.snapshot().node(id).is_some();
         if !server_exists {
             return None;
         }
@@ -160,7 +160,7 @@ impl<W: Playable> App<W> {
             return Some(Action::Pick(id));
         };
         // In the partition dialog, the first digit has moved the wrong server. Undo that.
-        self.view.overlay = Some(Overlay::Partition(draft));
+        self.workspace.view.overlay = Some(Overlay::Partition(draft));
         Some(Action::MoveIntoGroup(id))
     }
 
@@ -169,7 +169,7 @@ impl<W: Playable> App<W> {
         if key.code != KeyCode::Char('?') {
             return KeyOutcome::Ignored;
         }
-        let Some(Overlay::Palette(palette)) = &mut self.view.overlay else {
+        let Some(Overlay::Palette(palette)) = &mut self.workspace.view.overlay else {
             return KeyOutcome::Ignored;
         };
 
@@ -183,19 +183,22 @@ impl<W: Playable> App<W> {
 
     /// Handles the buttons of a clicker in a presented lecture.
     fn handle_clicker_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let is_presenting_lecture = self.activity.ongoing_lecture().is_some() && self.view.presents;
-        if !is_presenting_lecture || self.view.overlay.is_some() {
+        let is_presenting_lecture = self.activity.ongoing_lecture().is_some() && self.workspace.view.presents;
+        if !is_presenting_lecture || self.workspace.view.overlay.is_some() {
             return KeyOutcome::Ignored;
         }
 
-        let is_plain_view = self.view.zoom.is_none() && self.session.story().filter().is_none();
+        let is_plain_view =
+            self.workspace.view.zoom.is_none() && self.workspace.session.story().filter().is_none();
         match key.code {
             KeyCode::Right | KeyCode::Down => self.update(Action::TurnNotes(Step::Forward)),
             KeyCode::Left | KeyCode::Up => self.update(Action::TurnNotes(Step::Back)),
             // The start button sends `F5` and `Esc` alternately.
-            KeyCode::F(5) => self.show_notice_with_keys(":presenter leaves presenter mode", ""),
+            KeyCode::F(5) => self
+                .workspace
+                .show_notice_with_keys(":presenter leaves presenter mode", ""),
             KeyCode::Esc if is_plain_view => {
-                let closed_toast = self.view.toast.take();
+                let closed_toast = self.workspace.view.toast.take();
                 if closed_toast.is_none() {
                     self.follow_leader();
                 }
@@ -209,17 +212,18 @@ impl<W: Playable> App<W> {
     /// waits for either `Enter` (S1) or a second digit.
     fn handle_link_digit_key(&mut self, key: KeyPress) -> KeyOutcome {
         let first_digit = self.pending_keys.link_digit.take();
-        if !matches!(self.view.overlay, Some(Overlay::Link { .. })) {
+        if !matches!(self.workspace.view.overlay, Some(Overlay::Link { .. })) {
             return KeyOutcome::Ignored;
         }
 
-        let nodes = &self.session.snapshot().nodes;
+        let nodes = &self.workspace.session.snapshot().nodes;
         let begins_longer_number =
             |digit| digit > 0 && nodes.iter().any(|node| node.id.number() / 10 == digit);
         match (first_digit, key_to_digit(key)) {
             (None, Some(digit)) if begins_longer_number(digit) => {
                 self.pending_keys.link_digit = Some(digit);
-                self.show_notice(format!("Press Enter for S{digit}, or a second digit"));
+                self.workspace
+                    .show_notice(format!("Press Enter for S{digit}, or a second digit"));
             }
             (Some(first), Some(second)) => self.update(Action::LinkTo(NodeId::new(10 * first + second))),
             (Some(first), None) if key.code == KeyCode::Enter => {

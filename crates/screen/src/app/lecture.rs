@@ -27,29 +27,29 @@ impl<W: Playable> App<W> {
     }
 
     fn delete_latest_slide(&mut self) {
-        match self.session.delete_latest_bookmark() {
-            Some(text) => self.show_notice(format!("Deleted: {text}")),
-            None => self.show_error("There is no slide up to this moment"),
+        match self.workspace.session.delete_latest_bookmark() {
+            Some(text) => self.workspace.show_notice(format!("Deleted: {text}")),
+            None => self.workspace.show_error("There is no slide up to this moment"),
         }
     }
 
     /// Pauses, and adds a slide with this text at the shown moment.
     fn add_slide(&mut self, text: &str) {
-        self.pause();
-        self.session.add_slide_bookmark(text);
+        self.workspace.pause();
+        self.workspace.session.add_slide_bookmark(text);
 
         // Remove the hints for a first cluster, which could be mistaken for the slide.
         if let UserActivity::Free(free_play) = &mut self.activity
             && free_play.first_steps.is_some()
         {
             free_play.first_steps = None;
-            self.view.notes = Notes::default();
+            self.workspace.view.notes = Notes::default();
         }
 
         // A recorded lecture has only one part, so all its slides are numbered `1.N`.
-        let number = self.session.journey().bookmarks.len();
-        let colon = self.toast_state.command_prefix();
-        self.show_notice(format!(
+        let number = self.workspace.session.journey().bookmarks.len();
+        let colon = self.workspace.toast_state.command_prefix();
+        self.workspace.show_notice(format!(
             "Slide 1.{number}: {} · {colon}save NAME.md writes the lecture",
             brief(text)
         ));
@@ -58,7 +58,9 @@ impl<W: Playable> App<W> {
     /// Returns the open Markdown lecture, unless the user has changed its cluster.
     pub(super) fn unchanged_markdown_lecture(&self) -> Option<&OpenMarkdownLecture> {
         match &self.activity {
-            UserActivity::Lecture(lecture) if self.session.user_action_count() == 0 => lecture.markdown(),
+            UserActivity::Lecture(lecture) if self.workspace.session.user_action_count() == 0 => {
+                lecture.markdown()
+            }
             _ => None,
         }
     }
@@ -76,7 +78,7 @@ impl<W: Playable> App<W> {
 
     /// Writes the open Markdown lecture to a file. If none is open, converts the current branch.
     pub(super) fn save_lecture(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
-        if self.machine_vtable().is_custom_machine() {
+        if self.workspace.machine_vtable().is_custom_machine() {
             return Err(UnsupportedError::CustomMachine.into());
         }
 
@@ -87,23 +89,23 @@ impl<W: Playable> App<W> {
             },
             None => self.convert_run_to_lecture(name)?,
         };
-        self.files.get_mut().write_lecture(name, &exported, overwrite)
+        self.workspace
+            .files
+            .get_mut()
+            .write_lecture(name, &exported, overwrite)
     }
 
     /// Converts the current branch and its slides to a lecture, and checks that it can be read back.
     fn convert_run_to_lecture(&mut self, name: &str) -> Result<ExportedLecture, FileError> {
-        if self.view.assignment.is_some() {
+        if self.workspace.view.assignment.is_some() {
             return Err(TaskActionError::NoLecture.into());
         }
 
-        let past = self
-            .activity_context()
-            .capture_run_for_save()
-            .and_then(|run| run.past);
+        let past = self.workspace.capture_run_for_save().and_then(|run| run.past);
         let past = past.ok_or(UnsupportedError::LectureOfPrograms)?;
         let exported = export_run_as_lesson(
             &past,
-            self.session.story().labels(),
+            self.workspace.session.story().labels(),
             name,
             FirstSlideMoment::Bookmark,
         )?;
@@ -124,7 +126,7 @@ impl<W: Playable> App<W> {
             )));
         }
 
-        let medium = if self.view.host == Host::Page {
+        let medium = if self.workspace.view.host == Host::Page {
             "link"
         } else {
             "share code"

@@ -104,17 +104,17 @@ pub fn run_startup_lines<W: Playable>(app: &mut App<W>, lines: &[String]) -> Res
 
     let mut runner = LineRunner::new(app);
     runner.is_running_startup_lines = true;
-    runner.app.toast_state.is_in_script = true;
+    runner.app.workspace.toast_state.is_in_script = true;
     for line in lines {
         if let Some(parsed) = runner.parse_line_and_await_prerequisites(line)? {
             runner.execute_line(&parsed)?;
         }
     }
-    runner.app.toast_state.is_in_script = false;
+    runner.app.workspace.toast_state.is_in_script = false;
 
     // A screen has room for one message: the last error, or else the last notice.
     let toast = runner.toasts.into_iter().max_by_key(|toast| toast.is_error);
-    app.view.toast = toast;
+    app.workspace.view.toast = toast;
     app.refresh_disk_records();
     Ok(())
 }
@@ -134,9 +134,9 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     }
 
     pub(super) fn run_position(&self) -> RunPosition {
-        let (branch, moment, _) = self.app.session.position_and_branch_end();
+        let (branch, moment, _) = self.app.workspace.session.position_and_branch_end();
         RunPosition {
-            cluster_number: self.app.toast_state.opening_count,
+            cluster_number: self.app.workspace.toast_state.opening_count,
             branch,
             moment,
         }
@@ -144,7 +144,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
     /// Takes the application's file warnings and its toast, before the next toast replaces it.
     pub(super) fn collect_toasts(&mut self) {
-        for text in self.app.toast_state.file_warnings.drain(..) {
+        for text in self.app.workspace.toast_state.file_warnings.drain(..) {
             self.toasts.push(Toast {
                 text,
                 for_buttons: None,
@@ -152,11 +152,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             });
         }
 
-        let Some(mut toast) = self.app.view.toast.take() else {
+        let Some(mut toast) = self.app.workspace.view.toast.take() else {
             return;
         };
 
-        let toast_state = &self.app.toast_state;
+        let toast_state = &self.app.workspace.toast_state;
         let is_verdict_at_prompt = toast_state.is_at_prompt && toast_state.verdict.is_some();
 
         // The usual verdict on typed logs names the key `e`, which has no equivalent at the prompt.
@@ -243,7 +243,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
         // `elect S1` must take effect before `write x=1`, for example.
         if self.pending_commands().is_some()
-            && let Some(previous) = self.app.session.commands().last()
+            && let Some(previous) = self.app.workspace.session.commands().last()
             && must_finish_before_next(&previous.command, verb.kind)
         {
             self.complete_previous_command();
@@ -260,7 +260,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         let intent = palette::parse_intent(text, &self.command_scope());
-        if intent.is_err() && refers_to_missing_leader(text, self.app.session.snapshot()) {
+        if intent.is_err() && refers_to_missing_leader(text, self.app.workspace.session.snapshot()) {
             self.wait_for_prerequisite(CommandPrerequisite::Leader);
             return palette::parse_intent(text, &self.command_scope());
         }
@@ -273,7 +273,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         intent: PaletteIntent,
         line: &CanonicalLine,
     ) -> Result<PaletteIntent, String> {
-        let is_in_task = self.app.view.assignment.is_some();
+        let is_in_task = self.app.workspace.view.assignment.is_some();
         match intent {
             // The screen would prefer the selected server to the newest leader.
             PaletteIntent::Action(Action::Propose { to, command }) => {
@@ -287,7 +287,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             }
             // The screen would draw another seed.
             PaletteIntent::Action(Action::NewCluster(nodes)) => {
-                let seed = self.app.session.snapshot().seed;
+                let seed = self.app.workspace.session.snapshot().seed;
                 Ok(PaletteIntent::Open(Opening::New(Some(nodes), Some(seed))))
             }
             intent => Ok(intent),
@@ -300,7 +300,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         CommandScope {
             selected: None,
             keeps_text_of_writes: self.is_running_startup_lines,
-            ..self.app.command_scope()
+            ..self.app.workspace.command_scope()
         }
     }
 
@@ -312,11 +312,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         // If a command was refused for lack of a leader, wait for an election and retry once.
         let is_cluster_command = find_verb_by_name(parsed.canonical_line.name).is_some();
         let has_no_leader_error =
-            self.app.view.toast.is_some() && self.app.toast_state.reports_missing_leader;
+            self.app.workspace.view.toast.is_some() && self.app.workspace.toast_state.reports_missing_leader;
         if is_cluster_command && has_no_leader_error {
             let has_leader = self.wait_for_prerequisite(CommandPrerequisite::Leader);
             if has_leader {
-                self.app.view.toast = None;
+                self.app.workspace.view.toast = None;
                 self.dispatch_line(parsed);
             }
         }
@@ -328,7 +328,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             self.last_leader = None;
             self.finish_opening();
         }
-        let refusal = self.app.view.toast.take_if(|toast| toast.is_error);
+        let refusal = self.app.workspace.view.toast.take_if(|toast| toast.is_error);
 
         self.refresh_and_collect_toasts();
         match refusal {
@@ -352,11 +352,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         // Remember the state before the command.
-        let cluster = self.app.session.snapshot();
+        let cluster = self.app.workspace.session.snapshot();
         let leader_before = cluster.leaders().first().map(|leader| leader.id);
         let position_before = self.run_position();
         let pending = self.pending_commands().unwrap_or(PendingCommands {
-            first_index: self.app.session.commands().len(),
+            first_index: self.app.workspace.session.commands().len(),
             had_leader: leader_before.is_some(),
             position: position_before,
         });
@@ -364,7 +364,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         // A cluster command lets time continue after a violation.
         let is_cluster_command = find_verb_by_name(parsed.canonical_line.name).is_some();
         if is_cluster_command {
-            self.app.session.go_on();
+            self.app.workspace.session.go_on();
         }
         self.app
             .with_typed_verb(&parsed.text, |app| app.dispatch_intent(parsed.intent.clone()));
@@ -388,6 +388,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         match self.find_wait_end_during_settling(wait) {
             Some(time) => self
                 .app
+                .workspace
                 .show_notice(format!("This has happened already, at {time} s")),
             None => self.app.run_wait_command(wait, self.last_leader),
         }
@@ -409,6 +410,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             return None;
         }
         self.app
+            .workspace
             .session
             .find_end_of_earlier_wait(settling.start_line_count, wait, self.last_leader)
     }
@@ -417,7 +419,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     /// the prerequisite is known to be out of reach.
     fn wait_for_prerequisite(&mut self, prerequisite: CommandPrerequisite) -> bool {
         let wait = prerequisite.to_wait_command();
-        if self.app.session.would_wait_time_out(&wait) {
+        if self.app.workspace.session.would_wait_time_out(&wait) {
             return false;
         }
 
@@ -442,8 +444,8 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             session.run_until_commands_take_effect(awaits_elections)
         });
 
-        if self.run_position() != position_before && self.app.toast_state.is_at_prompt {
-            self.app.show_notice(
+        if self.run_position() != position_before && self.app.workspace.toast_state.is_at_prompt {
+            self.app.workspace.show_notice(
                 "As in a script, the earlier command was completed first. `wait 0ms` after it prevents that",
             );
             self.collect_toasts();
@@ -457,7 +459,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         };
 
         // If the commands have removed a leader, the next election is part of their effect.
-        let timed_commands = &self.app.session.commands()[pending.first_index..];
+        let timed_commands = &self.app.workspace.session.commands()[pending.first_index..];
         let commands = timed_commands.iter().map(|timed| &timed.command);
         let includes_election = pending.had_leader && effect_includes_elections(commands);
         self.advance_cluster_and_report_stop(|session| {
@@ -467,13 +469,13 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
     /// True if commands have not had their effect yet, and no violation has stopped time.
     pub(super) fn has_unsettled_commands(&self) -> bool {
-        self.pending_commands().is_some() && self.app.session.violation().is_none()
+        self.pending_commands().is_some() && self.app.workspace.session.violation().is_none()
     }
 
     /// Lets time run until the cluster has settled.
     pub(super) fn run_until_settled(&mut self) {
         let follows_command = self.pending_commands().is_some();
-        let start_line_count = self.app.session.world_mut().told();
+        let start_line_count = self.app.workspace.session.world_mut().told();
         self.advance_cluster_and_report_stop(|session| session.run_until_settled(follows_command));
 
         // A later `until` line may wait for something that has happened in this period.
@@ -492,18 +494,19 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     fn advance_cluster_and_report_stop(&mut self, run_session: impl FnOnce(&mut Session<W>) -> WaitOutcome) {
         self.pending = None;
         let app = &mut *self.app;
-        if app.session.is_manual() {
+        if app.workspace.session.is_manual() {
             return;
         }
 
         app.activity.stop_playback();
         let outcome = app.advance_session_with_guide(run_session);
-        app.view.violation = app.session.violation();
+        app.workspace.view.violation = app.workspace.session.violation();
 
         app.announce_new_branch();
         if outcome == WaitOutcome::Stopped {
-            app.show_error("Time has stopped before the cluster has settled. `run` goes on");
-        } else if app.session.is_over() {
+            app.workspace
+                .show_error("Time has stopped before the cluster has settled. `run` goes on");
+        } else if app.workspace.session.is_over() {
             app.announce_end_of_task();
         }
         self.refresh_and_collect_toasts();

@@ -25,16 +25,16 @@ impl<W: Playable> App<W> {
     /// Creates the table of links, with the link from the selected server to the first other one
     /// selected. Returns `None` if there are fewer than two servers.
     pub(super) fn new_link_table(&self) -> Option<Overlay> {
-        let cluster = self.session.snapshot();
-        let from = self.view.selected(cluster)?;
+        let cluster = self.workspace.session.snapshot();
+        let from = self.workspace.view.selected(cluster)?;
         let to = cluster.nodes.iter().find(|node| node.id != from)?.id;
         Some(Overlay::Links(LinkChoice { from, to }))
     }
 
     /// Moves the selection in the table of links by one cell. It stops at the edges.
     pub(super) fn move_link_selection(&mut self, direction: Direction) {
-        let nodes = &self.session.snapshot().nodes;
-        let Some(Overlay::Links(link)) = &mut self.view.overlay else {
+        let nodes = &self.workspace.session.snapshot().nodes;
+        let Some(Overlay::Links(link)) = &mut self.workspace.view.overlay else {
             return;
         };
 
@@ -58,7 +58,7 @@ impl<W: Playable> App<W> {
 
     /// Selects a link at the first click, and cuts or restores it at the second.
     pub(super) fn handle_link_click(&mut self, clicked_link: LinkChoice) {
-        let Some(Overlay::Links(selected_link)) = &mut self.view.overlay else {
+        let Some(Overlay::Links(selected_link)) = &mut self.workspace.view.overlay else {
             return;
         };
 
@@ -71,14 +71,17 @@ impl<W: Playable> App<W> {
 
     /// Cuts or restores the link that is selected in the table, or changes its latency or loss.
     pub(super) fn change_selected_link(&mut self, verb: LinkVerb) {
-        let Some(Overlay::Links(LinkChoice { from, to })) = self.view.overlay else {
+        let Some(Overlay::Links(LinkChoice { from, to })) = self.workspace.view.overlay else {
             return;
         };
         if from == to {
-            return self.show_error(format!("{} has no link to itself", self.server_names().of(from)));
+            return self.workspace.show_error(format!(
+                "{} has no link to itself",
+                self.workspace.server_names().of(from)
+            ));
         }
 
-        let mut settings = self.session.snapshot().link(from, to);
+        let mut settings = self.workspace.session.snapshot().link(from, to);
         match verb {
             LinkVerb::Cut | LinkVerb::CutBothWays => {
                 let is_one_way = verb == LinkVerb::Cut;
@@ -102,30 +105,35 @@ impl<W: Playable> App<W> {
 
     /// Cuts a link, or restores it if it is cut. Shows an error if that is impossible.
     pub(super) fn toggle_link(&mut self, from: NodeId, to: NodeId, is_one_way: bool) {
-        match prompt::toggle_link_command(self.session.snapshot(), self.server_names(), from, to, is_one_way)
-        {
+        match prompt::toggle_link_command(
+            self.workspace.session.snapshot(),
+            self.workspace.server_names(),
+            from,
+            to,
+            is_one_way,
+        ) {
             Ok(command) => {
                 self.execute_cluster_command(command);
             }
-            Err(error) => self.show_error(error),
+            Err(error) => self.workspace.show_error(error),
         }
     }
 
     /// Moves the selected slider by one position.
     pub(super) fn move_slider(&mut self, step: Step) {
-        let Some(Overlay::Sliders(slider)) = self.view.overlay else {
+        let Some(Overlay::Sliders(slider)) = self.workspace.view.overlay else {
             return;
         };
-        if let Some(command) = slider.moved(&self.session.snapshot().settings, step) {
+        if let Some(command) = slider.moved(&self.workspace.session.snapshot().settings, step) {
             self.execute_cluster_command(command);
         }
     }
 
     /// Selects a slider, and sets its value if the click was on a position.
     pub(super) fn handle_slider_click(&mut self, slider: Slider, clicked_value: Option<u64>) {
-        self.view.overlay = Some(Overlay::Sliders(slider));
+        self.workspace.view.overlay = Some(Overlay::Sliders(slider));
 
-        let settings = &self.session.snapshot().settings;
+        let settings = &self.workspace.session.snapshot().settings;
         if let Some(value) = clicked_value
             && value != slider.value(settings)
         {

@@ -15,15 +15,19 @@ impl<W: Playable> App<W> {
     /// Creates the cursor at the last entry of the selected server, or at the server itself if its
     /// log is empty. If the logs are not visible, zooms them.
     pub(super) fn open_log_cursor(&mut self) -> Option<Overlay> {
-        let has_server = self.view.selected(self.session.snapshot()).is_some();
+        let has_server = self
+            .workspace
+            .view
+            .selected(self.workspace.session.snapshot())
+            .is_some();
         if !has_server {
             return None;
         }
 
-        let layout = Layout::from_frame(self.screen_area(), &self.frame_input());
+        let layout = Layout::from_frame(self.workspace.screen_area(), &self.frame_input());
         let are_logs_hidden = layout.is_some_and(|layout| layout.logs.is_none());
         if are_logs_hidden {
-            self.view.zoom = Some(Pane::Logs);
+            self.workspace.view.zoom = Some(Pane::Logs);
         }
 
         let cursor = self.last_index_of_selected_server();
@@ -33,8 +37,8 @@ impl<W: Playable> App<W> {
 
     /// Returns `None` if the selected server's log has no entries.
     fn last_index_of_selected_server(&self) -> Option<LogIndex> {
-        let cluster = self.session.snapshot();
-        let selected = self.view.selected(cluster)?;
+        let cluster = self.workspace.session.snapshot();
+        let selected = self.workspace.view.selected(cluster)?;
         let log = &cluster.node(selected)?.log;
 
         let has_entries = log.last_index() >= log.first_index();
@@ -44,12 +48,12 @@ impl<W: Playable> App<W> {
     /// Moves the cursor along the logs, or to another server. A cursor of `None` is on the server
     /// itself, to the left of the first entry.
     pub(super) fn move_log_cursor(&mut self, movement: Reach) {
-        let Some(Overlay::Point(cursor)) = self.view.overlay else {
+        let Some(Overlay::Point(cursor)) = self.workspace.view.overlay else {
             return;
         };
 
         // The cursor can reach the indices of all logs, not only those of the selected server.
-        let nodes = &self.session.snapshot().nodes;
+        let nodes = &self.workspace.session.snapshot().nodes;
         let first_index = nodes.iter().map(|node| node.log.first_index()).min();
         let last_index = nodes.iter().map(|node| node.log.last_index()).max();
         let has_entries = first_index <= last_index;
@@ -76,7 +80,7 @@ impl<W: Playable> App<W> {
             }
         };
 
-        self.view.overlay = Some(Overlay::Point(new_cursor));
+        self.workspace.view.overlay = Some(Overlay::Point(new_cursor));
         self.scroll_entry_into_view(new_cursor);
     }
 
@@ -89,7 +93,8 @@ impl<W: Playable> App<W> {
         };
 
         for _ in 0..MAX_ATTEMPTS {
-            let Some(visible) = draw::visible_log_indices(&self.frame_input(), self.screen_area()) else {
+            let Some(visible) = draw::visible_log_indices(&self.frame_input(), self.workspace.screen_area())
+            else {
                 return;
             };
             if visible.contains(&index) {
@@ -102,13 +107,13 @@ impl<W: Playable> App<W> {
                 let overshoot = index - visible.end();
                 visible.start() + overshoot
             };
-            self.view.log_scroll = Some(first_visible);
+            self.workspace.view.log_scroll = Some(first_visible);
         }
     }
 
     /// Explains the selected server's entry at the cursor, or the server itself for `None`.
     pub(super) fn explain_at_log_cursor(&mut self, cursor: Option<LogIndex>) {
-        let Some(node) = self.view.selected(self.session.snapshot()) else {
+        let Some(node) = self.workspace.view.selected(self.workspace.session.snapshot()) else {
             return;
         };
 

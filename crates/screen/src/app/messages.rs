@@ -12,21 +12,21 @@ use crate::state::view::Overlay;
 
 impl<W: Playable> App<W> {
     pub(super) fn new_message_list(&self) -> Overlay {
-        Overlay::Messages(MessageList::new(self.session.snapshot()))
+        Overlay::Messages(MessageList::new(self.workspace.session.snapshot()))
     }
 
     /// Drops, holds, releases, duplicates or delivers the selected message. In manual mode, a row
     /// can be another event, such as a timer, which only `Deliver` executes.
     pub(super) fn apply_message_verb(&mut self, verb: MessageVerb) {
-        let cluster = self.session.snapshot();
-        let Some(Overlay::Messages(list)) = &mut self.view.overlay else {
+        let cluster = self.workspace.session.snapshot();
+        let Some(Overlay::Messages(list)) = &mut self.workspace.view.overlay else {
             return;
         };
 
         // The selection stays in its row, even if the command removes the selected event.
         list.settle(cluster);
         let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
-            return self.show_notice("There is nothing to select");
+            return self.workspace.show_notice("There is nothing to select");
         };
         if verb == MessageVerb::Deliver {
             list.let_go();
@@ -37,24 +37,25 @@ impl<W: Playable> App<W> {
         } else if verb == MessageVerb::Deliver {
             self.execute_cluster_command(event.command());
         } else {
-            self.show_error("This is not a message. g executes it now");
+            self.workspace
+                .show_error("This is not a message. g executes it now");
         }
     }
 
     /// Explains what is selected in the logs or in the message list. Closing the explanation
     /// returns there.
     pub(super) fn explain_selection(&mut self) {
-        if let Some(Overlay::Point(cursor)) = self.view.overlay {
+        if let Some(Overlay::Point(cursor)) = self.workspace.view.overlay {
             return self.explain_at_log_cursor(cursor);
         }
-        let Some(Overlay::Messages(list)) = &mut self.view.overlay else {
+        let Some(Overlay::Messages(list)) = &mut self.workspace.view.overlay else {
             return;
         };
 
-        let cluster = self.session.snapshot();
+        let cluster = self.workspace.session.snapshot();
         list.settle(cluster);
         let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
-            return self.show_notice("There is nothing to select");
+            return self.workspace.show_notice("There is nothing to select");
         };
 
         let subject = explanation::thing_of(cluster, event);
@@ -64,29 +65,29 @@ impl<W: Playable> App<W> {
 
     /// Limits the list to one server. If it is limited to that server already, removes the limit.
     pub(super) fn toggle_message_server_filter(&mut self, id: NodeId) {
-        if self.session.snapshot().node(id).is_none() {
+        if self.workspace.session.snapshot().node(id).is_none() {
             return self.show_missing_server_error(id);
         }
 
-        if let Some(Overlay::Messages(list)) = &mut self.view.overlay {
+        if let Some(Overlay::Messages(list)) = &mut self.workspace.view.overlay {
             list.only(id);
         }
     }
 
     /// Hides or shows routine messages, such as heartbeats.
     pub(super) fn toggle_routine_messages(&mut self) {
-        if let Some(Overlay::Messages(list)) = &mut self.view.overlay {
+        if let Some(Overlay::Messages(list)) = &mut self.workspace.view.overlay {
             list.fold();
         }
     }
 
     /// Selects a row at the first click, and executes its event at the second.
     pub(super) fn handle_message_click(&mut self, row: usize) {
-        let Some(Overlay::Messages(list)) = &mut self.view.overlay else {
+        let Some(Overlay::Messages(list)) = &mut self.workspace.view.overlay else {
             return;
         };
 
-        let was_selected = list.choose(self.session.snapshot(), row);
+        let was_selected = list.choose(self.workspace.session.snapshot(), row);
         if was_selected {
             self.apply_message_verb(MessageVerb::Deliver);
         }
@@ -94,23 +95,23 @@ impl<W: Playable> App<W> {
 
     /// Switches manual mode on or off. Manual mode opens the list of events.
     pub(super) fn toggle_manual_mode(&mut self) {
-        let was_manual = self.session.is_manual();
+        let was_manual = self.workspace.session.is_manual();
         let is_accepted = self.execute_cluster_command(Command::Manual(Switch::from(!was_manual)));
         if !is_accepted {
             return;
         }
 
-        let toggle_key = self.toast_state.key_or_command_for("manual");
+        let toggle_key = self.workspace.toast_state.key_or_command_for("manual");
         if was_manual {
-            if matches!(self.view.overlay, Some(Overlay::Messages(_))) {
-                self.view.overlay = None;
+            if matches!(self.workspace.view.overlay, Some(Overlay::Messages(_))) {
+                self.workspace.view.overlay = None;
             }
-            self.show_notice(format!(
+            self.workspace.show_notice(format!(
                 "Events happen by themselves again. {toggle_key} returns to manual mode"
             ));
         } else {
-            self.view.overlay = Some(self.new_message_list());
-            self.show_notice(format!(
+            self.workspace.view.overlay = Some(self.new_message_list());
+            self.workspace.show_notice(format!(
                 "Manual mode: you choose the next event. {toggle_key} ends it"
             ));
         }

@@ -48,15 +48,15 @@ impl<W: Playable> App<W> {
     pub(super) fn autosave_and_build_open_dialog(&mut self) -> OpenDialog {
         // An automatic save renames the older ones, which must not happen while the user chooses.
         // So save first. A failure can be ignored here, because the header shows it.
-        let is_autosave_on = self.autosave.saver.clock.is_some();
-        if is_autosave_on && self.activity_context().has_work() && self.files.get().can_save_last() {
-            let _ = self.activity_context().flush_autosave();
+        let is_autosave_on = self.workspace.autosave.saver.clock.is_some();
+        if is_autosave_on && self.workspace.has_work() && self.workspace.files.get().can_save_last() {
+            let _ = self.workspace.flush_autosave();
         }
         let mut rows = self.list_saves();
 
         // Insert the lectures before the included scenes. A web page lists the lectures itself.
-        if self.view.host == Host::Terminal
-            && !self.machine_vtable().is_custom_machine()
+        if self.workspace.view.host == Host::Terminal
+            && !self.workspace.machine_vtable().is_custom_machine()
             && let Some(first_included) = rows.iter().position(|row| !row.is_user_save())
         {
             rows.splice(first_included..first_included, OpenRow::included_lectures());
@@ -74,13 +74,13 @@ impl<W: Playable> App<W> {
         };
         self.windows
             .open_dialog
-            .load_preview(&mut dialog, self.files.get());
+            .load_preview(&mut dialog, self.workspace.files.get());
         dialog
     }
 
     /// Moves the selection, edits the filter, or opens a save.
     pub(super) fn handle_open_dialog_input(&mut self, input: OverlayInput<'_>) {
-        let Some(Overlay::Open(dialog)) = &mut self.view.overlay else {
+        let Some(Overlay::Open(dialog)) = &mut self.workspace.view.overlay else {
             return;
         };
 
@@ -111,8 +111,10 @@ impl<W: Playable> App<W> {
 
     /// Updates the preview of the selected save, if the list of saves is on the screen.
     pub(super) fn refresh_preview(&mut self) {
-        if let Some(Overlay::Open(dialog)) = &mut self.view.overlay {
-            self.windows.open_dialog.load_preview(dialog, self.files.get());
+        if let Some(Overlay::Open(dialog)) = &mut self.workspace.view.overlay {
+            self.windows
+                .open_dialog
+                .load_preview(dialog, self.workspace.files.get());
         }
     }
 
@@ -126,7 +128,7 @@ impl<W: Playable> App<W> {
             Some(row) => self.open_or_show_error(Opening::Name(row.name.clone())),
             // If no row matches, the typed text can be a path.
             None if !filter_text.is_empty() => self.open_or_show_error(Opening::Name(filter_text.to_owned())),
-            None => self.show_error("No saves found. Type the path of one."),
+            None => self.workspace.show_error("No saves found. Type the path of one."),
         }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The command line, a link and the palette only build an `Opening`. `ScreenFiles::find` resolves
 //! it to a cluster. `App::open` then saves the user's work, changes the `UserActivity`, and reports
-//! the new address to the web page. An activity sees only an `ActivityContext`, never the `App`.
+//! the new address to the web page. An activity sees only the `Workspace`, never the `App`.
 //! A new kind of exercise needs one variant in each of the two enums.
 
 mod look_up;
@@ -127,13 +127,13 @@ impl<W: Playable> App<W> {
         // A quiz without a plan uses the seed of the current cluster.
         let opening = match opening {
             Opening::Quiz(None, count) => Opening::Quiz(
-                Some(plan_with_latest_generator(self.session.snapshot().seed)),
+                Some(plan_with_latest_generator(self.workspace.session.snapshot().seed)),
                 count,
             ),
             opening => opening,
         };
         let warning = match &opening {
-            Opening::Name(name) => self.files.get().warning_about_name(name),
+            Opening::Name(name) => self.workspace.files.get().warning_about_name(name),
             _ => None,
         };
 
@@ -148,7 +148,7 @@ impl<W: Playable> App<W> {
     pub(super) fn open_or_show_error(&mut self, opening: Opening) {
         let open_result = self.open(opening);
         if let Err(message) = open_result {
-            self.show_error(message);
+            self.workspace.show_error(message);
         }
     }
 
@@ -163,7 +163,7 @@ impl<W: Playable> App<W> {
     ) -> Result<(), String> {
         // Capture the current run first, because `resolve` switches the files to the new cluster.
         // An edit continues the same work, so it leaves no work behind.
-        let mut cx = self.activity_context();
+        let cx = &mut self.workspace;
         let old_work = if kind == Some(NavigationKind::NextEdit) {
             cx.autosave.saver.wait_for_pending_save();
             None
@@ -177,7 +177,7 @@ impl<W: Playable> App<W> {
             mut opened,
             opening,
             activity: purpose,
-        } = resolve(cx.files)?;
+        } = resolve(cx.files.get_mut())?;
         let pose = opened.pose.take();
         let saved_version = match (kind, &cx.autosave.saver.slots, &opening) {
             (Some(NavigationKind::NextEdit), ..) => cx.autosave.saver.continued_version,
@@ -206,9 +206,9 @@ impl<W: Playable> App<W> {
 
         // Show the new cluster, and begin its activity.
         opened.title = opened.title.or_else(|| default_title(&opening));
-        self.activity_context().replace_cluster(opened, saved_version);
+        self.workspace.replace_cluster(opened, saved_version);
         if pose.as_ref().is_some_and(|pose| pose.is_running) {
-            self.view.pace = Pace::Running;
+            self.workspace.view.pace = Pace::Running;
         }
         if matches!(purpose, ActivityAfterOpen::Play | ActivityAfterOpen::Repeat(_)) {
             self.show_opened_notice();
@@ -231,7 +231,7 @@ impl<W: Playable> App<W> {
     /// Asks the web page to add the current address to the browser's history. Does nothing in a
     /// terminal.
     fn add_browser_history_entry(&mut self, previous_run: Option<SavedRun>) {
-        if self.view.host == Host::Page {
+        if self.workspace.view.host == Host::Page {
             self.navigation_history.pending_navigation = Some(Navigation {
                 address: self.navigation_history.address.clone(),
                 left: previous_run,
@@ -274,7 +274,7 @@ impl<W: Playable> App<W> {
             && matches!(purpose, ActivityAfterOpen::Play)
             && let Opening::Name(name) = &opening
         {
-            self.autosave.user_named_save = self.files.get().find_user_save(name);
+            self.workspace.autosave.user_named_save = self.workspace.files.get().find_user_save(name);
         }
 
         match purpose {
@@ -284,13 +284,13 @@ impl<W: Playable> App<W> {
                 self.repeat_script(*script);
             }
             ActivityAfterOpen::Lecture(prepared) => {
-                let lecture = LectureActivity::begin(&mut self.activity_context(), *prepared);
+                let lecture = LectureActivity::begin(&mut self.workspace, *prepared);
                 self.activity = UserActivity::Lecture(Box::new(lecture));
             }
             ActivityAfterOpen::Course(course, (chapter, step), progress) => {
                 let kind = choose_course_kind(&opening);
                 let mut course_activity = Box::new(CourseActivity::start_at(
-                    &mut self.activity_context(),
+                    &mut self.workspace,
                     kind,
                     *course,
                     (chapter, step),
@@ -324,14 +324,16 @@ impl<W: Playable> App<W> {
 
     /// Begins the homework task if the opened file has one, and free play otherwise.
     pub(super) fn begin_free_play_or_task(&mut self, pose: Option<Pose>) {
-        let files = self.files.get_mut();
+        let files = self.workspace.files.get_mut();
         let is_task = files.task_end_time().is_some()
-            || files.grade_for_task_panel(self.session.run_so_far()).is_some();
+            || files
+                .grade_for_task_panel(self.workspace.session.run_so_far())
+                .is_some();
         if is_task {
             self.activity = UserActivity::Task(Box::default());
         }
 
-        self.pending_run_replay.run = files.take_run_to_repeat();
+        self.workspace.pending_run_replay.run = files.take_run_to_repeat();
         self.warn_if_start_is_unreachable();
         self.begin_recovering_past(pose.unwrap_or_default());
         self.refresh_view();
@@ -345,15 +347,15 @@ impl<W: Playable> App<W> {
             (UserActivity::Story(story), lecture) => story.lecture = lecture,
             (UserActivity::Task(_), Some(lecture)) => {
                 let command = lecture.format_resume_command();
-                self.view.presents = false;
-                self.show_notice_with_keys(
+                self.workspace.view.presents = false;
+                self.workspace.show_notice_with_keys(
                     format!(
                         "The task ends the lecture. {} returns to it now. Later: {command}",
-                        self.toast_state.key_or_command_for("undo")
+                        self.workspace.toast_state.key_or_command_for("undo")
                     ),
                     "The task ends the lecture. Your browser's Back returns to it.",
                 );
-                self.activity_context().prolong_toast();
+                self.workspace.prolong_toast();
             }
             _ => {}
         }

@@ -112,23 +112,25 @@ impl<W: Playable> App<W> {
             question,
             Question::Partition | Question::Link { .. } | Question::Links
         );
-        if needs_links && self.session.snapshot().nodes.len() < 2 {
-            return self.show_error("There is only one server, so there is no link.");
+        if needs_links && self.workspace.session.snapshot().nodes.len() < 2 {
+            return self
+                .workspace
+                .show_error("There is only one server, so there is no link.");
         }
 
-        let selected = self.view.selected(self.session.snapshot());
+        let selected = self.workspace.view.selected(self.workspace.session.snapshot());
         let overlay = match question {
             Question::Palette(prefix) => Some(Overlay::Palette(palette::open_with_text(
                 prefix,
-                &self.command_scope(),
+                &self.workspace.command_scope(),
             ))),
             Question::Propose => Some(Overlay::Propose(Input::default())),
             Question::Filter => {
-                let text = self.session.story().filter().map_or("", Filter::text);
+                let text = self.workspace.session.story().filter().map_or("", Filter::text);
                 Some(Overlay::Filter(text.into()))
             }
             Question::Partition => selected
-                .map(|id| prompt::partition_draft(self.session.snapshot(), id))
+                .map(|id| prompt::partition_draft(self.workspace.session.snapshot(), id))
                 .map(Overlay::Partition),
             Question::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
             Question::Messages => Some(self.new_message_list()),
@@ -139,17 +141,17 @@ impl<W: Playable> App<W> {
             Question::Open => Some(Overlay::Open(self.autosave_and_build_open_dialog())),
         };
 
-        let previous = std::mem::replace(&mut self.view.overlay, overlay);
+        let previous = std::mem::replace(&mut self.workspace.view.overlay, overlay);
         self.windows.prepare_prompt(self.mode(), previous);
     }
 
     /// Closes the overlay. Closing the filter prompt also clears the filter, and closing an
     /// explanation returns to the view in which the user asked for it.
     pub(super) fn close_overlay(&mut self) {
-        match self.view.overlay.take() {
-            Some(Overlay::Filter(_)) => self.session.show_only(None),
+        match self.workspace.view.overlay.take() {
+            Some(Overlay::Filter(_)) => self.workspace.session.show_only(None),
             Some(Overlay::Because(explanation)) => {
-                self.view.overlay = explanation.asked_in.map(|asked_in| match asked_in {
+                self.workspace.view.overlay = explanation.asked_in.map(|asked_in| match asked_in {
                     AskedIn::Messages(list) => Overlay::Messages(list),
                     AskedIn::Logs(cursor) => Overlay::Point(cursor),
                 });
@@ -164,8 +166,12 @@ impl<W: Playable> App<W> {
             to: None,
             command: text,
         };
-        if let Err(error) = self.command_scope().correct_typed_request(&mut proposal) {
-            return self.show_error(error);
+        if let Err(error) = self
+            .workspace
+            .command_scope()
+            .correct_typed_request(&mut proposal)
+        {
+            return self.workspace.show_error(error);
         }
         let Command::Propose { to, command } = proposal else {
             unreachable!("a correction keeps the kind of a request");
@@ -173,23 +179,23 @@ impl<W: Playable> App<W> {
 
         let is_accepted = self.propose(to, &command);
         if is_accepted {
-            self.view.overlay = None;
+            self.workspace.view.overlay = None;
         }
     }
 
     /// Partitions the network as drafted, and closes the dialog. After an error, it stays open.
     fn confirm_partition(&mut self) {
-        let Some(draft) = self.view.draft() else {
+        let Some(draft) = self.workspace.view.draft() else {
             return;
         };
         let command = match prompt::partition(draft) {
             Ok(command) => command,
-            Err(error) => return self.show_error(error),
+            Err(error) => return self.workspace.show_error(error),
         };
 
         let is_accepted = self.execute_cluster_command(command);
         if is_accepted {
-            self.view.overlay = None;
+            self.workspace.view.overlay = None;
         }
     }
 
@@ -201,10 +207,10 @@ impl<W: Playable> App<W> {
             _ => {}
         }
 
-        if let Some(overlay) = &self.view.overlay
+        if let Some(overlay) = &self.workspace.view.overlay
             && let Some(error) = find_paste_error(overlay, self.active_search(), &input)
         {
-            return self.show_error(error);
+            return self.workspace.show_error(error);
         }
 
         // A search sees the input before the window that shows it.
@@ -217,9 +223,13 @@ impl<W: Playable> App<W> {
     /// Updates the input history, and calls the open overlay's handler for the input.
     fn dispatch_overlay_input(&mut self, input: OverlayInput<'_>) {
         let help_page_count = self.count_help_pages();
-        let history = self.windows.input_histories.entry(self.view.mode()).or_default();
-        let cluster = self.session.snapshot();
-        let Some(overlay) = &mut self.view.overlay else {
+        let history = self
+            .windows
+            .input_histories
+            .entry(self.workspace.view.mode())
+            .or_default();
+        let cluster = self.workspace.session.snapshot();
+        let Some(overlay) = &mut self.workspace.view.overlay else {
             return;
         };
 
@@ -274,7 +284,7 @@ impl<W: Playable> App<W> {
                 edit.apply_to(typed_line);
                 self.apply_typed_filter();
             }
-            (Overlay::Filter(_), OverlayInput::Confirm) => self.view.overlay = None,
+            (Overlay::Filter(_), OverlayInput::Confirm) => self.workspace.view.overlay = None,
 
             (Overlay::Partition(_), OverlayInput::Confirm) => self.confirm_partition(),
             (Overlay::Partition(_), OverlayInput::ClickServer(id)) => {
@@ -307,9 +317,9 @@ impl<W: Playable> App<W> {
 
     /// Filters the Story by the text in the filter prompt, if that prompt is open.
     fn apply_typed_filter(&mut self) {
-        if let Some(Overlay::Filter(typed_line)) = &self.view.overlay {
-            self.session.show_only(Filter::new(typed_line.value()));
-            self.view.story_scroll = None;
+        if let Some(Overlay::Filter(typed_line)) = &self.workspace.view.overlay {
+            self.workspace.session.show_only(Filter::new(typed_line.value()));
+            self.workspace.view.story_scroll = None;
         }
     }
 
@@ -329,15 +339,15 @@ impl<W: Playable> App<W> {
     /// open.
     fn with_palette<T>(&mut self, change: impl FnOnce(&mut Palette, &CommandScope<'_>) -> T) -> Option<T> {
         // Take the palette out of the view meanwhile, because the scope borrows all of `self`.
-        match self.view.overlay.take() {
+        match self.workspace.view.overlay.take() {
             Some(Overlay::Palette(mut palette)) => {
-                let result = change(&mut palette, &self.command_scope());
+                let result = change(&mut palette, &self.workspace.command_scope());
                 self.add_answer_hints(&mut palette);
-                self.view.overlay = Some(Overlay::Palette(palette));
+                self.workspace.view.overlay = Some(Overlay::Palette(palette));
                 Some(result)
             }
             other_overlay => {
-                self.view.overlay = other_overlay;
+                self.workspace.view.overlay = other_overlay;
                 None
             }
         }
@@ -349,7 +359,7 @@ impl<W: Playable> App<W> {
         let Some(Entered::Run(action)) = self.with_palette(palette::handle_enter) else {
             return;
         };
-        let Some(Overlay::Palette(palette)) = self.view.overlay.take() else {
+        let Some(Overlay::Palette(palette)) = self.workspace.view.overlay.take() else {
             return;
         };
 
@@ -372,11 +382,12 @@ impl<W: Playable> App<W> {
         if palette.selected.is_some() {
             return CommandFeedback::default();
         }
-        let mut feedback = palette::prepare_command_feedback(palette.input.value(), &self.command_scope());
+        let mut feedback =
+            palette::prepare_command_feedback(palette.input.value(), &self.workspace.command_scope());
 
         // The advice after a refusal is to crash a server and restart it, which a task may forbid.
-        let can_follow_advice =
-            self.view.permits(CommandKind::Crash) && self.view.permits(CommandKind::Restart);
+        let can_follow_advice = self.workspace.view.permits(CommandKind::Crash)
+            && self.workspace.view.permits(CommandKind::Restart);
         if !can_follow_advice {
             feedback.on_refusal = None;
         }
@@ -387,7 +398,7 @@ impl<W: Playable> App<W> {
     fn restore_window_behind_palette(&mut self) {
         match self.windows.behind_palette.clone() {
             Some(Overlay::Why(line)) => self.show_explanation_step(line),
-            window => self.view.overlay = window,
+            window => self.workspace.view.overlay = window,
         }
     }
 
@@ -395,21 +406,26 @@ impl<W: Playable> App<W> {
     /// refused command.
     fn reopen_palette_if_refused(&mut self, mut palette: Palette) {
         // Logs that Raft can't reach are not refused: they open with a verdict.
-        if self.view.overlay.is_some() || self.toast_state.verdict.is_some() {
+        if self.workspace.view.overlay.is_some() || self.workspace.toast_state.verdict.is_some() {
             return;
         }
 
-        let refusal = self.view.toast.take_if(|toast| toast.is_error);
+        let refusal = self.workspace.view.toast.take_if(|toast| toast.is_error);
         if let Some(toast) = refusal {
             palette.error = Some(toast.text);
-            self.view.overlay = Some(Overlay::Palette(palette));
+            self.workspace.view.overlay = Some(Overlay::Palette(palette));
         }
     }
 
     /// Adds the feedback on a typed line to the toast that the line has caused. If there is no
     /// toast, shows the feedback alone, unless the line has opened a window.
     fn append_feedback_to_toast(&mut self, feedback: CommandFeedback) {
-        let is_refused = self.view.toast.as_ref().is_some_and(|toast| toast.is_error);
+        let is_refused = self
+            .workspace
+            .view
+            .toast
+            .as_ref()
+            .is_some_and(|toast| toast.is_error);
         let sentence = if is_refused {
             feedback.on_refusal
         } else {
@@ -419,40 +435,40 @@ impl<W: Playable> App<W> {
             return;
         };
 
-        if let Some(toast) = &mut self.view.toast {
+        if let Some(toast) = &mut self.workspace.view.toast {
             append_sentence(&mut toast.text, &sentence);
             if let Some(text) = &mut toast.for_buttons {
                 append_sentence(text, &sentence);
             }
-        } else if self.view.overlay.is_none() {
-            self.show_notice(sentence);
+        } else if self.workspace.view.overlay.is_none() {
+            self.workspace.show_notice(sentence);
         }
     }
 
     /// Moves a server into the current group of the partition draft.
     pub(super) fn move_server_into_partition_group(&mut self, id: NodeId) {
-        if self.session.snapshot().node(id).is_none() {
+        if self.workspace.session.snapshot().node(id).is_none() {
             return self.show_missing_server_error(id);
         }
 
-        if let Some(Overlay::Partition(draft)) = &mut self.view.overlay {
+        if let Some(Overlay::Partition(draft)) = &mut self.workspace.view.overlay {
             prompt::move_node(draft, id);
         }
     }
 
     pub(super) fn add_partition_group(&mut self) {
-        if let Some(Overlay::Partition(draft)) = &mut self.view.overlay {
+        if let Some(Overlay::Partition(draft)) = &mut self.workspace.view.overlay {
             prompt::new_group(draft);
         }
     }
 
     /// Closes the prompt for a link's other end, and cuts or restores the link to the server `to`.
     pub(super) fn confirm_link_prompt(&mut self, to: NodeId) {
-        let Some(Overlay::Link { from, one_way }) = self.view.overlay else {
+        let Some(Overlay::Link { from, one_way }) = self.workspace.view.overlay else {
             return;
         };
 
-        self.view.overlay = None;
+        self.workspace.view.overlay = None;
         self.toggle_link(from, to, one_way);
     }
 }

@@ -58,25 +58,25 @@ impl<W: Playable> App<W> {
         if let Some(search) = self.active_search()
             && !self.is_help_listing_commands()
         {
-            if let Some(row) = draw::search::result_at(search, self.screen_area(), position) {
+            if let Some(row) = draw::search::result_at(search, self.workspace.screen_area(), position) {
                 self.handle_overlay_input(OverlayInput::ClickRow(row));
             }
             return;
         }
 
         // The help covers everything else, also the key bar.
-        if matches!(self.view.overlay, Some(Overlay::Help(_))) {
-            self.view.overlay = None;
+        if matches!(self.workspace.view.overlay, Some(Overlay::Help(_))) {
+            self.workspace.view.overlay = None;
             return;
         }
 
         if let Some(action) = self.key_bar_action_at(position) {
             return self.dispatch_if_supported(action);
         }
-        if let Some(line) = draw::cause_step_at(&self.frame_input(), self.screen_area(), position) {
+        if let Some(line) = draw::cause_step_at(&self.frame_input(), self.workspace.screen_area(), position) {
             return self.explain_story_line(line);
         }
-        if let Some(row) = draw::story_row_at(&self.frame_input(), self.screen_area(), position) {
+        if let Some(row) = draw::story_row_at(&self.frame_input(), self.workspace.screen_area(), position) {
             return self.explain_story_row(row);
         }
 
@@ -103,20 +103,20 @@ impl<W: Playable> App<W> {
     /// Selects the clicked server, or passes it to the open overlay. `subject` is the server itself
     /// or the clicked entry of its log.
     fn handle_server_click(&mut self, id: NodeId, subject: Explainable, place: Place) {
-        if self.view.course.is_some() {
+        if self.workspace.view.course.is_some() {
             return self.select_server(id);
         }
 
         // A click closes the keyboard's cursor in the logs.
-        if matches!(self.view.overlay, Some(Overlay::Point(_))) {
-            self.view.overlay = None;
+        if matches!(self.workspace.view.overlay, Some(Overlay::Point(_))) {
+            self.workspace.view.overlay = None;
         }
-        if self.view.overlay.is_some() {
+        if self.workspace.view.overlay.is_some() {
             return self.handle_overlay_input(OverlayInput::ClickServer(id));
         }
 
         // Only the release shows whether this is a second click or the start of a drag.
-        let was_selected = self.view.selection == Selection::Node(id);
+        let was_selected = self.workspace.view.selection == Selection::Node(id);
         self.select_server(id);
         self.drag_start = Some(MousePressTarget::Node {
             id,
@@ -136,7 +136,8 @@ impl<W: Playable> App<W> {
                 }
             }
             Some(MousePressTarget::Time) => {
-                let Some(layout) = Layout::from_frame(self.screen_area(), &self.frame_input()) else {
+                let Some(layout) = Layout::from_frame(self.workspace.screen_area(), &self.frame_input())
+                else {
                     return;
                 };
 
@@ -184,14 +185,14 @@ impl<W: Playable> App<W> {
 
     /// Moves the selection of the open overlay, or else scrolls the pane under the mouse.
     pub(super) fn handle_mouse_wheel(&mut self, place: Place, step: Step) {
-        if self.view.overlay.is_some() {
+        if self.workspace.view.overlay.is_some() {
             return self.handle_overlay_input(OverlayInput::MoveSelection(step));
         }
 
         match self.hit_test(place) {
             Hit::Entry { .. } | Hit::Pane(Pane::Logs) => self.scroll_logs(step),
             Hit::Line(_) | Hit::Pane(Pane::Story) => self.scroll_story(step),
-            Hit::Pane(Pane::Inspector) if self.view.tab == Tab::Disk => self.scroll_disk(step),
+            Hit::Pane(Pane::Inspector) if self.workspace.view.tab == Tab::Disk => self.scroll_disk(step),
             _ => {}
         }
     }
@@ -199,17 +200,19 @@ impl<W: Playable> App<W> {
     /// Scrolls the Story. `story_scroll` is the last visible line, or `None` to follow the newest.
     fn scroll_story(&mut self, step: Step) {
         const ROWS_PER_STEP: usize = 3;
-        let Some(visible_lines) = draw::visible_story_lines(&self.frame_input(), self.screen_area()) else {
+        let Some(visible_lines) =
+            draw::visible_story_lines(&self.frame_input(), self.workspace.screen_area())
+        else {
             return;
         };
-        let story = self.session.story();
+        let story = self.workspace.session.story();
         let last_visible_row = story.row_of_line(visible_lines.end - 1);
 
         match step {
             Step::Back => {
                 let is_at_top = story.row_of_line(visible_lines.start) == 0;
                 if !is_at_top {
-                    self.view.story_scroll =
+                    self.workspace.view.story_scroll =
                         story.first_line_of_row(last_visible_row.saturating_sub(ROWS_PER_STEP));
                 }
             }
@@ -217,7 +220,7 @@ impl<W: Playable> App<W> {
                 // One line can begin several rows, so skip rows whose first line is visible
                 // already.
                 let newest_row = story.row_count().saturating_sub(1);
-                self.view.story_scroll = (last_visible_row + ROWS_PER_STEP..newest_row)
+                self.workspace.view.story_scroll = (last_visible_row + ROWS_PER_STEP..newest_row)
                     .filter_map(|row| story.first_line_of_row(row))
                     .find(|line| *line >= visible_lines.end);
             }
@@ -226,7 +229,7 @@ impl<W: Playable> App<W> {
 
     /// Scrolls the disk records if they are visible, else the logs.
     pub(super) fn scroll_disk_or_logs(&mut self, step: Step) {
-        if self.session.disk().is_some() {
+        if self.workspace.session.disk().is_some() {
             self.scroll_disk(step);
         } else {
             self.scroll_logs(step);
@@ -238,11 +241,11 @@ impl<W: Playable> App<W> {
     fn scroll_disk(&mut self, step: Step) {
         const RECORDS_PER_STEP: u64 = 3;
         let Some((first_visible, last_visible)) =
-            draw::visible_disk_records(&self.frame_input(), self.screen_area())
+            draw::visible_disk_records(&self.frame_input(), self.workspace.screen_area())
         else {
             return;
         };
-        let Some(records) = self.session.disk() else {
+        let Some(records) = self.workspace.session.disk() else {
             return;
         };
 
@@ -254,13 +257,13 @@ impl<W: Playable> App<W> {
             Step::Back => {
                 if first_visible > first_available {
                     let new_last = last_visible.saturating_sub(RECORDS_PER_STEP);
-                    self.view.disk_scroll = Some(new_last.max(first_available));
+                    self.workspace.view.disk_scroll = Some(new_last.max(first_available));
                 }
             }
             Step::Forward => {
                 let new_last = last_visible + RECORDS_PER_STEP;
                 let reaches_newest = new_last + 1 >= record_count;
-                self.view.disk_scroll = if reaches_newest { None } else { Some(new_last) };
+                self.workspace.view.disk_scroll = if reaches_newest { None } else { Some(new_last) };
             }
         }
     }
@@ -268,16 +271,17 @@ impl<W: Playable> App<W> {
     /// Scrolls the logs. `log_scroll` is the first visible index, or `None` to follow their end.
     fn scroll_logs(&mut self, step: Step) {
         const ENTRIES_PER_STEP: u64 = 3;
-        let Some(visible) = draw::visible_log_indices(&self.frame_input(), self.screen_area()) else {
+        let Some(visible) = draw::visible_log_indices(&self.frame_input(), self.workspace.screen_area())
+        else {
             return;
         };
-        let nodes = self.session.snapshot().nodes.iter();
+        let nodes = self.workspace.session.snapshot().nodes.iter();
         let last_index = nodes
             .map(|node| node.log.last_index().number())
             .max()
             .unwrap_or(0);
 
-        self.view.log_scroll = match step {
+        self.workspace.view.log_scroll = match step {
             Step::Back => Some(visible.start().saturating_sub(ENTRIES_PER_STEP).max(1)),
             Step::Forward if visible.end() + ENTRIES_PER_STEP >= last_index => None,
             Step::Forward => Some(visible.start() + ENTRIES_PER_STEP),
@@ -286,8 +290,13 @@ impl<W: Playable> App<W> {
 
     /// Returns the action of the key bar's hint at this position.
     fn key_bar_action_at(&self, position: Position) -> Option<Action> {
-        let hints = self.key_bar_hints(self.size.width);
-        let key_name = draw::find_clicked_key(&self.frame_input(), &hints, self.screen_area(), position)?;
+        let hints = self.key_bar_hints(self.workspace.size.width);
+        let key_name = draw::find_clicked_key(
+            &self.frame_input(),
+            &hints,
+            self.workspace.screen_area(),
+            position,
+        )?;
 
         let key = keymap::parse_key(&key_name).ok()?;
         keymap::action(self.mode(), key.press()?)
@@ -297,7 +306,7 @@ impl<W: Playable> App<W> {
     fn hit_test(&self, place: Place) -> Hit {
         draw::hit_test_screen(
             &self.frame_input(),
-            self.screen_area(),
+            self.workspace.screen_area(),
             Position::new(place.column, place.row),
         )
     }

@@ -12,8 +12,8 @@ use raft_simulator::__private::ServerNames;
 
 use super::App;
 use super::opening::NavigationKind;
+use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
-use crate::activity::{UserActivity, context};
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::action::{LogEdit, Outcome};
@@ -22,6 +22,7 @@ use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
 use crate::store::files::ClusterSource;
 use crate::store::open::ResolvedOpenRequest;
+use crate::workspace::toast::CanThisHappenVerdict;
 
 /// The wall time limit for a search on a web page, where `Esc` can't interrupt it.
 const PAGE_SEARCH_LIMIT: Duration = Duration::from_secs(3);
@@ -36,27 +37,27 @@ struct SearchOutcome {
 impl<W: Playable> App<W> {
     /// Shows a warning if Raft can't reach the state that was opened.
     pub(super) fn warn_if_start_is_unreachable(&mut self) {
-        if !self.session.has_impossible_start() {
+        if !self.workspace.session.has_impossible_start() {
             return;
         }
 
-        if let Some(reason) = possible::objection(self.session.snapshot()) {
-            self.show_unreachable_verdict(&self.server_names().replace_usual_names(&reason));
+        if let Some(reason) = possible::objection(self.workspace.session.snapshot()) {
+            self.show_unreachable_verdict(&self.workspace.server_names().replace_usual_names(&reason));
         }
     }
 
     /// Opens a cluster with the logs that the user has typed.
     pub(super) fn open_typed_logs(&mut self, state: State) {
         match self.open(Opening::Logs(state, None)) {
-            Ok(()) => self.session.count_user_action(),
-            Err(error) => self.show_error(error),
+            Ok(()) => self.workspace.session.count_user_action(),
+            Err(error) => self.workspace.show_error(error),
         }
     }
 
     /// True if the cluster is nothing but typed logs: it has no commands, branches or bookmarks.
     pub(super) fn is_editing_logs(&self) -> bool {
-        let journey = self.session.journey();
-        let (_, _, end_of_branch) = self.session.position_and_branch_end();
+        let journey = self.workspace.session.journey();
+        let (_, _, end_of_branch) = self.workspace.session.position_and_branch_end();
         let is_untouched =
             end_of_branch.commands == 0 && journey.branches.is_empty() && journey.bookmarks.is_empty();
         is_untouched && self.has_typed_logs()
@@ -69,7 +70,13 @@ impl<W: Playable> App<W> {
 
     /// Returns `state` with the labels of the current run, such as its server names.
     fn apply_current_labels(&self, state: State) -> State {
-        let labels = self.session.story().labels().cloned().unwrap_or_default();
+        let labels = self
+            .workspace
+            .session
+            .story()
+            .labels()
+            .cloned()
+            .unwrap_or_default();
         typed::with_labels(state, labels)
     }
 
@@ -86,8 +93,8 @@ impl<W: Playable> App<W> {
         let remarks = self.format_state_remarks(state);
         match answer.answer {
             Verdict::Yes => {
-                let colon = self.toast_state.command_prefix();
-                self.show_notice_with_keys(
+                let colon = self.workspace.toast_state.command_prefix();
+                self.workspace.show_notice_with_keys(
                     format!("This state is possible.{remarks} {colon}possible shows how, and e edits it"),
                     format!("This state is possible.{remarks}"),
                 );
@@ -96,16 +103,16 @@ impl<W: Playable> App<W> {
             Verdict::Never if typed::can_occur_in_larger_cluster(&unnamed_state) => {
                 const HEADLINE: &str = "These logs occur only in a larger cluster.";
                 let advice = format!("`/ ?` adds a server.{remarks}");
-                self.show_notice(format!("{HEADLINE} {advice}"));
+                self.workspace.show_notice(format!("{HEADLINE} {advice}"));
                 self.store_verdict(HEADLINE, &advice);
             }
             Verdict::Never => {
-                let reason = self.server_names().replace_usual_names(&answer.reason);
+                let reason = self.workspace.server_names().replace_usual_names(&answer.reason);
                 self.show_unreachable_verdict(&format!("{reason}{remarks}"));
             }
             _ => {
                 let text = "A short search found no run that leads to this state, and no reason against one";
-                self.show_notice(text);
+                self.workspace.show_notice(text);
                 self.store_verdict(text, "");
             }
         }
@@ -119,14 +126,14 @@ impl<W: Playable> App<W> {
         }
 
         // Ask the cluster and not `state`, because an edit keeps the votes of a run.
-        if let Ok(opened_state) = possible::plain_state(self.session.snapshot()) {
+        if let Ok(opened_state) = possible::plain_state(self.workspace.session.snapshot()) {
             remarks.extend(typed::describe_implied_votes(
                 &self.apply_current_labels(opened_state),
             ));
         }
 
         // The keys count servers from 1, even if their names count from 0.
-        if let Some(first_name) = self.server_names().custom_name(NodeId::new(1))
+        if let Some(first_name) = self.workspace.server_names().custom_name(NodeId::new(1))
             && first_name.ends_with('0')
         {
             remarks.push(format!("The key 1 picks {first_name}."));
@@ -138,16 +145,15 @@ impl<W: Playable> App<W> {
     /// Shows an error that Raft can't reach the current state. It stays until the user acts.
     fn show_unreachable_verdict(&mut self, reason: &str) {
         const HEADLINE: &str = "Raft can't reach this state.";
-        self.activity_context()
-            .show_lasting_error(format!("{HEADLINE} {reason}"));
+        self.workspace.show_lasting_error(format!("{HEADLINE} {reason}"));
         self.store_verdict(HEADLINE, reason);
     }
 
     /// Stores the current toast's headline and reason separately, for the web page. Must be called
     /// after the toast is shown, because a new toast clears the verdict.
     fn store_verdict(&mut self, headline: &str, reason: &str) {
-        let toast = self.view.toast.as_ref();
-        self.toast_state.verdict = toast.map(|toast| context::CanThisHappenVerdict {
+        let toast = self.workspace.view.toast.as_ref();
+        self.workspace.toast_state.verdict = toast.map(|toast| CanThisHappenVerdict {
             headline: headline.to_owned(),
             reason: reason.to_owned(),
             is_bad: toast.is_error,
@@ -156,17 +162,17 @@ impl<W: Playable> App<W> {
 
     /// Edits the selected server at the cursor in the logs, or shows why that is impossible.
     pub(super) fn edit_logs(&mut self, edit: LogEdit) {
-        let cursor = self.view.finger().flatten();
-        let selected = self.view.selected(self.session.snapshot());
+        let cursor = self.workspace.view.finger().flatten();
+        let selected = self.workspace.view.selected(self.workspace.session.snapshot());
         let new_cursor = match self.try_edit_logs(edit, selected, cursor) {
             Ok(new_cursor) => new_cursor,
-            Err(error) => return self.show_error(error),
+            Err(error) => return self.workspace.show_error(error),
         };
-        self.session.count_user_action();
+        self.workspace.session.count_user_action();
 
         // The edit has opened a new cluster, which has reset the selection and closed the cursor.
-        self.view.selection = selected.map_or(Selection::Leader, Selection::Node);
-        self.view.overlay = Some(Overlay::Point(new_cursor));
+        self.workspace.view.selection = selected.map_or(Selection::Leader, Selection::Node);
+        self.workspace.view.overlay = Some(Overlay::Point(new_cursor));
     }
 
     /// Edits one server, and opens a cluster with the result. Returns the new cursor.
@@ -176,8 +182,8 @@ impl<W: Playable> App<W> {
         server_id: Option<NodeId>,
         cursor: Option<LogIndex>,
     ) -> Result<Option<LogIndex>, String> {
-        self.activity.check_may_ask_possibility(&self.view)?;
-        let mut state = possible::plain_state(self.session.snapshot()).map_err(
+        self.activity.check_may_ask_possibility(&self.workspace.view)?;
+        let mut state = possible::plain_state(self.workspace.session.snapshot()).map_err(
             |_| "Only logs without snapshots, changes of the members and broken rules can be edited",
         )?;
         let server = state
@@ -207,16 +213,21 @@ impl<W: Playable> App<W> {
 
     /// Opens the cluster again with one server changed. `state` describes the result.
     fn reopen_with_edited_server(&mut self, server: &EditedServer, state: State) -> Result<(), String> {
-        let current_run = self.files.get_mut().capture_run(self.session.world_mut());
+        let current_run = self
+            .workspace
+            .files
+            .get_mut()
+            .capture_run(self.workspace.session.world_mut());
         let current_run = current_run.ok_or("The logs of your own programs can't be edited")?;
-        let mut save = typed::edit_with_implied_votes(&current_run.save, server, self.machine_vtable())
-            .map_err(|error| error.to_string())?;
+        let mut save =
+            typed::edit_with_implied_votes(&current_run.save, server, self.workspace.machine_vtable())
+                .map_err(|error| error.to_string())?;
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
         let navigation_kind = self.is_editing_logs().then_some(NavigationKind::NextEdit);
-        let previous_notes = self.view.notes.clone();
-        let has_labels = self.session.story().labels().is_some();
+        let previous_notes = self.workspace.view.notes.clone();
+        let has_labels = self.workspace.session.story().labels().is_some();
         self.replace_cluster(
             |files| {
                 let labels = has_labels.then(|| typed::table_labels_of(&state));
@@ -227,8 +238,8 @@ impl<W: Playable> App<W> {
         )?;
 
         // If the notes are the same, stay at the current one.
-        if self.view.notes.steps == previous_notes.steps {
-            self.view.notes = previous_notes;
+        if self.workspace.view.notes.steps == previous_notes.steps {
+            self.workspace.view.notes = previous_notes;
         }
         Ok(())
     }
@@ -236,12 +247,17 @@ impl<W: Playable> App<W> {
     /// Answers whether the selected server can lead next, or whether the entry at the cursor can be
     /// lost or committed.
     pub(super) fn answer_possibility_at_cursor(&mut self, outcome: Outcome) {
-        let cluster = self.session.snapshot();
-        let Some(node) = self.view.selected(cluster).and_then(|id| cluster.node(id)) else {
+        let cluster = self.workspace.session.snapshot();
+        let Some(node) = self
+            .workspace
+            .view
+            .selected(cluster)
+            .and_then(|id| cluster.node(id))
+        else {
             return;
         };
 
-        let cursor = self.view.finger().flatten();
+        let cursor = self.workspace.view.finger().flatten();
         let position = cursor.and_then(|index| node.log.position_at(index));
         let entry = position.map(|position| possible::Entry {
             term: position.term.number(),
@@ -253,8 +269,8 @@ impl<W: Playable> App<W> {
             (Outcome::Lost, Some(entry)) => self.answer_possibility_question(Question::Lost(entry)),
             (Outcome::Committed, Some(entry)) => self.answer_possibility_question(Question::Committed(entry)),
             (Outcome::Lost | Outcome::Committed, None) => {
-                self.show_error("Select an entry with ← and → first");
-                self.activity_context()
+                self.workspace.show_error("Select an entry with ← and → first");
+                self.workspace
                     .set_toast_text_for_buttons("Click an entry first".to_owned());
             }
         }
@@ -266,7 +282,7 @@ impl<W: Playable> App<W> {
         let labelled_state = self.apply_current_labels(State::default());
         match typed::parse_question_about(&labelled_state, text) {
             Ok(parsed) => self.search_and_show_answer(parsed.question, parsed.fallback_notice()),
-            Err(error) => self.show_error(error),
+            Err(error) => self.workspace.show_error(error),
         }
     }
 
@@ -279,7 +295,7 @@ impl<W: Playable> App<W> {
     /// question. If there is a `remark`, it is shown in place of the question.
     fn search_and_show_answer(&mut self, question: Question, remark: Option<&str>) {
         // Opening the run can replace the cluster, and its server names with it.
-        let names = self.server_names().clone();
+        let names = self.workspace.server_names().clone();
         let heading = match remark {
             Some(remark) => remark.to_owned(),
             None => names.replace_usual_names(&question.sentence()),
@@ -287,17 +303,17 @@ impl<W: Playable> App<W> {
 
         let SearchOutcome { answer, can_branch } = match self.search_for_possibility_answer(question) {
             Ok(outcome) => outcome,
-            Err(error) => return self.show_error(error),
+            Err(error) => return self.workspace.show_error(error),
         };
         let result = self.open_answer_run(&answer, question, can_branch);
         if let Err(error) = result {
-            return self.show_error(error);
+            return self.workspace.show_error(error);
         }
 
         // A survey has several lines, so a terminal shows it in a window.
-        if answer.is_survey() && self.view.host == Host::Terminal {
+        if answer.is_survey() && self.workspace.view.host == Host::Terminal {
             self.windows.why.clear_arrival_preview();
-            self.view.overlay = Some(Overlay::Because(Box::new(Because {
+            self.workspace.view.overlay = Some(Overlay::Because(Box::new(Because {
                 thing: heading,
                 cause: Cause::Untold(names.replace_usual_names(&answer.sentence())),
                 asked_in: None,
@@ -314,15 +330,16 @@ impl<W: Playable> App<W> {
         if answer.run.is_some() {
             key_hint = format!(
                 " {} plays the run",
-                self.toast_state.key_or_command_for("notes on")
+                self.workspace.toast_state.key_or_command_for("notes on")
             );
             button_hint = " ▶ plays the run.";
         }
 
         let answer_line = names.replace_usual_names(&answer.sentence()).replace('\n', " ");
         let text = format!("{heading} {answer_line}");
-        self.show_notice_with_keys(format!("{text}{key_hint}"), format!("{text}{button_hint}"));
-        self.activity_context().prolong_toast();
+        self.workspace
+            .show_notice_with_keys(format!("{text}{key_hint}"), format!("{text}{button_hint}"));
+        self.workspace.prolong_toast();
 
         let (verdict, reason) = answer.headline();
         let headline = format!("{heading} {}", names.replace_usual_names(&verdict));
@@ -333,15 +350,19 @@ impl<W: Playable> App<W> {
     /// Searches until the question is answered, the user stops the search, or a web page runs out
     /// of time.
     fn search_for_possibility_answer(&mut self, question: Question) -> Result<SearchOutcome, String> {
-        self.activity.check_may_ask_possibility(&self.view)?;
-        let run = self.files.get_mut().capture_run(self.session.world_mut());
+        self.activity.check_may_ask_possibility(&self.workspace.view)?;
+        let run = self
+            .workspace
+            .files
+            .get_mut()
+            .capture_run(self.workspace.session.world_mut());
         let save = run.ok_or("This can't be asked about your own programs")?.save;
 
-        let time_limit = match self.view.host {
-            Host::Page => Some(self.session.start_wall_time_limit(PAGE_SEARCH_LIMIT)),
+        let time_limit = match self.workspace.view.host {
+            Host::Page => Some(self.workspace.session.start_wall_time_limit(PAGE_SEARCH_LIMIT)),
             Host::Terminal => None,
         };
-        let mut work = self.session.start_progress_tracker("searching");
+        let mut work = self.workspace.session.start_progress_tracker("searching");
         let mut may_continue = || {
             let is_still_wanted = work.goes_on(VirtualTime::default());
             is_still_wanted && time_limit.as_ref().is_none_or(|has_time_left| has_time_left())
@@ -361,18 +382,19 @@ impl<W: Playable> App<W> {
         question: Question,
         can_branch: bool,
     ) -> Result<(), String> {
-        let Some(save) = typed::answer_to_scene(answer, question, self.session.story().names()) else {
+        let Some(save) = typed::answer_to_scene(answer, question, self.workspace.session.story().names())
+        else {
             return Ok(());
         };
 
         if can_branch {
             self.set_lecture_aside();
-            let has_branched = self.session.add_branch_with_commands(&save.then);
+            let has_branched = self.workspace.session.add_branch_with_commands(&save.then);
             if has_branched {
-                self.view.overlay = None;
-                self.view.pace = Pace::Paused;
-                if let (UserActivity::Free(free_play), mut cx) = self.activity_and_context() {
-                    free_play.attach_answer_notes_to_branch(&mut cx, save.notes);
+                self.workspace.view.overlay = None;
+                self.workspace.view.pace = Pace::Paused;
+                if let UserActivity::Free(free_play) = &mut self.activity {
+                    free_play.attach_answer_notes_to_branch(&mut self.workspace, save.notes);
                 }
                 return Ok(());
             }
@@ -380,10 +402,13 @@ impl<W: Playable> App<W> {
 
         // The page's address holds the logs and the question. Read the logs before they are
         // replaced.
-        let question_opening = possible::plain_state(self.session.snapshot())
+        let question_opening = possible::plain_state(self.workspace.session.snapshot())
             .map(|state| Opening::Logs(self.apply_current_labels(state), Some(question)));
 
-        let run = labelled(SavedRun::from(save), self.session.story().labels().cloned());
+        let run = labelled(
+            SavedRun::from(save),
+            self.workspace.session.story().labels().cloned(),
+        );
         self.open(Opening::Run(Box::new(run)))?;
         if let UserActivity::Free(free_play) = &mut self.activity {
             free_play.is_answer = true;

@@ -44,27 +44,31 @@ fn starts_at_first_note(past: &Past, notes: &[Note]) -> bool {
 impl<W: Playable> App<W> {
     /// Starts to recover the past of the cluster, if its save has one.
     pub(super) fn begin_recovering_past(&mut self, pose: Pose) {
-        self.recovery = None;
-        let Some(past) = self.session.world_mut().replace_past(None) else {
+        self.workspace.recovery = None;
+        let Some(past) = self.workspace.session.world_mut().replace_past(None) else {
             return;
         };
 
         // Return to the note that was shown when the run was saved.
-        if past.note < self.view.notes.steps.len() {
-            self.view.notes.current = past.note;
-            self.view.notes.is_answered = past.is_answered;
+        if past.note < self.workspace.view.notes.steps.len() {
+            self.workspace.view.notes.current = past.note;
+            self.workspace.view.notes.is_answered = past.is_answered;
         }
 
         if let UserActivity::Free(free_play) = &mut self.activity
-            && !starts_at_first_note(&past, &self.view.notes.steps)
+            && !starts_at_first_note(&past, &self.workspace.view.notes.steps)
         {
             free_play.playback.start_within_run();
         }
 
-        match self.files.get().create_cluster_at_start_of_past(&past) {
+        match self.workspace.files.get().create_cluster_at_start_of_past(&past) {
             Ok(mut initial_world) => {
-                label(&mut initial_world, self.session.story().labels().cloned());
-                self.recovery = Some(Box::new(SessionHistoryRecovery::new(initial_world, past, pose)));
+                label(
+                    &mut initial_world,
+                    self.workspace.session.story().labels().cloned(),
+                );
+                self.workspace.recovery =
+                    Some(Box::new(SessionHistoryRecovery::new(initial_world, past, pose)));
             }
             Err(error) => self.apply_recovery_result(Err(error.to_string())),
         }
@@ -78,8 +82,11 @@ impl<W: Playable> App<W> {
     /// Blocks until the whole past is recovered. If the user cancels or time runs out, continues
     /// without the past.
     pub(super) fn block_until_past_recovered(&mut self) {
-        let mut work = self.session.start_progress_tracker("recovering the past");
-        while self.recovery.is_some() {
+        let mut work = self
+            .workspace
+            .session
+            .start_progress_tracker("recovering the past");
+        while self.workspace.recovery.is_some() {
             let is_cancelled = !work.goes_on(VirtualTime::default());
             if is_cancelled && work.has_timed_out() {
                 return self.cancel_recovery(format!(
@@ -98,22 +105,22 @@ impl<W: Playable> App<W> {
 
     /// Stops the running recovery, and continues with the stored state alone.
     fn cancel_recovery(&mut self, reason: String) {
-        self.recovery = None;
+        self.workspace.recovery = None;
         self.apply_recovery_result(Err(reason));
     }
 
     /// Removes the toast with the progress of the recovery, as the next frame would.
     pub(super) fn clear_recovery_progress_toast(&mut self) {
         // The progress toast is created with no time left.
-        if self.toast_state.time_left.is_zero() {
-            self.view.toast = None;
+        if self.workspace.toast_state.time_left.is_zero() {
+            self.workspace.view.toast = None;
         }
     }
 
     /// Waits briefly for the recovery if `action` needs the past. Returns true if the action can be
     /// executed now. `Esc` cancels the recovery instead.
     pub(super) fn wait_for_recovery_before_action(&mut self, action: &Action) -> bool {
-        if self.recovery.is_none() {
+        if self.workspace.recovery.is_none() {
             return true;
         }
 
@@ -143,26 +150,27 @@ impl<W: Playable> App<W> {
     /// is running afterwards.
     pub(super) fn try_finish_recovery(&mut self) -> bool {
         self.advance_recovery(TIME_LIMIT_PER_ACTION);
-        self.recovery.is_none()
+        self.workspace.recovery.is_none()
     }
 
     /// Advances any running recovery until it ends, or until `time_limit` of wall time has passed.
     fn advance_recovery(&mut self, time_limit: Duration) {
-        let Some(mut recovery) = self.recovery.take() else {
+        let Some(mut recovery) = self.workspace.recovery.take() else {
             return;
         };
 
-        let is_complete = match recovery.continue_replay(self.session.start_wall_time_limit(time_limit)) {
-            Ok(is_complete) => is_complete,
-            Err(reason) => return self.apply_recovery_result(Err(reason)),
-        };
+        let is_complete =
+            match recovery.continue_replay(self.workspace.session.start_wall_time_limit(time_limit)) {
+                Ok(is_complete) => is_complete,
+                Err(reason) => return self.apply_recovery_result(Err(reason)),
+            };
 
         if is_complete {
-            let recovery_result = recovery.replace_stored_session(&mut self.session);
+            let recovery_result = recovery.replace_stored_session(&mut self.workspace.session);
             self.apply_recovery_result(recovery_result);
         } else {
             self.show_recovery_progress(&recovery);
-            self.recovery = Some(recovery);
+            self.workspace.recovery = Some(recovery);
         }
     }
 
@@ -170,43 +178,48 @@ impl<W: Playable> App<W> {
     /// that it is not written to the journal.
     fn show_recovery_progress(&mut self, recovery: &SessionHistoryRecovery<W>) {
         let (now, end) = recovery.progress();
-        self.view.toast = Some(Toast {
+        self.workspace.view.toast = Some(Toast {
             text: format!("Recovering the past: {now} of {end} s. Esc continues without it"),
             for_buttons: None,
             is_error: false,
         });
-        self.toast_state.time_left = Duration::ZERO;
+        self.workspace.toast_state.time_left = Duration::ZERO;
     }
 
     /// Adopts the recovered past. After a failure, pauses at the stored state and says why.
     fn apply_recovery_result(&mut self, recovery_result: Result<Past, String>) {
         // Check for a task first, because a task is dropped together with its past.
-        let had_task = self.files.get().task_end_time().is_some();
+        let had_task = self.workspace.files.get().task_end_time().is_some();
         let has_failed = recovery_result.is_err();
 
-        self.files.get_mut().adopt_past(recovery_result.as_ref().ok());
+        self.workspace
+            .files
+            .get_mut()
+            .adopt_past(recovery_result.as_ref().ok());
         if has_failed {
             self.detach_from_save_and_task();
         }
 
         // Refresh everything that depends on the task or on the past.
-        self.view.permitted = self.files.get().permitted_command_kinds();
-        self.session.end_at(self.files.get().task_end_time());
-        self.view.violation = self.session.violation();
+        self.workspace.view.permitted = self.workspace.files.get().permitted_command_kinds();
+        self.workspace
+            .session
+            .end_at(self.workspace.files.get().task_end_time());
+        self.workspace.view.violation = self.workspace.session.violation();
         self.refresh_view();
         if has_failed {
-            self.view.pace = Pace::Paused;
+            self.workspace.view.pace = Pace::Paused;
         }
 
         // The recovery itself must not count as a change that needs an automatic save.
-        if self.session.user_action_count() == 0 {
-            let saved_version = self.autosave.saver.continued_version;
-            self.activity_context().reset_autosave(saved_version);
+        if self.workspace.session.user_action_count() == 0 {
+            let saved_version = self.workspace.autosave.saver.continued_version;
+            self.workspace.reset_autosave(saved_version);
         }
 
         if let Err(reason) = recovery_result {
             let task_suffix = if had_task { " or task" } else { "" };
-            self.activity_context().show_lasting_error(format!(
+            self.workspace.show_lasting_error(format!(
                 "This is the stored state without its past{task_suffix}, because {reason}"
             ));
         }
@@ -215,14 +228,14 @@ impl<W: Playable> App<W> {
     /// Turns a run whose past could not be recovered into free play that belongs to no save.
     fn detach_from_save_and_task(&mut self) {
         // The save still has the past that this run lacks, so the run must not replace the save.
-        self.autosave.saver.continued_version = None;
-        if let Some(named_save) = &mut self.autosave.user_named_save {
+        self.workspace.autosave.saver.continued_version = None;
+        if let Some(named_save) = &mut self.workspace.autosave.user_named_save {
             named_save.stamp = None;
         }
 
         if matches!(self.activity, UserActivity::Task(_)) {
             self.activity = UserActivity::default();
-            self.view.assignment = None;
+            self.workspace.view.assignment = None;
         }
     }
 
@@ -241,20 +254,20 @@ impl<W: Playable> App<W> {
             events: script.after.unwrap_or(u32::MAX),
             back_to: None,
         });
-        self.pending_run_replay.script = Some(Box::new(script));
+        self.workspace.pending_run_replay.script = Some(Box::new(script));
     }
 
     /// Warns if the replay of a script has not reached the recorded state. If the script has no
     /// such state, warns if another version of the simulator recorded it.
     pub(super) fn warn_if_replay_differs(&mut self, script: &Script) {
         match script.expected() {
-            Some(expected_state) if expected_state != Fingerprint::of(self.session.snapshot()) => {
-                self.activity_context().show_lasting_error(
+            Some(expected_state) if expected_state != Fingerprint::of(self.workspace.session.snapshot()) => {
+                self.workspace.show_lasting_error(
                     "This is not the recorded run: here its commands lead to another state".to_owned(),
                 );
             }
             None if script.is_of_other_simulator() => {
-                self.activity_context().show_lasting_error(
+                self.workspace.show_lasting_error(
                     "Another version recorded these commands, so this run can differ from that one"
                         .to_owned(),
                 );

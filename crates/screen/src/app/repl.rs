@@ -57,9 +57,9 @@ pub struct Repl<'a, W: Playable> {
 impl<'a, W: Playable> Repl<'a, W> {
     /// Creates the prompt. Nothing is printed before [`begin`](Self::begin).
     pub fn new(app: &'a mut App<W>, is_paused: bool, format_json_report: JsonReportFn<W>) -> Self {
-        app.toast_state.is_at_prompt = true;
-        app.is_laid_out_by_host = true;
-        app.view.pace = Pace::Paused;
+        app.workspace.toast_state.is_at_prompt = true;
+        app.workspace.is_laid_out_by_host = true;
+        app.workspace.view.pace = Pace::Paused;
 
         Self {
             runner: LineRunner::new(app),
@@ -80,11 +80,11 @@ impl<'a, W: Playable> Repl<'a, W> {
     pub fn begin(&mut self, startup_lines: &[String]) -> ReplReply {
         self.print_updates();
 
-        let is_piped = std::mem::replace(&mut self.runner.app.toast_state.is_in_script, true);
+        let is_piped = std::mem::replace(&mut self.runner.app.workspace.toast_state.is_in_script, true);
         self.runner.is_running_startup_lines = true;
         let result = startup_lines.iter().try_for_each(|line| self.execute_line(line));
         self.runner.is_running_startup_lines = false;
-        self.runner.app.toast_state.is_in_script = is_piped;
+        self.runner.app.workspace.toast_state.is_in_script = is_piped;
 
         if result.is_ok() {
             self.run_until_settled_if_needed(true);
@@ -104,7 +104,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         expect(dead_code, reason = "only the terminal calls it")
     )]
     pub(crate) const fn set_piped(&mut self, is_piped: bool) {
-        self.runner.app.toast_state.is_in_script = is_piped;
+        self.runner.app.workspace.toast_state.is_in_script = is_piped;
     }
 
     /// Sets the width of the terminal, for the next answer.
@@ -123,7 +123,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         expect(dead_code, reason = "only the terminal calls it")
     )]
     pub(crate) fn postpone_autosave(&mut self) {
-        self.runner.app.autosave.saver.postpone_save();
+        self.runner.app.workspace.autosave.saver.postpone_save();
     }
 
     /// Describes what a line would do, or returns `None` if that is obvious from the line itself.
@@ -132,7 +132,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         expect(dead_code, reason = "only the terminal calls it")
     )]
     pub(crate) fn preview_line(&self, line: &str) -> Option<String> {
-        palette::preview_surprising_line(line, &self.runner.app.command_scope())
+        palette::preview_surprising_line(line, &self.runner.app.workspace.command_scope())
     }
 
     /// Ends a piped script: lets its last command take effect, and returns the remaining output.
@@ -153,7 +153,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     pub fn complete_line(&self, partial_line: &str) -> Vec<String> {
         let app = &*self.runner.app;
         let Some((verb @ ("open" | "load"), name_prefix)) = partial_line.split_once(' ') else {
-            return palette::list_prompt_completions(partial_line, &app.command_scope());
+            return palette::list_prompt_completions(partial_line, &app.workspace.command_scope());
         };
 
         let matching_saves = app
@@ -167,7 +167,7 @@ impl<'a, W: Playable> Repl<'a, W> {
 
     /// Pauses time, and takes all the output since the last reply, together with any error.
     fn finish_reply(&mut self, result: Result<(), LineError>) -> ReplReply {
-        self.runner.app.pause();
+        self.runner.app.workspace.pause();
         self.print_updates();
 
         ReplReply {
@@ -185,7 +185,11 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         // Listing the contents of the state machines is slow, so skip it if the reply needs none.
         let omits_contents = !self.may_need_machine_contents(&parsed.intent);
-        self.runner.app.session.set_omits_machine_contents(omits_contents);
+        self.runner
+            .app
+            .workspace
+            .session
+            .set_omits_machine_contents(omits_contents);
 
         // During `--do`, let the earlier lines take effect before the cluster is printed or saved.
         let reply_kind = ReplReplyKind::from_intent(&parsed.intent);
@@ -233,8 +237,8 @@ impl<'a, W: Playable> Repl<'a, W> {
     fn may_need_machine_contents(&self, intent: &PaletteIntent) -> bool {
         let app = &*self.runner.app;
         let is_plain_free_play = matches!(app.activity, UserActivity::Free(_))
-            && app.view.notes.steps.is_empty()
-            && !app.machine_vtable().is_custom_machine();
+            && app.workspace.view.notes.steps.is_empty()
+            && !app.workspace.machine_vtable().is_custom_machine();
         let is_cluster_command = matches!(intent, PaletteIntent::Action(Action::Do(_)));
         !(is_plain_free_play && is_cluster_command)
     }
@@ -251,7 +255,7 @@ impl<'a, W: Playable> Repl<'a, W> {
             .on_success
             .or_else(|| self.format_old_leader_hint(parsed));
         let cluster_number_before = self.runner.run_position().cluster_number;
-        let command_count_before = self.runner.app.session.commands().len();
+        let command_count_before = self.runner.app.workspace.session.commands().len();
 
         self.runner
             .execute_line(parsed)
@@ -259,11 +263,11 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         // A note would play over many frames. Turning a second time skips to its end.
         let turns_notes = matches!(parsed.intent, PaletteIntent::Action(Action::TurnNotes(_)));
-        if turns_notes && self.runner.app.view.pace == Pace::Running {
+        if turns_notes && self.runner.app.workspace.view.pace == Pace::Running {
             self.runner.app.turn_notes(Step::Forward);
             self.runner.refresh_and_collect_toasts();
         }
-        self.runner.app.view.pace = Pace::Paused;
+        self.runner.app.workspace.view.pace = Pace::Paused;
 
         let has_opened_cluster = self.runner.run_position().cluster_number != cluster_number_before;
         if has_opened_cluster {
@@ -301,7 +305,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// True if the latest line gave a command that counts as a single step: any command in manual
     /// mode, or a command that triggers one event while time is paused.
     fn has_single_stepped(&self, command_count_before: usize) -> bool {
-        let session = &self.runner.app.session;
+        let session = &self.runner.app.workspace.session;
         let mut new_commands = session.commands().iter().skip(command_count_before);
         let Some(last_command) = new_commands.next_back() else {
             return false;
@@ -325,7 +329,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// because only that server refuses it.
     fn add_server_suggestion_to_error(&self, parsed: &ParsedLine, error: LineError) -> LineError {
         let scope = self.runner.command_scope();
-        if self.runner.app.toast_state.reports_missing_leader
+        if self.runner.app.workspace.toast_state.reports_missing_leader
             && let PaletteIntent::Action(Action::Do(request)) = &parsed.intent
             && let Some(server) = scope.cluster.nodes.iter().find(|node| node.is_up())
             && let Some(suggested_line) =
@@ -368,9 +372,10 @@ impl<'a, W: Playable> Repl<'a, W> {
         }
 
         let app = &*self.runner.app;
-        let (_, _, branch_end) = app.session.position_and_branch_end();
-        let is_new_cluster =
-            branch_end.at.nanos() == 0 && app.view.notes.steps.is_empty() && !app.scene().is_about_logs();
+        let (_, _, branch_end) = app.workspace.session.position_and_branch_end();
+        let is_new_cluster = branch_end.at.nanos() == 0
+            && app.workspace.view.notes.steps.is_empty()
+            && !app.scene().is_about_logs();
         let needs_first_election = has_opened_cluster && is_new_cluster;
 
         if self.runner.has_unsettled_commands() || needs_first_election {
@@ -384,12 +389,12 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         // If time can't run, the action shows the reason and leaves the view paused.
         self.runner.app.dispatch_if_supported(Action::Run);
-        if self.runner.app.view.pace == Pace::Paused {
+        if self.runner.app.workspace.view.pace == Pace::Paused {
             return;
         }
 
         // The prompt has no frames, so the runner advances the time instead of the view.
-        self.runner.app.view.pace = Pace::Paused;
+        self.runner.app.workspace.view.pace = Pace::Paused;
         self.runner.run_until_settled();
         self.print_current_situation();
     }
@@ -397,16 +402,17 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// Executes a line that goes to another moment, and prints the event or the situation there.
     fn execute_time_travel(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
         self.print_updates();
-        let story_line_before = self.runner.app.session.here();
-        let was_mirrored = self.runner.app.session.is_mirrored_to_data_folder();
+        let story_line_before = self.runner.app.workspace.session.here();
+        let was_mirrored = self.runner.app.workspace.session.is_mirrored_to_data_folder();
 
         self.runner.execute_line(parsed)?;
         self.finish_running_to_next_event();
 
         let app = &mut *self.runner.app;
-        let has_stopped_mirroring = was_mirrored && !app.session.is_mirrored_to_data_folder();
+        let has_stopped_mirroring = was_mirrored && !app.workspace.session.is_mirrored_to_data_folder();
         if app.navigation_history.is_in_data_folder && has_stopped_mirroring {
-            app.show_notice("Your data folder keeps the later state, until you give a command here");
+            app.workspace
+                .show_notice("Your data folder keeps the later state, until you give a command here");
         }
 
         // Don't print the rows of the Story that were jumped over.
@@ -419,7 +425,7 @@ impl<'a, W: Playable> Repl<'a, W> {
                 | PaletteIntent::Action(Action::NextLine | Action::PreviousLine | Action::ToMark(_))
         );
         if steps_to_event
-            && let Some(story_line) = self.runner.app.session.here()
+            && let Some(story_line) = self.runner.app.workspace.session.here()
             && Some(story_line) != story_line_before
         {
             story::print_event(&input, story_line, &mut self.reply.printout);
@@ -434,14 +440,14 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// and pauses. Gives up if the search takes too long, or if the user cancels it.
     fn finish_running_to_next_event(&mut self) {
         let app = &mut *self.runner.app;
-        let mut has_time_left = app.session.start_wait_timer();
-        while app.view.pace == Pace::ToNextLine && has_time_left() {
+        let mut has_time_left = app.workspace.session.start_wait_timer();
+        while app.workspace.view.pace == Pace::ToNextLine && has_time_left() {
             let tick_outcome = app.advance_session_with_guide(Session::finish_line);
             app.handle_tick_result(tick_outcome);
             app.announce_new_branch();
         }
 
-        app.view.pace = Pace::Paused;
+        app.workspace.view.pace = Pace::Paused;
         self.runner.refresh_and_collect_toasts();
     }
 
@@ -461,13 +467,13 @@ impl<'a, W: Playable> Repl<'a, W> {
         app.wait_for_background_save(Duration::MAX);
 
         // The prompt can't show the dialog that asks whether to overwrite, so report an error.
-        let overlay = app.view.overlay.take();
+        let overlay = app.workspace.view.overlay.take();
         let scene_to_overwrite = app.windows.save_dialog.scene_to_overwrite(overlay.as_ref());
         if let Some(Overlay::Save(dialog)) = overlay
             && let Some(path) = dialog.overwrite
         {
             self.refused_save_name = Some(name.to_owned());
-            app.show_error(match scene_to_overwrite {
+            app.workspace.show_error(match scene_to_overwrite {
                 Some(scene) => format!(
                     "{path} is an included scene. Choose another name, such as `{}`",
                     suggest_name_instead_of_scene(scene)
@@ -478,7 +484,7 @@ impl<'a, W: Playable> Repl<'a, W> {
             });
         }
 
-        let error_toast = app.view.toast.take_if(|toast| toast.is_error);
+        let error_toast = app.workspace.view.toast.take_if(|toast| toast.is_error);
         self.runner.collect_toasts();
         match error_toast {
             Some(toast) => Err(LineError::new(&parsed.text, toast.text)),
@@ -510,8 +516,8 @@ impl<'a, W: Playable> Repl<'a, W> {
         let out = &mut self.reply.printout;
         match pane {
             PrintedPane::Json => {
-                let names = app.server_names().clone();
-                let json = (self.format_json_report)(app.session.world_mut(), &names);
+                let names = app.workspace.server_names().clone();
+                let json = (self.format_json_report)(app.workspace.session.world_mut(), &names);
                 out.push_verbatim(json);
             }
             PrintedPane::Status => {
@@ -525,8 +531,8 @@ impl<'a, W: Playable> Repl<'a, W> {
             }
             PrintedPane::Note => self.printed.print_note(&app.frame_input(), out),
             PrintedPane::Help(search) => {
-                help::print_help(search.as_deref(), &app.command_scope(), out);
-                if search.is_none() && app.view.assignment.is_some() {
+                help::print_help(search.as_deref(), &app.workspace.command_scope(), out);
+                if search.is_none() && app.workspace.view.assignment.is_some() {
                     out.push_text(help::TASK_HELP);
                 }
             }
@@ -534,13 +540,13 @@ impl<'a, W: Playable> Repl<'a, W> {
         }
 
         // Reset the view, so that the pane does not affect the output of later lines.
-        app.view.overlay = None;
-        app.view.zoom = None;
-        app.view.tab = Tab::Node;
-        app.view.shows_fields = false;
+        app.workspace.view.overlay = None;
+        app.workspace.view.zoom = None;
+        app.workspace.view.tab = Tab::Node;
+        app.workspace.view.shows_fields = false;
         app.close_outdated_explanation();
         if *pane == PrintedPane::Story {
-            app.session.show_only(None);
+            app.workspace.session.show_only(None);
         }
     }
 

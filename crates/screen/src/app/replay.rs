@@ -1,19 +1,9 @@
 //! Replays a recorded run before the user can act.
 
-use raft_play_files::save::script::Script;
-
 use super::App;
 use crate::cluster::session::{Playable, Recording};
 use crate::state::view::Pace;
 use crate::store::files::Repeat;
-
-/// A recorded run that must be replayed before the user can act.
-#[derive(Default)]
-pub(super) struct PendingRunReplay {
-    pub(super) run: Option<Repeat>,
-    /// The script of the run, if it has one. It records the state that the run must reach.
-    pub(super) script: Option<Box<Script>>,
-}
 
 impl<W: Playable> App<W> {
     /// Replays a recorded run up to its last moment, and pauses there.
@@ -28,27 +18,28 @@ impl<W: Playable> App<W> {
             until,
             events,
         } = recording;
-        let replay_result = self.session.replay(commands, until, events);
+        let replay_result = self.workspace.session.replay(commands, until, events);
 
-        self.session.set_at_note(false);
-        self.view.pace = Pace::Paused;
-        self.view.violation = self.session.violation();
+        self.workspace.session.set_at_note(false);
+        self.workspace.view.pace = Pace::Paused;
+        self.workspace.view.violation = self.workspace.session.violation();
         replay_result
     }
 
     /// Schedules a recorded run to be replayed by [`catch_up`](Self::catch_up), which can show its
     /// progress. If a run is scheduled already, the new commands are appended to it.
     pub fn repeat_later(&mut self, run: Repeat) {
-        let scheduled_run = self.pending_run_replay.run.take().unwrap_or_default();
+        let scheduled_run = self.workspace.pending_run_replay.run.take().unwrap_or_default();
         let mut commands = scheduled_run.commands;
         commands.extend(run.commands);
-        self.pending_run_replay.run = Some(Repeat { commands, ..run });
+        self.workspace.pending_run_replay.run = Some(Repeat { commands, ..run });
     }
 
     /// Replays the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
     /// the screen shows why. Also continues to recover the past of an opened save.
     pub fn catch_up(&mut self) {
-        let had_pending_work = self.recovery.is_some() || self.pending_run_replay.run.is_some();
+        let had_pending_work =
+            self.workspace.recovery.is_some() || self.workspace.pending_run_replay.run.is_some();
         self.advance_recovery_and_replay();
 
         // A paused screen gets no tick, so the goals of a task would wait for the next key.
@@ -63,12 +54,12 @@ impl<W: Playable> App<W> {
         self.advance_recovery_for_frame();
 
         // The recovered past replaces the session, so it must be complete before commands follow.
-        while self.recovery.is_some() && self.pending_run_replay.run.is_some() {
+        while self.workspace.recovery.is_some() && self.workspace.pending_run_replay.run.is_some() {
             self.advance_recovery_for_frame();
         }
 
-        let script = self.pending_run_replay.script.take();
-        let Some(run) = self.pending_run_replay.run.take() else {
+        let script = self.workspace.pending_run_replay.script.take();
+        let Some(run) = self.workspace.pending_run_replay.run.take() else {
             return;
         };
 
@@ -78,7 +69,7 @@ impl<W: Playable> App<W> {
             events: run.events,
         });
         if let Err(message) = replay_result {
-            self.show_error(message);
+            self.workspace.show_error(message);
         } else if let Some(time) = run.back_to {
             self.go_to_time(time);
         } else if let Some(script) = script {

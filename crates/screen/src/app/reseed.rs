@@ -22,8 +22,10 @@ impl<W: Playable> App<W> {
         } else {
             "the whole algorithm"
         };
-        if is_plain_figure_2(self.session.snapshot().settings.rules) == is_plain {
-            return self.show_notice(format!("This run follows {algorithm_name} already"));
+        if is_plain_figure_2(self.workspace.session.snapshot().settings.rules) == is_plain {
+            return self
+                .workspace
+                .show_notice(format!("This run follows {algorithm_name} already"));
         }
 
         let was_in_data_folder = self.navigation_history.is_in_data_folder;
@@ -44,7 +46,7 @@ impl<W: Playable> App<W> {
     pub(super) fn restart_with_seed(&mut self, seed: u64) {
         let was_in_data_folder = self.navigation_history.is_in_data_folder;
         let run_origin = self
-            .activity_context()
+            .workspace
             .capture_run_for_save()
             .and_then(|run| run.past?.start);
 
@@ -60,8 +62,12 @@ impl<W: Playable> App<W> {
     /// scene that the run began with, if any.
     fn reopen_with_seed(&mut self, scene: Option<String>, seed: u64) -> Result<(), String> {
         let initial_state = self.initial_state_of_run()?;
-        let reseeded_state =
-            reseed_initial_cluster(initial_state, self.session.story().labels(), scene, seed)?;
+        let reseeded_state = reseed_initial_cluster(
+            initial_state,
+            self.workspace.session.story().labels(),
+            scene,
+            seed,
+        )?;
 
         // Don't open it as typed logs, because their address has no seed.
         self.open_initial_state(reseeded_state, false)
@@ -72,14 +78,14 @@ impl<W: Playable> App<W> {
         match open_result {
             // Keep the toast that says that the new run has no files, which matters more.
             Ok(()) if was_in_data_folder => {}
-            Ok(()) => self.show_notice_with_keys(
+            Ok(()) => self.workspace.show_notice_with_keys(
                 format!(
                     "The run begins again, {change}. {} returns",
-                    self.toast_state.key_or_command_for("undo")
+                    self.workspace.toast_state.key_or_command_for("undo")
                 ),
                 format!("The run begins again, {change}."),
             ),
-            Err(message) => self.show_error(message),
+            Err(message) => self.workspace.show_error(message),
         }
     }
 
@@ -88,10 +94,7 @@ impl<W: Playable> App<W> {
     fn initial_state_of_run(&mut self) -> Result<Save, String> {
         const NO_SAVE_ERROR: &str = "Your own programs follow their own algorithm";
 
-        let SavedRun { save, past, .. } = self
-            .activity_context()
-            .capture_run_for_save()
-            .ok_or(NO_SAVE_ERROR)?;
+        let SavedRun { save, past, .. } = self.workspace.capture_run_for_save().ok_or(NO_SAVE_ERROR)?;
         if save.solution.is_some() {
             return Err("A task keeps its settings".to_owned());
         }
@@ -99,7 +102,7 @@ impl<W: Playable> App<W> {
         // A run without a past is still in its initial state.
         let Some(past) = past else { return Ok(save) };
 
-        let files = self.files.get_mut();
+        let files = self.workspace.files.get_mut();
         let mut initial_world = files.create_cluster_at_start_of_past(&past)?;
         let initial_run = files.capture_run(&mut initial_world).ok_or(NO_SAVE_ERROR)?;
         Ok(initial_run.save)
@@ -107,7 +110,7 @@ impl<W: Playable> App<W> {
 
     /// Replaces the cluster with `initial_state`, and keeps the labels of the current run.
     fn open_initial_state(&mut self, initial_state: Save, has_typed_logs: bool) -> Result<(), String> {
-        let labels = self.session.story().labels().cloned();
+        let labels = self.workspace.session.story().labels().cloned();
 
         let resolve = |files: &mut dyn ScreenFiles<W>| {
             let mut opened =

@@ -65,6 +65,7 @@ impl<W: Playable> App<W> {
     /// Creates the save dialog. It suggests the name under which the cluster was saved or opened.
     pub(super) fn new_save_dialog(&mut self) -> SaveDialog {
         let name = self
+            .workspace
             .autosave
             .user_named_save
             .as_ref()
@@ -81,9 +82,9 @@ impl<W: Playable> App<W> {
     pub(super) fn ask_to_overwrite(&mut self, name: &str, path: &Path) {
         self.windows.save_dialog = SaveDialogState {
             is_name_offered: false,
-            scene_to_overwrite: self.files.get().find_scene_by_source_file(path),
+            scene_to_overwrite: self.workspace.files.get().find_scene_by_source_file(path),
         };
-        self.view.overlay = Some(Overlay::Save(SaveDialog {
+        self.workspace.view.overlay = Some(Overlay::Save(SaveDialog {
             name: name.to_owned().into(),
             overwrite: Some(path.display().to_string()),
         }));
@@ -91,7 +92,7 @@ impl<W: Playable> App<W> {
 
     /// Edits the name, recalls an earlier one, or saves.
     pub(super) fn handle_save_dialog_input(&mut self, input: OverlayInput<'_>) {
-        let Some(Overlay::Save(dialog)) = &mut self.view.overlay else {
+        let Some(Overlay::Save(dialog)) = &mut self.workspace.view.overlay else {
             return;
         };
 
@@ -113,7 +114,7 @@ impl<W: Playable> App<W> {
     fn confirm_save_dialog(&mut self, dialog: &SaveDialog) {
         let name = dialog.name.value().trim();
         if name.is_empty() {
-            return self.show_error("Type a name for the save.");
+            return self.workspace.show_error("Type a name for the save.");
         }
 
         // The user agrees to overwrite a file by accepting the suggested name, or by confirming

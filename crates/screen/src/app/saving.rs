@@ -1,7 +1,7 @@
 //! Writes the saves that the user names. The screen stays responsive while a long one is written.
 
 use std::path::PathBuf;
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use raft_play_files::__private::slides::is_saved_as_lecture;
@@ -13,17 +13,10 @@ use crate::store::autosaver::SAVE_POLL_INTERVAL;
 use crate::store::error::FileError;
 use crate::store::files::UserNamedSave;
 use crate::store::host::{Overwrite, Refusal};
+use crate::workspace::pending::BackgroundSave;
 
 /// Time for which the screen waits for a save, before it lets the save finish in the background.
 const MAX_BLOCKING_TIME: Duration = Duration::from_millis(200);
-
-/// A save that another thread writes.
-pub(super) struct BackgroundSave {
-    name: String,
-    /// The session's work counter when the save began. `None` if another cluster was opened since.
-    pub(super) work: Option<u64>,
-    result: Receiver<Result<PathBuf, Refusal>>,
-}
 
 /// How a background save has ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -33,19 +26,12 @@ pub(super) enum SaveOutcome {
     NotWritten,
 }
 
-impl Drop for BackgroundSave {
-    /// Blocks until the save has ended, so that the program can't exit in the middle of it.
-    fn drop(&mut self) {
-        let _ = self.result.recv();
-    }
-}
-
 impl<W: Playable> App<W> {
     /// True if the cluster was last saved or opened under `name`, and neither another window nor an
     /// editor has changed that file since.
     pub(super) fn is_unmodified_named_save(&self, name: &str) -> bool {
-        let stored_save = self.files.get().find_user_save(name);
-        stored_save.is_some() && stored_save == self.autosave.user_named_save
+        let stored_save = self.workspace.files.get().find_user_save(name);
+        stored_save.is_some() && stored_save == self.workspace.autosave.user_named_save
     }
 
     /// Saves the cluster. If the file exists and must not be overwritten, asks the user first.
@@ -66,8 +52,8 @@ impl<W: Playable> App<W> {
             Some(SaveOutcome::Written) => self.close_save_dialog(),
             Some(SaveOutcome::NotWritten) => {}
             None => {
-                self.view.overlay = None;
-                self.show_notice(format!("Saving as {name}…"));
+                self.workspace.view.overlay = None;
+                self.workspace.show_notice(format!("Saving as {name}…"));
             }
         }
     }
@@ -81,48 +67,55 @@ impl<W: Playable> App<W> {
         if let Some(path) = saved_path {
             self.close_save_dialog();
             let notice = format!("Saved as {}", path.display());
-            let colon = self.toast_state.command_prefix();
-            self.show_notice_with_keys(format!("{notice}. {colon}lecture {name} presents it"), notice);
+            let colon = self.workspace.toast_state.command_prefix();
+            self.workspace
+                .show_notice_with_keys(format!("{notice}. {colon}lecture {name} presents it"), notice);
         }
     }
 
     /// Saves the cluster without a background thread, and reports the result.
     fn save_on_current_thread(&mut self, name: &str, overwrite: Overwrite) {
-        let pose = self.activity_context().prepare_save();
-        let save_result =
-            self.files
-                .get_mut()
-                .write_named_save(self.session.world_mut(), pose, name, overwrite);
+        let pose = self.workspace.prepare_save();
+        let save_result = self.workspace.files.get_mut().write_named_save(
+            self.workspace.session.world_mut(),
+            pose,
+            name,
+            overwrite,
+        );
 
         if save_result.is_ok() {
             self.close_save_dialog();
         }
-        self.report_save(name, Some(self.session.user_action_count()), save_result);
+        self.report_save(
+            name,
+            Some(self.workspace.session.user_action_count()),
+            save_result,
+        );
     }
 
     fn close_save_dialog(&mut self) {
-        if matches!(self.view.overlay, Some(Overlay::Save(_))) {
-            self.view.overlay = None;
+        if matches!(self.workspace.view.overlay, Some(Overlay::Save(_))) {
+            self.workspace.view.overlay = None;
         }
     }
 
     /// Starts to write a save on another thread. Returns false if the host or the cluster does not
     /// support that.
     fn start_background_save(&mut self, name: &str, overwrite: Overwrite) -> bool {
-        let Some(slots) = self.autosave.saver.slots.clone() else {
+        let Some(slots) = self.workspace.autosave.saver.slots.clone() else {
             return false;
         };
         let Some(mut store) = slots.store() else {
             return false;
         };
-        let Some(run) = self.activity_context().capture_run_for_save() else {
+        let Some(run) = self.workspace.capture_run_for_save() else {
             return false;
         };
 
         let (sender, receiver) = channel();
-        self.background_save = Some(BackgroundSave {
+        self.workspace.background_save = Some(BackgroundSave {
             name: name.to_owned(),
-            work: Some(self.session.user_action_count()),
+            work: Some(self.workspace.session.user_action_count()),
             result: receiver,
         });
 
@@ -138,11 +131,11 @@ impl<W: Playable> App<W> {
     ///
     /// Returns `None` if there is no background save, or if it has not ended in time.
     pub(super) fn wait_for_background_save(&mut self, timeout: Duration) -> Option<SaveOutcome> {
-        let background_save = self.background_save.as_ref()?;
+        let background_save = self.workspace.background_save.as_ref()?;
 
         // Poll until the result arrives, or until the timeout has passed on the host's clock.
-        let start_time = self.autosave.saver.now();
-        let has_time_left = || self.autosave.saver.now().saturating_sub(start_time) < timeout;
+        let start_time = self.workspace.autosave.saver.now();
+        let has_time_left = || self.workspace.autosave.saver.now().saturating_sub(start_time) < timeout;
         let save_result = loop {
             match background_save
                 .result
@@ -157,7 +150,7 @@ impl<W: Playable> App<W> {
             }
         };
 
-        let finished_save = self.background_save.take()?;
+        let finished_save = self.workspace.background_save.take()?;
         let outcome = match save_result {
             Ok(_) => SaveOutcome::Written,
             Err(_) => SaveOutcome::NotWritten,
@@ -180,8 +173,9 @@ impl<W: Playable> App<W> {
         match save_result {
             Ok(path) => {
                 if saved_work.is_some() {
-                    self.autosave.saver.settled_work = saved_work;
+                    self.workspace.autosave.saver.settled_work = saved_work;
                     let named_save = self
+                        .workspace
                         .files
                         .get()
                         .find_user_save(name)
@@ -189,9 +183,9 @@ impl<W: Playable> App<W> {
                             name: name.to_owned(),
                             stamp: None,
                         });
-                    self.autosave.user_named_save = Some(named_save);
+                    self.workspace.autosave.user_named_save = Some(named_save);
                 }
-                self.show_notice(format!("Saved as {}", path.display()));
+                self.workspace.show_notice(format!("Saved as {}", path.display()));
             }
             Err(FileError::Exists(path)) => {
                 self.ask_to_overwrite(name, &path);
@@ -210,7 +204,7 @@ mod tests {
     fn finished_background_save_leaves_newer_dialog_open() {
         let mut keyboard = Keyboard::new(3, 1);
         let (sender, result) = channel();
-        keyboard.app.background_save = Some(BackgroundSave {
+        keyboard.app.workspace.background_save = Some(BackgroundSave {
             name: "slow".to_owned(),
             work: None,
             result,
@@ -222,6 +216,9 @@ mod tests {
         keyboard.wait(33);
 
         assert_eq!(keyboard.toast(), "Saved as slow");
-        assert!(matches!(keyboard.app.view.overlay, Some(Overlay::Save(_))));
+        assert!(matches!(
+            keyboard.app.workspace.view.overlay,
+            Some(Overlay::Save(_))
+        ));
     }
 }

@@ -20,7 +20,7 @@ use crate::state::view::{OpenDialog, OpenRow, Overlay};
 
 /// Returns the results for the web page's search field, best first, to be serialized as JSON.
 pub fn results_for<W: Playable>(app: &App<W>, question: &str) -> impl Serialize + use<W> {
-    palette::search_help(question, &[], &app.command_scope())
+    palette::search_help(question, &[], &app.workspace.command_scope())
 }
 
 /// Returns a notice for the web page's search field that lists corrected and unknown words.
@@ -30,7 +30,7 @@ pub fn format_search_notice(question: &str) -> Option<String> {
 
 /// Opens a search result. `line` is the command that the result links to, e.g. `open figure-7`.
 pub fn open_result<W: Playable>(app: &mut App<W>, line: String) {
-    app.view.toast = None;
+    app.workspace.view.toast = None;
     app.visit_search_result(line);
     app.refresh_after_action();
 }
@@ -43,7 +43,7 @@ pub fn takes_text<W: Playable>(app: &App<W>) -> bool {
 impl<W: Playable> App<W> {
     /// Opens the first page of the help, or the search results for `question`.
     pub(super) fn open_help(&mut self, question: Option<String>) {
-        self.view.overlay = Some(Overlay::Help(0));
+        self.workspace.view.overlay = Some(Overlay::Help(0));
         self.windows.search = question.map(|question| self.search_help_and_legend(question.into()));
     }
 
@@ -63,7 +63,7 @@ impl<W: Playable> App<W> {
     /// Returns the rows that the help lists: all commands if the user asks for them, else `keys`.
     pub(crate) fn help_rows(&self, keys: &[KeyHint]) -> Vec<KeyHint> {
         if self.is_help_listing_commands() {
-            palette::list_commands_by_topic(&self.command_scope())
+            palette::list_commands_by_topic(&self.workspace.command_scope())
         } else {
             keys.to_vec()
         }
@@ -75,18 +75,18 @@ impl<W: Playable> App<W> {
             lecture_keys: &keymap::list_lecture_keys(&self.frame_input()),
             lists_commands: self.is_help_listing_commands(),
         };
-        help.count_pages(self.screen_area())
+        help.count_pages(self.workspace.screen_area())
     }
 
     /// Searches for the typed text, and returns a session with the first result selected.
     fn search_help_and_legend(&self, input: Input) -> SearchSession {
-        let is_course = self.view.course.is_some();
+        let is_course = self.workspace.view.course.is_some();
         let keys = if is_course {
             keymap::list_course_keys()
         } else {
             self.keys()
         };
-        let mut results = palette::search_help(input.value(), &keys, &self.command_scope());
+        let mut results = palette::search_help(input.value(), &keys, &self.workspace.command_scope());
 
         // The course has no palette, so drop the results that would type into it.
         if is_course {
@@ -112,7 +112,7 @@ impl<W: Playable> App<W> {
 
     /// Handles a key while the help is open. `/` begins a search, which then gets all further keys.
     pub(super) fn handle_search_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let Some(Overlay::Help(page)) = &mut self.view.overlay else {
+        let Some(Overlay::Help(page)) = &mut self.workspace.view.overlay else {
             return KeyOutcome::Ignored;
         };
 
@@ -155,7 +155,7 @@ impl<W: Playable> App<W> {
         // The list of all commands has pages like the help, and no results to select.
         if self.is_help_listing_commands() {
             if matches!(input, OverlayInput::Confirm) {
-                self.view.overlay = None;
+                self.workspace.view.overlay = None;
                 return None;
             }
             return Some(input);
@@ -188,7 +188,7 @@ impl<W: Playable> App<W> {
         let mut previous_search = self.windows.search.take().unwrap_or_default();
         edit.apply_to(&mut previous_search.input);
 
-        self.view.overlay = Some(Overlay::Help(0));
+        self.workspace.view.overlay = Some(Overlay::Help(0));
         self.windows.search = Some(SearchSession {
             returns_to_keys: previous_search.returns_to_keys,
             ..self.search_help_and_legend(previous_search.input)
@@ -224,7 +224,7 @@ impl<W: Playable> App<W> {
     /// Selects a result. If it is a save, also selects it in the open dialog and shows its preview.
     fn select_search_result(&mut self, row: usize) {
         // The first results are the rows of the open dialog, so they have the same indices.
-        if let Some(Overlay::Open(dialog)) = &mut self.view.overlay
+        if let Some(Overlay::Open(dialog)) = &mut self.workspace.view.overlay
             && row < dialog.rows.len()
         {
             dialog.chosen = row;
@@ -236,7 +236,7 @@ impl<W: Playable> App<W> {
         };
         search.selected_index = row;
 
-        if let Some(Overlay::Open(dialog)) = &self.view.overlay
+        if let Some(Overlay::Open(dialog)) = &self.workspace.view.overlay
             && row < dialog.rows.len()
         {
             search.results[row].details.clone_from(&dialog.preview);
@@ -246,7 +246,7 @@ impl<W: Playable> App<W> {
     /// True if the user has selected a save in the open dialog, or has typed the name of one that
     /// the list lacks.
     fn should_open_save_on_confirm(&mut self, selected_row: usize) -> bool {
-        let Some(Overlay::Open(dialog)) = &self.view.overlay else {
+        let Some(Overlay::Open(dialog)) = &self.workspace.view.overlay else {
             return false;
         };
         let Some(search) = &self.windows.search else {
@@ -263,7 +263,7 @@ impl<W: Playable> App<W> {
             return false;
         }
         let name = dialog.filter.value().trim();
-        let files = self.files.get_mut();
+        let files = self.workspace.files.get_mut();
         files.load_lecture(name).is_some()
             || files.load_markdown_text(name).is_some()
             || files.peek_save(name).is_ok()
@@ -280,14 +280,14 @@ impl<W: Playable> App<W> {
 
         match result.link.clone() {
             Some(SearchResultAction::Opens(line)) => {
-                self.view.overlay = None;
+                self.workspace.view.overlay = None;
                 self.visit_search_result(line);
             }
             Some(SearchResultAction::Types(prefix)) => {
                 self.windows.behind_palette = None;
-                self.view.overlay = Some(Overlay::Palette(palette::open_with_text(
+                self.workspace.view.overlay = Some(Overlay::Palette(palette::open_with_text(
                     &prefix,
-                    &self.command_scope(),
+                    &self.workspace.command_scope(),
                 )));
             }
             None => {}

@@ -19,10 +19,10 @@ use crate::state::slide::{ShownSlide, SlidePosition};
 ///
 /// Returns a message for the user if there is no such slide.
 pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Result<(), String> {
-    let (UserActivity::Lecture(lecture), mut cx) = app.activity_and_context() else {
+    let UserActivity::Lecture(lecture) = &mut app.activity else {
         return Err("Only a lecture has slides. Leave out `from`".to_owned());
     };
-    lecture.go_to_slide(&mut cx, address)?;
+    lecture.go_to_slide(&mut app.workspace, address)?;
 
     app.refresh_view();
     app.update_activity_and_autosave(None);
@@ -56,7 +56,7 @@ pub fn show_note<W: Playable>(app: &mut App<W>, number: usize, jump: NoteJump) -
 /// Sets whether the host lays out the slides itself. If it doesn't, `PgDn` goes through a long text
 /// one screenful at a time.
 pub const fn lay_out_by_host<W: Playable>(app: &mut App<W>, is_laid_out_by_host: bool) {
-    app.is_laid_out_by_host = is_laid_out_by_host;
+    app.workspace.is_laid_out_by_host = is_laid_out_by_host;
 }
 
 /// Renders the current slide as HTML, with its pictures. Returns an empty string if none is shown.
@@ -70,7 +70,9 @@ impl<W: Playable> App<W> {
     /// Returns the slide of a lecture, unless the user has hidden it.
     pub(super) const fn shown_slide(&self) -> Option<&ShownSlide> {
         match &self.activity {
-            UserActivity::Lecture(lecture) if !self.view.notes.hidden => Some(lecture.shown_slide()),
+            UserActivity::Lecture(lecture) if !self.workspace.view.notes.hidden => {
+                Some(lecture.shown_slide())
+            }
             _ => None,
         }
     }
@@ -78,52 +80,54 @@ impl<W: Playable> App<W> {
     /// Goes to the next or the previous note, or to another part of a long slide.
     pub(super) fn turn_notes(&mut self, step: Step) {
         let screenful = self.adjacent_screenful(step);
-        let (activity, mut cx) = self.activity_and_context();
+        let cx = &mut self.workspace;
+        let activity = &mut self.activity;
 
         if let UserActivity::Lecture(lecture) = activity
             && let Some(screenful) = screenful
         {
             lecture.scroll_to_screenful(screenful);
         } else {
-            activity.go_to_adjacent_note_or_slide(&mut cx, step);
+            activity.go_to_adjacent_note_or_slide(cx, step);
         }
     }
 
     /// Starts to watch the current note, if it is new. Must be called before the cluster can change.
     pub(super) fn watch_current_note(&mut self) {
         // Until then, the timeline lacks the run that has led to the note.
-        let is_opened = self.recovery.is_none() && self.pending_run_replay.run.is_none();
+        let is_opened = self.workspace.recovery.is_none() && self.workspace.pending_run_replay.run.is_none();
         if is_opened {
-            let (activity, cx) = self.activity_and_context();
-            activity.watch_current_note(&cx);
+            let cx = &mut self.workspace;
+            let activity = &mut self.activity;
+            activity.watch_current_note(cx);
         }
     }
 
     /// Runs to the end of a scene's step that is being played. A lecture's slide keeps playing.
     pub(super) fn skip_to_end_of_scene_step(&mut self) {
-        if let (UserActivity::Free(free), mut cx) = self.activity_and_context() {
-            free.playback.skip_to_end_of_step(&mut cx);
+        if let UserActivity::Free(free) = &mut self.activity {
+            free.playback.skip_to_end_of_step(&mut self.workspace);
         }
     }
 
     /// True if undo returns to a run of the user that the notes of a scene have left.
     pub(super) fn can_return_to_left_run(&self) -> bool {
-        let user_action_count = self.session.user_action_count();
+        let user_action_count = self.workspace.session.user_action_count();
         matches!(&self.activity, UserActivity::Free(free) if free.playback.has_left_run(user_action_count))
     }
 
     pub(super) fn return_to_left_run(&mut self) {
-        if let (UserActivity::Free(free), mut cx) = self.activity_and_context() {
-            free.playback.return_to_left_run(&mut cx);
+        if let UserActivity::Free(free) = &mut self.activity {
+            free.playback.return_to_left_run(&mut self.workspace);
         }
     }
 
     /// Goes to the slide or the note with this number.
     pub(super) fn go_to_slide(&mut self, address: SlideAddress) {
-        let result = match self.activity_and_context() {
-            (UserActivity::Lecture(lecture), mut cx) => {
-                lecture.go_to_slide(&mut cx, address).map_err(String::from)
-            }
+        let result = match &mut self.activity {
+            UserActivity::Lecture(lecture) => lecture
+                .go_to_slide(&mut self.workspace, address)
+                .map_err(String::from),
             _ => match address.numbers {
                 (number, 1) => self.go_to_note(number, address.is_played, NoteJump::WithCluster),
                 _ => Err("Only a lecture has slides with numbers".to_owned()),
@@ -131,13 +135,13 @@ impl<W: Playable> App<W> {
         };
 
         if let Err(error) = result {
-            self.show_error(error);
+            self.workspace.show_error(error);
         }
     }
 
     /// Goes to a note of a scene or a task, or to its answer. `number` counts from 1.
     fn go_to_note(&mut self, number: usize, shows_answer: bool, jump: NoteJump) -> Result<(), String> {
-        let steps = &self.view.notes.steps;
+        let steps = &self.workspace.view.notes.steps;
         if self.activity.is_scripted() || self.has_first_steps() || steps.is_empty() {
             return Err("Only a lecture or a scene has notes with numbers".to_owned());
         }
@@ -150,15 +154,15 @@ impl<W: Playable> App<W> {
         let is_answered = shows_answer && steps[index].asks();
 
         self.watch_current_note();
-        if let (UserActivity::Free(free), mut cx) = self.activity_and_context()
+        if let UserActivity::Free(free) = &mut self.activity
             && jump == NoteJump::WithCluster
         {
             let target = SlidePosition::in_single_scene(index, is_answered);
-            free.playback.go_to_note(&mut cx, target);
+            free.playback.go_to_note(&mut self.workspace, target);
         } else {
-            self.view.notes.current = index;
-            self.view.notes.is_answered = is_answered;
-            self.view.notes.hidden = false;
+            self.workspace.view.notes.current = index;
+            self.workspace.view.notes.is_answered = is_answered;
+            self.workspace.view.notes.hidden = false;
         }
         Ok(())
     }
@@ -167,11 +171,11 @@ impl<W: Playable> App<W> {
     /// should not scroll the slide.
     fn adjacent_screenful(&self, step: Step) -> Option<usize> {
         let slide = self.shown_slide()?;
-        if self.is_laid_out_by_host || self.is_playing_note() {
+        if self.workspace.is_laid_out_by_host || self.is_playing_note() {
             return None;
         }
 
-        let layout = lay_out_slide(&self.frame_input(), self.screen_area())?;
+        let layout = lay_out_slide(&self.frame_input(), self.workspace.screen_area())?;
         let last_index = layout.screenful_count() - 1;
         let current_index = slide.screenful.min(last_index);
 
@@ -189,7 +193,7 @@ impl<W: Playable> App<W> {
         let Some(slide) = self.shown_slide() else {
             return KeyOutcome::Ignored;
         };
-        if self.view.overlay.is_some() {
+        if self.workspace.view.overlay.is_some() {
             return KeyOutcome::Ignored;
         }
         let (KeyCode::Char(character), Modifiers::NONE) = (key.code, key.modifiers) else {
@@ -201,9 +205,9 @@ impl<W: Playable> App<W> {
             return KeyOutcome::Ignored;
         };
 
-        self.view.toast = None;
-        if let (UserActivity::Lecture(lecture), mut cx) = self.activity_and_context() {
-            lecture.choose_answer(&mut cx, choice);
+        self.workspace.view.toast = None;
+        if let UserActivity::Lecture(lecture) = &mut self.activity {
+            lecture.choose_answer(&mut self.workspace, choice);
         }
         self.refresh_view();
         self.update_activity_and_autosave(None);

@@ -117,8 +117,8 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
             ..start
         },
     );
-    app.autosave.saver.slots = history;
-    app.activity_context().reset_autosave(saved_version);
+    app.workspace.autosave.saver.slots = history;
+    app.workspace.reset_autosave(saved_version);
     app.begin_activity(opening, pose, purpose);
 
     // The browser has an entry for the first address already.
@@ -181,21 +181,21 @@ pub fn apply_view_commands<W: Playable>(app: &mut App<W>, lines: &[String]) {
         // A line can name a server that joins during the script, so replay the script first.
         app.catch_up();
 
-        let result = apply_view_command(&mut app.view, line, app.session.snapshot());
+        let result = apply_view_command(&mut app.workspace.view, line, app.workspace.session.snapshot());
         if let Err(message) = result {
-            app.show_error(message);
+            app.workspace.show_error(message);
         }
     }
 }
 
 /// Returns the labels of the cluster that `app` shows, if it has any.
 pub fn cluster_labels<W: Playable>(app: &App<W>) -> Option<&LogTableLabels> {
-    app.session.story().labels()
+    app.workspace.session.story().labels()
 }
 
 /// Makes the header say that the shown run has failed its test.
 pub fn mark_run_as_failed<W: Playable>(app: &mut App<W>) {
-    app.session.has_failed = true;
+    app.workspace.session.has_failed = true;
 }
 
 /// Mirrors the servers' disks to a temporary folder. Like [`App::mirror_to_temporary`], but for any
@@ -204,7 +204,7 @@ pub fn mirror_to_temporary<M: Inspect + Default>(
     app: &mut App<NarratedWorld<M>>,
     folder: PathBuf,
 ) -> Result<(), String> {
-    let world = app.session.world_mut().world_mut();
+    let world = app.workspace.session.world_mut().world_mut();
     world.mirror_to_temporary(folder).map_err(|error| {
         // Discard the servers' reports, which would each repeat this error.
         world.drain_complaints();

@@ -57,13 +57,13 @@ use ratatui::backend::TestBackend;
 
 use super::time::FRAME;
 use super::*;
-use crate::activity::context::TOAST_DURATION;
 use crate::cluster::story::Step;
 use crate::export::picture;
 use crate::state::action::{Action, Place};
 use crate::state::explanation::Because;
 use crate::state::view::{Overlay, Tab};
 use crate::testing::Keyboard;
+use crate::workspace::toast::TOAST_DURATION;
 
 /// Starts five servers with S5 as the leader, and runs the commands. Only `wait` and `until` let
 /// time pass. The last command may be refused, so that a test can inspect the error.
@@ -114,13 +114,13 @@ fn run_without_toasts(keyboard: &mut Keyboard, lines: &[&str]) {
         }
 
         assert_no_error_toast(keyboard, line);
-        keyboard.app.view.toast = None;
+        keyboard.app.workspace.view.toast = None;
     }
 }
 
 #[track_caller]
 fn assert_no_error_toast(keyboard: &Keyboard, context: &str) {
-    let toast = keyboard.app.view.toast.as_ref();
+    let toast = keyboard.app.workspace.view.toast.as_ref();
     assert!(toast.is_none_or(|toast| !toast.is_error), "{context}: {toast:?}");
 }
 
@@ -136,7 +136,7 @@ fn leader_id(keyboard: &Keyboard) -> NodeId {
 
 /// Returns the commands that the session has recorded, without their times.
 fn recorded_commands(keyboard: &Keyboard) -> Vec<Command> {
-    let commands = keyboard.app.session.commands().iter();
+    let commands = keyboard.app.workspace.session.commands().iter();
     commands.map(|timed| timed.command.clone()).collect()
 }
 

@@ -34,16 +34,16 @@ const TICK_MAX: Duration = Duration::from_millis(100);
 impl<W: Playable> App<W> {
     /// Returns true if time runs. Most overlays pause it.
     pub fn runs(&self) -> bool {
-        self.recovery.is_none()
-            && !self.view.is_held()
-            && self.view.pace != Pace::Paused
-            && self.session.is_alive()
+        self.workspace.recovery.is_none()
+            && !self.workspace.view.is_held()
+            && self.workspace.view.pace != Pace::Paused
+            && self.workspace.session.is_alive()
     }
 
     /// Returns how long a host may wait for input before it must call [`tick`](Self::tick) and draw
     /// again. `None` means forever.
     pub fn rests_for(&self) -> Option<Duration> {
-        let next_frame = if self.session.is_live() {
+        let next_frame = if self.workspace.session.is_live() {
             // A real cluster keeps running while the screen shows its past.
             Some(SLOW_FRAME)
         } else if self.runs() {
@@ -51,9 +51,18 @@ impl<W: Playable> App<W> {
         } else {
             None
         };
-        let toast_expiry = self.view.toast.is_some().then_some(self.toast_state.time_left);
-        let next_recovery_step = self.recovery.is_some().then_some(Duration::ZERO);
-        let next_save_poll = self.background_save.is_some().then_some(SAVE_POLL_INTERVAL);
+        let toast_expiry = self
+            .workspace
+            .view
+            .toast
+            .is_some()
+            .then_some(self.workspace.toast_state.time_left);
+        let next_recovery_step = self.workspace.recovery.is_some().then_some(Duration::ZERO);
+        let next_save_poll = self
+            .workspace
+            .background_save
+            .is_some()
+            .then_some(SAVE_POLL_INTERVAL);
 
         let deadlines = [
             next_frame,
@@ -61,23 +70,23 @@ impl<W: Playable> App<W> {
             next_recovery_step,
             next_save_poll,
             self.activity.time_until_file_poll(),
-            self.autosave.saver.time_until_next_check(),
+            self.workspace.autosave.saver.time_until_next_check(),
         ];
         deadlines.into_iter().flatten().min()
     }
 
     pub(super) fn current_speed(&self) -> Speed {
-        self.view.speed_now(self.session.snapshot())
+        self.workspace.view.speed_now(self.workspace.session.snapshot())
     }
 
     /// Returns the wall time between two frames while time runs. A low speed needs fewer frames.
     fn frame_interval(&self) -> Duration {
-        if self.view.motion == Motion::Reduced {
+        if self.workspace.view.motion == Motion::Reduced {
             return REDUCED_MOTION_FRAME;
         }
 
-        match speed::rate(self.current_speed(), self.session.snapshot()) {
-            Some(rate) if self.view.pace == Pace::Running => {
+        match speed::rate(self.current_speed(), self.workspace.session.snapshot()) {
+            Some(rate) if self.workspace.view.pace == Pace::Running => {
                 rate.wall_for(MIN_VISIBLE_STEP).clamp(FRAME, SLOW_FRAME)
             }
             Some(_) | None => FRAME,
@@ -87,7 +96,7 @@ impl<W: Playable> App<W> {
     /// Limits the wall time of a [`tick`](Self::tick), so that the next frame is not late. Without
     /// a limit, a tick simulates all of its time.
     pub fn limit_work(&mut self, limit: Duration, clock: Clock) {
-        self.session.limit_work(limit, clock);
+        self.workspace.session.limit_work(limit, clock);
     }
 
     /// Advances the application by `elapsed` wall time, and the cluster with it unless it is
@@ -98,7 +107,7 @@ impl<W: Playable> App<W> {
 
         // These continue while time is paused.
         self.advance_recovery_for_frame();
-        self.session.receive();
+        self.workspace.session.receive();
         self.show_session_error();
 
         if self.runs() {
@@ -109,23 +118,29 @@ impl<W: Playable> App<W> {
 
     /// Counts down the toast's time, and removes the toast when it runs out.
     fn advance_toast_timeout(&mut self, elapsed: Duration) {
-        self.toast_state.time_left = self.toast_state.time_left.saturating_sub(elapsed);
-        if self.toast_state.time_left.is_zero() {
-            self.view.toast = None;
+        self.workspace.toast_state.time_left = self.workspace.toast_state.time_left.saturating_sub(elapsed);
+        if self.workspace.toast_state.time_left.is_zero() {
+            self.workspace.view.toast = None;
         }
     }
 
     /// Runs the cluster for `elapsed` wall time at the current speed, and shows what has happened.
     fn run_cluster_for_frame(&mut self, elapsed: Duration) {
         let speed = self.current_speed();
-        let current_note = self.view.notes.steps.get(self.view.notes.current);
+        let current_note = self
+            .workspace
+            .view
+            .notes
+            .steps
+            .get(self.workspace.view.notes.current);
         let note_goal = current_note.and_then(|note| note.until.clone());
 
-        let (activity, mut cx) = self.activity_and_context();
+        let cx = &mut self.workspace;
+        let activity = &mut self.activity;
         let is_automatic = cx.view.pace == Pace::Running && cx.view.speed == Speed::Auto;
-        let step_result = is_automatic.then(|| activity.play_frame(&mut cx, elapsed));
+        let step_result = is_automatic.then(|| activity.play_frame(cx, elapsed));
 
-        let ticked = match (step_result.flatten(), self.view.pace) {
+        let ticked = match (step_result.flatten(), self.workspace.view.pace) {
             (Some(ticked), _) => ticked,
             (None, Pace::Running) => self.advance_session_with_guide(|session| {
                 session
@@ -142,9 +157,9 @@ impl<W: Playable> App<W> {
         self.announce_new_branch();
         self.show_session_error();
 
-        if self.view.pace != Pace::Paused && self.is_at_end_of_recording() {
-            self.pause();
-            self.show_notice(END_OF_RECORDING);
+        if self.workspace.view.pace != Pace::Paused && self.is_at_end_of_recording() {
+            self.workspace.pause();
+            self.workspace.show_notice(END_OF_RECORDING);
         }
         self.refresh_disk_records();
     }
@@ -160,15 +175,15 @@ impl<W: Playable> App<W> {
         // Lectures and levels have no guide, and expect refusals: while a rule is on, a step of its
         // counterexample can be impossible.
         let Some(guide) = self.activity.guide_mut() else {
-            return run_session(&mut self.session);
+            return run_session(&mut self.workspace.session);
         };
 
         // Discard any earlier refusal. It comes from a jump in time, perhaps on another branch.
-        self.session.take_refusal();
+        self.workspace.session.take_refusal();
 
-        let result = self.session.run_with_guide(guide, run_session);
-        if let Some(refusal) = self.session.take_refusal() {
-            self.show_error(refusal);
+        let result = self.workspace.session.run_with_guide(guide, run_session);
+        if let Some(refusal) = self.workspace.session.take_refusal() {
+            self.workspace.show_error(refusal);
         }
         result
     }
@@ -176,47 +191,49 @@ impl<W: Playable> App<W> {
     /// Shows the session's latest problem outside of the run, such as one with the servers' files.
     /// Discards earlier ones.
     pub(super) fn show_session_error(&mut self) {
-        let latest_error = self.session.drain_complaints().pop();
+        let latest_error = self.workspace.session.drain_complaints().pop();
         if let Some(error) = latest_error {
-            self.show_error(error);
-            self.activity_context().prolong_toast();
+            self.workspace.show_error(error);
+            self.workspace.prolong_toast();
         }
     }
 
     /// Reacts to the result of a tick. The activity, such as a lecture, may handle it first.
     pub(super) fn handle_tick_result(&mut self, ticked: Ticked) {
-        let (activity, mut cx) = self.activity_and_context();
-        let is_handled_by_activity = activity.handle_tick_result(&mut cx, ticked);
+        let cx = &mut self.workspace;
+        let activity = &mut self.activity;
+        let is_handled_by_activity = activity.handle_tick_result(cx, ticked);
         if !is_handled_by_activity {
             self.pause_if_tick_stopped(ticked);
         }
 
         // The activity follows the cluster in either case.
-        let (activity, mut cx) = self.activity_and_context();
-        activity.advance_if_note_or_goal_is_done(&mut cx, ticked);
+        let cx = &mut self.workspace;
+        let activity = &mut self.activity;
+        activity.advance_if_note_or_goal_is_done(cx, ticked);
     }
 
     /// Pauses if the tick has reached something that stops time, and tells the user why.
     fn pause_if_tick_stopped(&mut self, ticked: Ticked) {
         match ticked {
             // A step continues past lines that the filter hides.
-            Ticked::Line if self.is_newest_line_visible() => self.pause(),
+            Ticked::Line if self.is_newest_line_visible() => self.workspace.pause(),
             Ticked::RunsOn | Ticked::Line | Ticked::Goal => {}
             Ticked::End => {
-                self.pause();
+                self.workspace.pause();
                 self.announce_end_of_task();
             }
             Ticked::NoLine => {
-                self.pause();
+                self.workspace.pause();
                 self.announce_idle_cluster();
             }
             Ticked::Violation => {
-                let has_resumed = self.session.resume_after_secondary_violation();
-                let keeps_running = has_resumed && self.view.pace == Pace::Running;
+                let has_resumed = self.workspace.session.resume_after_secondary_violation();
+                let keeps_running = has_resumed && self.workspace.view.pace == Pace::Running;
                 if !keeps_running {
-                    self.pause();
+                    self.workspace.pause();
                 }
-                self.view.violation = self.session.violation();
+                self.workspace.view.violation = self.workspace.session.violation();
             }
         }
     }
@@ -224,14 +241,14 @@ impl<W: Playable> App<W> {
     /// Tells the user that a step has found no next line within its time limit.
     fn announce_idle_cluster(&mut self) {
         if self.is_at_end_of_recording() {
-            return self.show_notice(END_OF_RECORDING);
+            return self.workspace.show_notice(END_OF_RECORDING);
         }
 
-        match self.view.servers {
-            Servers::Recorded => self.show_notice("Nothing happened for 2 s"),
+        match self.workspace.view.servers {
+            Servers::Recorded => self.workspace.show_notice("Nothing happened for 2 s"),
             Servers::Simulated | Servers::Live => {
-                let propose_key = self.toast_state.key_or_command_for("propose");
-                self.show_notice_with_keys(
+                let propose_key = self.workspace.toast_state.key_or_command_for("propose");
+                self.workspace.show_notice_with_keys(
                     format!("Only heartbeats for 2 s. {propose_key} sends a value"),
                     "Only heartbeats for 2 s. Write a value",
                 );
@@ -242,7 +259,7 @@ impl<W: Playable> App<W> {
     /// Returns true if the filter shows the newest line of the story, or another line of the same
     /// time.
     fn is_newest_line_visible(&self) -> bool {
-        let story = self.session.story();
+        let story = self.workspace.session.story();
         let Some(last_visible_line) = story.shown_next(story.len(), Step::Back) else {
             return false;
         };
@@ -252,17 +269,17 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn announce_end_of_task(&mut self) {
-        let back_key = self.toast_state.key_or_command_for("previous-row");
-        let colon = self.toast_state.command_prefix();
-        self.show_notice(format!(
+        let back_key = self.workspace.toast_state.key_or_command_for("previous-row");
+        let colon = self.workspace.toast_state.command_prefix();
+        self.workspace.show_notice(format!(
             "The time of this task is over. {back_key} goes back, and {colon}grade checks your goals"
         ));
     }
 
     fn announce_manual_mode(&mut self) {
-        let list_key = self.toast_state.key_or_command_for("messages");
-        let toggle_key = self.toast_state.key_or_command_for("manual");
-        self.show_notice(format!(
+        let list_key = self.workspace.toast_state.key_or_command_for("messages");
+        let toggle_key = self.workspace.toast_state.key_or_command_for("manual");
+        self.workspace.show_notice(format!(
             "Manual mode: time stands still. {list_key} lists the next events, {toggle_key} ends it"
         ));
     }
@@ -270,43 +287,45 @@ impl<W: Playable> App<W> {
     /// Executes a line such as `wait 100ms` or `until a new leader` without animation, then pauses.
     /// `last_leader` is the latest leader, which may be down by now.
     pub(super) fn run_wait_command(&mut self, wait: &WaitCommand, last_leader: Option<NodeId>) {
-        if self.session.is_manual() {
+        if self.workspace.session.is_manual() {
             return self.announce_manual_mode();
         }
 
         self.activity.stop_playback();
-        let position_before = self.session.position_and_branch_end();
+        let position_before = self.workspace.session.position_and_branch_end();
 
         let outcome = self.advance_session_with_guide(|session| session.run_wait_command(wait, last_leader));
-        self.pause();
-        self.view.violation = self.session.violation();
+        self.workspace.pause();
+        self.workspace.view.violation = self.workspace.session.violation();
 
         let waits_for_condition = matches!(wait, WaitCommand::Until(_));
-        let has_moved = self.session.position_and_branch_end() != position_before;
+        let has_moved = self.workspace.session.position_and_branch_end() != position_before;
         match outcome {
-            WaitOutcome::Met if self.session.is_over() => self.announce_end_of_task(),
-            WaitOutcome::Met if waits_for_condition && !has_moved => self.show_notice("This is true already"),
+            WaitOutcome::Met if self.workspace.session.is_over() => self.announce_end_of_task(),
+            WaitOutcome::Met if waits_for_condition && !has_moved => {
+                self.workspace.show_notice("This is true already")
+            }
             WaitOutcome::Met | WaitOutcome::Violation => self.announce_new_branch(),
             WaitOutcome::Stopped => {
-                let now = self.session.snapshot().now;
-                self.show_error(format!(
+                let now = self.workspace.session.snapshot().now;
+                self.workspace.show_error(format!(
                     "This takes too long, and has stopped at {now} s. Give the command again to go on"
                 ));
             }
-            WaitOutcome::Unmet(error) => self.show_error(error.to_string()),
+            WaitOutcome::Unmet(error) => self.workspace.show_error(error.to_string()),
         }
     }
 
     /// Pauses or resumes time.
     pub(super) fn toggle_pause(&mut self) {
-        if self.view.pace != Pace::Paused {
-            return self.pause();
+        if self.workspace.view.pace != Pace::Paused {
+            return self.workspace.pause();
         }
 
         // The cluster behind a text-only slide belongs to an earlier slide, so it must not run.
         if self.shown_slide().is_some_and(ShownSlide::is_only_text) {
-            let next_key = self.toast_state.key_or_command_for("notes on");
-            return self.show_notice_with_keys(
+            let next_key = self.workspace.toast_state.key_or_command_for("notes on");
+            return self.workspace.show_notice_with_keys(
                 format!("This slide has only text. {next_key} goes on"),
                 "This slide has only text. “Next” goes on",
             );
@@ -314,27 +333,23 @@ impl<W: Playable> App<W> {
         self.resume_time(Pace::Running);
     }
 
-    pub(super) fn pause(&mut self) {
-        self.activity_context().pause();
-    }
-
     /// Resumes time, or tells the user why it can't run. Also resumes after a violation, so that
     /// the user can see the consequences.
     pub(super) fn resume_time(&mut self, pace: Pace) {
-        self.session.go_on();
-        self.view.violation = None;
+        self.workspace.session.go_on();
+        self.workspace.view.violation = None;
 
-        if self.session.is_alive() {
-            self.view.pace = pace;
-        } else if self.session.is_manual() {
+        if self.workspace.session.is_alive() {
+            self.workspace.view.pace = pace;
+        } else if self.workspace.session.is_manual() {
             self.announce_manual_mode();
-        } else if self.session.is_over() {
+        } else if self.workspace.session.is_over() {
             self.announce_end_of_task();
         } else if self.is_at_end_of_recording() {
-            self.show_notice(END_OF_RECORDING);
+            self.workspace.show_notice(END_OF_RECORDING);
         } else {
-            let restart_key = self.toast_state.key_or_command_for("restart");
-            self.show_notice_with_keys(
+            let restart_key = self.workspace.toast_state.key_or_command_for("restart");
+            self.workspace.show_notice_with_keys(
                 format!("Nothing can happen: every server is down or frozen. {restart_key} restarts one"),
                 "Nothing can happen: every server is down or frozen. Restart one.",
             );
@@ -344,25 +359,30 @@ impl<W: Playable> App<W> {
     /// Returns true if no event is left although a server is up. That happens only in a recording,
     /// because a simulated server always has a timer.
     pub(super) fn is_at_end_of_recording(&self) -> bool {
-        let can_continue = self.session.is_alive() || self.session.is_manual();
-        if can_continue || self.session.violation().is_some() {
+        let can_continue = self.workspace.session.is_alive() || self.workspace.session.is_manual();
+        if can_continue || self.workspace.session.violation().is_some() {
             return false;
         }
-        self.session.snapshot().nodes.iter().any(NodeView::is_up)
+        self.workspace
+            .session
+            .snapshot()
+            .nodes
+            .iter()
+            .any(NodeView::is_up)
     }
 
     /// Jumps to the next line of the Story if it has happened already. Otherwise lets time run
     /// until there is one.
     pub(super) fn go_to_next_line(&mut self) {
         // If the previous step is still running, finish it at once.
-        if self.view.pace == Pace::ToNextLine && self.session.is_searching() {
+        if self.workspace.view.pace == Pace::ToNextLine && self.workspace.session.is_searching() {
             let ticked = self.advance_session_with_guide(Session::finish_line);
             self.handle_tick_result(ticked);
         }
 
         match self.find_next_visible_story_line() {
             Some(line) => {
-                let has_arrived = self.session.go_to_line(line);
+                let has_arrived = self.workspace.session.go_to_line(line);
                 self.pause_and_report_jump(has_arrived);
             }
             None => self.resume_time(Pace::ToNextLine),
@@ -372,13 +392,13 @@ impl<W: Playable> App<W> {
     /// Sets the next slower or faster speed. At the end of the scale, `speed` is the current speed,
     /// and `limit_message` is shown.
     pub(super) fn change_speed(&mut self, speed: Speed, limit_message: &str) {
-        if speed == self.view.speed {
-            self.show_notice(limit_message);
+        if speed == self.workspace.view.speed {
+            self.workspace.show_notice(limit_message);
         }
         self.set_speed(speed);
     }
 
     pub(super) fn set_speed(&mut self, speed: Speed) {
-        self.view.speed = speed;
+        self.workspace.view.speed = speed;
     }
 }

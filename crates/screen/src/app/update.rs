@@ -17,7 +17,6 @@ use raft_play_files::__private::language::build_heal_all_commands;
 
 use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
-use crate::activity::autosave::LeaveReason;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::speed;
@@ -29,6 +28,7 @@ use crate::state::overlay::Mode;
 use crate::state::servers::{ONLY_KEY_VALUE, Servers, needs_key_value_store};
 use crate::state::view::{Host, Pace, Tab};
 use crate::store::host::Overwrite;
+use crate::workspace::autosave::LeaveReason;
 
 impl<W: Playable> App<W> {
     /// Executes an action, and refreshes everything that depends on the cluster.
@@ -44,17 +44,17 @@ impl<W: Playable> App<W> {
             return;
         }
 
-        let toast = self.view.toast.take();
+        let toast = self.workspace.view.toast.take();
         let is_escape = action == Action::Back;
         if is_escape {
             // `Esc` dismisses a warning about unsaved work, so the next attempt to leave warns
             // again.
-            self.autosave.refused_leave = None;
+            self.workspace.autosave.refused_leave = None;
         }
 
         // If an error is shown, `Esc` only closes it.
         let had_error = toast.is_some_and(|toast| toast.is_error);
-        let only_closes_error = is_escape && had_error && self.view.overlay.is_none();
+        let only_closes_error = is_escape && had_error && self.workspace.view.overlay.is_none();
         if !only_closes_error {
             self.dispatch_if_supported(action);
         }
@@ -72,30 +72,30 @@ impl<W: Playable> App<W> {
 
     /// Reads the disk of the selected server if the inspector shows it.
     pub(super) fn refresh_disk_records(&mut self) {
-        let is_disk_visible = self.view.tab == Tab::Disk && self.is_inspector_visible();
+        let is_disk_visible = self.workspace.view.tab == Tab::Disk && self.is_inspector_visible();
         let server = if is_disk_visible {
-            self.view.selected(self.session.snapshot())
+            self.workspace.view.selected(self.workspace.session.snapshot())
         } else {
             None
         };
-        self.session.read_disk(server);
+        self.workspace.session.read_disk(server);
     }
 
     /// Dispatches an action, unless the state machine or the kind of cluster rules it out. Most
     /// actions also need the past of an opened save, and are dropped while that is still being
     /// recovered.
     pub(super) fn dispatch_if_supported(&mut self, action: Action) {
-        if self.machine_vtable().is_custom_machine() && needs_key_value_store(&action) {
-            return self.show_error(ONLY_KEY_VALUE);
+        if self.workspace.machine_vtable().is_custom_machine() && needs_key_value_store(&action) {
+            return self.workspace.show_error(ONLY_KEY_VALUE);
         }
-        if !self.view.servers.allow(&action) {
-            return self.show_error(self.view.servers.refusal());
+        if !self.workspace.view.servers.allow(&action) {
+            return self.workspace.show_error(self.workspace.view.servers.refusal());
         }
 
         // If the user keeps working after a warning on quitting, they may have forgotten it.
         let is_deliberate_action = self.count_action_unless_passive(&action);
-        if is_deliberate_action && self.autosave.refused_leave == Some(LeaveReason::Quitting) {
-            self.autosave.refused_leave = None;
+        if is_deliberate_action && self.workspace.autosave.refused_leave == Some(LeaveReason::Quitting) {
+            self.workspace.autosave.refused_leave = None;
         }
 
         let is_ready = self.wait_for_recovery_before_action(&action);
@@ -104,11 +104,11 @@ impl<W: Playable> App<W> {
         }
 
         self.watch_current_note();
-        let work_before = self.session.user_action_count();
+        let work_before = self.workspace.session.user_action_count();
         self.dispatch_action(action);
-        if self.session.user_action_count() > work_before {
+        if self.workspace.session.user_action_count() > work_before {
             // An earlier warning about unsaved work does not cover the new work.
-            self.autosave.refused_leave = None;
+            self.workspace.autosave.refused_leave = None;
         }
     }
 
@@ -118,7 +118,7 @@ impl<W: Playable> App<W> {
         match action {
             Action::ToggleRun => self.toggle_pause(),
             Action::Run => self.resume_time(Pace::Running),
-            Action::Pause => self.pause(),
+            Action::Pause => self.workspace.pause(),
             Action::NextLine => self.go_to_next_line(),
             Action::PreviousLine => self.go_to_previous_line(),
             Action::ToMark(step) => self.go_to_adjacent_mark(step),
@@ -134,13 +134,13 @@ impl<W: Playable> App<W> {
             Action::Redo if self.can_redo_edit() => self.redo_edit(),
             Action::Redo => self.redo_command(),
             Action::Branch(name) => self.switch_to_branch(&name),
-            Action::Compare(name) => self.compare_with_branch(&name, self.session.snapshot().now),
+            Action::Compare(name) => self.compare_with_branch(&name, self.workspace.session.snapshot().now),
             Action::Slower => {
-                let slower = speed::slower(self.current_speed(), self.session.snapshot());
+                let slower = speed::slower(self.current_speed(), self.workspace.session.snapshot());
                 self.change_speed(slower, "This is the slowest speed.");
             }
             Action::Faster => {
-                let faster = speed::faster(self.current_speed(), self.session.snapshot());
+                let faster = speed::faster(self.current_speed(), self.workspace.session.snapshot());
                 self.change_speed(faster, "This is the fastest speed.");
             }
             Action::SetSpeed(speed) => self.set_speed(speed),
@@ -173,26 +173,26 @@ impl<W: Playable> App<W> {
             Action::EditLogs(edit) => self.edit_logs(edit),
             Action::Possible(question) => self.answer_possibility_question(question),
             Action::PossibleHere(outcome) => self.answer_possibility_at_cursor(outcome),
-            Action::ShowNotes(is_visible) => self.view.notes.hidden = !is_visible,
+            Action::ShowNotes(is_visible) => self.workspace.view.notes.hidden = !is_visible,
             Action::Scroll(step) => self.scroll_disk_or_logs(step),
             Action::CycleZoom => self.cycle_zoom(),
-            Action::TogglePresenter => self.view.presents = !self.view.presents,
-            Action::ToggleFields => self.view.shows_fields = !self.view.shows_fields,
-            Action::Zoom(pane) => self.view.zoom = pane,
-            Action::Filter(text) => self.session.show_only(Filter::new(&text)),
+            Action::TogglePresenter => self.workspace.view.presents = !self.workspace.view.presents,
+            Action::ToggleFields => self.workspace.view.shows_fields = !self.workspace.view.shows_fields,
+            Action::Zoom(pane) => self.workspace.view.zoom = pane,
+            Action::Filter(text) => self.workspace.session.show_only(Filter::new(&text)),
             Action::OnMessage(verb) => self.apply_message_verb(verb),
             Action::ListOnly(id) => self.toggle_message_server_filter(id),
             Action::FoldMessages => self.toggle_routine_messages(),
             Action::ToggleManual => self.toggle_manual_mode(),
-            Action::NextTab if !self.is_inspector_visible() => self.show_tab(self.view.tab),
-            Action::NextTab => self.show_tab(self.view.tab.next(self.view.servers)),
+            Action::NextTab if !self.is_inspector_visible() => self.show_tab(self.workspace.view.tab),
+            Action::NextTab => self.show_tab(self.workspace.view.tab.next(self.workspace.view.servers)),
             Action::ShowTab(tab) => self.show_tab(tab),
             Action::MoveLink(direction) => self.move_link_selection(direction),
             Action::MoveSlider(step) => self.move_slider(step),
             Action::MoveFinger(reach) => self.move_log_cursor(reach),
             Action::OnLink(verb) => self.change_selected_link(verb),
-            Action::SetTheme(theme) => self.view.theme = theme,
-            Action::SetMotion(motion) => self.view.motion = motion,
+            Action::SetTheme(theme) => self.workspace.view.theme = theme,
+            Action::SetMotion(motion) => self.workspace.view.motion = motion,
             Action::Save(name) => self.save_cluster_as(&name, Overwrite::No),
             Action::Open(name) => self.open_or_show_error(Opening::Name(name)),
             Action::NewCluster(nodes) => self.open_or_show_error(Opening::New(Some(nodes), None)),
@@ -221,21 +221,21 @@ impl<W: Playable> App<W> {
             Action::Release(place) => self.handle_mouse_release(place),
             Action::Wheel(place, step) => self.handle_mouse_wheel(place, step),
             Action::Unbound(key) => self.explain_unbound_key(&key),
-            Action::Resize(size) => self.size = size,
-            Action::Leave(_) | Action::Suspend if self.view.host == Host::Page => {
-                self.show_error("Close the page to leave.");
+            Action::Resize(size) => self.workspace.size = size,
+            Action::Leave(_) | Action::Suspend if self.workspace.view.host == Host::Page => {
+                self.workspace.show_error("Close the page to leave.");
             }
             Action::Leave(exit) => self.save_and_quit_or_warn(exit),
             Action::Suspend => self.save_and_suspend(),
-            Action::Repaint => self.host_output.request = Some(AppRequest::Repaint),
+            Action::Repaint => self.workspace.host_output.request = Some(AppRequest::Repaint),
         }
     }
 
     /// Parses the line of an [`Action::Words`], and dispatches its intent.
     fn run_typed_line(&mut self, line: &str) {
-        match crate::input::palette::parse_intent(line, &self.command_scope()) {
+        match crate::input::palette::parse_intent(line, &self.workspace.command_scope()) {
             Ok(intent) => self.dispatch_intent(intent),
-            Err(error) => self.show_error(error),
+            Err(error) => self.workspace.show_error(error),
         }
     }
 
@@ -250,8 +250,8 @@ impl<W: Playable> App<W> {
                 | PaletteIntent::Seed(_)
                 | PaletteIntent::Note(_)
         );
-        if needs_simulated_cluster && self.view.servers != Servers::Simulated {
-            return self.show_error(self.view.servers.refusal());
+        if needs_simulated_cluster && self.workspace.view.servers != Servers::Simulated {
+            return self.workspace.show_error(self.workspace.view.servers.refusal());
         }
 
         // These are about the whole run, so the past of an opened save must be recovered first.
@@ -273,24 +273,29 @@ impl<W: Playable> App<W> {
             PaletteIntent::EndFaults => self.end_all_faults(),
             PaletteIntent::Open(opening) => self.open_or_show_error(opening),
             PaletteIntent::Figure2(is_plain) => self.restart_as_figure_2_or_full_raft(is_plain),
-            PaletteIntent::Wait(wait) => self.run_wait_command(&wait, self.view.last_leader),
+            PaletteIntent::Wait(wait) => self.run_wait_command(&wait, self.workspace.view.last_leader),
             PaletteIntent::Slide(address) => self.go_to_slide(address),
             PaletteIntent::Row(step) => self.go_to_adjacent_row(step),
             PaletteIntent::Seed(seed) => self.restart_with_seed(seed),
             PaletteIntent::Note(text) => self.add_or_delete_slide(text.as_deref()),
             PaletteIntent::Possible(text) => self.answer_typed_question(&text),
-            PaletteIntent::Report => self.show_error("Only a script and the prompt of --repl print JSON"),
+            PaletteIntent::Report => self
+                .workspace
+                .show_error("Only a script and the prompt of --repl print JSON"),
         }
     }
 
     /// Executes `heal all`, and tells the user about a fault that it does not end.
     fn end_all_faults(&mut self) {
-        let commands = build_heal_all_commands(self.session.snapshot(), self.session.disk_overrides());
-        let colon = self.toast_state.command_prefix();
-        if let Some(notice) = describe_fault_left_after_healing(self.session.snapshot(), colon) {
-            self.show_notice(notice);
+        let commands = build_heal_all_commands(
+            self.workspace.session.snapshot(),
+            self.workspace.session.disk_overrides(),
+        );
+        let colon = self.workspace.toast_state.command_prefix();
+        if let Some(notice) = describe_fault_left_after_healing(self.workspace.session.snapshot(), colon) {
+            self.workspace.show_notice(notice);
         } else if commands.is_empty() {
-            self.show_notice("No fault is on");
+            self.workspace.show_notice("No fault is on");
         }
         self.execute_commands_as_one_undo_step(commands);
     }
@@ -298,11 +303,13 @@ impl<W: Playable> App<W> {
     /// Tells the user that a key has no function, and which key helps.
     fn explain_unbound_key(&mut self, key: &str) {
         if self.mode() == Mode::Course {
-            self.show_notice(format!("{key} has no function here. ? gives a hint."));
-        } else if self.view.overlay.is_some() {
-            self.show_error(format!("{key} has no function here. Esc closes this."));
+            self.workspace
+                .show_notice(format!("{key} has no function here. ? gives a hint."));
+        } else if self.workspace.view.overlay.is_some() {
+            self.workspace
+                .show_error(format!("{key} has no function here. Esc closes this."));
         } else {
-            self.show_error(format!(
+            self.workspace.show_error(format!(
                 "{key} has no function. ? lists all keys, : all commands."
             ));
         }

@@ -56,14 +56,17 @@ impl WhyWindowState {
 impl<W: Playable> App<W> {
     /// Returns the number of story lines that have happened up to the shown moment.
     fn passed_line_count(&self) -> usize {
-        self.session.journey().passed(self.session.story().len())
+        self.workspace
+            .session
+            .journey()
+            .passed(self.workspace.session.story().len())
     }
 
     /// Returns the chain of causes, if one is open.
     pub(super) fn shown_explanation(&self) -> Option<&RowExplanation> {
         self.windows
             .why
-            .explanation_for_overlay(self.view.overlay.as_ref())
+            .explanation_for_overlay(self.workspace.view.overlay.as_ref())
     }
 
     /// Explains the row with the cursor, or the last row that was not routine, or else the event at
@@ -73,16 +76,16 @@ impl<W: Playable> App<W> {
             return self.explain_story_row(row);
         }
         let Some(line) = self.find_line_to_explain() else {
-            return self.show_notice("Nothing has happened yet");
+            return self.workspace.show_notice("Nothing has happened yet");
         };
 
         // If the filter hides that line, use the last visible one before it.
-        match self.session.story().shown_next(line + 1, Step::Back) {
+        match self.workspace.session.story().shown_next(line + 1, Step::Back) {
             Some(visible_line) => self.explain_single_event(visible_line),
-            None => self.show_notice_with_keys(
+            None => self.workspace.show_notice_with_keys(
                 format!(
                     "The filter shows no events yet. {}filter off shows all",
-                    self.toast_state.command_prefix()
+                    self.workspace.toast_state.command_prefix()
                 ),
                 "The filter shows no events yet.",
             ),
@@ -91,14 +94,14 @@ impl<W: Playable> App<W> {
 
     /// Returns the story line that "Why?" refers to, or `None` before the first line.
     fn find_line_to_explain(&self) -> Option<usize> {
-        let current_line = self.session.here()?;
+        let current_line = self.workspace.session.here()?;
         if !self.runs() {
             return Some(current_line);
         }
 
         // While time runs, the user can't choose a line. Assume the last important event, such as
         // an election, unless the user has given a command since.
-        let lines = &self.session.story()[..=current_line];
+        let lines = &self.workspace.session.story()[..=current_line];
         let last_command_or_important = lines.iter().rposition(|line| line.weight >= Weight::Act);
         match last_command_or_important {
             Some(index) if lines[index].weight == Weight::Turn => Some(index),
@@ -109,9 +112,9 @@ impl<W: Playable> App<W> {
     /// Opens the chain of causes for a row of the Story, with its deciding step selected.
     pub(super) fn explain_story_row(&mut self, row: usize) {
         // The chain must describe the current moment, not the preview of an earlier step.
-        self.session.end_moment_preview();
+        self.workspace.session.end_moment_preview();
         let explanation = RowExplanation::for_row(
-            self.session.story(),
+            self.workspace.session.story(),
             row,
             self.passed_line_count(),
             &self.scene().outlook(),
@@ -123,16 +126,18 @@ impl<W: Playable> App<W> {
 
     /// Shows the explanation of a story line, and previews its moment in the picture.
     pub(super) fn show_explanation_step(&mut self, line: usize) {
-        self.view.overlay = Some(Overlay::Why(line));
-        self.windows.why.position_when_asked = Some(self.session.position_and_branch_end());
+        self.workspace.view.overlay = Some(Overlay::Why(line));
+        self.windows.why.position_when_asked = Some(self.workspace.session.position_and_branch_end());
 
         // The prompt has no picture.
-        if !self.toast_state.is_at_prompt {
+        if !self.workspace.toast_state.is_at_prompt {
             let is_moment_stored = self
+                .workspace
                 .session
                 .begin_moment_preview(line, request::SHOWN_REQUEST_COUNT);
             if !is_moment_stored {
-                self.show_error("This moment is no longer stored, so the picture stays as it is");
+                self.workspace
+                    .show_error("This moment is no longer stored, so the picture stays as it is");
             }
         }
         self.refresh_view();
@@ -141,15 +146,15 @@ impl<W: Playable> App<W> {
     /// Closes the explanation if the run has moved on. Once it is closed, for whatever reason, ends
     /// the preview of its moment.
     pub(super) fn close_outdated_explanation(&mut self) {
-        if matches!(self.view.overlay, Some(Overlay::Why(_))) {
-            let has_moved =
-                self.windows.why.position_when_asked != Some(self.session.position_and_branch_end());
+        if matches!(self.workspace.view.overlay, Some(Overlay::Why(_))) {
+            let has_moved = self.windows.why.position_when_asked
+                != Some(self.workspace.session.position_and_branch_end());
             if !has_moved {
                 return;
             }
-            self.view.overlay = None;
+            self.workspace.view.overlay = None;
         }
-        self.session.end_moment_preview();
+        self.workspace.session.end_moment_preview();
     }
 
     /// Explains a story line alone, without a chain of causes.
@@ -162,10 +167,10 @@ impl<W: Playable> App<W> {
     /// selected. Otherwise this opens the chain of a row that the line decides, or explains the
     /// line alone.
     pub(super) fn explain_story_line(&mut self, line: usize) {
-        if line >= self.session.story().len() {
+        if line >= self.workspace.session.story().len() {
             return;
         }
-        self.session.end_moment_preview();
+        self.workspace.session.end_moment_preview();
 
         let is_in_open_chain = self
             .shown_explanation()
@@ -180,14 +185,14 @@ impl<W: Playable> App<W> {
     /// decides.
     fn find_chain_with_line(&self, line: usize) -> Option<RowExplanation> {
         // A filtered Story lists single lines instead of rows.
-        let story = self.session.story();
+        let story = self.workspace.session.story();
         if story.filter().is_some() {
             return None;
         }
 
         // The line can be later than the shown moment, but the chain must include it.
         let passed_lines = self.passed_line_count().max(line + 1);
-        let outlook = story.outlook(self.session.snapshot());
+        let outlook = story.outlook(self.workspace.session.snapshot());
         subject::find_rows_begun_or_decided_by(story, line)
             .into_iter()
             .map(|row| RowExplanation::for_row(story, row, passed_lines, &outlook))
@@ -197,23 +202,24 @@ impl<W: Playable> App<W> {
     /// Explains something in the picture, such as a server, an entry or a message. `asked_in` is
     /// the view to return to.
     pub(super) fn explain_subject(&mut self, subject: Explainable, asked_in: Option<AskedIn>) {
-        let cluster = self.session.snapshot();
-        let story = self.session.story();
+        let cluster = self.workspace.session.snapshot();
+        let story = self.workspace.session.story();
         let passed_lines = &story[..self.passed_line_count()];
 
         match explanation::explain_cause_of_subject(subject, cluster, story.names(), passed_lines) {
             Ok(because) => {
                 self.windows.why.arrival = MessageArrivalPreview::for_message(subject, cluster);
-                self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
+                self.workspace.view.overlay =
+                    Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
             }
-            Err(error) => self.show_error(error),
+            Err(error) => self.workspace.show_error(error),
         }
     }
 
     /// Selects the next or the previous step of the open chain of causes. For a single event,
     /// explains the next or the previous event that the filter shows.
     pub(super) fn explain_adjacent_step(&mut self, step: Step) {
-        let Some(line) = self.view.explained() else {
+        let Some(line) = self.workspace.view.explained() else {
             return;
         };
 
@@ -228,17 +234,18 @@ impl<W: Playable> App<W> {
             Step::Back => line,
             Step::Forward => line + 1,
         };
-        if let Some(adjacent_line) = self.session.story().shown_next(search_start, step) {
+        if let Some(adjacent_line) = self.workspace.session.story().shown_next(search_start, step) {
             self.explain_single_event(adjacent_line);
         }
     }
 
     /// Explains the previous or the next outcome that a user would ask about.
     pub(super) fn explain_adjacent_outcome(&mut self, step: Step) {
-        let story = self.session.story();
+        let story = self.workspace.session.story();
         let current_row = match self.shown_explanation() {
             Some(chain) => Some(chain.row),
             None => self
+                .workspace
                 .view
                 .explained()
                 .and_then(|line| story.history().row_of_line(line)),
@@ -251,20 +258,20 @@ impl<W: Playable> App<W> {
             subject::notable_rows_from(story, current_row, step, self.passed_line_count()).next();
         match (adjacent_row, step) {
             (Some(row), _) => self.explain_story_row(row),
-            (None, Step::Back) => self.show_notice("Nothing earlier needs an explanation"),
-            (None, Step::Forward) => self.show_notice("Nothing later needs an explanation"),
+            (None, Step::Back) => self.workspace.show_notice("Nothing earlier needs an explanation"),
+            (None, Step::Forward) => self.workspace.show_notice("Nothing later needs an explanation"),
         }
     }
 
     /// Closes the explanation, and goes to the moment of the selected step, if it has steps.
     pub(super) fn go_to_explained_step(&mut self) {
-        let Some(Overlay::Why(line)) = self.view.overlay else {
+        let Some(Overlay::Why(line)) = self.workspace.view.overlay else {
             return self.close_overlay();
         };
 
-        self.view.overlay = None;
-        if self.session.journey().cursor != Some(line) {
-            let has_arrived = self.session.go_to_line(line);
+        self.workspace.view.overlay = None;
+        if self.workspace.session.journey().cursor != Some(line) {
+            let has_arrived = self.workspace.session.go_to_line(line);
             self.pause_and_report_jump(has_arrived);
         }
     }

@@ -431,6 +431,16 @@ impl Notes {
             }
         }
     }
+
+    /// Creates notes that show the step at which they were saved, or the first one.
+    pub(crate) fn from_steps(steps: Vec<lesson::Step>) -> Self {
+        let saved_index = steps.iter().position(|step| step.is_current);
+        Self {
+            current: saved_index.unwrap_or(0),
+            steps,
+            ..Self::default()
+        }
+    }
 }
 
 /// Returns e.g. `Yes` for `B) Yes`.

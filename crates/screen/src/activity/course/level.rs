@@ -1,6 +1,5 @@
 //! Handles the learner's actions in a level: moves, undo, hints, and switching the rule on.
 
-use super::super::context::ActivityContext;
 use super::super::playback::SlidePosition;
 use super::CourseActivity;
 use crate::cluster::session::Playable;
@@ -10,6 +9,7 @@ use crate::levels::game::{LevelMove, LevelSetup};
 use crate::levels::hint::{self, HintReply, MoveHint};
 use crate::state::course::{Learn, Tool};
 use crate::state::view::{Pace, Selection};
+use crate::workspace::Workspace;
 
 /// Index of the step in which the learner attacks the cluster without its rule.
 const ATTACK_STEP: usize = 0;
@@ -20,7 +20,7 @@ impl CourseActivity {
     /// Reopens the level's cluster, and starts to play `moves`. `None` plays the level's solution.
     fn restart_attempt<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         moves: Option<&[LevelMove]>,
     ) -> Result<(), String> {
         let SlidePosition { scene, note, .. } = self.playback.position;
@@ -34,7 +34,7 @@ impl CourseActivity {
         let setup = LevelSetup::from_chapter(self.current_chapter(), has_rule);
         self.attempt = setup.map(|setup| {
             let moves = moves.unwrap_or(&setup.solution).to_vec();
-            LevelAttempt::start(cx.session, setup, &moves, shows_initial_turn)
+            LevelAttempt::start(&mut cx.session, setup, &moves, shows_initial_turn)
         });
         self.sync_view_and_record_win(cx);
         Ok(())
@@ -42,7 +42,7 @@ impl CourseActivity {
 
     /// Starts a new attempt. With the rule on, replays the learner's winning moves, or the level's
     /// solution if the last win was not in this level.
-    pub(super) fn start_level<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+    pub(super) fn start_level<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
         self.is_solution_shown = false;
         if !self.current_step().defends {
             return self.restart_attempt(cx, Some(&[]));
@@ -61,7 +61,7 @@ impl CourseActivity {
     /// action, and outside of levels.
     pub(super) fn handle_level_action<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         action: Learn,
     ) -> Option<Result<(), String>> {
         let attempt = self.attempt.as_ref()?;
@@ -106,7 +106,7 @@ impl CourseActivity {
 
     fn go_to_level_step<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         step_index: usize,
     ) -> Result<(), String> {
         let step_start = SlidePosition {
@@ -118,7 +118,7 @@ impl CourseActivity {
     }
 
     /// Shows the idea of the level, or else searches for a win and names its next move.
-    fn give_level_hint<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    fn give_level_hint<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         self.skip_running_turns(cx);
 
         // Asking twice in a row switches between the idea and a move. Otherwise the idea comes
@@ -163,7 +163,7 @@ impl CourseActivity {
     }
 
     /// Replays the attempt without its last move, and selects the server of that move.
-    fn undo_last_move<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+    fn undo_last_move<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Result<(), String> {
         let mut moves = self
             .attempt
             .as_ref()
@@ -183,11 +183,7 @@ impl CourseActivity {
     }
 
     /// Uses a tool on the selected server, as the next move of the attempt.
-    fn make_move_with_tool<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        tool: Tool,
-    ) -> Result<(), String> {
+    fn make_move_with_tool<W: Playable>(&mut self, cx: &mut Workspace<W>, tool: Tool) -> Result<(), String> {
         // Read the selection first, because skipping turns can change it.
         let selected = cx.view.selected(cx.session.snapshot());
         self.skip_running_turns(cx);
@@ -197,7 +193,7 @@ impl CourseActivity {
             && let Some(server) = selected
         {
             let level_move = attempt.validate_move(tool, server)?;
-            attempt.make_move(cx.session, level_move);
+            attempt.make_move(&mut cx.session, level_move);
             self.sync_view_and_record_win(cx);
         } else {
             cx.show_notice("This try is over. You can undo your last move.");
@@ -205,16 +201,16 @@ impl CourseActivity {
         Ok(())
     }
 
-    fn skip_running_turns<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    fn skip_running_turns<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if let Some(attempt) = &mut self.attempt {
-            attempt.skip_remaining_turns(cx.session);
+            attempt.skip_remaining_turns(&mut cx.session);
         }
         self.sync_view_and_record_win(cx);
     }
 
     /// Updates the view and the progress from the attempt: time runs only during a turn, and a win
     /// is recorded. Must be called whenever a turn has started or ended.
-    pub(super) fn sync_view_and_record_win<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    pub(super) fn sync_view_and_record_win<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         let Some(attempt) = &self.attempt else { return };
         cx.view.requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
 

@@ -5,11 +5,11 @@ use std::time::Duration;
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Settings};
 
-use super::super::context::ActivityContext;
 use crate::cluster::session::Playable;
 use crate::levels::game::{has_long_election_timeouts, has_rare_heartbeats};
 use crate::state::course::Tool;
 use crate::state::view::Pace;
+use crate::workspace::Workspace;
 
 /// Virtual time that runs after an action that the step did not ask for. It is enough for an
 /// election.
@@ -17,7 +17,7 @@ const EXPERIMENT_DURATION: Duration = Duration::from_millis(450);
 
 /// Uses a tool that the step did not ask for, and lets time run to show its effect.
 pub(super) fn experiment_with_tool<W: Playable>(
-    cx: &mut ActivityContext<'_, W>,
+    cx: &mut Workspace<W>,
     tool: Tool,
     server: NodeId,
 ) -> Result<(), String> {
@@ -45,7 +45,7 @@ pub(super) fn experiment_with_tool<W: Playable>(
 
 /// Switches all rules on and restores the default timers, so that the playground gets ordinary
 /// Raft.
-pub(crate) fn restore_default_rules_and_timers<W: Playable>(cx: &mut ActivityContext<'_, W>) {
+pub(crate) fn restore_default_rules_and_timers<W: Playable>(cx: &mut Workspace<W>) {
     let settings = cx.session.snapshot().settings.clone();
     execute_scripted_commands(cx, settings.rules.broken().map(Command::Keep));
 
@@ -54,7 +54,7 @@ pub(crate) fn restore_default_rules_and_timers<W: Playable>(cx: &mut ActivityCon
     }
 }
 
-fn restore_default_timers<W: Playable>(cx: &mut ActivityContext<'_, W>) {
+fn restore_default_timers<W: Playable>(cx: &mut Workspace<W>) {
     let defaults = Settings::default();
     let cluster = cx.session.snapshot();
     let to_millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
@@ -82,7 +82,7 @@ fn restore_default_timers<W: Playable>(cx: &mut ActivityContext<'_, W>) {
 }
 
 fn execute_scripted_commands<W: Playable>(
-    cx: &mut ActivityContext<'_, W>,
+    cx: &mut Workspace<W>,
     commands: impl IntoIterator<Item = Command>,
 ) {
     for command in commands {

@@ -8,12 +8,12 @@ use std::time::Duration;
 use raft_play_files::__private::slides::{AuthorFinding, LecturePart, LectureSlide};
 
 use super::LectureActivity;
-use crate::activity::context::ActivityContext;
 use crate::activity::playback::SlidePosition;
 use crate::cluster::session::Playable;
 use crate::state::view::Host;
 use crate::store::files::ScreenFiles;
 use crate::store::markdown::{LectureOrigin, OpenMarkdownLecture};
+use crate::workspace::Workspace;
 
 /// Wall time between two reads of the file.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -84,7 +84,7 @@ impl LectureActivity {
     /// mistake, the last good version stays.
     pub(super) fn reload_markdown_if_edited<W: Playable>(
         &mut self,
-        cx: &mut ActivityContext<'_, W>,
+        cx: &mut Workspace<W>,
         wall_time: Duration,
     ) {
         // Reloading replaces the cluster, which would close the dialog in which the user is typing.
@@ -94,7 +94,7 @@ impl LectureActivity {
         let Some(watched_file) = &mut self.watched_file else {
             return;
         };
-        let Some(content) = watched_file.poll_for_change(cx.files, wall_time) else {
+        let Some(content) = watched_file.poll_for_change(cx.files.get(), wall_time) else {
             return;
         };
 
@@ -106,16 +106,13 @@ impl LectureActivity {
     }
 
     /// Compiles the edited `text` of the lecture, and jumps to the first slide that has changed.
-    fn replace_markdown<W: Playable>(
-        &mut self,
-        cx: &mut ActivityContext<'_, W>,
-        text: String,
-    ) -> Result<(), String> {
+    fn replace_markdown<W: Playable>(&mut self, cx: &mut Workspace<W>, text: String) -> Result<(), String> {
         let Some(markdown) = self.markdown.clone() else {
             return Ok(());
         };
         let prepared = cx
             .files
+            .get_mut()
             .prepare_markdown_lecture(OpenMarkdownLecture { text, ..markdown })?;
 
         let changed_slide = find_first_changed_slide(&self.playback.scenes, &prepared.parts);

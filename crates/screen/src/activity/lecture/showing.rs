@@ -4,13 +4,13 @@ use raft_play_files::__private::slides::{ClusterVisibility, SlideAddress};
 use raft_play_files::lecture::Lecture;
 
 use super::{LectureActivity, is_same_slide};
-use crate::activity::context::ActivityContext;
 use crate::activity::playback::ScenePlayback;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::slide::{ChosenAnswer, LectureSlides, ShownSlide};
 use crate::state::view::Pace;
 use crate::store::open::lecture::PreparedLecture;
+use crate::workspace::Workspace;
 
 impl LectureActivity {
     pub(crate) const fn shown_slide(&self) -> &ShownSlide {
@@ -23,7 +23,7 @@ impl LectureActivity {
     }
 
     /// Answers the open question with the choice at index `choice`, and plays its slide.
-    pub(crate) fn choose_answer<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, choice: usize) {
+    pub(crate) fn choose_answer<W: Playable>(&mut self, cx: &mut Workspace<W>, choice: usize) {
         self.chosen_answer = Some(ChosenAnswer {
             question_position: self.playback.position,
             choice,
@@ -41,7 +41,7 @@ impl LectureActivity {
     }
 
     /// Updates the slide on the screen after the playback has moved, or the user has acted.
-    pub(super) fn sync_slide_with_playback<W: Playable>(&mut self, cx: &ActivityContext<'_, W>) {
+    pub(super) fn sync_slide_with_playback<W: Playable>(&mut self, cx: &Workspace<W>) {
         let position = self.playback.position;
         if self.shown_slide.position != position {
             self.rebuild_shown_slide();
@@ -110,9 +110,9 @@ impl ScenePlayback<Lecture> {
 /// Plays a whole lecture without animation, and calls `visit` at each position. The screen must show
 /// the start of the lecture's first part.
 pub(crate) fn play_and_visit_each_slide<W: Playable>(
-    cx: &mut ActivityContext<'_, W>,
+    cx: &mut Workspace<W>,
     prepared: PreparedLecture,
-    mut visit: impl FnMut(&mut ActivityContext<'_, W>, ShownSlide, SlideAddress),
+    mut visit: impl FnMut(&mut Workspace<W>, ShownSlide, SlideAddress),
 ) {
     let mut playback = ScenePlayback::begin(cx, prepared.lecture, prepared.parts, (0, 0));
     loop {

@@ -51,12 +51,13 @@ impl<W: Playable> App<W> {
     /// earlier result that the user has changed.
     pub(in crate::app) fn visit_search_result(&mut self, command_line: String) {
         let mut was_unchanged_result = self.is_unchanged_search_result();
-        let (activity, mut cx) = self.activity_and_context();
+        let cx = &mut self.workspace;
+        let activity = &mut self.activity;
         if let UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course) =
             activity
         {
             was_unchanged_result &= course.is_unchanged_search_result();
-            course.skip_to_step_end(&mut cx);
+            course.skip_to_step_end(cx);
         }
 
         // Set the undo stack aside. If the command opens something, it pushes the current screen.
@@ -87,7 +88,12 @@ impl<W: Playable> App<W> {
             previous_screen.return_path = Some(return_path);
         }
 
-        let shows_error = self.view.toast.as_ref().is_some_and(|toast| toast.is_error);
+        let shows_error = self
+            .workspace
+            .view
+            .toast
+            .as_ref()
+            .is_some_and(|toast| toast.is_error);
         if !shows_error {
             self.show_return_hint();
         }
@@ -101,7 +107,7 @@ impl<W: Playable> App<W> {
         };
 
         let key = russian_key_to_latin(key).unwrap_or(key);
-        let is_undo = self.view.overlay.is_none() && key == KeyPress::plain(KeyCode::Char('u'));
+        let is_undo = self.workspace.view.overlay.is_none() && key == KeyPress::plain(KeyCode::Char('u'));
         let is_unchanged_result =
             self.navigation_history.search_visit.is_some() && course.is_unchanged_search_result();
         if !is_undo || !is_unchanged_result {
@@ -119,10 +125,10 @@ impl<W: Playable> App<W> {
             Some(previous_screen) if previous_screen.is_in_data_folder => "your data folder",
             Some(_) | None => "where you were",
         };
-        self.show_notice_with_keys(
+        self.workspace.show_notice_with_keys(
             format!(
                 "{} returns to {destination}",
-                self.toast_state.key_or_command_for("undo")
+                self.workspace.toast_state.key_or_command_for("undo")
             ),
             "Your browser's Back returns to where you were.",
         );
@@ -149,9 +155,12 @@ impl<W: Playable> App<W> {
             return position.command_line_to_resume();
         }
 
-        let slots = self.autosave.saver.slots.as_ref()?;
+        let slots = self.workspace.autosave.saver.slots.as_ref()?;
         let save_name = slots.find_version_in_history(origin.saved_version?)?;
-        Some(format!("{} --load {save_name}", self.machine_vtable().program))
+        Some(format!(
+            "{} --load {save_name}",
+            self.workspace.machine_vtable().program
+        ))
     }
 
     /// Keeps the lecture in which the search began on hold. A lecture that was itself an earlier
@@ -162,7 +171,7 @@ impl<W: Playable> App<W> {
         };
 
         if matches!(self.activity, UserActivity::Free(_)) {
-            self.view.presents = origin.is_presenting;
+            self.workspace.view.presents = origin.is_presenting;
         }
         self.hold_or_end_interrupted_lecture(
             origin
@@ -174,19 +183,19 @@ impl<W: Playable> App<W> {
 
     /// True if the screen shows a search result, and the user has changed nothing in it.
     pub(in crate::app) fn is_unchanged_search_result(&self) -> bool {
-        self.navigation_history.search_visit.is_some() && self.session.user_action_count() == 0
+        self.navigation_history.search_visit.is_some() && self.workspace.session.user_action_count() == 0
     }
 
     /// True if the screen shows a search result, and the user has undone all their commands in it.
     pub(super) fn has_undone_changes_to_search_result(&self) -> bool {
         // At the prompt, the user opens a result by typing its command. So any scene or lecture
         // that has replaced another screen can be a result.
-        let may_be_result_at_prompt = self.toast_state.is_at_prompt
+        let may_be_result_at_prompt = self.workspace.toast_state.is_at_prompt
             && matches!(self.activity, UserActivity::Free(_) | UserActivity::Lecture(_))
             && !self.navigation_history.undo_screens.is_empty();
         let is_search_result = self.navigation_history.search_visit.is_some() || may_be_result_at_prompt;
 
-        let (_, shown_moment, _) = self.session.position_and_branch_end();
+        let (_, shown_moment, _) = self.workspace.session.position_and_branch_end();
         is_search_result && shown_moment.commands <= self.navigation_history.slide_command_count
     }
 }

@@ -7,28 +7,28 @@ use crate::state::view::Pace;
 impl<W: Playable> App<W> {
     /// Shows a warning about the file that was just opened, in front of any current message.
     pub(super) fn show_file_warning(&mut self, warning: String) {
-        if self.toast_state.is_at_prompt {
-            self.toast_state.file_warnings.push(warning);
+        if self.workspace.toast_state.is_at_prompt {
+            self.workspace.toast_state.file_warnings.push(warning);
             return;
         }
 
-        match &mut self.view.toast {
+        match &mut self.workspace.view.toast {
             Some(toast) => toast.text = format!("{warning}. {}", toast.text),
-            None => self.show_notice(warning),
+            None => self.workspace.show_notice(warning),
         }
-        self.activity_context().prolong_toast();
+        self.workspace.prolong_toast();
     }
 
     /// Confirms that a cluster was opened, and says how to go on, e.g. `Opened. Space starts it`.
     pub(super) fn show_opened_notice(&mut self) {
-        let text = if self.toast_state.is_at_prompt || self.view.pace != Pace::Paused {
+        let text = if self.workspace.toast_state.is_at_prompt || self.workspace.view.pace != Pace::Paused {
             "Opened"
-        } else if self.view.notes.steps.is_empty() {
+        } else if self.workspace.view.notes.steps.is_empty() {
             "Opened. Space starts it"
         } else {
             "Opened. Follow the notes"
         };
-        self.show_notice_with_keys(text, "");
+        self.workspace.show_notice_with_keys(text, "");
     }
 
     /// Tells the user what has become of the cluster that was just replaced.
@@ -41,12 +41,12 @@ impl<W: Playable> App<W> {
         loses_data_folder: bool,
     ) {
         if self.navigation_history.is_in_data_folder {
-            self.show_notice(format!(
+            self.workspace.show_notice(format!(
                 "This cluster runs without files, and your data folder stays as it is. {} returns to it",
                 self.format_return_keys()
             ));
         } else if loses_data_folder {
-            self.show_notice(
+            self.workspace.show_notice(
                 "This cluster runs without files. To go on in your data folder, start the program again",
             );
         } else if previous_save_result == Some(Ok(())) {
@@ -54,19 +54,22 @@ impl<W: Playable> App<W> {
         }
 
         if let Some(Err(message)) = previous_save_result {
-            self.show_error(message);
+            self.workspace.show_error(message);
         }
     }
 
     /// Returns the keys that return to the previous screen, e.g. `u` or `x and then u`.
     fn format_return_keys(&self) -> String {
         // In the course, `u` undoes a move, so the user must leave the course first.
-        let prefix = if self.view.course.is_some() {
+        let prefix = if self.workspace.view.course.is_some() {
             "x and then "
         } else {
             ""
         };
-        format!("{prefix}{}", self.toast_state.key_or_command_for("undo"))
+        format!(
+            "{prefix}{}",
+            self.workspace.toast_state.key_or_command_for("undo")
+        )
     }
 
     /// Adds to the toast that the replaced cluster is saved as `previous`.
@@ -74,10 +77,10 @@ impl<W: Playable> App<W> {
         const NOTICE_FOR_BUTTONS: &str = "Your cluster is saved as “previous” in the list of scenes";
 
         // In the course, `u` undoes a move instead of returning.
-        let undo_hint = if self.view.course.is_none() {
+        let undo_hint = if self.workspace.view.course.is_none() {
             format!(
                 ", and {} returns to it",
-                self.toast_state.key_or_command_for("undo")
+                self.workspace.toast_state.key_or_command_for("undo")
             )
         } else {
             String::new()
@@ -85,15 +88,15 @@ impl<W: Playable> App<W> {
         let notice_for_keys = format!("Your cluster is saved as `previous`{undo_hint}");
 
         // Make sure that there is a toast to append to.
-        if self.view.toast.is_none() {
-            self.show_notice("");
+        if self.workspace.view.toast.is_none() {
+            self.workspace.show_notice("");
         }
-        if let Some(toast) = &mut self.view.toast {
+        if let Some(toast) = &mut self.workspace.view.toast {
             let text_for_buttons = toast.for_buttons.as_ref().unwrap_or(&toast.text);
             toast.for_buttons = Some(join_sentences(text_for_buttons, NOTICE_FOR_BUTTONS));
             toast.text = join_sentences(&toast.text, &notice_for_keys);
         }
-        if let Some(verdict) = &mut self.toast_state.verdict {
+        if let Some(verdict) = &mut self.workspace.toast_state.verdict {
             verdict.reason = join_sentences(&verdict.reason, NOTICE_FOR_BUTTONS);
         }
     }

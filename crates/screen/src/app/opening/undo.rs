@@ -6,12 +6,12 @@ use super::look_up::SearchResultVisitStage;
 use super::{NavigationKind, SuspendedScreen};
 use crate::activity::UserActivity;
 use crate::app::App;
-use crate::app::replay::PendingRunReplay;
 use crate::cluster::session::Playable;
 use crate::state::action::Action;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::view::Pace;
+use crate::workspace::pending::PendingRunReplay;
 
 /// Maximum number of consecutive log edits that `u` can undo.
 const MAX_UNDOABLE_EDITS: usize = 200;
@@ -43,12 +43,12 @@ impl<W: Playable> App<W> {
         }
 
         self.activity = UserActivity::default();
-        self.pending_run_replay = PendingRunReplay::default();
+        self.workspace.pending_run_replay = PendingRunReplay::default();
         self.navigation_history.action_count = 0;
         self.navigation_history.replaced_answers.clear();
 
         // A save that is still being written must not count as a save of the next cluster.
-        if let Some(background_save) = &mut self.background_save {
+        if let Some(background_save) = &mut self.workspace.background_save {
             background_save.work = None;
         }
     }
@@ -57,17 +57,17 @@ impl<W: Playable> App<W> {
     fn suspend_screen(&mut self, run: SavedRun) -> SuspendedScreen {
         SuspendedScreen {
             run,
-            has_work: self.activity_context().has_work(),
+            has_work: self.workspace.has_work(),
             activity: std::mem::take(&mut self.activity),
             address: self.navigation_history.address.clone(),
-            title: self.view.title.clone(),
-            notes: self.view.notes.clone(),
-            note_to_save: self.autosave.note_to_save,
-            is_presenting: self.view.presents,
-            selection: self.view.selection,
-            saved_version: self.autosave.saver.continued_version,
-            user_named_save: self.autosave.user_named_save.clone(),
-            data_folder_sync_target: self.session.sync_target_after_reopening(),
+            title: self.workspace.view.title.clone(),
+            notes: self.workspace.view.notes.clone(),
+            note_to_save: self.workspace.autosave.note_to_save,
+            is_presenting: self.workspace.view.presents,
+            selection: self.workspace.view.selection,
+            saved_version: self.workspace.autosave.saver.continued_version,
+            user_named_save: self.workspace.autosave.user_named_save.clone(),
+            data_folder_sync_target: self.workspace.session.sync_target_after_reopening(),
             is_in_data_folder: self.navigation_history.is_in_data_folder,
             return_path: None,
         }
@@ -97,8 +97,10 @@ impl<W: Playable> App<W> {
         }
 
         // Until the user changes the cluster of a lecture, all its commands are the lecture's.
-        if matches!(self.activity, UserActivity::Lecture(_)) && self.session.user_action_count() == 0 {
-            let (_, shown_moment, _) = self.session.position_and_branch_end();
+        if matches!(self.activity, UserActivity::Lecture(_))
+            && self.workspace.session.user_action_count() == 0
+        {
+            let (_, shown_moment, _) = self.workspace.session.position_and_branch_end();
             self.navigation_history.slide_command_count = shown_moment.commands;
         }
 
@@ -121,18 +123,18 @@ impl<W: Playable> App<W> {
         if self.has_commands_in_history() {
             is_first_action && previous_screen.has_work
         } else {
-            is_first_action || self.session.user_action_count() == 0 || self.is_editing_logs()
+            is_first_action || self.workspace.session.user_action_count() == 0 || self.is_editing_logs()
         }
     }
 
     /// True if the current branch, or a past that is still being recovered, has a command.
     fn has_commands_in_history(&self) -> bool {
-        let (_, _, branch_end) = self.session.position_and_branch_end();
+        let (_, _, branch_end) = self.workspace.session.position_and_branch_end();
         if branch_end.commands > 0 {
             return true;
         }
 
-        let Some(recovery) = &self.recovery else {
+        let Some(recovery) = &self.workspace.recovery else {
             return false;
         };
         recovery
@@ -155,7 +157,7 @@ impl<W: Playable> App<W> {
                 if let Some(screen) = replaced_screen {
                     self.navigation_history.redo_screens.push(screen);
                 }
-                self.show_notice(if is_edit {
+                self.workspace.show_notice(if is_edit {
                     "The edit is undone · U redoes it"
                 } else {
                     "Back at what you left"
@@ -171,7 +173,7 @@ impl<W: Playable> App<W> {
             return false;
         }
 
-        let (_, _, branch_end) = self.session.position_and_branch_end();
+        let (_, _, branch_end) = self.workspace.session.position_and_branch_end();
         branch_end.commands == 0
     }
 
@@ -186,7 +188,7 @@ impl<W: Playable> App<W> {
                 if let Some(screen) = replaced_screen {
                     self.navigation_history.undo_screens.push(screen);
                 }
-                self.show_notice("The edit is redone");
+                self.workspace.show_notice("The edit is redone");
             }
             Err(unopened_screen) => self.navigation_history.redo_screens.push(*unopened_screen),
         }
@@ -224,7 +226,7 @@ impl<W: Playable> App<W> {
         }
 
         if let Err(message) = open_result {
-            self.show_error(message);
+            self.workspace.show_error(message);
             return Err(Box::new(screen));
         }
 
@@ -242,28 +244,29 @@ impl<W: Playable> App<W> {
             UserActivity::Task(_) => UserActivity::Task(Box::default()),
             activity => activity,
         };
-        self.view.title = screen.title;
-        self.view.notes = screen.notes;
-        self.view.presents = screen.is_presenting;
-        self.view.selection = screen.selection;
+        self.workspace.view.title = screen.title;
+        self.workspace.view.notes = screen.notes;
+        self.workspace.view.presents = screen.is_presenting;
+        self.workspace.view.selection = screen.selection;
         if self.activity.is_scripted() {
-            self.view.pace = Pace::Paused;
+            self.workspace.view.pace = Pace::Paused;
         }
 
         // Reconnect the run to its data folder and its saves.
         self.navigation_history.is_in_data_folder = screen.is_in_data_folder;
-        self.session
+        self.workspace
+            .session
             .set_data_folder_sync_target(screen.data_folder_sync_target);
         let saved_version = if is_edit {
-            self.autosave.saver.continued_version
+            self.workspace.autosave.saver.continued_version
         } else {
             screen.saved_version
         };
-        self.activity_context().reset_autosave(saved_version);
-        self.autosave.note_to_save = screen.note_to_save;
-        self.autosave.user_named_save = screen.user_named_save;
+        self.workspace.reset_autosave(saved_version);
+        self.workspace.autosave.note_to_save = screen.note_to_save;
+        self.workspace.autosave.user_named_save = screen.user_named_save;
         if screen.has_work {
-            self.session.count_user_action();
+            self.workspace.session.count_user_action();
         }
 
         self.navigation_history.address = match self.activity.opening_at_current_position() {

@@ -438,7 +438,7 @@ fn nine_servers_stand_in_reading_order_without_a_lone_link() {
 fn a_narrow_key_bar_offers_saving_and_undo() {
     for script in ["wait 1ms", "crash 5", "crash 1", "isolate 5"] {
         let mut keyboard = play_script(script);
-        keyboard.app.view.toast = None;
+        keyboard.app.workspace.view.toast = None;
         let screen = render_screen(&mut keyboard, 80, 24);
         let key_bar = screen.lines().last().unwrap();
         assert!(key_bar.contains("s save"), "{key_bar}");

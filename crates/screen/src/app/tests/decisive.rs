@@ -91,10 +91,17 @@ impl Case {
         let wait = |keyboard: &mut Keyboard, millis| keyboard.run_command(&format!("wait {millis}ms"));
         wait(keyboard, 600);
 
-        let cluster = keyboard.app.session.snapshot();
+        let cluster = keyboard.app.workspace.session.snapshot();
         let leader = cluster.current_leader()?.id;
         let servers: Vec<NodeId> = cluster.nodes.iter().map(|node| node.id).collect();
-        let start = keyboard.app.session.world_mut().world_mut().image().ok()?;
+        let start = keyboard
+            .app
+            .workspace
+            .session
+            .world_mut()
+            .world_mut()
+            .image()
+            .ok()?;
 
         let count = random.one_of(&[1, 2, 3, 3, 4, 4]);
         let faults: Vec<Command> = (0..count)
@@ -102,7 +109,7 @@ impl Case {
             .collect();
         let mut times = Vec::new();
         for fault in &faults {
-            times.push(keyboard.app.session.snapshot().now);
+            times.push(keyboard.app.workspace.session.snapshot().now);
             keyboard.app.update(Action::Do(fault.clone()));
             wait(keyboard, 1);
         }

@@ -17,10 +17,12 @@ fn resize_and_run_script(keyboard: &mut Keyboard, script: &str) {
 /// Exports the screen, asserts that the file matches what the terminal shows, and returns the SVG.
 fn export_svg(keyboard: &mut Keyboard) -> String {
     keyboard.type_text(":export picture.svg").press("Enter");
-    keyboard.app.view.toast = None;
+    keyboard.app.workspace.view.toast = None;
 
     let app = &keyboard.app;
-    let svg = screenshot::render_to_svg(SIZE, app.view.theme, |canvas| app.draw(&app.keys(), canvas));
+    let svg = screenshot::render_to_svg(SIZE, app.workspace.view.theme, |canvas| {
+        app.draw(&app.keys(), canvas)
+    });
     assert_eq!(keyboard.store.read_file("picture.svg").as_ref(), Some(&svg));
     svg
 }

@@ -20,8 +20,9 @@ fn each_step_shows_the_same_cluster_as_travelling_to_its_line() {
             assert!(
                 visitor
                     .app
+                    .workspace
                     .session
-                    .go_to_line(keyboard.app.view.explained().unwrap())
+                    .go_to_line(keyboard.app.workspace.view.explained().unwrap())
             );
             let input = keyboard.app.frame_input().pane_input;
             assert_eq!(
@@ -29,7 +30,10 @@ fn each_step_shows_the_same_cluster_as_travelling_to_its_line() {
                 Fingerprint::of(visitor.app.scene().snapshot),
                 "{lines}"
             );
-            assert_eq!(input.view.requests, visitor.app.session.latest_client_requests(2));
+            assert_eq!(
+                input.view.requests,
+                visitor.app.workspace.session.latest_client_requests(2)
+            );
 
             for (width, height) in [(80, 24), (120, 36)] {
                 // The chain of a joint configuration takes the room of the cards, so the logs show the servers.
@@ -73,7 +77,7 @@ fn opening_an_explanation_changes_neither_the_run_nor_the_screen_afterwards() {
             (
                 back,
                 render_screen(&mut keyboard, 120, 36),
-                keyboard.app.session.position_and_branch_end(),
+                keyboard.app.workspace.session.position_and_branch_end(),
             )
         });
         assert_eq!(asked, silent, "{lines}");

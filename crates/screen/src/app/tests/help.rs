@@ -14,7 +14,7 @@ fn render_help_for(subject: &str) -> String {
 }
 
 fn palette_candidates(keyboard: &Keyboard) -> Vec<String> {
-    let Some(Overlay::Palette(palette)) = &keyboard.app.view.overlay else {
+    let Some(Overlay::Palette(palette)) = &keyboard.app.workspace.view.overlay else {
         panic!("the palette is not open");
     };
     palette.candidates.iter().map(|row| row.words.clone()).collect()
@@ -54,7 +54,7 @@ fn help_answers_for_a_command_a_synonym_a_key_and_a_topic() {
 }
 
 fn assert_command_is_first_result(keyboard: &Keyboard, name: &str) {
-    let results = palette::search_help(name, &[], &keyboard.app.command_scope());
+    let results = palette::search_help(name, &[], &keyboard.app.workspace.command_scope());
     let [syntax, _] = palette::find_syntax_and_example(name).unwrap();
     assert_eq!(results[0].title, format!(":{syntax}"));
 }
@@ -78,12 +78,12 @@ fn esc_returns_to_where_the_search_began() {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.type_text("?/snapshot");
     assert!(render_screen(&mut keyboard, 80, 24).contains(":snapshot NODES"));
-    assert!(keyboard.press("Esc").app.view.overlay.is_some());
+    assert!(keyboard.press("Esc").app.workspace.view.overlay.is_some());
 
     keyboard.press("Esc").type_text(":help commands").press("Enter");
     keyboard.press("↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓");
     assert!(render_screen(&mut keyboard, 80, 24).contains(":quit"));
-    assert!(keyboard.press("Esc").app.view.overlay.is_none());
+    assert!(keyboard.press("Esc").app.workspace.view.overlay.is_none());
 }
 
 #[test]
@@ -112,6 +112,6 @@ fn b_lists_each_rule_once_and_opens_its_counterexample() {
     let mut typed = Keyboard::new(5, 1);
     typed.type_text(":without commit-own-term-only").press("Enter");
     keyboard.press("↓ ?");
-    assert!(keyboard.app.view.course.is_some());
-    assert_eq!(keyboard.app.view.title, typed.app.view.title);
+    assert!(keyboard.app.workspace.view.course.is_some());
+    assert_eq!(keyboard.app.workspace.view.title, typed.app.workspace.view.title);
 }

@@ -33,15 +33,19 @@ fn a_click_on_the_key_bar_presses_the_key() {
     click(&mut keyboard, "crash");
     assert_eq!(recorded_commands(&keyboard), [Command::Crash(leads)]);
     click(&mut keyboard, "?");
-    assert!(matches!(keyboard.app.view.overlay, Some(Overlay::Help(0))));
+    assert!(matches!(
+        keyboard.app.workspace.view.overlay,
+        Some(Overlay::Help(0))
+    ));
     click(&mut keyboard, "Esc");
-    assert!(keyboard.app.view.overlay.is_none());
+    assert!(keyboard.app.workspace.view.overlay.is_none());
 }
 
 #[test]
 fn two_digits_name_a_server_if_it_exists() {
     let mut keyboard = Keyboard::with_leader(20, 1);
-    let selected = |keyboard: &mut Keyboard| keyboard.app.command_scope().selected.unwrap().number();
+    let selected =
+        |keyboard: &mut Keyboard| keyboard.app.workspace.command_scope().selected.unwrap().number();
     assert_eq!(selected(keyboard.press("1 2")), 12);
     assert_eq!(selected(keyboard.press("2 0")), 20);
     assert_eq!(selected(keyboard.press("2 1")), 1, "there is no S21");

@@ -107,8 +107,8 @@ fn assert_verdicts_are_outside_cards(cases: &[(&[&str], &str, &str, &str)]) {
     for &(lines, title, words, verdict) in cases {
         let mut keyboard = play_without_notes(lines);
         for (is_ascii, theme) in [(false, ThemeName::Dark), (true, ThemeName::Mono)] {
-            keyboard.app.view.ascii = is_ascii;
-            keyboard.app.view.theme = theme;
+            keyboard.app.workspace.view.ascii = is_ascii;
+            keyboard.app.workspace.view.theme = theme;
             let buffer = render_buffer(&mut keyboard, (160, 40));
             let text = crate::export::picture::text(&buffer);
 
@@ -216,7 +216,7 @@ fn assert_copy_counts_agree(lines: &[&str]) -> BTreeSet<(usize, bool)> {
             let leader = cluster.node(NodeId::new(5)).unwrap();
             let last = leader.log.last_index();
             let node = cluster
-                .node(keyboard.app.view.selected(cluster).unwrap())
+                .node(keyboard.app.workspace.view.selected(cluster).unwrap())
                 .unwrap();
             if leader.commit.next() != last || node.log.last_index() != last {
                 continue;

@@ -59,13 +59,20 @@ impl Run {
     /// Plays a script such as `crash 5; wait 1s` in a new cluster that has run for 500 ms.
     fn from_script(nodes: u64, seed: u64, script: &str) -> (Self, Keyboard) {
         let mut keyboard = Keyboard::new(nodes, seed);
-        let start = keyboard.app.session.world_mut().world_mut().image().unwrap();
+        let start = keyboard
+            .app
+            .workspace
+            .session
+            .world_mut()
+            .world_mut()
+            .image()
+            .unwrap();
         run_script(&mut keyboard, &format!("wait 500ms; {script}"));
 
         let run = Self {
             name: script.to_owned(),
             start,
-            commands: keyboard.app.session.commands().to_vec(),
+            commands: keyboard.app.workspace.session.commands().to_vec(),
         };
         (run, keyboard)
     }
@@ -208,7 +215,7 @@ fn play_scene(name: &str) -> Run {
     Run {
         name: name.to_owned(),
         start: save.image,
-        commands: keyboard.app.session.commands().to_vec(),
+        commands: keyboard.app.workspace.session.commands().to_vec(),
     }
 }
 

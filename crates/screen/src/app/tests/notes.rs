@@ -158,6 +158,6 @@ impl<W: Playable> App<W> {
     /// Replaces the notes, as if a save with these steps was opened.
     fn show_steps(&mut self, steps: Vec<Note>) {
         self.activity = UserActivity::default();
-        self.view.notes = notes_from_steps(steps);
+        self.workspace.view.notes = Notes::from_steps(steps);
     }
 }

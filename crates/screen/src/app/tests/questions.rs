@@ -21,7 +21,7 @@ fn read_both_stories(keyboard: &Keyboard) -> String {
 }
 
 fn note_number(keyboard: &Keyboard) -> usize {
-    keyboard.app.view.notes.current + 1
+    keyboard.app.workspace.view.notes.current + 1
 }
 
 #[test]
@@ -48,7 +48,7 @@ fn the_story_reports_what_the_user_tries_during_a_question() {
     let mut keyboard = Keyboard::open_by_name("minority-leader");
     run_script(&mut keyboard, "write 3 y=1; wait 200ms");
 
-    assert!(keyboard.app.view.notes.hide_answer());
+    assert!(keyboard.app.workspace.view.notes.hide_answer());
     assert!(read_both_stories(&keyboard).contains("y=1 at S3: committed"));
 
     run_script(&mut keyboard, "save mine; open mine");

@@ -306,7 +306,7 @@ fn play_step(keyboard: &mut Keyboard, step: &str) {
 
     let picture = render_screen(keyboard, 80, 24);
     assert_no_terse_notation(&picture);
-    if keyboard.app.view.overlay.is_none() {
+    if keyboard.app.workspace.view.overlay.is_none() {
         assert!(
             picture.contains("q quit  ") && picture.contains("? help"),
             "{picture}"
@@ -359,11 +359,11 @@ fn the_recipes_have_each_topic_key_and_command_of_the_guide() {
 /// Follows the notes of an included scene, and checks the screen and the Story after each step.
 fn assert_scene_has_no_terse_notation(name: &str) {
     let mut keyboard = Keyboard::open_by_name(name);
-    for note in keyboard.app.view.notes.steps.clone() {
+    for note in keyboard.app.workspace.view.notes.steps.clone() {
         for input in note.shown(false).split('`').skip(1).step_by(2) {
             play_step(&mut keyboard, input);
         }
-        keyboard.app.view.overlay = None;
+        keyboard.app.workspace.view.overlay = None;
         play_step(&mut keyboard, "400ms");
         assert_story_has_no_terse_notation(&keyboard);
     }

@@ -16,7 +16,7 @@ fn resize_and_lay_out(keyboard: &mut Keyboard, (width, height): (u16, u16)) -> L
 
 fn run_and_clear_toast(keyboard: &mut Keyboard, lines: &[&str]) {
     keyboard.run_commands(lines);
-    keyboard.app.view.toast = None;
+    keyboard.app.workspace.view.toast = None;
 }
 
 /// Returns the column titles of the logs: indices, and `…` for folded entries.
@@ -160,13 +160,13 @@ fn a_large_window_has_larger_cards_and_cells() {
 #[test]
 fn a_cell_separates_its_term_command_and_symbol() {
     let mut keyboard = Keyboard::open_by_name("figure-8");
-    keyboard.app.view.notes.is_answered = true;
+    keyboard.app.workspace.view.notes.is_answered = true;
     for (width, height) in SIZES {
         let screen = render_screen(&mut keyboard, width, height);
         assert!(screen.contains(" 3│x=3 ≠"), "{screen}");
     }
 
-    keyboard.app.view.ascii = true;
+    keyboard.app.workspace.view.ascii = true;
     let screen = render_screen(&mut keyboard, 80, 24);
     assert!(screen.contains(" 3:x=3 !"), "{screen}");
 }
@@ -216,7 +216,7 @@ fn assert_rules_show_their_full_texts(width: u16, height: u16) {
     keyboard.press("b");
     for place in 0..Rule::ALL.len() {
         let screen = render_screen(keyboard.press("↓"), width, height).replace(['"', '│'], " ");
-        let Some(Overlay::Palette(palette)) = &keyboard.app.view.overlay else {
+        let Some(Overlay::Palette(palette)) = &keyboard.app.workspace.view.overlay else {
             panic!("{screen}");
         };
         let rule = &palette.candidates[place];

@@ -56,7 +56,7 @@ fn one_of_the_first_three_results_answers_the_question() {
         ("What is the meaning of index?", "number of an entry"),
         ("u", "undo the last action"),
     ] {
-        let results = palette::search_help(question, &[], &keyboard.app.command_scope());
+        let results = palette::search_help(question, &[], &keyboard.app.workspace.command_scope());
         let is_answered = results.iter().take(3).any(|result| result.text.contains(answer));
         assert!(is_answered, "{question}: {results:#?}");
     }
@@ -192,7 +192,7 @@ fn undo_returns_to_the_data_folder_after_a_result_was_changed() {
         keyboard.press(keys);
     }
 
-    let toast = keyboard.app.view.toast.as_ref().unwrap();
+    let toast = keyboard.app.workspace.view.toast.as_ref().unwrap();
     assert_eq!(toast.text, "u returns to where you were");
     assert!(
         keyboard
@@ -268,7 +268,14 @@ fn quitting_in_a_result_names_the_slide_from_before_the_search() {
 fn the_course_has_the_search_with_its_own_keys() {
     for (place, moves) in [("core-log.follower", "Esc"), ("majority", "p"), ("majority", "3")] {
         let mut keyboard = Keyboard::from_opening(Opening::Course(Some(place.to_owned())));
-        let panel = keyboard.press(moves).wait(20_000).app.view.course.clone();
+        let panel = keyboard
+            .press(moves)
+            .wait(20_000)
+            .app
+            .workspace
+            .view
+            .course
+            .clone();
 
         let results = search_results(keyboard.type_text("/reset my progress"));
         assert_eq!(results[0].title, "X");
@@ -286,7 +293,7 @@ fn the_course_has_the_search_with_its_own_keys() {
             .type_text("/what is a quorum")
             .press("Enter");
         assert!(render_screen(&mut keyboard, 80, 24).contains("Three of five have the entry"));
-        assert_eq!(keyboard.press("u").app.view.course, panel);
+        assert_eq!(keyboard.press("u").app.workspace.view.course, panel);
     }
 }
 
@@ -306,7 +313,7 @@ fn undo_returns_from_the_course_and_from_a_counterexample() {
             keyboard.press(key).wait(20_000);
         }
 
-        assert!(keyboard.app.view.course.is_some(), "{question}");
+        assert!(keyboard.app.workspace.view.course.is_some(), "{question}");
         assert_eq!(
             keyboard.press("u").app.scene().snapshot.trace_hash,
             hash,
@@ -319,18 +326,24 @@ fn undo_returns_from_the_course_and_from_a_counterexample() {
 fn undo_returns_to_a_course_that_began_as_a_result() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     paste(keyboard.press("?"), "Writes need a majority");
-    let panel = keyboard.press("Enter o ↓ Enter").app.view.course.clone();
+    let panel = keyboard
+        .press("Enter o ↓ Enter")
+        .app
+        .workspace
+        .view
+        .course
+        .clone();
 
     keyboard.type_text("/no-op").press("Enter u");
-    assert!(panel.is_some() && keyboard.app.view.course == panel);
+    assert!(panel.is_some() && keyboard.app.workspace.view.course == panel);
 }
 
 #[test]
 fn undo_returns_from_a_step_on_the_russian_layout() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     paste(keyboard.press("?"), "Writes need a majority");
-    assert!(keyboard.press("Enter").app.view.course.is_some());
-    assert!(keyboard.type_text("г").app.view.course.is_none());
+    assert!(keyboard.press("Enter").app.workspace.view.course.is_some());
+    assert!(keyboard.type_text("г").app.workspace.view.course.is_none());
 }
 
 #[test]
@@ -338,7 +351,10 @@ fn a_step_that_was_playing_is_done_after_a_search() {
     let [mut patient, mut curious] = [(); 2].map(|()| Keyboard::from_opening(Opening::Course(None)));
     patient.press("Enter c").wait(20_000);
     curious.press("Enter c").type_text("/no-op").press("Enter u");
-    assert_eq!(curious.app.view.course, patient.app.view.course);
+    assert_eq!(
+        curious.app.workspace.view.course,
+        patient.app.workspace.view.course
+    );
 }
 
 #[test]
@@ -348,7 +364,10 @@ fn a_slide_that_was_looked_up_leaves_no_lecture_behind() {
         paste(keyboard.press("?"), question);
         let app = &keyboard.press("Enter").app;
         assert_eq!(
-            [app.view.presents, app.activity.ongoing_lecture().is_some()],
+            [
+                app.workspace.view.presents,
+                app.activity.ongoing_lecture().is_some()
+            ],
             [is_slide; 2]
         );
     }
@@ -385,7 +404,7 @@ fn a_file_path_in_the_open_dialog_starts_no_search() {
 #[test]
 fn real_servers_get_answers_that_open_nothing() {
     let mut keyboard = Keyboard::new(5, 1);
-    keyboard.app.view.servers = Servers::Live;
+    keyboard.app.workspace.view.servers = Servers::Live;
     let results = search_results(keyboard.type_text("?/no-op"));
     assert_eq!(results[0].title, "no-op");
     assert!(

@@ -108,7 +108,7 @@ fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
                 .find(|(words, _)| words.contains(&word))
                 .expect(word);
             let Ok(WaitCommand::Until(parsed)) =
-                WaitCommand::parse_until(condition, &app.command_scope().parse_context())
+                WaitCommand::parse_until(condition, &app.workspace.command_scope().parse_context())
             else {
                 panic!("{word}: {condition}");
             };
@@ -125,7 +125,7 @@ fn each_scene_is_found_by_its_name() {
     let keyboard = Keyboard::new(5, 1);
     for name in shipped_names() {
         let link = Some(SearchResultAction::Opens(format!("open {name}")));
-        let results = palette::search_help(name, &[], &keyboard.app.command_scope());
+        let results = palette::search_help(name, &[], &keyboard.app.workspace.command_scope());
 
         // The definition of `election` comes before the scene of that name.
         assert!(

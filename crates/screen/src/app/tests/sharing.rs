@@ -34,7 +34,7 @@ fn replaying_a_recording_reproduces_the_run_exactly() {
     let mut theirs = Keyboard::with_leader(5, 3);
     theirs.press("n c ↓ ↓ ↓ n p Enter ↓ ↓ h r ↓ n ↓ ↓");
     theirs.press("Space").wait(500).press("Space");
-    let commands = theirs.app.session.commands().to_vec();
+    let commands = theirs.app.workspace.session.commands().to_vec();
     assert!(commands.len() >= 5, "{commands:?}");
     let until = theirs.app.scene().snapshot.now;
     let mut mine = Keyboard::new(5, 3);
@@ -49,7 +49,7 @@ fn replaying_a_recording_reproduces_the_run_exactly() {
         theirs.app.scene().snapshot.trace_hash
     );
     assert_eq!(mine.app.scene().snapshot.now, until);
-    assert_eq!(mine.app.session.commands(), commands);
+    assert_eq!(mine.app.workspace.session.commands(), commands);
     assert_eq!(mine.app.scene().story, theirs.app.scene().story);
     assert_eq!(mine.app.scene().view.pace, Pace::Paused);
     mine.press("u");

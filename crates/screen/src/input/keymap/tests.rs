@@ -71,7 +71,7 @@ fn every_row_has_a_binding_and_esc_leaves_every_mode() {
 fn every_main_screen_key_has_an_equivalent_palette_command() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("1");
-    let scope = keyboard.app.command_scope();
+    let scope = keyboard.app.workspace.command_scope();
     let mut keys_without_command = Vec::new();
     for binding in bindings_in(Mode::Main) {
         match &binding.effect {

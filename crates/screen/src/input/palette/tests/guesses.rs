@@ -45,6 +45,7 @@ fn runs_unambiguous_guesses_and_rejects_all_others() {
             .as_ref()
             .unwrap_or(&fresh_cluster)
             .app
+            .workspace
             .command_scope();
 
         let actual = describe_effect(guess, &scope);
@@ -140,7 +141,7 @@ fn custom_server_names_take_precedence_over_keywords() {
         (["Al", "Bo", "Cy", "Di", "Ed"], "make Bo the leader", "transfer 2"),
     ] {
         let names = ServerNames::try_from(names.map(str::to_owned).to_vec()).unwrap();
-        let default_scope = keyboard.app.command_scope();
+        let default_scope = keyboard.app.workspace.command_scope();
         let custom_names_scope = CommandScope {
             names: &names,
             ..default_scope
@@ -166,8 +167,8 @@ fn each_verb_has_an_example_in_canonical_form() {
         };
         let (example_verb, arguments) =
             parse_verb_and_arguments(verb.example, MachineVtable::key_value()).unwrap();
-        let parsed =
-            example_verb.parse_and_normalize(&arguments, &cluster.app.command_scope().parse_context());
+        let parsed = example_verb
+            .parse_and_normalize(&arguments, &cluster.app.workspace.command_scope().parse_context());
         assert_eq!(
             (example_verb.name, parsed.map(|parsed| parsed.reworded)),
             (verb.name, Ok(None))

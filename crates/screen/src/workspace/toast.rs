@@ -1,35 +1,17 @@
-//! The parts that an activity may use: the cluster, the view, the files, and messages to the user.
+//! The toast: a short message to the user, such as a refusal.
 
 use std::time::Duration;
 
-use raft_simulator::playground::Command;
-
-use super::autosave::AutosaveState;
-use super::notes::notes_from_steps;
-use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
-use crate::cluster::values::{highest_x_value_in_logs, parse_x_value};
+use super::Workspace;
+use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::input::keymap::key_for;
-use crate::state::view::{Pace, Selection, Toast, View};
-use crate::store::files::{OpenedCluster, ScreenFiles};
-use crate::store::history::SaveHash;
+use crate::state::view::Toast;
 
 /// How long a toast is visible.
 pub(crate) const TOAST_DURATION: Duration = Duration::from_secs(4);
 /// How long a warning or an answer stays, unless the user acts.
 const LONG_TOAST_DURATION: Duration = Duration::from_secs(60);
-
-/// Borrows the parts of the application that an activity can read and change.
-pub(crate) struct ActivityContext<'a, W: Playable> {
-    pub(crate) session: &'a mut Session<W>,
-    pub(crate) view: &'a mut View,
-    pub(crate) files: &'a mut dyn ScreenFiles<W>,
-    pub(crate) toast_state: &'a mut ToastState,
-    pub(crate) autosave: &'a mut AutosaveState,
-    pub(crate) recovery: &'a mut Option<Box<SessionHistoryRecovery<W>>>,
-    /// The number in the user's last proposal of `x`.
-    pub(crate) last_proposed_value: &'a mut u64,
-}
 
 /// The state of the toast, besides its text.
 #[derive(Default)]
@@ -90,7 +72,7 @@ pub(crate) struct CanThisHappenVerdict {
     pub(crate) is_bad: bool,
 }
 
-impl<W: Playable> ActivityContext<'_, W> {
+impl<W: Playable> Workspace<W> {
     pub(crate) fn show_notice(&mut self, text: impl Into<String>) {
         self.show_toast(text.into(), false);
     }
@@ -153,101 +135,5 @@ impl<W: Playable> ActivityContext<'_, W> {
         if let Some(journal) = &mut self.toast_state.journal {
             journal.extend(lines.iter().map(|line| format!("{:>9}  {}", line.at, line.long)));
         }
-    }
-
-    /// Pauses time and syncs the nodes' files, because the user may switch the computer off while
-    /// time is paused.
-    pub(crate) fn pause(&mut self) {
-        self.view.pace = Pace::Paused;
-        self.session.stay();
-        self.session.sync_files();
-    }
-
-    /// Returns the number for the next proposal `x=…`. It is higher than all earlier ones.
-    pub(crate) fn next_proposal_value(&self) -> u64 {
-        // The logs are not enough: a lost write is in no log. The counter of proposals is not enough
-        // either, because it is not saved. But a save has the commands.
-        let highest_in_commands = self.highest_value_in_commands();
-        let highest_in_logs = highest_x_value_in_logs(self.session.snapshot());
-        highest_in_commands
-            .max(*self.last_proposed_value)
-            .max(highest_in_logs)
-            + 1
-    }
-
-    /// Returns the highest number that the run's commands have proposed, or 0.
-    fn highest_value_in_commands(&self) -> u64 {
-        let example_command = self.session.story().machine_vtable().example;
-
-        let mut highest = 0;
-        for timed in self.session.commands() {
-            let Command::Propose { command, .. } = &timed.command else {
-                continue;
-            };
-            if let Some(value) = parse_x_value(command) {
-                highest = highest.max(value);
-            } else if *command == example_command(highest + 1) {
-                // A custom state machine has numbered example commands instead of `x=…`.
-                highest += 1;
-            }
-        }
-        highest
-    }
-
-    /// Replaces the current cluster with `opened`, and pauses. The caller must have saved the user's
-    /// work. `continued_version` is the automatic save that the new cluster was opened from.
-    pub(crate) fn replace_cluster(&mut self, opened: OpenedCluster<W>, continued_version: Option<SaveHash>) {
-        let OpenedCluster {
-            world, title, notes, ..
-        } = opened;
-        self.replace_session(world);
-
-        *self.last_proposed_value = 0;
-        *self.recovery = None;
-        self.autosave.user_named_save = None;
-        self.toast_state.opening_count += 1;
-
-        self.view.title = title;
-        self.view.notes = notes_from_steps(notes);
-        self.view.permitted = self.files.permitted_command_kinds();
-        self.reset_view();
-
-        self.reset_autosave(continued_version);
-    }
-
-    /// Starts a session for `world`. It inherits the settings and the files of the current session.
-    fn replace_session(&mut self, world: W) {
-        // The last story lines of the old session would be lost otherwise.
-        self.flush_story_to_journal();
-
-        let mut session = Session::new(world);
-        if self.toast_state.journal.is_some() {
-            session.keep_journal();
-        }
-
-        let previous_session = std::mem::replace(self.session, session);
-        self.session.take_over(previous_session);
-        self.session.sync_files();
-        self.session.end_at(self.files.task_end_time());
-    }
-
-    /// Clears the parts of the view that refer to the previous cluster, and pauses.
-    fn reset_view(&mut self) {
-        let view = &mut *self.view;
-        view.selection = Selection::Leader;
-        view.last_leader = None;
-        view.welcomes = false;
-
-        view.overlay = None;
-        view.toast = None;
-        view.assignment = None;
-        view.course = None;
-
-        view.log_scroll = None;
-        view.story_scroll = None;
-        view.disk_scroll = None;
-
-        view.pace = Pace::Paused;
-        view.violation = self.session.violation();
     }
 }
