@@ -25,10 +25,12 @@ use self::free::FreePlay;
 use self::lecture::LectureActivity;
 use self::playback::NextTurn;
 use self::task::TaskActivity;
-use crate::cluster::session::{Playable, Ticked};
+use crate::cluster::session::{Playable, Session, Ticked};
 use crate::cluster::story::Step;
 use crate::state::opening::Opening;
+use crate::state::slide::ShownSlide;
 use crate::state::view::View;
+use crate::store::markdown::OpenMarkdownLecture;
 use crate::workspace::Workspace;
 
 /// What the user is doing. It decides which note comes next, and who controls the cluster.
@@ -258,5 +260,43 @@ impl UserActivity {
         if let Some(guide) = self.guide_mut() {
             guide.look(cluster);
         }
+    }
+
+    /// True if the cluster began with logs that the user typed or edited.
+    pub(crate) fn has_typed_logs(&self) -> bool {
+        matches!(self, Self::Free(free) if free.has_typed_logs)
+    }
+
+    /// True if the cluster is nothing but typed logs: it has no commands, branches or bookmarks.
+    pub(crate) fn is_editing_logs<W: Playable>(&self, session: &Session<W>) -> bool {
+        let journey = session.journey();
+        let (_, _, end_of_branch) = session.position_and_branch_end();
+        let is_untouched =
+            end_of_branch.commands == 0 && journey.branches.is_empty() && journey.bookmarks.is_empty();
+        is_untouched && self.has_typed_logs()
+    }
+
+    /// Returns the slide of a lecture, unless the user has hidden it.
+    pub(crate) const fn shown_slide(&self, view: &View) -> Option<&ShownSlide> {
+        match self {
+            Self::Lecture(lecture) if !view.notes.hidden => Some(lecture.shown_slide()),
+            _ => None,
+        }
+    }
+
+    /// Returns the open Markdown lecture, unless the user has changed its cluster.
+    pub(crate) fn unchanged_markdown_lecture<W: Playable>(
+        &self,
+        session: &Session<W>,
+    ) -> Option<&OpenMarkdownLecture> {
+        match self {
+            Self::Lecture(lecture) if session.user_action_count() == 0 => lecture.markdown(),
+            _ => None,
+        }
+    }
+
+    /// True if the notes are the hints for a user's first cluster.
+    pub(crate) fn has_first_steps(&self) -> bool {
+        matches!(self, Self::Free(free) if free.first_steps.is_some())
     }
 }

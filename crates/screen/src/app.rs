@@ -53,7 +53,6 @@ use crate::cluster::session::{Playable, Session};
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
-use crate::describe::request;
 use crate::draw::draw_frame;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
@@ -172,48 +171,37 @@ impl<W: Playable> App<W> {
         cx.autosave_if_due(elapsed.unwrap_or_default());
     }
 
-    /// Updates the parts of the view that are derived from the cluster, such as the followed
-    /// leader, the server that `r` restarts, and the latest requests.
-    fn refresh_view(&mut self) {
-        self.workspace.view.last_leader = self
-            .workspace
-            .view
-            .followed_leader(self.workspace.session.snapshot());
-        self.workspace.view.stopped_last = self.find_server_to_restart();
-        self.close_outdated_explanation();
-        self.workspace.view.requests = match self.workspace.session.moment_preview() {
-            Some(moment_preview) => moment_preview.requests.clone(),
-            None => self
-                .workspace
-                .session
-                .latest_client_requests(request::SHOWN_REQUEST_COUNT),
-        };
+    /// Refreshes the view, and lets the notes see the cluster.
+    fn refresh_view_and_notes(&mut self) {
+        self.workspace.refresh_view();
 
         // Once the welcome has ended, it never comes back.
-        if !self.has_first_steps() || !self.workspace.session.commands().is_empty() {
+        if !self.activity.has_first_steps() || !self.workspace.session.commands().is_empty() {
             self.workspace.view.welcomes = false;
         }
 
         self.activity.observe_cluster(self.workspace.session.snapshot());
-        self.drop_outdated_toast();
     }
 
     /// Returns the cluster, its story and the view.
     pub fn scene(&self) -> PaneInput<'_> {
-        FrameInput::from_session(&self.workspace.session, &self.workspace.view).pane_input
+        self.workspace.pane_input()
     }
 
     /// Collects all the state that is needed to draw a frame.
     pub(crate) fn frame_input(&self) -> FrameInput<'_> {
         let overlay = self.workspace.view.overlay.as_ref();
         FrameInput {
-            slide: self.shown_slide(),
+            slide: self.activity.shown_slide(&self.workspace.view),
             search: self.active_search(),
-            arrival_preview: self.windows.why.arrival_preview_for_overlay(overlay),
+            arrival_preview: self
+                .workspace
+                .overlay_details
+                .arrival_preview_for_overlay(overlay),
             explanation: self.windows.why.explanation_for_overlay(overlay),
             is_unsaved: self.unsaved().is_some(),
             offers_previous_name: self.windows.save_dialog.offers_name(overlay),
-            scene_to_overwrite: self.windows.save_dialog.scene_to_overwrite(overlay),
+            scene_to_overwrite: self.workspace.overlay_details.scene_to_overwrite(overlay),
             resumes_lecture: self.activity.resumes_lecture(&self.workspace.view, Step::Forward),
             ..FrameInput::from_session_with_preview(&self.workspace.session, &self.workspace.view)
         }
@@ -226,7 +214,7 @@ impl<W: Playable> App<W> {
 
     /// Returns true if the notes are the hints for a user's first cluster.
     pub fn has_first_steps(&self) -> bool {
-        matches!(&self.activity, UserActivity::Free(free) if free.first_steps.is_some())
+        self.activity.has_first_steps()
     }
 
     /// Returns what `PgDn` does next. `None` if no lecture runs.

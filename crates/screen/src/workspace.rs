@@ -4,7 +4,9 @@
 //! A method belongs here only if several modules need it. Other code is a function in `app`.
 
 pub(crate) mod autosave;
+pub(crate) mod overlay_details;
 pub(crate) mod pending;
+mod refresh;
 pub(crate) mod toast;
 
 use raft_simulator::__private::{MachineVtable, ServerNames};
@@ -12,13 +14,15 @@ use raft_simulator::playground::Command;
 use ratatui::layout::Rect;
 
 use self::autosave::AutosaveState;
+use self::overlay_details::OverlayDetails;
 use self::pending::{BackgroundSave, PendingHostOutput, PendingRunReplay};
 use self::toast::ToastState;
 use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
 use crate::cluster::values::{highest_x_value_in_logs, parse_x_value};
 use crate::input::palette::CommandScope;
 use crate::state::action::Size;
-use crate::state::view::{Notes, Pace, Selection, View};
+use crate::state::frame::FrameInput;
+use crate::state::view::{Notes, Pace, PaneInput, Selection, View};
 use crate::store::files::{OpenedCluster, ScreenFilesOwner};
 use crate::store::history::SaveHash;
 
@@ -43,6 +47,7 @@ pub(crate) struct Workspace<W: Playable> {
 
     /// The open window, the selection and the display settings.
     pub(crate) view: View,
+    pub(crate) overlay_details: OverlayDetails,
     pub(crate) toast_state: ToastState,
     pub(crate) size: Size,
     /// True if the host lays out the slides itself. Their text is then never split into screenfuls.
@@ -64,6 +69,7 @@ impl<W: Playable> Workspace<W> {
             last_proposed_number: 0,
             typed_verb: None,
             view,
+            overlay_details: OverlayDetails::default(),
             toast_state: ToastState::default(),
             size: DEFAULT_SIZE,
             is_laid_out_by_host: false,
@@ -201,5 +207,18 @@ impl<W: Playable> Workspace<W> {
             keeps_text_of_writes: false,
             command_prefix: self.toast_state.command_prefix(),
         }
+    }
+
+    /// Returns the cluster, its Story and the view.
+    pub(crate) fn pane_input(&self) -> PaneInput<'_> {
+        FrameInput::from_session(&self.session, &self.view).pane_input
+    }
+
+    /// Returns true if time runs. Most overlays pause it.
+    pub(crate) fn is_time_running(&self) -> bool {
+        self.recovery.is_none()
+            && !self.view.is_held()
+            && self.view.pace != Pace::Paused
+            && self.session.is_alive()
     }
 }

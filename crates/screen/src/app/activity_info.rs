@@ -43,7 +43,7 @@ impl<W: Playable> App<W> {
 
         ActivityInfo {
             activity: self.activity.kind_name(),
-            has_typed_logs: self.has_typed_logs(),
+            has_typed_logs: self.activity.has_typed_logs(),
             may_ask: self
                 .activity
                 .check_may_ask_possibility(&self.workspace.view)
@@ -75,7 +75,9 @@ impl<W: Playable> App<W> {
 
         match self.activity.opening_at_current_position() {
             Some(position) => Opening::to_url_params(&position),
-            None if self.is_editing_logs() => self.navigation_history.address.clone(),
+            None if self.activity.is_editing_logs(&self.workspace.session) => {
+                self.navigation_history.address.clone()
+            }
             None => Vec::new(),
         }
     }

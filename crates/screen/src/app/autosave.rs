@@ -205,8 +205,8 @@ impl<W: Playable> App<W> {
 
     /// Returns the current run, or `None` if opening the current address would reproduce it.
     pub fn changed_run(&mut self) -> Option<SavedRun> {
-        let is_described_by_address =
-            self.activity.opening_at_current_position().is_some() || self.is_editing_logs();
+        let is_described_by_address = self.activity.opening_at_current_position().is_some()
+            || self.activity.is_editing_logs(&self.workspace.session);
         let is_changed = self.navigation_history.action_count > 0 || self.workspace.has_work();
         if is_described_by_address || !is_changed {
             return None;

@@ -6,7 +6,7 @@ use raft_consensus::types::NodeId;
 use raft_play_files::__private::AttemptedCommands;
 use raft_play_files::__private::language::find_verb_for_command;
 use raft_simulator::__private::error_with_names;
-use raft_simulator::playground::{Command, CommandError, Condition, Load, NodeView};
+use raft_simulator::playground::{Command, CommandError, Load};
 
 use super::App;
 use crate::cluster::session::Playable;
@@ -35,7 +35,7 @@ impl<W: Playable> App<W> {
             Ok(()) => self.announce_new_branch(),
             // The error's advice to name a server would mislead after `:remove 3`.
             Err(CommandError::NoLeader) => {
-                self.show_no_leader_error(
+                self.workspace.show_no_leader_error(
                     "There is no leader now. Let time run until one is elected".to_owned(),
                 );
             }
@@ -47,26 +47,6 @@ impl<W: Playable> App<W> {
         self.workspace.session.resume_after_secondary_violation();
         self.workspace.view.violation = self.workspace.session.violation();
         is_accepted
-    }
-
-    /// Shows that there is no leader. If no server can win an election, waiting won't help, so the
-    /// error gives that reason instead of `advice_to_wait`.
-    pub(super) fn show_no_leader_error(&mut self, advice_to_wait: String) {
-        match self.scene().explain_why_no_leader() {
-            Some(reason) => self.workspace.show_error(format!("There is no leader. {reason}")),
-            None => self.workspace.show_error(advice_to_wait),
-        }
-        self.workspace.toast_state.reports_missing_leader = true;
-    }
-
-    /// Removes a "There is no leader" toast once a leader has been elected.
-    pub(super) fn drop_outdated_toast(&mut self) {
-        if self.workspace.toast_state.reports_missing_leader
-            && !self.workspace.session.snapshot().leaders().is_empty()
-        {
-            self.workspace.view.toast = None;
-            self.workspace.toast_state.reports_missing_leader = false;
-        }
     }
 
     /// Executes the commands of one typed line at the same moment, as a single undo step.
@@ -127,7 +107,7 @@ impl<W: Playable> App<W> {
             .get()
             .check_commands_permitted(attempt, earlier_command_count)
         {
-            self.show_file_error(&refusal);
+            self.workspace.show_file_error(&refusal);
             return false;
         }
         true
@@ -144,7 +124,10 @@ impl<W: Playable> App<W> {
             .and_then(|id| cluster.node(id));
         let target = match verb {
             Verb::Restart => {
-                let stopped = self.find_server_to_restart().and_then(|id| cluster.node(id));
+                let stopped = self
+                    .workspace
+                    .find_server_to_restart()
+                    .and_then(|id| cluster.node(id));
                 stopped.or(selected)
             }
             Verb::Crash | Verb::CutPower | Verb::Freeze | Verb::FireTimer => selected,
@@ -154,30 +137,6 @@ impl<W: Playable> App<W> {
         };
 
         self.execute_cluster_command(verb.command(node));
-    }
-
-    /// Returns the selected server if it is stopped, else the stopped server that the user stopped
-    /// last, else any stopped server.
-    pub(super) fn find_server_to_restart(&self) -> Option<NodeId> {
-        let cluster = self.workspace.session.snapshot();
-        if cluster.nodes.iter().all(NodeView::is_up) {
-            return None;
-        }
-
-        let selected = self.workspace.view.selected(cluster);
-        let newest_commands_first = self.workspace.session.commands().iter().rev();
-        let stopped_by_user = newest_commands_first.filter_map(|timed| match timed.command {
-            Command::Crash(id) | Command::CutPower(id) | Command::Tear(id) | Command::Freeze(id) => Some(id),
-            _ => None,
-        });
-        let all_servers = cluster.nodes.iter().map(|node| node.id);
-
-        let mut candidates = selected.into_iter().chain(stopped_by_user).chain(all_servers);
-        candidates.find(|id| {
-            cluster
-                .node(*id)
-                .is_some_and(|node| node.condition != Condition::Up)
-        })
     }
 
     /// Proposes the state machine's next example command: `x=1`, then `x=2`, and so on.
@@ -293,7 +252,8 @@ impl<W: Playable> App<W> {
         // The error advises to name a server, so add an example of that.
         let example = (self.workspace.machine_vtable().example)(1);
         let colon = self.workspace.toast_state.command_prefix();
-        self.show_no_leader_error(format!("{error}: {colon}propose 3 {example}"));
+        self.workspace
+            .show_no_leader_error(format!("{error}: {colon}propose 3 {example}"));
 
         let can_elect_leader = self.scene().explain_why_no_leader().is_none();
         if can_elect_leader {

@@ -158,7 +158,8 @@ impl<W: Playable> App<W> {
             self.workspace
                 .show_notice("The run is too long for a link, so the link begins at this moment.");
         } else if self
-            .unchanged_markdown_lecture()
+            .activity
+            .unchanged_markdown_lecture(&self.workspace.session)
             .is_some_and(|markdown| markdown.reads_pictures)
         {
             self.workspace
@@ -257,7 +258,7 @@ impl<W: Playable> App<W> {
             view,
         };
 
-        let slide = self.shown_slide().cloned();
+        let slide = self.activity.shown_slide(&self.workspace.view).cloned();
         let run = RunToReplay {
             recording: self.workspace.session.run_so_far(),
             labels: self.workspace.session.story().labels(),
@@ -293,12 +294,6 @@ impl<W: Playable> App<W> {
             Err(_) => None,
         };
         self.report_export(write_result, ExportKind::Picture, "The picture is in");
-    }
-
-    /// Shows why a file or a task has refused an action, and the command that helps.
-    pub(super) fn show_file_error(&mut self, error: &FileError) {
-        self.workspace
-            .show_error(error.describe_with_hint(self.workspace.toast_state.command_prefix()));
     }
 
     /// Shows where an export was written, e.g. `The picture is in run.svg`, or why it has failed.

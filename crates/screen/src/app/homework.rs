@@ -33,7 +33,7 @@ impl<W: Playable> App<W> {
                 self.workspace.show_notice(progress.summary.clone());
                 self.workspace.view.overlay = Some(Overlay::Task(Box::new(progress)));
             }
-            Err(error) => self.show_file_error(&error),
+            Err(error) => self.workspace.show_file_error(&error),
         }
     }
 
@@ -184,7 +184,9 @@ impl<W: Playable> App<W> {
     /// Writes the solution to the file that the task names, and says what it still lacks.
     pub(super) fn export_solution(&mut self) {
         let Some(assignment) = &self.workspace.view.assignment else {
-            return self.show_file_error(&TaskActionError::NothingToGrade.into());
+            return self
+                .workspace
+                .show_file_error(&TaskActionError::NothingToGrade.into());
         };
         let file = assignment.file.clone();
         let advice = format_hand_in_advice(assignment, self.workspace.toast_state.command_prefix());

@@ -24,7 +24,7 @@ impl<W: Playable> App<W> {
         }
 
         // A slide draws no hints itself, so the key bar shows them.
-        if let Some(slide) = self.shown_slide()
+        if let Some(slide) = self.activity.shown_slide(&self.workspace.view)
             && !self.workspace.view.presents
             && self.workspace.view.overlay.is_none()
         {

@@ -15,7 +15,7 @@ use crate::cluster::session::Playable;
 use crate::state::view::{Host, Notes};
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
 use crate::store::host::Overwrite;
-use crate::store::markdown::{OpenMarkdownLecture, compile_exported_lecture};
+use crate::store::markdown::compile_exported_lecture;
 
 impl<W: Playable> App<W> {
     /// Adds a slide with this text at the shown moment. For `None`, deletes the latest slide.
@@ -55,19 +55,9 @@ impl<W: Playable> App<W> {
         ));
     }
 
-    /// Returns the open Markdown lecture, unless the user has changed its cluster.
-    pub(super) fn unchanged_markdown_lecture(&self) -> Option<&OpenMarkdownLecture> {
-        match &self.activity {
-            UserActivity::Lecture(lecture) if self.workspace.session.user_action_count() == 0 => {
-                lecture.markdown()
-            }
-            _ => None,
-        }
-    }
-
     /// Returns the slide at which a shared lecture should open, or `None` if no Markdown is shared.
     pub(super) fn slide_to_share(&self) -> Option<SlideAddress> {
-        match self.unchanged_markdown_lecture() {
+        match self.activity.unchanged_markdown_lecture(&self.workspace.session) {
             Some(_) => self
                 .activity
                 .ongoing_lecture()
@@ -82,7 +72,7 @@ impl<W: Playable> App<W> {
             return Err(UnsupportedError::CustomMachine.into());
         }
 
-        let exported = match self.unchanged_markdown_lecture() {
+        let exported = match self.activity.unchanged_markdown_lecture(&self.workspace.session) {
             Some(markdown) => ExportedLecture {
                 text: markdown.text.clone(),
                 start_save: None,
@@ -119,7 +109,9 @@ impl<W: Playable> App<W> {
     ///
     /// Returns `None` if no unchanged Markdown lecture is open.
     pub(super) fn encode_lecture_for_sharing(&self) -> Option<Result<String, String>> {
-        let markdown = self.unchanged_markdown_lecture()?;
+        let markdown = self
+            .activity
+            .unchanged_markdown_lecture(&self.workspace.session)?;
         if let Some(line_number) = markdown.first_line_opening_file {
             return Some(Err(format!(
                 "Line {line_number} opens a file of yours, which a link can't contain. Share the files instead"

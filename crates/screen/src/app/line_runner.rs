@@ -160,7 +160,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         let is_verdict_at_prompt = toast_state.is_at_prompt && toast_state.verdict.is_some();
 
         // The usual verdict on typed logs names the key `e`, which has no equivalent at the prompt.
-        if is_verdict_at_prompt && self.app.is_editing_logs() {
+        if is_verdict_at_prompt && self.app.activity.is_editing_logs(&self.app.workspace.session) {
             toast.text = toast.for_buttons.take().unwrap_or(toast.text);
         }
         if is_verdict_at_prompt && self.app.should_undo_return_to_previous_screen() {

@@ -66,7 +66,7 @@ impl<W: Playable> App<W> {
     /// Limits the list to one server. If it is limited to that server already, removes the limit.
     pub(super) fn toggle_message_server_filter(&mut self, id: NodeId) {
         if self.workspace.session.snapshot().node(id).is_none() {
-            return self.show_missing_server_error(id);
+            return self.workspace.show_missing_server_error(id);
         }
 
         if let Some(Overlay::Messages(list)) = &mut self.workspace.view.overlay {

@@ -318,7 +318,7 @@ impl<W: Playable> App<W> {
             }
         }
 
-        self.refresh_view();
+        self.refresh_view_and_notes();
         self.update_activity_and_autosave(Some(std::time::Duration::ZERO));
     }
 
@@ -336,7 +336,7 @@ impl<W: Playable> App<W> {
         self.workspace.pending_run_replay.run = files.take_run_to_repeat();
         self.warn_if_start_is_unreachable();
         self.begin_recovering_past(pose.unwrap_or_default());
-        self.refresh_view();
+        self.refresh_view_and_notes();
     }
 
     /// Keeps an interrupted lecture on hold during free play or a story, so that it can be resumed.

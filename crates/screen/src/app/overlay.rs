@@ -448,7 +448,7 @@ impl<W: Playable> App<W> {
     /// Moves a server into the current group of the partition draft.
     pub(super) fn move_server_into_partition_group(&mut self, id: NodeId) {
         if self.workspace.session.snapshot().node(id).is_none() {
-            return self.show_missing_server_error(id);
+            return self.workspace.show_missing_server_error(id);
         }
 
         if let Some(Overlay::Partition(draft)) = &mut self.workspace.view.overlay {

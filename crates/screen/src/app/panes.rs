@@ -6,7 +6,6 @@ use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::Layout;
-use crate::state::prompt::format_missing_server_error;
 use crate::state::view::{Pane, Selection, Tab};
 
 impl<W: Playable> App<W> {
@@ -15,18 +14,8 @@ impl<W: Playable> App<W> {
         if self.workspace.session.snapshot().node(id).is_some() {
             self.workspace.view.selection = Selection::Node(id);
         } else {
-            self.show_missing_server_error(id);
+            self.workspace.show_missing_server_error(id);
         }
-    }
-
-    /// Shows e.g. `There is no S7. The servers are S1 to S5`.
-    pub(super) fn show_missing_server_error(&mut self, id: NodeId) {
-        let error = format_missing_server_error(
-            self.workspace.session.snapshot(),
-            self.workspace.server_names(),
-            id,
-        );
-        self.workspace.show_error(error);
     }
 
     /// Selects the previous or the next server in the order of the rows on the screen. Wraps around
@@ -58,7 +47,9 @@ impl<W: Playable> App<W> {
         let cluster = self.workspace.session.snapshot();
         let leaders = cluster.leaders();
         if leaders.is_empty() {
-            return self.show_no_leader_error("There is no leader now. Wait for an election.".to_owned());
+            return self
+                .workspace
+                .show_no_leader_error("There is no leader now. Wait for an election.".to_owned());
         }
 
         let selected = self.workspace.view.selected(cluster);

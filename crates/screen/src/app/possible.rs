@@ -54,20 +54,6 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// True if the cluster is nothing but typed logs: it has no commands, branches or bookmarks.
-    pub(super) fn is_editing_logs(&self) -> bool {
-        let journey = self.workspace.session.journey();
-        let (_, _, end_of_branch) = self.workspace.session.position_and_branch_end();
-        let is_untouched =
-            end_of_branch.commands == 0 && journey.branches.is_empty() && journey.bookmarks.is_empty();
-        is_untouched && self.has_typed_logs()
-    }
-
-    /// True if the cluster began with logs that the user typed or edited.
-    pub(super) fn has_typed_logs(&self) -> bool {
-        matches!(&self.activity, UserActivity::Free(free) if free.has_typed_logs)
-    }
-
     /// Returns `state` with the labels of the current run, such as its server names.
     fn apply_current_labels(&self, state: State) -> State {
         let labels = self
@@ -225,7 +211,10 @@ impl<W: Playable> App<W> {
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
-        let navigation_kind = self.is_editing_logs().then_some(NavigationKind::NextEdit);
+        let navigation_kind = self
+            .activity
+            .is_editing_logs(&self.workspace.session)
+            .then_some(NavigationKind::NextEdit);
         let previous_notes = self.workspace.view.notes.clone();
         let has_labels = self.workspace.session.story().labels().is_some();
         self.replace_cluster(
@@ -312,7 +301,7 @@ impl<W: Playable> App<W> {
 
         // A survey has several lines, so a terminal shows it in a window.
         if answer.is_survey() && self.workspace.view.host == Host::Terminal {
-            self.windows.why.clear_arrival_preview();
+            self.workspace.overlay_details.arrival = None;
             self.workspace.view.overlay = Some(Overlay::Because(Box::new(Because {
                 thing: heading,
                 cause: Cause::Untold(names.replace_usual_names(&answer.sentence())),

@@ -206,7 +206,7 @@ impl<W: Playable> App<W> {
             .session
             .end_at(self.workspace.files.get().task_end_time());
         self.workspace.view.violation = self.workspace.session.violation();
-        self.refresh_view();
+        self.refresh_view_and_notes();
         if has_failed {
             self.workspace.view.pace = Pace::Paused;
         }

@@ -468,7 +468,7 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         // The prompt can't show the dialog that asks whether to overwrite, so report an error.
         let overlay = app.workspace.view.overlay.take();
-        let scene_to_overwrite = app.windows.save_dialog.scene_to_overwrite(overlay.as_ref());
+        let scene_to_overwrite = app.workspace.overlay_details.scene_to_overwrite(overlay.as_ref());
         if let Some(Overlay::Save(dialog)) = overlay
             && let Some(path) = dialog.overwrite
         {
@@ -544,7 +544,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         app.workspace.view.zoom = None;
         app.workspace.view.tab = Tab::Node;
         app.workspace.view.shows_fields = false;
-        app.close_outdated_explanation();
+        app.workspace.close_outdated_explanation();
         if *pane == PrintedPane::Story {
             app.workspace.session.show_only(None);
         }

@@ -75,6 +75,6 @@ impl<W: Playable> App<W> {
         } else if let Some(script) = script {
             self.warn_if_replay_differs(&script);
         }
-        self.refresh_view();
+        self.refresh_view_and_notes();
     }
 }

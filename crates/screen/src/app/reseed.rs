@@ -39,7 +39,7 @@ impl<W: Playable> App<W> {
         let settings = &mut initial_state.image.settings;
         settings.rules = with_plain_figure_2(settings.rules, is_plain);
 
-        self.open_initial_state(initial_state, self.has_typed_logs())
+        self.open_initial_state(initial_state, self.activity.has_typed_logs())
     }
 
     /// Restarts the run from its initial state, with another seed.

@@ -1,7 +1,5 @@
 //! The dialog that asks for the name of a save.
 
-use std::path::Path;
-
 use tui_input::InputRequest;
 
 use super::App;
@@ -18,22 +16,12 @@ use crate::store::host::Overwrite;
 pub(super) struct SaveDialogState {
     /// True while the dialog suggests the name of the earlier save, and the user has not edited it.
     is_name_offered: bool,
-    /// The included scene whose source is the file in the dialog's `overwrite`.
-    scene_to_overwrite: Option<&'static str>,
 }
 
 impl SaveDialogState {
     /// True if the save dialog is open with a suggested name, which typing replaces.
     pub(super) fn offers_name(&self, overlay: Option<&Overlay>) -> bool {
-        self.is_name_offered && matches!(overlay, Some(Overlay::Save(_)))
-    }
-
-    /// Returns the included scene whose file the open save dialog asks to overwrite.
-    pub(super) fn scene_to_overwrite(&self, overlay: Option<&Overlay>) -> Option<&'static str> {
-        match overlay {
-            Some(Overlay::Save(dialog)) if dialog.overwrite.is_some() => self.scene_to_overwrite,
-            _ => None,
-        }
+        self.is_name_offered && matches!(overlay, Some(Overlay::Save(dialog)) if dialog.overwrite.is_none())
     }
 
     /// Edits the name. A suggested name behaves like selected text: typing replaces it.
@@ -78,23 +66,16 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Opens the save dialog to ask whether the save may replace the file at `path`.
-    pub(super) fn ask_to_overwrite(&mut self, name: &str, path: &Path) {
-        self.windows.save_dialog = SaveDialogState {
-            is_name_offered: false,
-            scene_to_overwrite: self.workspace.files.get().find_scene_by_source_file(path),
-        };
-        self.workspace.view.overlay = Some(Overlay::Save(SaveDialog {
-            name: name.to_owned().into(),
-            overwrite: Some(path.display().to_string()),
-        }));
-    }
-
     /// Edits the name, recalls an earlier one, or saves.
     pub(super) fn handle_save_dialog_input(&mut self, input: OverlayInput<'_>) {
         let Some(Overlay::Save(dialog)) = &mut self.workspace.view.overlay else {
             return;
         };
+
+        // The question whether to overwrite a file has replaced the suggested name.
+        if dialog.overwrite.is_some() {
+            self.windows.save_dialog.is_name_offered = false;
+        }
 
         match input {
             OverlayInput::MoveSelection(step) => {

@@ -1,6 +1,6 @@
 //! Writes the saves that the user names. The screen stays responsive while a long one is written.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use raft_play_files::__private::slides::is_saved_as_lecture;
 
 use super::App;
 use crate::cluster::session::Playable;
-use crate::state::view::Overlay;
+use crate::state::view::{Overlay, SaveDialog};
 use crate::store::autosaver::SAVE_POLL_INTERVAL;
 use crate::store::error::FileError;
 use crate::store::files::UserNamedSave;
@@ -190,8 +190,18 @@ impl<W: Playable> App<W> {
             Err(FileError::Exists(path)) => {
                 self.ask_to_overwrite(name, &path);
             }
-            Err(error) => self.show_file_error(&error),
+            Err(error) => self.workspace.show_file_error(&error),
         }
+    }
+
+    /// Opens the save dialog to ask whether the save may replace the file at `path`.
+    fn ask_to_overwrite(&mut self, name: &str, path: &Path) {
+        self.workspace.overlay_details.scene_to_overwrite =
+            self.workspace.files.get().find_scene_by_source_file(path);
+        self.workspace.view.overlay = Some(Overlay::Save(SaveDialog {
+            name: name.to_owned().into(),
+            overwrite: Some(path.display().to_string()),
+        }));
     }
 }
 

@@ -11,7 +11,7 @@ use crate::cluster::story::Step;
 use crate::draw::layout::lay_out_slide;
 use crate::export::html::{self, PictureExportMode};
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
-use crate::state::slide::{ShownSlide, SlidePosition};
+use crate::state::slide::SlidePosition;
 
 /// Goes to the slide at `address`, e.g. the one that a link or `--from` names.
 ///
@@ -24,7 +24,7 @@ pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Resul
     };
     lecture.go_to_slide(&mut app.workspace, address)?;
 
-    app.refresh_view();
+    app.refresh_view_and_notes();
     app.update_activity_and_autosave(None);
     Ok(())
 }
@@ -61,22 +61,13 @@ pub const fn lay_out_by_host<W: Playable>(app: &mut App<W>, is_laid_out_by_host:
 
 /// Renders the current slide as HTML, with its pictures. Returns an empty string if none is shown.
 pub fn slide_html<W: Playable>(app: &App<W>) -> String {
-    app.shown_slide()
+    app.activity
+        .shown_slide(&app.workspace.view)
         .map(|slide| html::render_slide_text(slide, PictureExportMode::Included))
         .unwrap_or_default()
 }
 
 impl<W: Playable> App<W> {
-    /// Returns the slide of a lecture, unless the user has hidden it.
-    pub(super) const fn shown_slide(&self) -> Option<&ShownSlide> {
-        match &self.activity {
-            UserActivity::Lecture(lecture) if !self.workspace.view.notes.hidden => {
-                Some(lecture.shown_slide())
-            }
-            _ => None,
-        }
-    }
-
     /// Goes to the next or the previous note, or to another part of a long slide.
     pub(super) fn turn_notes(&mut self, step: Step) {
         let screenful = self.adjacent_screenful(step);
@@ -142,7 +133,7 @@ impl<W: Playable> App<W> {
     /// Goes to a note of a scene or a task, or to its answer. `number` counts from 1.
     fn go_to_note(&mut self, number: usize, shows_answer: bool, jump: NoteJump) -> Result<(), String> {
         let steps = &self.workspace.view.notes.steps;
-        if self.activity.is_scripted() || self.has_first_steps() || steps.is_empty() {
+        if self.activity.is_scripted() || self.activity.has_first_steps() || steps.is_empty() {
             return Err("Only a lecture or a scene has notes with numbers".to_owned());
         }
         let Some(index) = number.checked_sub(1).filter(|index| *index < steps.len()) else {
@@ -170,8 +161,8 @@ impl<W: Playable> App<W> {
     /// Returns the index of the next or previous screenful of a long slide, or `None` if the step
     /// should not scroll the slide.
     fn adjacent_screenful(&self, step: Step) -> Option<usize> {
-        let slide = self.shown_slide()?;
-        if self.workspace.is_laid_out_by_host || self.is_playing_note() {
+        let slide = self.activity.shown_slide(&self.workspace.view)?;
+        if self.workspace.is_laid_out_by_host || self.activity.is_playing_note() {
             return None;
         }
 
@@ -190,7 +181,7 @@ impl<W: Playable> App<W> {
 
     /// Answers the slide's multiple-choice question if `key` is the letter of a choice.
     pub(super) fn handle_answer_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let Some(slide) = self.shown_slide() else {
+        let Some(slide) = self.activity.shown_slide(&self.workspace.view) else {
             return KeyOutcome::Ignored;
         };
         if self.workspace.view.overlay.is_some() {
@@ -209,7 +200,7 @@ impl<W: Playable> App<W> {
         if let UserActivity::Lecture(lecture) = &mut self.activity {
             lecture.choose_answer(&mut self.workspace, choice);
         }
-        self.refresh_view();
+        self.refresh_view_and_notes();
         self.update_activity_and_autosave(None);
         KeyOutcome::Consumed
     }

@@ -34,10 +34,7 @@ const TICK_MAX: Duration = Duration::from_millis(100);
 impl<W: Playable> App<W> {
     /// Returns true if time runs. Most overlays pause it.
     pub fn runs(&self) -> bool {
-        self.workspace.recovery.is_none()
-            && !self.workspace.view.is_held()
-            && self.workspace.view.pace != Pace::Paused
-            && self.workspace.session.is_alive()
+        self.workspace.is_time_running()
     }
 
     /// Returns how long a host may wait for input before it must call [`tick`](Self::tick) and draw
@@ -108,7 +105,7 @@ impl<W: Playable> App<W> {
         // These continue while time is paused.
         self.advance_recovery_for_frame();
         self.workspace.session.receive();
-        self.show_session_error();
+        self.workspace.show_session_error();
 
         if self.runs() {
             self.run_cluster_for_frame(elapsed.min(TICK_MAX));
@@ -152,10 +149,10 @@ impl<W: Playable> App<W> {
             (None, Pace::Paused) => return,
         };
 
-        self.refresh_view();
+        self.refresh_view_and_notes();
         self.handle_tick_result(ticked);
         self.announce_new_branch();
-        self.show_session_error();
+        self.workspace.show_session_error();
 
         if self.workspace.view.pace != Pace::Paused && self.is_at_end_of_recording() {
             self.workspace.pause();
@@ -186,16 +183,6 @@ impl<W: Playable> App<W> {
             self.workspace.show_error(refusal);
         }
         result
-    }
-
-    /// Shows the session's latest problem outside of the run, such as one with the servers' files.
-    /// Discards earlier ones.
-    pub(super) fn show_session_error(&mut self) {
-        let latest_error = self.workspace.session.drain_complaints().pop();
-        if let Some(error) = latest_error {
-            self.workspace.show_error(error);
-            self.workspace.prolong_toast();
-        }
     }
 
     /// Reacts to the result of a tick. The activity, such as a lecture, may handle it first.
@@ -323,7 +310,11 @@ impl<W: Playable> App<W> {
         }
 
         // The cluster behind a text-only slide belongs to an earlier slide, so it must not run.
-        if self.shown_slide().is_some_and(ShownSlide::is_only_text) {
+        if self
+            .activity
+            .shown_slide(&self.workspace.view)
+            .is_some_and(ShownSlide::is_only_text)
+        {
             let next_key = self.workspace.toast_state.key_or_command_for("notes on");
             return self.workspace.show_notice_with_keys(
                 format!("This slide has only text. {next_key} goes on"),

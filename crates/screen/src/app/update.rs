@@ -65,9 +65,9 @@ impl<W: Playable> App<W> {
 
     /// Updates everything that depends on the cluster, after an action of the user.
     pub(super) fn refresh_after_action(&mut self) {
-        self.refresh_view();
+        self.refresh_view_and_notes();
         self.update_activity_and_autosave(None);
-        self.show_session_error();
+        self.workspace.show_session_error();
     }
 
     /// Reads the disk of the selected server if the inspector shows it.

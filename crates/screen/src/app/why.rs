@@ -1,6 +1,6 @@
 //! Answers "Why?" for a row of the Story, a single event, or a thing in the picture.
 
-use raft_simulator::playground::{BranchId, Moment, Weight};
+use raft_simulator::playground::Weight;
 
 use super::App;
 use crate::cluster::session::Playable;
@@ -17,11 +17,6 @@ pub(super) struct WhyWindowState {
     /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen
     /// step.
     explanation: Option<RowExplanation>,
-    /// The session's position when the user last chose a step. The explanation ends if that
-    /// changes.
-    position_when_asked: Option<(BranchId, Moment, Moment)>,
-    /// The steps of Figure 2 that go with the latest [`Overlay::Because`].
-    arrival: Option<MessageArrivalPreview>,
 }
 
 impl WhyWindowState {
@@ -34,22 +29,6 @@ impl WhyWindowState {
 
         let contains_line = explanation.step_index_of_line(*line).is_some();
         contains_line.then_some(explanation)
-    }
-
-    /// Forgets the steps of a message, before an overlay explains something else.
-    pub(super) fn clear_arrival_preview(&mut self) {
-        self.arrival = None;
-    }
-
-    /// Returns the steps that a message would take on arrival, if this overlay explains a message.
-    pub(super) fn arrival_preview_for_overlay(
-        &self,
-        overlay: Option<&Overlay>,
-    ) -> Option<&MessageArrivalPreview> {
-        match overlay {
-            Some(Overlay::Because(_)) => self.arrival.as_ref(),
-            _ => None,
-        }
     }
 }
 
@@ -127,7 +106,8 @@ impl<W: Playable> App<W> {
     /// Shows the explanation of a story line, and previews its moment in the picture.
     pub(super) fn show_explanation_step(&mut self, line: usize) {
         self.workspace.view.overlay = Some(Overlay::Why(line));
-        self.windows.why.position_when_asked = Some(self.workspace.session.position_and_branch_end());
+        self.workspace.overlay_details.position_when_asked =
+            Some(self.workspace.session.position_and_branch_end());
 
         // The prompt has no picture.
         if !self.workspace.toast_state.is_at_prompt {
@@ -140,21 +120,7 @@ impl<W: Playable> App<W> {
                     .show_error("This moment is no longer stored, so the picture stays as it is");
             }
         }
-        self.refresh_view();
-    }
-
-    /// Closes the explanation if the run has moved on. Once it is closed, for whatever reason, ends
-    /// the preview of its moment.
-    pub(super) fn close_outdated_explanation(&mut self) {
-        if matches!(self.workspace.view.overlay, Some(Overlay::Why(_))) {
-            let has_moved = self.windows.why.position_when_asked
-                != Some(self.workspace.session.position_and_branch_end());
-            if !has_moved {
-                return;
-            }
-            self.workspace.view.overlay = None;
-        }
-        self.workspace.session.end_moment_preview();
+        self.workspace.refresh_view();
     }
 
     /// Explains a story line alone, without a chain of causes.
@@ -208,7 +174,7 @@ impl<W: Playable> App<W> {
 
         match explanation::explain_cause_of_subject(subject, cluster, story.names(), passed_lines) {
             Ok(because) => {
-                self.windows.why.arrival = MessageArrivalPreview::for_message(subject, cluster);
+                self.workspace.overlay_details.arrival = MessageArrivalPreview::for_message(subject, cluster);
                 self.workspace.view.overlay =
                     Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
             }

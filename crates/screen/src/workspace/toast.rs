@@ -2,11 +2,15 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
+
 use super::Workspace;
 use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::input::keymap::key_for;
+use crate::state::prompt::format_missing_server_error;
 use crate::state::view::Toast;
+use crate::store::error::FileError;
 
 /// How long a toast is visible.
 pub(crate) const TOAST_DURATION: Duration = Duration::from_secs(4);
@@ -134,6 +138,45 @@ impl<W: Playable> Workspace<W> {
         let lines = self.session.drain_journal();
         if let Some(journal) = &mut self.toast_state.journal {
             journal.extend(lines.iter().map(|line| format!("{:>9}  {}", line.at, line.long)));
+        }
+    }
+
+    /// Shows why a file or a task has refused an action, and the command that helps.
+    pub(crate) fn show_file_error(&mut self, error: &FileError) {
+        self.show_error(error.describe_with_hint(self.toast_state.command_prefix()));
+    }
+
+    /// Shows the session's latest problem outside of the run, such as one with the servers' files.
+    /// Discards earlier ones.
+    pub(crate) fn show_session_error(&mut self) {
+        let latest_error = self.session.drain_complaints().pop();
+        if let Some(error) = latest_error {
+            self.show_error(error);
+            self.prolong_toast();
+        }
+    }
+
+    /// Shows e.g. `There is no S7. The servers are S1 to S5`.
+    pub(crate) fn show_missing_server_error(&mut self, id: NodeId) {
+        let error = format_missing_server_error(self.session.snapshot(), self.server_names(), id);
+        self.show_error(error);
+    }
+
+    /// Shows that there is no leader. If no server can win an election, waiting won't help, so the
+    /// error gives that reason instead of `advice_to_wait`.
+    pub(crate) fn show_no_leader_error(&mut self, advice_to_wait: String) {
+        match self.pane_input().explain_why_no_leader() {
+            Some(reason) => self.show_error(format!("There is no leader. {reason}")),
+            None => self.show_error(advice_to_wait),
+        }
+        self.toast_state.reports_missing_leader = true;
+    }
+
+    /// Removes a "There is no leader" toast once a leader has been elected.
+    pub(super) fn drop_outdated_toast(&mut self) {
+        if self.toast_state.reports_missing_leader && !self.session.snapshot().leaders().is_empty() {
+            self.view.toast = None;
+            self.toast_state.reports_missing_leader = false;
         }
     }
 }

@@ -123,7 +123,9 @@ impl<W: Playable> App<W> {
         if self.has_commands_in_history() {
             is_first_action && previous_screen.has_work
         } else {
-            is_first_action || self.workspace.session.user_action_count() == 0 || self.is_editing_logs()
+            is_first_action
+                || self.workspace.session.user_action_count() == 0
+                || self.activity.is_editing_logs(&self.workspace.session)
         }
     }
 

@@ -1,0 +1,40 @@
+//! What handlers must record about a window that they open. [`Overlay`] has no room for it,
+//! because that type is released and can't grow.
+
+use raft_simulator::playground::{BranchId, Moment};
+
+use crate::state::explanation::MessageArrivalPreview;
+use crate::state::view::Overlay;
+
+/// Each field is stale once its window has closed.
+#[derive(Default)]
+pub(crate) struct OverlayDetails {
+    /// The session's position when the user last chose a step in [`Overlay::Why`]. The explanation
+    /// ends if that changes.
+    pub(crate) position_when_asked: Option<(BranchId, Moment, Moment)>,
+    /// The steps of Figure 2 that go with the latest [`Overlay::Because`].
+    pub(crate) arrival: Option<MessageArrivalPreview>,
+    /// The included scene whose source is the file that [`Overlay::Save`] asks to overwrite.
+    pub(crate) scene_to_overwrite: Option<&'static str>,
+}
+
+impl OverlayDetails {
+    /// Returns the steps that a message would take on arrival, if this overlay explains a message.
+    pub(crate) fn arrival_preview_for_overlay(
+        &self,
+        overlay: Option<&Overlay>,
+    ) -> Option<&MessageArrivalPreview> {
+        match overlay {
+            Some(Overlay::Because(_)) => self.arrival.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// Returns the included scene whose file the open save dialog asks to overwrite.
+    pub(crate) fn scene_to_overwrite(&self, overlay: Option<&Overlay>) -> Option<&'static str> {
+        match overlay {
+            Some(Overlay::Save(dialog)) if dialog.overwrite.is_some() => self.scene_to_overwrite,
+            _ => None,
+        }
+    }
+}
