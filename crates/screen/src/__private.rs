@@ -14,6 +14,7 @@ use raft_play_files::recording::Observation;
 
 pub use crate::app::exports::take_export;
 pub use crate::app::handout::{handout, lecture_on};
+pub use crate::app::host_functions::visit;
 pub use crate::app::line_runner::{LineError, run_startup_lines};
 pub use crate::app::repl::{JsonReportFn, Repl, ReplReply};
 pub use crate::app::search::{format_search_notice, open_result, results_for, takes_text};
@@ -24,7 +25,6 @@ pub use crate::app::start::{
     apply_view_commands, cluster_labels, mark_run_as_failed, mirror_to_temporary, showing,
     treat_as_typed_logs,
 };
-pub use crate::app::travel::visit;
 pub use crate::cluster::details::{drain_narrated_lines, label};
 #[cfg(feature = "terminal")]
 use crate::cluster::observed::ObservedWorld;

@@ -9,6 +9,7 @@ use raft_simulator::__private::error_with_names;
 use raft_simulator::playground::{Command, CommandError, Load};
 
 use super::App;
+use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::input::palette;
 use crate::state::action::{Action, Verb};
@@ -32,7 +33,7 @@ impl<W: Playable> App<W> {
         let result = self.workspace.session.command(command);
         let is_accepted = result.is_ok();
         match result {
-            Ok(()) => self.announce_new_branch(),
+            Ok(()) => travel::announce_new_branch(&mut self.workspace),
             // The error's advice to name a server would mislead after `:remove 3`.
             Err(CommandError::NoLeader) => {
                 self.workspace.show_no_leader_error(
@@ -202,7 +203,7 @@ impl<W: Playable> App<W> {
                 self.workspace.set_toast_text_for_buttons(text);
             }
         }
-        self.announce_new_branch();
+        travel::announce_new_branch(&mut self.workspace);
         true
     }
 

@@ -16,6 +16,7 @@ use raft_play_files::save::scalar::{brief, neutralised};
 use raft_simulator::playground::{BranchId, Command, Moment};
 
 use super::App;
+use crate::app::handlers::travel;
 use crate::cluster::session::{Playable, Session, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
 use crate::input::palette::{self, CommandScope};
@@ -427,7 +428,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         let outcome = self
             .app
             .advance_session_with_guide(|session| session.run_wait_command(&wait, None));
-        self.app.announce_new_branch();
+        travel::announce_new_branch(&mut self.app.workspace);
 
         // Pending commands stay pending at the new position.
         let position = self.run_position();
@@ -502,7 +503,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         let outcome = app.advance_session_with_guide(run_session);
         app.workspace.view.violation = app.workspace.session.violation();
 
-        app.announce_new_branch();
+        travel::announce_new_branch(&mut app.workspace);
         if outcome == WaitOutcome::Stopped {
             app.workspace
                 .show_error("Time has stopped before the cluster has settled. `run` goes on");

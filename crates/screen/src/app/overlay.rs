@@ -6,6 +6,7 @@ use raft_simulator::playground::Command;
 use tui_input::{Input, InputRequest};
 
 use super::App;
+use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -301,8 +302,12 @@ impl<W: Playable> App<W> {
                 *slider = slider.neighbour(step);
             }
 
-            (Overlay::Compare(_), OverlayInput::MoveSelection(step)) => self.step_comparison(step),
-            (Overlay::Compare(_), OverlayInput::Confirm) => self.switch_to_compared_branch(),
+            (Overlay::Compare(_), OverlayInput::MoveSelection(step)) => {
+                travel::step_comparison(&mut self.workspace, step)
+            }
+            (Overlay::Compare(_), OverlayInput::Confirm) => {
+                travel::switch_to_compared_branch(&mut self.workspace)
+            }
 
             (
                 _,

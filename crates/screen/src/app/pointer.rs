@@ -7,6 +7,7 @@ use ratatui::layout::Position;
 
 use super::App;
 use super::overlay::OverlayInput;
+use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::Layout;
@@ -89,7 +90,7 @@ impl<W: Playable> App<W> {
             Hit::Row(row) => self.handle_overlay_input(OverlayInput::ClickRow(row)),
             Hit::Time(time) => {
                 self.drag_start = Some(MousePressTarget::Time);
-                self.go_to_time(time);
+                travel::go_to_time(&mut self.workspace, time);
             }
             Hit::Link(link) => self.handle_link_click(link),
             Hit::Slider(slider, value) => {
@@ -144,7 +145,7 @@ impl<W: Playable> App<W> {
                 // Only the column counts, so the drag continues if the pointer leaves the timeline.
                 let row = layout.timeline.y;
                 if let Hit::Time(time) = self.hit_test(Place { row, ..place }) {
-                    self.go_to_time(time);
+                    travel::go_to_time(&mut self.workspace, time);
                 }
             }
             Some(MousePressTarget::Node { .. }) | None => {}

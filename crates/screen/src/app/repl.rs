@@ -18,6 +18,7 @@ use self::topic::{PrintedPane, ReplReplyKind};
 use super::App;
 use super::line_runner::{LineError, LineRunner, ParsedLine};
 use crate::activity::UserActivity;
+use crate::app::handlers::travel;
 use crate::cluster::session::{Playable, Session};
 use crate::cluster::story::Step;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
@@ -444,7 +445,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         while app.workspace.view.pace == Pace::ToNextLine && has_time_left() {
             let tick_outcome = app.advance_session_with_guide(Session::finish_line);
             app.handle_tick_result(tick_outcome);
-            app.announce_new_branch();
+            travel::announce_new_branch(&mut app.workspace);
         }
 
         app.workspace.view.pace = Pace::Paused;

@@ -1,6 +1,7 @@
 //! Replays a recorded run before the user can act.
 
 use super::App;
+use crate::app::handlers::travel;
 use crate::cluster::session::{Playable, Recording};
 use crate::state::view::Pace;
 use crate::store::files::Repeat;
@@ -71,7 +72,7 @@ impl<W: Playable> App<W> {
         if let Err(message) = replay_result {
             self.workspace.show_error(message);
         } else if let Some(time) = run.back_to {
-            self.go_to_time(time);
+            travel::go_to_time(&mut self.workspace, time);
         } else if let Some(script) = script {
             self.warn_if_replay_differs(&script);
         }

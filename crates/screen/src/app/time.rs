@@ -7,6 +7,7 @@ use raft_play_files::__private::language::WaitCommand;
 use raft_simulator::playground::NodeView;
 
 use super::App;
+use crate::app::handlers::travel;
 use crate::cluster::clock::Clock;
 use crate::cluster::session::{Playable, Session, Ticked, WaitOutcome};
 use crate::cluster::speed;
@@ -151,7 +152,7 @@ impl<W: Playable> App<W> {
 
         self.refresh_view_and_notes();
         self.handle_tick_result(ticked);
-        self.announce_new_branch();
+        travel::announce_new_branch(&mut self.workspace);
         self.workspace.show_session_error();
 
         if self.workspace.view.pace != Pace::Paused && self.is_at_end_of_recording() {
@@ -292,7 +293,7 @@ impl<W: Playable> App<W> {
             WaitOutcome::Met if waits_for_condition && !has_moved => {
                 self.workspace.show_notice("This is true already")
             }
-            WaitOutcome::Met | WaitOutcome::Violation => self.announce_new_branch(),
+            WaitOutcome::Met | WaitOutcome::Violation => travel::announce_new_branch(&mut self.workspace),
             WaitOutcome::Stopped => {
                 let now = self.workspace.session.snapshot().now;
                 self.workspace.show_error(format!(
@@ -371,10 +372,10 @@ impl<W: Playable> App<W> {
             self.handle_tick_result(ticked);
         }
 
-        match self.find_next_visible_story_line() {
+        match travel::find_next_visible_story_line(&self.workspace) {
             Some(line) => {
                 let has_arrived = self.workspace.session.go_to_line(line);
-                self.pause_and_report_jump(has_arrived);
+                travel::pause_and_report_jump(&mut self.workspace, has_arrived);
             }
             None => self.resume_time(Pace::ToNextLine),
         }

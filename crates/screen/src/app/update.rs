@@ -17,9 +17,11 @@ use raft_play_files::__private::language::build_heal_all_commands;
 
 use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
+use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::speed;
+use crate::cluster::story::Step;
 use crate::describe::faults::describe_fault_left_after_healing;
 use crate::state::action::Action;
 use crate::state::intent::PaletteIntent;
@@ -120,21 +122,24 @@ impl<W: Playable> App<W> {
             Action::Run => self.resume_time(Pace::Running),
             Action::Pause => self.workspace.pause(),
             Action::NextLine => self.go_to_next_line(),
-            Action::PreviousLine => self.go_to_previous_line(),
-            Action::ToMark(step) => self.go_to_adjacent_mark(step),
-            Action::Home => self.go_to_beginning(),
-            Action::End => self.go_to_end(),
-            Action::GoTo(time) => self.go_to_time(time),
-            Action::GoToBookmark(name) => self.go_to_bookmark(&name),
-            Action::Bookmark(name) => self.add_bookmark(&name),
+            Action::PreviousLine => travel::go_to_previous_line(&mut self.workspace),
+            Action::ToMark(step) => travel::go_to_adjacent_mark(&mut self.workspace, step),
+            Action::Home => travel::go_to_beginning(&mut self.workspace),
+            Action::End => travel::go_to_end(&mut self.workspace),
+            Action::GoTo(time) => travel::go_to_time(&mut self.workspace, time),
+            Action::GoToBookmark(name) => travel::go_to_bookmark(&mut self.workspace, &name),
+            Action::Bookmark(name) => travel::add_bookmark(&mut self.workspace, &name),
             Action::Undo if self.can_return_to_left_run() => self.return_to_left_run(),
             Action::Undo if self.should_undo_return_to_previous_screen() => self.return_to_previous_screen(),
             Action::Undo if self.can_undo_answer() => self.undo_answer(),
-            Action::Undo => self.undo_command(),
+            Action::Undo => travel::undo_command(&mut self.workspace),
             Action::Redo if self.can_redo_edit() => self.redo_edit(),
-            Action::Redo => self.redo_command(),
-            Action::Branch(name) => self.switch_to_branch(&name),
-            Action::Compare(name) => self.compare_with_branch(&name, self.workspace.session.snapshot().now),
+            Action::Redo => travel::redo_command(&mut self.workspace),
+            Action::Branch(name) => travel::switch_to_branch(&mut self.workspace, &name),
+            Action::Compare(name) => {
+                let now = self.workspace.session.snapshot().now;
+                travel::compare_with_branch(&mut self.workspace, &name, now);
+            }
             Action::Slower => {
                 let slower = speed::slower(self.current_speed(), self.workspace.session.snapshot());
                 self.change_speed(slower, "This is the slowest speed.");
@@ -275,7 +280,7 @@ impl<W: Playable> App<W> {
             PaletteIntent::Figure2(is_plain) => self.restart_as_figure_2_or_full_raft(is_plain),
             PaletteIntent::Wait(wait) => self.run_wait_command(&wait, self.workspace.view.last_leader),
             PaletteIntent::Slide(address) => self.go_to_slide(address),
-            PaletteIntent::Row(step) => self.go_to_adjacent_row(step),
+            PaletteIntent::Row(step) => self.step_by_row(step),
             PaletteIntent::Seed(seed) => self.restart_with_seed(seed),
             PaletteIntent::Note(text) => self.add_or_delete_slide(text.as_deref()),
             PaletteIntent::Possible(text) => self.answer_typed_question(&text),
@@ -313,5 +318,25 @@ impl<W: Playable> App<W> {
                 "{key} has no function. ? lists all keys, : all commands."
             ));
         }
+    }
+
+    /// Moves by one row of the Story, or by one outcome if an explanation is open.
+    fn step_by_row(&mut self, step: Step) {
+        if self.mode() == Mode::Why {
+            return self.explain_adjacent_outcome(step);
+        }
+
+        let has_jumped = travel::go_to_adjacent_row(&mut self.workspace, step);
+        if has_jumped {
+            // This jump is no `Action`, so `count_action_unless_passive` has not counted it.
+            self.navigation_history.action_count += 1;
+            return;
+        }
+
+        // The next row is not known before it has happened, so time runs to the next event.
+        self.dispatch_if_supported(match step {
+            Step::Back => Action::PreviousLine,
+            Step::Forward => Action::NextLine,
+        });
     }
 }

@@ -3,6 +3,7 @@
 use raft_simulator::playground::Weight;
 
 use super::App;
+use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::describe::request;
@@ -238,7 +239,7 @@ impl<W: Playable> App<W> {
         self.workspace.view.overlay = None;
         if self.workspace.session.journey().cursor != Some(line) {
             let has_arrived = self.workspace.session.go_to_line(line);
-            self.pause_and_report_jump(has_arrived);
+            travel::pause_and_report_jump(&mut self.workspace, has_arrived);
         }
     }
 }

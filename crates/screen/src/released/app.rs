@@ -7,7 +7,7 @@ use super::adapter::LibraryAdapter;
 use super::library::Library;
 use super::owner::ScreenFilesOwner;
 use crate::app::exports::take_export;
-use crate::app::travel::visit;
+use crate::app::host_functions::visit;
 use crate::app::{App, Start};
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;

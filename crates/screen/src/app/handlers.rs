@@ -1,0 +1,6 @@
+//! The handlers of actions that need only the [`Workspace`](crate::workspace::Workspace).
+//!
+//! They are functions, so their signatures show what they can touch: none can change the activity
+//! or dispatch an action.
+
+pub(crate) mod travel;
