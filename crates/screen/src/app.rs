@@ -7,7 +7,6 @@
 
 mod activity_info;
 mod autosave;
-mod commands;
 mod course;
 pub(crate) mod exports;
 mod handlers;

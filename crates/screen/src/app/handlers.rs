@@ -3,4 +3,5 @@
 //! They are functions, so their signatures show what they can touch: none can change the activity
 //! or dispatch an action.
 
+pub(crate) mod commands;
 pub(crate) mod travel;

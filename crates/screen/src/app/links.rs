@@ -7,6 +7,7 @@ use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Span};
 
 use super::App;
+use crate::app::handlers::commands;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::action::{Direction, LinkVerb};
@@ -96,11 +97,14 @@ impl<W: Playable> App<W> {
             LinkVerb::LessLoss => settings.loss_ppm = settings.loss_ppm.saturating_sub(LOSS_STEP_PPM),
         }
 
-        self.execute_cluster_command(Command::Link {
-            from: Some(from),
-            to: Some(to),
-            settings,
-        });
+        commands::execute_cluster_command(
+            &mut self.workspace,
+            Command::Link {
+                from: Some(from),
+                to: Some(to),
+                settings,
+            },
+        );
     }
 
     /// Cuts a link, or restores it if it is cut. Shows an error if that is impossible.
@@ -113,7 +117,7 @@ impl<W: Playable> App<W> {
             is_one_way,
         ) {
             Ok(command) => {
-                self.execute_cluster_command(command);
+                commands::execute_cluster_command(&mut self.workspace, command);
             }
             Err(error) => self.workspace.show_error(error),
         }
@@ -125,7 +129,7 @@ impl<W: Playable> App<W> {
             return;
         };
         if let Some(command) = slider.moved(&self.workspace.session.snapshot().settings, step) {
-            self.execute_cluster_command(command);
+            commands::execute_cluster_command(&mut self.workspace, command);
         }
     }
 
@@ -137,7 +141,8 @@ impl<W: Playable> App<W> {
         if let Some(value) = clicked_value
             && value != slider.value(settings)
         {
-            self.execute_cluster_command(slider.set(settings, value));
+            let command = slider.set(settings, value);
+            commands::execute_cluster_command(&mut self.workspace, command);
         }
     }
 }

@@ -4,6 +4,7 @@ use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Choice, Command, Switch};
 
 use super::App;
+use crate::app::handlers::commands;
 use crate::cluster::session::Playable;
 use crate::state::action::MessageVerb;
 use crate::state::explanation::{self, AskedIn};
@@ -33,9 +34,9 @@ impl<W: Playable> App<W> {
         }
 
         if let Choice::Message(id) = event {
-            self.execute_cluster_command(verb.command(id));
+            commands::execute_cluster_command(&mut self.workspace, verb.command(id));
         } else if verb == MessageVerb::Deliver {
-            self.execute_cluster_command(event.command());
+            commands::execute_cluster_command(&mut self.workspace, event.command());
         } else {
             self.workspace
                 .show_error("This is not a message. g executes it now");
@@ -96,7 +97,10 @@ impl<W: Playable> App<W> {
     /// Switches manual mode on or off. Manual mode opens the list of events.
     pub(super) fn toggle_manual_mode(&mut self) {
         let was_manual = self.workspace.session.is_manual();
-        let is_accepted = self.execute_cluster_command(Command::Manual(Switch::from(!was_manual)));
+        let is_accepted = commands::execute_cluster_command(
+            &mut self.workspace,
+            Command::Manual(Switch::from(!was_manual)),
+        );
         if !is_accepted {
             return;
         }

@@ -6,6 +6,7 @@ use raft_simulator::playground::Command;
 use tui_input::{Input, InputRequest};
 
 use super::App;
+use crate::app::handlers::commands;
 use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
@@ -178,7 +179,7 @@ impl<W: Playable> App<W> {
             unreachable!("a correction keeps the kind of a request");
         };
 
-        let is_accepted = self.propose(to, &command);
+        let is_accepted = commands::propose(&mut self.workspace, to, &command);
         if is_accepted {
             self.workspace.view.overlay = None;
         }
@@ -194,7 +195,7 @@ impl<W: Playable> App<W> {
             Err(error) => return self.workspace.show_error(error),
         };
 
-        let is_accepted = self.execute_cluster_command(command);
+        let is_accepted = commands::execute_cluster_command(&mut self.workspace, command);
         if is_accepted {
             self.workspace.view.overlay = None;
         }

@@ -14,15 +14,18 @@
 //! `Action::Words`, which `run_typed_line` parses again for `dispatch_intent`.
 
 use raft_play_files::__private::language::build_heal_all_commands;
+use raft_simulator::playground::Command;
 
 use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
+use crate::app::handlers::commands;
 use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::speed;
 use crate::cluster::story::Step;
 use crate::describe::faults::describe_fault_left_after_healing;
+use crate::input::palette;
 use crate::state::action::Action;
 use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
@@ -154,14 +157,14 @@ impl<W: Playable> App<W> {
             Action::PickLeader => self.select_next_leader(),
             Action::FollowLeader => self.follow_leader(),
             Action::Back => self.handle_escape(),
-            Action::OnSelected(verb) => self.apply_server_verb(verb),
+            Action::OnSelected(verb) => commands::apply_server_verb(&mut self.workspace, verb),
             Action::Do(command) => {
-                self.execute_cluster_command(command);
+                commands::execute_cluster_command(&mut self.workspace, command);
             }
-            Action::ProposeNext => self.propose_next_value(),
-            Action::ToggleWorkload => self.toggle_workload(),
+            Action::ProposeNext => commands::propose_next_value(&mut self.workspace),
+            Action::ToggleWorkload => commands::toggle_workload(&mut self.workspace),
             Action::Propose { to, command } => {
-                self.propose(to, &command);
+                commands::propose(&mut self.workspace, to, &command);
             }
             Action::Words(line) => self.with_typed_verb(&line, |app| app.run_typed_line(&line)),
             Action::Ask(question) => self.open_overlay(question),
@@ -238,7 +241,7 @@ impl<W: Playable> App<W> {
 
     /// Parses the line of an [`Action::Words`], and dispatches its intent.
     fn run_typed_line(&mut self, line: &str) {
-        match crate::input::palette::parse_intent(line, &self.workspace.command_scope()) {
+        match palette::parse_intent(line, &self.workspace.command_scope()) {
             Ok(intent) => self.dispatch_intent(intent),
             Err(error) => self.workspace.show_error(error),
         }
@@ -338,5 +341,42 @@ impl<W: Playable> App<W> {
             Step::Back => Action::PreviousLine,
             Step::Forward => Action::NextLine,
         });
+    }
+
+    /// Executes the commands of one typed line at the same moment, as a single undo step.
+    /// Executes none if the task refuses any, and stops at the first that the cluster refuses.
+    pub(super) fn execute_commands_as_one_undo_step(&mut self, commands: Vec<Command>) {
+        // Commands in the past of an opened save count towards the task's limit.
+        let is_past_recovered = self.try_finish_recovery();
+        if !is_past_recovered {
+            return;
+        }
+        let is_permitted = commands::check_task_permits_or_show_error(&mut self.workspace, &commands);
+        if !is_permitted {
+            return;
+        }
+
+        let count_before = self.workspace.session.commands().len();
+        for (index, command) in commands.into_iter().enumerate() {
+            self.dispatch_if_supported(Action::Do(command));
+
+            // The session records only the commands that the cluster accepts.
+            let is_accepted = self.workspace.session.commands().len() > count_before + index;
+            if !is_accepted {
+                break;
+            }
+            if index > 0 {
+                self.workspace.session.join_last_command_for_undo();
+            }
+        }
+    }
+
+    /// Calls `execute` with `typed_verb` set to the verb of `line`, e.g. `crash` for `crash 2`.
+    /// If the task refuses a command meanwhile, its error names the verb that the user typed.
+    pub(super) fn with_typed_verb(&mut self, line: &str, execute: impl FnOnce(&mut Self)) {
+        let canonical_line = palette::canonicalize_line_without_scope(line, "").ok();
+        self.workspace.typed_verb = canonical_line.map(|line| line.name);
+        execute(self);
+        self.workspace.typed_verb = None;
     }
 }
