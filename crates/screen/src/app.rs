@@ -17,7 +17,6 @@ mod key_bar;
 mod keys;
 mod lecture;
 pub(crate) mod line_runner;
-mod links;
 mod log_cursor;
 mod messages;
 mod open_dialog;

@@ -4,4 +4,5 @@
 //! or dispatch an action.
 
 pub(crate) mod commands;
+pub(crate) mod links;
 pub(crate) mod travel;

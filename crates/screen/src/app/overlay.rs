@@ -7,6 +7,7 @@ use tui_input::{Input, InputRequest};
 
 use super::App;
 use crate::app::handlers::commands;
+use crate::app::handlers::links;
 use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
@@ -136,7 +137,7 @@ impl<W: Playable> App<W> {
                 .map(Overlay::Partition),
             Question::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
             Question::Messages => Some(self.new_message_list()),
-            Question::Links => self.new_link_table(),
+            Question::Links => links::new_link_table(&self.workspace),
             Question::Sliders => Some(Overlay::Sliders(Slider::default())),
             Question::Point => self.open_log_cursor(),
             Question::Save => Some(Overlay::Save(self.new_save_dialog())),
@@ -475,6 +476,6 @@ impl<W: Playable> App<W> {
         };
 
         self.workspace.view.overlay = None;
-        self.toggle_link(from, to, one_way);
+        links::toggle_link(&mut self.workspace, from, to, one_way);
     }
 }

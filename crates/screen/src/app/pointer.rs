@@ -7,6 +7,7 @@ use ratatui::layout::Position;
 
 use super::App;
 use super::overlay::OverlayInput;
+use crate::app::handlers::links;
 use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -92,10 +93,10 @@ impl<W: Playable> App<W> {
                 self.drag_start = Some(MousePressTarget::Time);
                 travel::go_to_time(&mut self.workspace, time);
             }
-            Hit::Link(link) => self.handle_link_click(link),
+            Hit::Link(link) => links::handle_link_click(&mut self.workspace, link),
             Hit::Slider(slider, value) => {
                 self.drag_start = Some(MousePressTarget::Slider(slider));
-                self.handle_slider_click(slider, value);
+                links::handle_slider_click(&mut self.workspace, slider, value);
             }
             Hit::Pane(_) | Hit::Nothing => {}
         }
@@ -133,7 +134,7 @@ impl<W: Playable> App<W> {
                 if let Hit::Slider(slider, value) = self.hit_test(place)
                     && slider == pressed_slider
                 {
-                    self.handle_slider_click(slider, value);
+                    links::handle_slider_click(&mut self.workspace, slider, value);
                 }
             }
             Some(MousePressTarget::Time) => {
@@ -180,7 +181,7 @@ impl<W: Playable> App<W> {
             && to != from
         {
             let is_one_way = false;
-            self.toggle_link(from, to, is_one_way);
+            links::toggle_link(&mut self.workspace, from, to, is_one_way);
         }
     }
 

@@ -19,6 +19,7 @@ use raft_simulator::playground::Command;
 use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
 use crate::app::handlers::commands;
+use crate::app::handlers::links;
 use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
@@ -195,10 +196,10 @@ impl<W: Playable> App<W> {
             Action::NextTab if !self.is_inspector_visible() => self.show_tab(self.workspace.view.tab),
             Action::NextTab => self.show_tab(self.workspace.view.tab.next(self.workspace.view.servers)),
             Action::ShowTab(tab) => self.show_tab(tab),
-            Action::MoveLink(direction) => self.move_link_selection(direction),
-            Action::MoveSlider(step) => self.move_slider(step),
+            Action::MoveLink(direction) => links::move_link_selection(&mut self.workspace, direction),
+            Action::MoveSlider(step) => links::move_slider(&mut self.workspace, step),
             Action::MoveFinger(reach) => self.move_log_cursor(reach),
-            Action::OnLink(verb) => self.change_selected_link(verb),
+            Action::OnLink(verb) => links::change_selected_link(&mut self.workspace, verb),
             Action::SetTheme(theme) => self.workspace.view.theme = theme,
             Action::SetMotion(motion) => self.workspace.view.motion = motion,
             Action::Save(name) => self.save_cluster_as(&name, Overwrite::No),
