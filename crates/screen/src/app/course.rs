@@ -6,6 +6,7 @@ use raft_play_files::quiz;
 use super::App;
 use crate::activity::UserActivity;
 use crate::activity::course::{CourseAppRequest, restore_default_rules_and_timers};
+use crate::app::handlers::panes;
 use crate::cluster::session::Playable;
 use crate::describe::word::CourseWord;
 use crate::state::course::Learn;
@@ -49,7 +50,7 @@ impl<W: Playable> App<W> {
         };
 
         match course.handle_action(cx, action) {
-            Ok(Some(CourseAppRequest::SelectServer(id))) => self.select_server(id),
+            Ok(Some(CourseAppRequest::SelectServer(id))) => panes::select_server(&mut self.workspace, id),
             Ok(Some(CourseAppRequest::Open(opening))) => self.open_or_show_error(opening),
             Ok(Some(CourseAppRequest::Leave)) => self.leave_course_quiz_or_story(),
             Ok(None) => {}

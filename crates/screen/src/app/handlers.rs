@@ -5,4 +5,5 @@
 
 pub(crate) mod commands;
 pub(crate) mod links;
+pub(crate) mod panes;
 pub(crate) mod travel;

@@ -8,6 +8,7 @@ use std::time::Duration;
 use raft_consensus::types::NodeId;
 
 use super::App;
+use crate::app::handlers::panes;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
@@ -200,7 +201,7 @@ impl<W: Playable> App<W> {
             KeyCode::Esc if is_plain_view => {
                 let closed_toast = self.workspace.view.toast.take();
                 if closed_toast.is_none() {
-                    self.follow_leader();
+                    panes::follow_leader(&mut self.workspace);
                 }
             }
             _ => return KeyOutcome::Ignored,

@@ -3,6 +3,7 @@
 use raft_consensus::types::LogIndex;
 
 use super::App;
+use crate::app::handlers::panes;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw;
@@ -71,11 +72,11 @@ impl<W: Playable> App<W> {
                 Some(_) | None => cursor,
             },
             Reach::Cell(Direction::Up) => {
-                self.select_adjacent_server(Step::Back);
+                panes::select_adjacent_server(&mut self.workspace, Step::Back);
                 cursor
             }
             Reach::Cell(Direction::Down) => {
-                self.select_adjacent_server(Step::Forward);
+                panes::select_adjacent_server(&mut self.workspace, Step::Forward);
                 cursor
             }
         };

@@ -14,7 +14,6 @@ use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::input::palette::{self, CommandFeedback, CommandScope, Entered};
 use crate::state::action::{Action, Question};
-use crate::state::explanation::AskedIn;
 use crate::state::overlay::Mode;
 use crate::state::prompt::{self, History};
 use crate::state::search::SearchSession;
@@ -146,21 +145,6 @@ impl<W: Playable> App<W> {
 
         let previous = std::mem::replace(&mut self.workspace.view.overlay, overlay);
         self.windows.prepare_prompt(self.mode(), previous);
-    }
-
-    /// Closes the overlay. Closing the filter prompt also clears the filter, and closing an
-    /// explanation returns to the view in which the user asked for it.
-    pub(super) fn close_overlay(&mut self) {
-        match self.workspace.view.overlay.take() {
-            Some(Overlay::Filter(_)) => self.workspace.session.show_only(None),
-            Some(Overlay::Because(explanation)) => {
-                self.workspace.view.overlay = explanation.asked_in.map(|asked_in| match asked_in {
-                    AskedIn::Messages(list) => Overlay::Messages(list),
-                    AskedIn::Logs(cursor) => Overlay::Point(cursor),
-                });
-            }
-            Some(_) | None => {}
-        }
     }
 
     /// Proposes the text of the dialog, and closes it. After an error, it stays open.

@@ -8,6 +8,7 @@ use ratatui::layout::Position;
 use super::App;
 use super::overlay::OverlayInput;
 use crate::app::handlers::links;
+use crate::app::handlers::panes;
 use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -106,7 +107,7 @@ impl<W: Playable> App<W> {
     /// or the clicked entry of its log.
     fn handle_server_click(&mut self, id: NodeId, subject: Explainable, place: Place) {
         if self.workspace.view.course.is_some() {
-            return self.select_server(id);
+            return panes::select_server(&mut self.workspace, id);
         }
 
         // A click closes the keyboard's cursor in the logs.
@@ -119,7 +120,7 @@ impl<W: Playable> App<W> {
 
         // Only the release shows whether this is a second click or the start of a drag.
         let was_selected = self.workspace.view.selection == Selection::Node(id);
-        self.select_server(id);
+        panes::select_server(&mut self.workspace, id);
         self.drag_start = Some(MousePressTarget::Node {
             id,
             press_place: place,
@@ -197,97 +198,6 @@ impl<W: Playable> App<W> {
             Hit::Pane(Pane::Inspector) if self.workspace.view.tab == Tab::Disk => self.scroll_disk(step),
             _ => {}
         }
-    }
-
-    /// Scrolls the Story. `story_scroll` is the last visible line, or `None` to follow the newest.
-    fn scroll_story(&mut self, step: Step) {
-        const ROWS_PER_STEP: usize = 3;
-        let Some(visible_lines) =
-            draw::visible_story_lines(&self.frame_input(), self.workspace.screen_area())
-        else {
-            return;
-        };
-        let story = self.workspace.session.story();
-        let last_visible_row = story.row_of_line(visible_lines.end - 1);
-
-        match step {
-            Step::Back => {
-                let is_at_top = story.row_of_line(visible_lines.start) == 0;
-                if !is_at_top {
-                    self.workspace.view.story_scroll =
-                        story.first_line_of_row(last_visible_row.saturating_sub(ROWS_PER_STEP));
-                }
-            }
-            Step::Forward => {
-                // One line can begin several rows, so skip rows whose first line is visible
-                // already.
-                let newest_row = story.row_count().saturating_sub(1);
-                self.workspace.view.story_scroll = (last_visible_row + ROWS_PER_STEP..newest_row)
-                    .filter_map(|row| story.first_line_of_row(row))
-                    .find(|line| *line >= visible_lines.end);
-            }
-        }
-    }
-
-    /// Scrolls the disk records if they are visible, else the logs.
-    pub(super) fn scroll_disk_or_logs(&mut self, step: Step) {
-        if self.workspace.session.disk().is_some() {
-            self.scroll_disk(step);
-        } else {
-            self.scroll_logs(step);
-        }
-    }
-
-    /// Scrolls the disk records. `disk_scroll` is the last visible record, or `None` to follow the
-    /// newest.
-    fn scroll_disk(&mut self, step: Step) {
-        const RECORDS_PER_STEP: u64 = 3;
-        let Some((first_visible, last_visible)) =
-            draw::visible_disk_records(&self.frame_input(), self.workspace.screen_area())
-        else {
-            return;
-        };
-        let Some(records) = self.workspace.session.disk() else {
-            return;
-        };
-
-        // Records are numbered from the start of the disk's log, but only the latest are available.
-        let first_available = records.earlier;
-        let record_count = first_available + records.writes.len() as u64;
-
-        match step {
-            Step::Back => {
-                if first_visible > first_available {
-                    let new_last = last_visible.saturating_sub(RECORDS_PER_STEP);
-                    self.workspace.view.disk_scroll = Some(new_last.max(first_available));
-                }
-            }
-            Step::Forward => {
-                let new_last = last_visible + RECORDS_PER_STEP;
-                let reaches_newest = new_last + 1 >= record_count;
-                self.workspace.view.disk_scroll = if reaches_newest { None } else { Some(new_last) };
-            }
-        }
-    }
-
-    /// Scrolls the logs. `log_scroll` is the first visible index, or `None` to follow their end.
-    fn scroll_logs(&mut self, step: Step) {
-        const ENTRIES_PER_STEP: u64 = 3;
-        let Some(visible) = draw::visible_log_indices(&self.frame_input(), self.workspace.screen_area())
-        else {
-            return;
-        };
-        let nodes = self.workspace.session.snapshot().nodes.iter();
-        let last_index = nodes
-            .map(|node| node.log.last_index().number())
-            .max()
-            .unwrap_or(0);
-
-        self.workspace.view.log_scroll = match step {
-            Step::Back => Some(visible.start().saturating_sub(ENTRIES_PER_STEP).max(1)),
-            Step::Forward if visible.end() + ENTRIES_PER_STEP >= last_index => None,
-            Step::Forward => Some(visible.start() + ENTRIES_PER_STEP),
-        };
     }
 
     /// Returns the action of the key bar's hint at this position.

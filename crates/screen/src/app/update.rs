@@ -20,6 +20,7 @@ use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
 use crate::app::handlers::commands;
 use crate::app::handlers::links;
+use crate::app::handlers::panes;
 use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
@@ -32,7 +33,7 @@ use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::servers::{ONLY_KEY_VALUE, Servers, needs_key_value_store};
-use crate::state::view::{Host, Pace, Tab};
+use crate::state::view::{Host, Pace};
 use crate::store::host::Overwrite;
 use crate::workspace::autosave::LeaveReason;
 
@@ -74,17 +75,6 @@ impl<W: Playable> App<W> {
         self.refresh_view_and_notes();
         self.update_activity_and_autosave(None);
         self.workspace.show_session_error();
-    }
-
-    /// Reads the disk of the selected server if the inspector shows it.
-    pub(super) fn refresh_disk_records(&mut self) {
-        let is_disk_visible = self.workspace.view.tab == Tab::Disk && self.is_inspector_visible();
-        let server = if is_disk_visible {
-            self.workspace.view.selected(self.workspace.session.snapshot())
-        } else {
-            None
-        };
-        self.workspace.session.read_disk(server);
     }
 
     /// Dispatches an action, unless the state machine or the kind of cluster rules it out. Most
@@ -153,11 +143,11 @@ impl<W: Playable> App<W> {
                 self.change_speed(faster, "This is the fastest speed.");
             }
             Action::SetSpeed(speed) => self.set_speed(speed),
-            Action::Pick(id) => self.select_server(id),
-            Action::PickNeighbour(step) => self.select_adjacent_server(step),
-            Action::PickLeader => self.select_next_leader(),
-            Action::FollowLeader => self.follow_leader(),
-            Action::Back => self.handle_escape(),
+            Action::Pick(id) => panes::select_server(&mut self.workspace, id),
+            Action::PickNeighbour(step) => panes::select_adjacent_server(&mut self.workspace, step),
+            Action::PickLeader => panes::select_next_leader(&mut self.workspace),
+            Action::FollowLeader => panes::follow_leader(&mut self.workspace),
+            Action::Back => panes::handle_escape(&mut self.workspace),
             Action::OnSelected(verb) => commands::apply_server_verb(&mut self.workspace, verb),
             Action::Do(command) => {
                 commands::execute_cluster_command(&mut self.workspace, command);
@@ -184,7 +174,7 @@ impl<W: Playable> App<W> {
             Action::PossibleHere(outcome) => self.answer_possibility_at_cursor(outcome),
             Action::ShowNotes(is_visible) => self.workspace.view.notes.hidden = !is_visible,
             Action::Scroll(step) => self.scroll_disk_or_logs(step),
-            Action::CycleZoom => self.cycle_zoom(),
+            Action::CycleZoom => panes::cycle_zoom(&mut self.workspace),
             Action::TogglePresenter => self.workspace.view.presents = !self.workspace.view.presents,
             Action::ToggleFields => self.workspace.view.shows_fields = !self.workspace.view.shows_fields,
             Action::Zoom(pane) => self.workspace.view.zoom = pane,

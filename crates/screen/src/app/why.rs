@@ -3,6 +3,7 @@
 use raft_simulator::playground::Weight;
 
 use super::App;
+use crate::app::handlers::panes;
 use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -233,7 +234,7 @@ impl<W: Playable> App<W> {
     /// Closes the explanation, and goes to the moment of the selected step, if it has steps.
     pub(super) fn go_to_explained_step(&mut self) {
         let Some(Overlay::Why(line)) = self.workspace.view.overlay else {
-            return self.close_overlay();
+            return panes::close_overlay(&mut self.workspace);
         };
 
         self.workspace.view.overlay = None;
