@@ -19,7 +19,6 @@ mod layout;
 mod lecture;
 pub(crate) mod line_runner;
 mod log_cursor;
-mod messages;
 mod open_dialog;
 mod opening;
 mod overlay;

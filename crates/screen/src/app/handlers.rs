@@ -5,5 +5,6 @@
 
 pub(crate) mod commands;
 pub(crate) mod links;
+pub(crate) mod messages;
 pub(crate) mod panes;
 pub(crate) mod travel;

@@ -8,6 +8,7 @@ use tui_input::{Input, InputRequest};
 use super::App;
 use crate::app::handlers::commands;
 use crate::app::handlers::links;
+use crate::app::handlers::messages;
 use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
@@ -135,7 +136,7 @@ impl<W: Playable> App<W> {
                 .map(|id| prompt::partition_draft(self.workspace.session.snapshot(), id))
                 .map(Overlay::Partition),
             Question::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
-            Question::Messages => Some(self.new_message_list()),
+            Question::Messages => Some(messages::new_message_list(&self.workspace)),
             Question::Links => links::new_link_table(&self.workspace),
             Question::Sliders => Some(Overlay::Sliders(Slider::default())),
             Question::Point => self.open_log_cursor(),
@@ -281,8 +282,12 @@ impl<W: Playable> App<W> {
             (Overlay::Link { .. }, OverlayInput::ClickServer(id)) => self.confirm_link_prompt(id),
 
             (Overlay::Messages(list), OverlayInput::MoveSelection(step)) => list.step(cluster, step),
-            (Overlay::Messages(_), OverlayInput::ClickServer(id)) => self.toggle_message_server_filter(id),
-            (Overlay::Messages(_), OverlayInput::ClickRow(row)) => self.handle_message_click(row),
+            (Overlay::Messages(_), OverlayInput::ClickServer(id)) => {
+                messages::toggle_message_server_filter(&mut self.workspace, id)
+            }
+            (Overlay::Messages(_), OverlayInput::ClickRow(row)) => {
+                messages::handle_message_click(&mut self.workspace, row)
+            }
 
             (Overlay::Sliders(slider), OverlayInput::MoveSelection(step)) => {
                 *slider = slider.neighbour(step);

@@ -20,6 +20,7 @@ use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
 use crate::app::handlers::commands;
 use crate::app::handlers::links;
+use crate::app::handlers::messages;
 use crate::app::handlers::panes;
 use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
@@ -179,10 +180,10 @@ impl<W: Playable> App<W> {
             Action::ToggleFields => self.workspace.view.shows_fields = !self.workspace.view.shows_fields,
             Action::Zoom(pane) => self.workspace.view.zoom = pane,
             Action::Filter(text) => self.workspace.session.show_only(Filter::new(&text)),
-            Action::OnMessage(verb) => self.apply_message_verb(verb),
-            Action::ListOnly(id) => self.toggle_message_server_filter(id),
-            Action::FoldMessages => self.toggle_routine_messages(),
-            Action::ToggleManual => self.toggle_manual_mode(),
+            Action::OnMessage(verb) => messages::apply_message_verb(&mut self.workspace, verb),
+            Action::ListOnly(id) => messages::toggle_message_server_filter(&mut self.workspace, id),
+            Action::FoldMessages => messages::toggle_routine_messages(&mut self.workspace),
+            Action::ToggleManual => messages::toggle_manual_mode(&mut self.workspace),
             Action::NextTab if !self.is_inspector_visible() => self.show_tab(self.workspace.view.tab),
             Action::NextTab => self.show_tab(self.workspace.view.tab.next(self.workspace.view.servers)),
             Action::ShowTab(tab) => self.show_tab(tab),

@@ -243,4 +243,25 @@ impl<W: Playable> App<W> {
             travel::pause_and_report_jump(&mut self.workspace, has_arrived);
         }
     }
+
+    /// Explains what is selected in the logs or in the message list. Closing the explanation
+    /// returns there.
+    pub(super) fn explain_selection(&mut self) {
+        if let Some(Overlay::Point(cursor)) = self.workspace.view.overlay {
+            return self.explain_at_log_cursor(cursor);
+        }
+        let Some(Overlay::Messages(list)) = &mut self.workspace.view.overlay else {
+            return;
+        };
+
+        let cluster = self.workspace.session.snapshot();
+        list.settle(cluster);
+        let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
+            return self.workspace.show_notice("There is nothing to select");
+        };
+
+        let subject = explanation::thing_of(cluster, event);
+        let asked_in = AskedIn::Messages(*list);
+        self.explain_subject(subject, Some(asked_in));
+    }
 }

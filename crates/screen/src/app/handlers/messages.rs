@@ -1,0 +1,95 @@
+//! Actions in the message list, and manual mode.
+
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Choice, Command, Switch};
+
+use crate::app::handlers::commands;
+use crate::cluster::session::Playable;
+use crate::state::action::MessageVerb;
+use crate::state::message_list::MessageList;
+use crate::state::view::Overlay;
+use crate::workspace::Workspace;
+
+pub(crate) fn new_message_list<W: Playable>(cx: &Workspace<W>) -> Overlay {
+    Overlay::Messages(MessageList::new(cx.session.snapshot()))
+}
+
+/// Drops, holds, releases, duplicates or delivers the selected message. In manual mode, a row
+/// can be another event, such as a timer, which only `Deliver` executes.
+pub(crate) fn apply_message_verb<W: Playable>(cx: &mut Workspace<W>, verb: MessageVerb) {
+    let cluster = cx.session.snapshot();
+    let Some(Overlay::Messages(list)) = &mut cx.view.overlay else {
+        return;
+    };
+
+    // The selection stays in its row, even if the command removes the selected event.
+    list.settle(cluster);
+    let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
+        return cx.show_notice("There is nothing to select");
+    };
+    if verb == MessageVerb::Deliver {
+        list.let_go();
+    }
+
+    if let Choice::Message(id) = event {
+        commands::execute_cluster_command(cx, verb.command(id));
+    } else if verb == MessageVerb::Deliver {
+        commands::execute_cluster_command(cx, event.command());
+    } else {
+        cx.show_error("This is not a message. g executes it now");
+    }
+}
+
+/// Limits the list to one server. If it is limited to that server already, removes the limit.
+pub(crate) fn toggle_message_server_filter<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
+    if cx.session.snapshot().node(id).is_none() {
+        return cx.show_missing_server_error(id);
+    }
+
+    if let Some(Overlay::Messages(list)) = &mut cx.view.overlay {
+        list.only(id);
+    }
+}
+
+/// Hides or shows routine messages, such as heartbeats.
+pub(crate) fn toggle_routine_messages<W: Playable>(cx: &mut Workspace<W>) {
+    if let Some(Overlay::Messages(list)) = &mut cx.view.overlay {
+        list.fold();
+    }
+}
+
+/// Selects a row at the first click, and executes its event at the second.
+pub(crate) fn handle_message_click<W: Playable>(cx: &mut Workspace<W>, row: usize) {
+    let Some(Overlay::Messages(list)) = &mut cx.view.overlay else {
+        return;
+    };
+
+    let was_selected = list.choose(cx.session.snapshot(), row);
+    if was_selected {
+        apply_message_verb(cx, MessageVerb::Deliver);
+    }
+}
+
+/// Switches manual mode on or off. Manual mode opens the list of events.
+pub(crate) fn toggle_manual_mode<W: Playable>(cx: &mut Workspace<W>) {
+    let was_manual = cx.session.is_manual();
+    let is_accepted = commands::execute_cluster_command(cx, Command::Manual(Switch::from(!was_manual)));
+    if !is_accepted {
+        return;
+    }
+
+    let toggle_key = cx.toast_state.key_or_command_for("manual");
+    if was_manual {
+        if matches!(cx.view.overlay, Some(Overlay::Messages(_))) {
+            cx.view.overlay = None;
+        }
+        cx.show_notice(format!(
+            "Events happen by themselves again. {toggle_key} returns to manual mode"
+        ));
+    } else {
+        cx.view.overlay = Some(new_message_list(cx));
+        cx.show_notice(format!(
+            "Manual mode: you choose the next event. {toggle_key} ends it"
+        ));
+    }
+}
