@@ -18,7 +18,6 @@ mod keys;
 mod layout;
 mod lecture;
 pub(crate) mod line_runner;
-mod log_cursor;
 mod open_dialog;
 mod opening;
 mod overlay;

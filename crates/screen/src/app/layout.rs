@@ -1,6 +1,9 @@
 //! The actions that depend on what fits on the screen. Only [`App`] can build the frame that shows it.
 
+use raft_consensus::types::LogIndex;
+
 use crate::app::App;
+use crate::app::handlers::log_cursor;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::Layout;
@@ -134,5 +137,49 @@ impl<W: Playable> App<W> {
             Step::Forward if visible.end() + ENTRIES_PER_STEP >= last_index => None,
             Step::Forward => Some(visible.start() + ENTRIES_PER_STEP),
         };
+    }
+
+    /// Makes room for the cursor in the logs, which opens at the selected server's last entry. If
+    /// the logs are not visible, zooms them.
+    pub(super) fn reveal_last_entry(&mut self) {
+        let cx = &self.workspace;
+        let has_server = cx.view.selected(cx.session.snapshot()).is_some();
+        if !has_server {
+            return;
+        }
+
+        let layout = Layout::from_frame(cx.screen_area(), &self.frame_input());
+        let are_logs_hidden = layout.is_some_and(|layout| layout.logs.is_none());
+        if are_logs_hidden {
+            self.workspace.view.zoom = Some(Pane::Logs);
+        }
+        self.scroll_entry_into_view(log_cursor::last_index_of_selected_server(&self.workspace));
+    }
+
+    /// Scrolls the logs until the entry is visible. This can take several attempts, because the
+    /// width of the cells depends on the visible entries.
+    pub(super) fn scroll_entry_into_view(&mut self, entry: Option<LogIndex>) {
+        const MAX_ATTEMPTS: usize = 8;
+        let Some(index) = entry.map(LogIndex::number) else {
+            return;
+        };
+
+        for _ in 0..MAX_ATTEMPTS {
+            let Some(visible) = draw::visible_log_indices(&self.frame_input(), self.workspace.screen_area())
+            else {
+                return;
+            };
+            if visible.contains(&index) {
+                return;
+            }
+
+            let first_visible = if index < *visible.start() {
+                index
+            } else {
+                let overshoot = index - visible.end();
+                visible.start() + overshoot
+            };
+            self.workspace.view.log_scroll = Some(first_visible);
+        }
     }
 }

@@ -8,6 +8,7 @@ use tui_input::{Input, InputRequest};
 use super::App;
 use crate::app::handlers::commands;
 use crate::app::handlers::links;
+use crate::app::handlers::log_cursor;
 use crate::app::handlers::messages;
 use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
@@ -139,7 +140,9 @@ impl<W: Playable> App<W> {
             Question::Messages => Some(messages::new_message_list(&self.workspace)),
             Question::Links => links::new_link_table(&self.workspace),
             Question::Sliders => Some(Overlay::Sliders(Slider::default())),
-            Question::Point => self.open_log_cursor(),
+            Question::Point => {
+                selected.map(|_| Overlay::Point(log_cursor::last_index_of_selected_server(&self.workspace)))
+            }
             Question::Save => Some(Overlay::Save(self.new_save_dialog())),
             Question::Open => Some(Overlay::Open(self.autosave_and_build_open_dialog())),
         };

@@ -20,6 +20,7 @@ use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
 use crate::app::handlers::commands;
 use crate::app::handlers::links;
+use crate::app::handlers::log_cursor;
 use crate::app::handlers::messages;
 use crate::app::handlers::panes;
 use crate::app::handlers::travel;
@@ -29,7 +30,7 @@ use crate::cluster::speed;
 use crate::cluster::story::Step;
 use crate::describe::faults::describe_fault_left_after_healing;
 use crate::input::palette;
-use crate::state::action::Action;
+use crate::state::action::{Action, Question};
 use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
@@ -159,7 +160,12 @@ impl<W: Playable> App<W> {
                 commands::propose(&mut self.workspace, to, &command);
             }
             Action::Words(line) => self.with_typed_verb(&line, |app| app.run_typed_line(&line)),
-            Action::Ask(question) => self.open_overlay(question),
+            Action::Ask(question) => {
+                if question == Question::Point {
+                    self.reveal_last_entry();
+                }
+                self.open_overlay(question);
+            }
             Action::Why => self.explain_current_moment(),
             Action::WhyLine(line) => self.explain_story_line(line),
             Action::WhyOf(subject) => self.explain_subject(subject, None),
@@ -189,7 +195,10 @@ impl<W: Playable> App<W> {
             Action::ShowTab(tab) => self.show_tab(tab),
             Action::MoveLink(direction) => links::move_link_selection(&mut self.workspace, direction),
             Action::MoveSlider(step) => links::move_slider(&mut self.workspace, step),
-            Action::MoveFinger(reach) => self.move_log_cursor(reach),
+            Action::MoveFinger(reach) => {
+                log_cursor::move_log_cursor(&mut self.workspace, reach);
+                self.scroll_entry_into_view(self.workspace.view.finger().flatten());
+            }
             Action::OnLink(verb) => links::change_selected_link(&mut self.workspace, verb),
             Action::SetTheme(theme) => self.workspace.view.theme = theme,
             Action::SetMotion(motion) => self.workspace.view.motion = motion,

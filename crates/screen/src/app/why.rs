@@ -1,5 +1,6 @@
 //! Answers "Why?" for a row of the Story, a single event, or a thing in the picture.
 
+use raft_consensus::types::LogIndex;
 use raft_simulator::playground::Weight;
 
 use super::App;
@@ -263,5 +264,18 @@ impl<W: Playable> App<W> {
         let subject = explanation::thing_of(cluster, event);
         let asked_in = AskedIn::Messages(*list);
         self.explain_subject(subject, Some(asked_in));
+    }
+
+    /// Explains the selected server's entry at the cursor, or the server itself for `None`.
+    pub(super) fn explain_at_log_cursor(&mut self, cursor: Option<LogIndex>) {
+        let Some(node) = self.workspace.view.selected(self.workspace.session.snapshot()) else {
+            return;
+        };
+
+        let subject = match cursor {
+            Some(index) => Explainable::Entry { node, index },
+            None => Explainable::Node(node),
+        };
+        self.explain_subject(subject, Some(AskedIn::Logs(cursor)));
     }
 }
