@@ -13,6 +13,7 @@ mod handlers;
 pub(crate) mod handout;
 mod homework;
 pub(crate) mod host_functions;
+mod host_methods;
 mod key_bar;
 mod keys;
 mod layout;
@@ -28,7 +29,6 @@ pub(crate) mod repl;
 mod replay;
 mod reseed;
 mod save_dialog;
-mod saving;
 pub(crate) mod search;
 pub(crate) mod slides;
 pub(crate) mod start;
@@ -45,6 +45,7 @@ use self::pointer::MousePressTarget;
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
 pub use crate::activity::playback::NextTurn;
+use crate::app::handlers::saving;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::{Playable, Session};
 use crate::cluster::simulated::LostMessage;
@@ -160,7 +161,7 @@ impl<W: Playable> App<W> {
     /// Must be called after each action with `None`, and after each tick with its wall time.
     fn update_activity_and_autosave(&mut self, elapsed: Option<std::time::Duration>) {
         // Report a background save that has finished in the meantime, without blocking.
-        self.wait_for_background_save(std::time::Duration::ZERO);
+        saving::wait_for_background_save(&mut self.workspace, std::time::Duration::ZERO);
 
         let cx = &mut self.workspace;
         let activity = &mut self.activity;
@@ -226,7 +227,7 @@ impl<W: Playable> App<W> {
 
     /// Returns the saves that can be opened.
     pub fn saves(&self) -> Vec<OpenRow> {
-        self.list_saves()
+        saving::list_saves(&self.workspace)
     }
 
     /// Returns the current key mode.

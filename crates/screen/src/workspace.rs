@@ -15,12 +15,12 @@ use ratatui::layout::Rect;
 
 use self::autosave::AutosaveState;
 use self::overlay_details::OverlayDetails;
-use self::pending::{BackgroundSave, PendingHostOutput, PendingRunReplay};
+use self::pending::{AppRequest, BackgroundSave, PendingHostOutput, PendingRunReplay};
 use self::toast::ToastState;
 use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
 use crate::cluster::values::{highest_x_value_in_logs, parse_x_value};
 use crate::input::palette::CommandScope;
-use crate::state::action::Size;
+use crate::state::action::{Exit, Size};
 use crate::state::frame::FrameInput;
 use crate::state::view::{Notes, Pace, PaneInput, Selection, View};
 use crate::store::files::{OpenedCluster, ScreenFilesOwner};
@@ -220,5 +220,10 @@ impl<W: Playable> Workspace<W> {
             && !self.view.is_held()
             && self.view.pace != Pace::Paused
             && self.session.is_alive()
+    }
+
+    /// Asks the host to exit, without checking for unsaved work.
+    pub(crate) fn request_exit(&mut self, exit: Exit) {
+        self.host_output.request = Some(AppRequest::Leave(exit));
     }
 }

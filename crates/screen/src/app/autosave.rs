@@ -1,90 +1,15 @@
 //! Saves the user's work when the program quits or is suspended, and tells hosts what is saved.
 
-use std::path::PathBuf;
-use std::time::Duration;
-
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::shelf::{LAST, SPARE};
 
-use super::saving::SaveOutcome;
-use super::{App, AppRequest, Navigation};
+use super::App;
 use crate::activity::UserActivity;
-use crate::cluster::clock::Clock;
+use crate::app::handlers::quitting;
 use crate::cluster::session::Playable;
-use crate::state::action::Exit;
 use crate::state::opening::Opening;
-use crate::state::view::OpenRow;
-use crate::workspace::autosave::LeaveReason;
-
-/// Number of automatic saves that are listed right after the user's named saves. Older automatic
-/// saves are listed after the included scenes.
-const RECENT_AUTOSAVE_COUNT: usize = 6;
 
 impl<W: Playable> App<W> {
-    /// Turns on automatic saves: the user's work is saved as `last` soon after each action.
-    ///
-    /// Actions before this call count as the host's, not the user's.
-    pub fn save_automatically(&mut self, clock: Clock) {
-        self.workspace.autosave.saver.clock = Some(clock);
-        self.navigation_history.action_count = 0;
-    }
-
-    /// Saves the cluster as `last` and returns the path of the save.
-    pub fn save_last(&mut self) -> Result<PathBuf, String> {
-        self.workspace.autosave.saver.wait_for_pending_save();
-        self.workspace.session.sync_files();
-
-        let pose = self.workspace.prepare_plain_save();
-        Ok(self
-            .workspace
-            .files
-            .get_mut()
-            .save_last(self.workspace.session.world_mut(), pose)?)
-    }
-
-    /// Asks the host to exit, unless the user must first be warned that work would be lost.
-    pub(super) fn save_and_quit_or_warn(&mut self, exit: Exit) {
-        let save_outcome = self.wait_for_background_save(Duration::MAX);
-
-        let is_requested_by_user = matches!(exit, Exit::Quit | Exit::Interrupt);
-        if !is_requested_by_user {
-            return self.request_exit(exit);
-        }
-
-        // Stay open, because the screen shows the save's error or asks whether to overwrite a file.
-        if save_outcome == Some(SaveOutcome::NotWritten) {
-            return;
-        }
-
-        match self.workspace.save_before_closing(LeaveReason::Quitting) {
-            Ok(()) => self.request_exit(exit),
-            Err(warning) => self.workspace.show_lasting_error(warning),
-        }
-    }
-
-    /// Asks the host to suspend the program. It may never resume, so the work is saved first.
-    pub(super) fn save_and_suspend(&mut self) {
-        if self.has_autosave_history() && self.workspace.has_work() {
-            let save_result = self.workspace.flush_autosave();
-            if let Err(reason) = save_result {
-                self.workspace
-                    .show_error(format!("Your work is not saved automatically: {reason}"));
-            }
-        }
-
-        self.workspace.host_output.request = Some(AppRequest::Suspend);
-    }
-
-    /// True if the host keeps a history of automatic saves, and this cluster can be saved in it.
-    fn has_autosave_history(&self) -> bool {
-        self.workspace.autosave.saver.slots.is_some() && self.workspace.files.get().can_save_last()
-    }
-
-    /// Asks the host to exit, without checking for unsaved work.
-    pub(crate) fn request_exit(&mut self, exit: Exit) {
-        self.workspace.host_output.request = Some(AppRequest::Leave(exit));
-    }
-
     /// Saves the cluster as `last` before the program exits, and returns the text to print then,
     /// e.g. `To continue: raft-play --load last`.
     ///
@@ -110,7 +35,7 @@ impl<W: Playable> App<W> {
             return Ok(self.farewell());
         }
 
-        if self.has_autosave_history() {
+        if quitting::has_autosave_history(&self.workspace) {
             self.workspace.autosave.saver.wait_for_pending_save();
             // Forget the last saved state, so that the run is written even if it has not changed.
             self.workspace.autosave.saver.saved_fingerprint = None;
@@ -127,7 +52,7 @@ impl<W: Playable> App<W> {
             return Ok(self.format_unchanged_farewell());
         }
 
-        self.save_last()?;
+        quitting::save_last(&mut self.workspace)?;
         Ok(self.farewell())
     }
 
@@ -190,19 +115,6 @@ impl<W: Playable> App<W> {
         Some(format!("To {goal}: {command_line}"))
     }
 
-    /// Returns why the automatic save has failed, or `None` if no work is at risk.
-    pub fn unsaved(&self) -> Option<&str> {
-        let saver = &self.workspace.autosave.saver;
-        let work_done = self.workspace.session.user_action_count();
-
-        // Work is settled if the user has saved it by hand, or has agreed to drop it.
-        let is_settled = saver.settled_work == Some(work_done);
-        if work_done == 0 || is_settled {
-            return None;
-        }
-        saver.failure.as_deref()
-    }
-
     /// Returns the current run, or `None` if opening the current address would reproduce it.
     pub fn changed_run(&mut self) -> Option<SavedRun> {
         let is_described_by_address = self.activity.opening_at_current_position().is_some()
@@ -212,37 +124,5 @@ impl<W: Playable> App<W> {
             return None;
         }
         self.workspace.capture_run_for_save()
-    }
-
-    /// Takes what the user has opened since the last call. Always `None` outside a web page.
-    pub fn take_navigation(&mut self) -> Option<Navigation> {
-        self.navigation_history.pending_navigation.take()
-    }
-
-    /// Lists the saves in display order: the user's named saves, recent automatic saves, the
-    /// included scenes, and older automatic saves.
-    pub(super) fn list_saves(&self) -> Vec<OpenRow> {
-        let mut file_rows = self.workspace.files.get().list_saves();
-        let mut autosaves = match &self.workspace.autosave.saver.slots {
-            Some(slots) => slots.list_autosaves_as_open_dialog_rows(),
-            None => Vec::new(),
-        };
-
-        // An automatic save can also be in the list of files. List it only once.
-        for autosave in &mut autosaves {
-            let Some(index) = file_rows.iter().position(|row| row.name == autosave.name) else {
-                continue;
-            };
-            let file_row = file_rows.remove(index);
-
-            // For a save without a label, the file's row has the title, or why it can't be read.
-            if autosave.title.is_empty() {
-                *autosave = file_row;
-            }
-        }
-
-        let older_autosaves = autosaves.split_off(autosaves.len().min(RECENT_AUTOSAVE_COUNT));
-        let (named_saves, included_scenes) = file_rows.into_iter().partition(OpenRow::is_user_save);
-        [named_saves, autosaves, included_scenes, older_autosaves].concat()
     }
 }

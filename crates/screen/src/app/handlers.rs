@@ -8,4 +8,6 @@ pub(crate) mod links;
 pub(crate) mod log_cursor;
 pub(crate) mod messages;
 pub(crate) mod panes;
+pub(crate) mod quitting;
+pub(crate) mod saving;
 pub(crate) mod travel;

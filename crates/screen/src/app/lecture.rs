@@ -1,9 +1,10 @@
 //! Adds slides to a run while the user plays, and saves or shares a Markdown lecture.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use raft_play_files::__private::slides::{
-    ExportedLecture, FirstSlideMoment, SlideAddress, export_run_as_lesson, pack_lesson,
+    ExportedLecture, FirstSlideMoment, SlideAddress, export_run_as_lesson, is_saved_as_lecture, pack_lesson,
 };
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::share::ShareError;
@@ -11,6 +12,7 @@ use raft_play_files::save::share::ShareError;
 use super::App;
 use crate::activity::UserActivity;
 use crate::activity::lecture::LectureActivity;
+use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::state::view::{Host, Notes};
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
@@ -67,7 +69,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Writes the open Markdown lecture to a file. If none is open, converts the current branch.
-    pub(super) fn save_lecture(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
+    fn save_lecture(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
         if self.workspace.machine_vtable().is_custom_machine() {
             return Err(UnsupportedError::CustomMachine.into());
         }
@@ -130,5 +132,30 @@ impl<W: Playable> App<W> {
             error => error.to_string(),
         });
         Some(code)
+    }
+
+    /// Saves the cluster, or writes a Markdown lecture if `name` has the extension of one.
+    pub(super) fn save_cluster_or_lecture(&mut self, name: &str, overwrite: Overwrite) {
+        if is_saved_as_lecture(name) {
+            saving::wait_for_background_save(&mut self.workspace, Duration::MAX);
+            self.save_lecture_and_report(name, overwrite);
+        } else {
+            saving::save_cluster_as(&mut self.workspace, name, overwrite);
+        }
+    }
+
+    /// Writes a Markdown lecture, and shows how to present it or why it was not written.
+    fn save_lecture_and_report(&mut self, name: &str, overwrite: Overwrite) {
+        let save_result = self.save_lecture(name, overwrite);
+        let saved_path = save_result.as_ref().ok().cloned();
+        saving::report_save(&mut self.workspace, name, None, save_result);
+
+        if let Some(path) = saved_path {
+            saving::close_save_dialog(&mut self.workspace);
+            let notice = format!("Saved as {}", path.display());
+            let colon = self.workspace.toast_state.command_prefix();
+            self.workspace
+                .show_notice_with_keys(format!("{notice}. {colon}lecture {name} presents it"), notice);
+        }
     }
 }

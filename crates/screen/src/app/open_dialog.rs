@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::App;
 use super::overlay::{LineEdit, OverlayInput};
+use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::state::prompt;
@@ -52,7 +53,7 @@ impl<W: Playable> App<W> {
         if is_autosave_on && self.workspace.has_work() && self.workspace.files.get().can_save_last() {
             let _ = self.workspace.flush_autosave();
         }
-        let mut rows = self.list_saves();
+        let mut rows = saving::list_saves(&self.workspace);
 
         // Insert the lectures before the included scenes. A web page lists the lectures itself.
         if self.workspace.view.host == Host::Terminal

@@ -18,6 +18,7 @@ use self::topic::{PrintedPane, ReplReplyKind};
 use super::App;
 use super::line_runner::{LineError, LineRunner, ParsedLine};
 use crate::activity::UserActivity;
+use crate::app::handlers::saving;
 use crate::app::handlers::travel;
 use crate::cluster::session::{Playable, Session};
 use crate::cluster::story::Step;
@@ -458,14 +459,14 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// that the user has repeated a refused line.
     fn execute_save(&mut self, parsed: &ParsedLine, name: &str, is_repeated: bool) -> Result<(), LineError> {
         let app = &mut *self.runner.app;
-        let may_overwrite = is_repeated || app.is_unmodified_named_save(name);
+        let may_overwrite = is_repeated || saving::is_unmodified_named_save(&app.workspace, name);
         let overwrite = if may_overwrite {
             Overwrite::Yes
         } else {
             Overwrite::No
         };
-        app.save_cluster_as(name, overwrite);
-        app.wait_for_background_save(Duration::MAX);
+        app.save_cluster_or_lecture(name, overwrite);
+        saving::wait_for_background_save(&mut app.workspace, Duration::MAX);
 
         // The prompt can't show the dialog that asks whether to overwrite, so report an error.
         let overlay = app.workspace.view.overlay.take();

@@ -4,6 +4,7 @@ use tui_input::InputRequest;
 
 use super::App;
 use super::overlay::{LineEdit, OverlayInput};
+use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::overlay::Mode;
@@ -100,14 +101,14 @@ impl<W: Playable> App<W> {
 
         // The user agrees to overwrite a file by accepting the suggested name, or by confirming
         // the dialog's question.
-        let accepts_suggestion =
-            self.windows.save_dialog.is_name_offered && self.is_unmodified_named_save(name);
+        let accepts_suggestion = self.windows.save_dialog.is_name_offered
+            && saving::is_unmodified_named_save(&self.workspace, name);
         let confirms_overwrite = dialog.overwrite.is_some();
         let overwrite = if accepts_suggestion || confirms_overwrite {
             Overwrite::Yes
         } else {
             Overwrite::No
         };
-        self.save_cluster_as(name, overwrite);
+        self.save_cluster_or_lecture(name, overwrite);
     }
 }

@@ -23,6 +23,7 @@ use crate::app::handlers::links;
 use crate::app::handlers::log_cursor;
 use crate::app::handlers::messages;
 use crate::app::handlers::panes;
+use crate::app::handlers::quitting;
 use crate::app::handlers::travel;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
@@ -202,7 +203,7 @@ impl<W: Playable> App<W> {
             Action::OnLink(verb) => links::change_selected_link(&mut self.workspace, verb),
             Action::SetTheme(theme) => self.workspace.view.theme = theme,
             Action::SetMotion(motion) => self.workspace.view.motion = motion,
-            Action::Save(name) => self.save_cluster_as(&name, Overwrite::No),
+            Action::Save(name) => self.save_cluster_or_lecture(&name, Overwrite::No),
             Action::Open(name) => self.open_or_show_error(Opening::Name(name)),
             Action::NewCluster(nodes) => self.open_or_show_error(Opening::New(Some(nodes), None)),
             Action::Script(name) => self.export_script(&name),
@@ -234,8 +235,8 @@ impl<W: Playable> App<W> {
             Action::Leave(_) | Action::Suspend if self.workspace.view.host == Host::Page => {
                 self.workspace.show_error("Close the page to leave.");
             }
-            Action::Leave(exit) => self.save_and_quit_or_warn(exit),
-            Action::Suspend => self.save_and_suspend(),
+            Action::Leave(exit) => quitting::save_and_quit_or_warn(&mut self.workspace, exit),
+            Action::Suspend => quitting::save_and_suspend(&mut self.workspace),
             Action::Repaint => self.workspace.host_output.request = Some(AppRequest::Repaint),
         }
     }

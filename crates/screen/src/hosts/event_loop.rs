@@ -516,7 +516,7 @@ impl EventLoop {
 
         match signal {
             // Unlike the key, the signal exits without asking about unsaved work.
-            Signal::Interrupt => app.request_exit(Exit::Interrupt),
+            Signal::Interrupt => app.workspace.request_exit(Exit::Interrupt),
             Signal::Terminate => app.update(Action::Leave(Exit::Terminate)),
             Signal::HangUp => app.update(Action::Leave(Exit::HangUp)),
             Signal::Suspend => {

@@ -1,0 +1,41 @@
+//! The methods with which a host lets time pass, replays runs, opens clusters and saves them.
+
+use std::path::PathBuf;
+
+use crate::app::handlers::quitting;
+use crate::app::{App, Navigation};
+use crate::cluster::clock::Clock;
+use crate::cluster::session::Playable;
+
+impl<W: Playable> App<W> {
+    /// Turns on automatic saves: the user's work is saved as `last` soon after each action.
+    ///
+    /// Actions before this call count as the host's, not the user's.
+    pub fn save_automatically(&mut self, clock: Clock) {
+        self.workspace.autosave.saver.clock = Some(clock);
+        self.navigation_history.action_count = 0;
+    }
+
+    /// Returns why the automatic save has failed, or `None` if no work is at risk.
+    pub fn unsaved(&self) -> Option<&str> {
+        let saver = &self.workspace.autosave.saver;
+        let work_done = self.workspace.session.user_action_count();
+
+        // Work is settled if the user has saved it by hand, or has agreed to drop it.
+        let is_settled = saver.settled_work == Some(work_done);
+        if work_done == 0 || is_settled {
+            return None;
+        }
+        saver.failure.as_deref()
+    }
+
+    /// Takes what the user has opened since the last call. Always `None` outside a web page.
+    pub fn take_navigation(&mut self) -> Option<Navigation> {
+        self.navigation_history.pending_navigation.take()
+    }
+
+    /// Saves the cluster as `last` and returns the path of the save.
+    pub fn save_last(&mut self) -> Result<PathBuf, String> {
+        quitting::save_last(&mut self.workspace)
+    }
+}
