@@ -12,8 +12,8 @@ pub mod lesson {
 #[cfg(feature = "terminal")]
 use raft_play_files::recording::Observation;
 
-pub use crate::app::exports::take_export;
 pub use crate::app::handout::{handout, lecture_on};
+pub use crate::app::host_functions::take_export;
 pub use crate::app::host_functions::visit;
 pub use crate::app::line_runner::{LineError, run_startup_lines};
 pub use crate::app::repl::{JsonReportFn, Repl, ReplReply};

@@ -8,7 +8,6 @@
 mod activity_info;
 mod autosave;
 mod course;
-pub(crate) mod exports;
 mod handlers;
 pub(crate) mod handout;
 mod homework;
@@ -30,6 +29,7 @@ mod replay;
 mod reseed;
 mod save_dialog;
 pub(crate) mod search;
+mod sharing;
 pub(crate) mod slides;
 pub(crate) mod start;
 mod time;
@@ -45,6 +45,7 @@ use self::pointer::MousePressTarget;
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
 pub use crate::activity::playback::NextTurn;
+use crate::app::handlers::exports;
 use crate::app::handlers::saving;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::{Playable, Session};
@@ -52,6 +53,7 @@ use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
 use crate::draw::draw_frame;
+use crate::export::screenshot;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::state::action::Exit;
@@ -288,6 +290,16 @@ impl<W: Playable> App<W> {
     pub fn draw(&self, help: &[KeyHint], frame: &mut ratatui::Frame<'_>) {
         let key_bar = self.key_bar_hints(frame.area().width);
         draw_frame(&self.frame_input(), &self.help_rows(help), &key_bar, frame);
+    }
+
+    /// Writes a picture of the current screen to a file.
+    fn export_screenshot(&mut self, file: &str) {
+        // The header of presenter mode would show the Enter key that confirmed this command.
+        self.workspace.view.last_key = None;
+        let svg = screenshot::render_to_svg(self.workspace.size, self.workspace.view.theme, |canvas| {
+            self.draw(&self.keys(), canvas);
+        });
+        exports::write_screenshot(&mut self.workspace, file, &svg);
     }
 }
 

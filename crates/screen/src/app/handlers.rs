@@ -4,6 +4,7 @@
 //! or dispatch an action.
 
 pub(crate) mod commands;
+pub(crate) mod exports;
 pub(crate) mod links;
 pub(crate) mod log_cursor;
 pub(crate) mod messages;

@@ -1,6 +1,7 @@
 //! Handles the actions of a homework task: grading, answering questions and handing in.
 
 use super::App;
+use crate::app::handlers::exports;
 use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::input::palette;
@@ -191,7 +192,7 @@ impl<W: Playable> App<W> {
         let file = assignment.file.clone();
         let advice = format_hand_in_advice(assignment, self.workspace.toast_state.command_prefix());
 
-        self.export_script(&file);
+        exports::export_script(&mut self.workspace, &file);
 
         // If the file was written, the toast has its path.
         if let Some(toast) = &mut self.workspace.view.toast

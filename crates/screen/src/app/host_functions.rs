@@ -20,3 +20,9 @@ pub fn visit<W: Playable>(app: &mut App<W>, line: usize) {
         app.update(Action::WhyLine(line));
     }
 }
+
+/// Takes the file name of the latest screenshot. A web page that shows a different picture than the
+/// screen exports that picture instead.
+pub fn take_export<W: Playable>(app: &mut App<W>) -> Option<String> {
+    app.workspace.host_output.exported_file.take()
+}

@@ -4,17 +4,15 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use raft_play_files::__private::slides::{
-    ExportedLecture, FirstSlideMoment, SlideAddress, export_run_as_lesson, is_saved_as_lecture, pack_lesson,
+    ExportedLecture, FirstSlideMoment, export_run_as_lesson, is_saved_as_lecture,
 };
 use raft_play_files::save::scalar::brief;
-use raft_play_files::save::share::ShareError;
 
 use super::App;
 use crate::activity::UserActivity;
-use crate::activity::lecture::LectureActivity;
 use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
-use crate::state::view::{Host, Notes};
+use crate::state::view::Notes;
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
 use crate::store::host::Overwrite;
 use crate::store::markdown::compile_exported_lecture;
@@ -57,17 +55,6 @@ impl<W: Playable> App<W> {
         ));
     }
 
-    /// Returns the slide at which a shared lecture should open, or `None` if no Markdown is shared.
-    pub(super) fn slide_to_share(&self) -> Option<SlideAddress> {
-        match self.activity.unchanged_markdown_lecture(&self.workspace.session) {
-            Some(_) => self
-                .activity
-                .ongoing_lecture()
-                .map(LectureActivity::slide_address),
-            None => None,
-        }
-    }
-
     /// Writes the open Markdown lecture to a file. If none is open, converts the current branch.
     fn save_lecture(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
         if self.workspace.machine_vtable().is_custom_machine() {
@@ -105,33 +92,6 @@ impl<W: Playable> App<W> {
         // A run that exceeds the limits of a lecture must fail here, and not in front of the class.
         compile_exported_lecture(&exported, name).map_err(FileError::Invalid)?;
         Ok(exported)
-    }
-
-    /// Returns the share code of the open lecture, or a message that says why it can't be shared.
-    ///
-    /// Returns `None` if no unchanged Markdown lecture is open.
-    pub(super) fn encode_lecture_for_sharing(&self) -> Option<Result<String, String>> {
-        let markdown = self
-            .activity
-            .unchanged_markdown_lecture(&self.workspace.session)?;
-        if let Some(line_number) = markdown.first_line_opening_file {
-            return Some(Err(format!(
-                "Line {line_number} opens a file of yours, which a link can't contain. Share the files instead"
-            )));
-        }
-
-        let medium = if self.workspace.view.host == Host::Page {
-            "link"
-        } else {
-            "share code"
-        };
-        let code = pack_lesson(&markdown.text).map_err(|error| match error {
-            ShareError::NoRoom(_) => {
-                format!("This lecture is too large for a {medium}. Share its file instead")
-            }
-            error => error.to_string(),
-        });
-        Some(code)
     }
 
     /// Saves the cluster, or writes a Markdown lecture if `name` has the extension of one.

@@ -19,6 +19,7 @@ use raft_simulator::playground::Command;
 use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
 use crate::app::handlers::commands;
+use crate::app::handlers::exports;
 use crate::app::handlers::links;
 use crate::app::handlers::log_cursor;
 use crate::app::handlers::messages;
@@ -206,10 +207,15 @@ impl<W: Playable> App<W> {
             Action::Save(name) => self.save_cluster_or_lecture(&name, Overwrite::No),
             Action::Open(name) => self.open_or_show_error(Opening::Name(name)),
             Action::NewCluster(nodes) => self.open_or_show_error(Opening::New(Some(nodes), None)),
-            Action::Script(name) => self.export_script(&name),
+            Action::Script(name) => exports::export_script(&mut self.workspace, &name),
             Action::Share(file) => self.export_share_code(file.as_deref()),
-            Action::Lamport { file, stretch } => self.export_lamport_diagram(&file, stretch),
-            Action::Record { file, stretch, steps } => self.export_animation(&file, stretch, steps),
+            Action::Lamport { file, stretch } => {
+                exports::export_lamport_diagram(&mut self.workspace, &file, stretch)
+            }
+            Action::Record { file, stretch, steps } => {
+                let slide = self.activity.shown_slide(&self.workspace.view);
+                exports::export_animation(&mut self.workspace, &file, stretch, steps, slide);
+            }
             Action::Grade => self.grade_task(),
             Action::Answer(question, text) => self.answer_question(question, &text),
             Action::EditAnswer(question) => self.edit_answer(question),

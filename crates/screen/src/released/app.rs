@@ -6,7 +6,7 @@ use raft_play_files::possible::State;
 use super::adapter::LibraryAdapter;
 use super::library::Library;
 use super::owner::ScreenFilesOwner;
-use crate::app::exports::take_export;
+use crate::app::host_functions::take_export;
 use crate::app::host_functions::visit;
 use crate::app::{App, Start};
 use crate::cluster::session::Playable;
