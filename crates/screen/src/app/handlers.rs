@@ -5,6 +5,7 @@
 
 pub(crate) mod commands;
 pub(crate) mod exports;
+pub(crate) mod homework;
 pub(crate) mod links;
 pub(crate) mod log_cursor;
 pub(crate) mod messages;

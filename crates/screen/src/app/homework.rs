@@ -1,15 +1,14 @@
 //! Handles the actions of a homework task: grading, answering questions and handing in.
 
 use super::App;
-use crate::app::handlers::exports;
+use crate::app::handlers::homework;
 use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::input::palette;
 use crate::state::action::Action;
-use crate::state::assignment::{Asked, Assignment};
+use crate::state::assignment::Asked;
 use crate::state::opening::Opening;
 use crate::state::view::{Overlay, Palette, PaletteRow};
-use crate::store::error::TaskActionError;
 
 /// An answer that the user has replaced, kept for undo.
 pub(super) struct ReplacedAnswer {
@@ -21,23 +20,6 @@ pub(super) struct ReplacedAnswer {
 }
 
 impl<W: Playable> App<W> {
-    /// Grades the run so far, and shows the result in the task panel.
-    pub(super) fn grade_task(&mut self) {
-        let colon = self.workspace.toast_state.command_prefix();
-        match self
-            .workspace
-            .files
-            .get_mut()
-            .grade_run(self.workspace.session.run_so_far(), colon)
-        {
-            Ok(progress) => {
-                self.workspace.show_notice(progress.summary.clone());
-                self.workspace.view.overlay = Some(Overlay::Task(Box::new(progress)));
-            }
-            Err(error) => self.workspace.show_file_error(&error),
-        }
-    }
-
     /// Stores the user's answer to a question, and remembers the previous answer for undo.
     pub(super) fn answer_question(&mut self, question_number: usize, answer: &str) {
         // Reopen the task panel. Without it, the letters of the next answer would run as keys.
@@ -99,26 +81,12 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Returns a question of the open task. Questions are numbered from 1.
-    fn find_question(&self, question_number: usize) -> Option<&Asked> {
-        let assignment = self.workspace.view.assignment.as_ref()?;
-        let index = question_number.checked_sub(1)?;
-        assignment.questions.get(index)
-    }
-
     /// Returns the user's answer to a question, or an empty string if there is none.
     fn current_answer(&self, question_number: usize) -> String {
-        match self.find_question(question_number) {
+        match homework::find_question(&self.workspace, question_number) {
             Some(question) => question.answer.clone(),
             None => String::new(),
         }
-    }
-
-    /// Returns what is wrong with the format of an answer that the user is typing, if anything.
-    ///
-    /// It never reveals whether the answer is correct.
-    pub fn remark_on(&self, question_number: usize, answer: &str) -> Option<String> {
-        self.find_question(question_number)?.find_format_error(answer)
     }
 
     /// Helps with an `answer` command in the palette. For `answer 2`, lists the possible answers.
@@ -129,7 +97,7 @@ impl<W: Playable> App<W> {
         // Until the answer has its first character, the line does not parse as a command.
         if let Some(arguments) = line.strip_prefix("answer ")
             && let Ok(question_number) = arguments.trim().parse()
-            && let Some(question) = self.find_question(question_number)
+            && let Some(question) = homework::find_question(&self.workspace, question_number)
         {
             palette.candidates = list_answer_candidates(question_number, question);
             return;
@@ -137,7 +105,8 @@ impl<W: Playable> App<W> {
 
         if let Ok(Action::Answer(question_number, answer)) =
             palette::parse_action(line, &self.workspace.command_scope())
-            && let Some(format_problem) = self.remark_on(question_number, &answer)
+            && let Some(format_problem) =
+                homework::find_answer_format_error(&self.workspace, question_number, &answer)
             && let Some(first_row) = palette.candidates.first_mut()
         {
             first_row.explanation = format_problem;
@@ -146,7 +115,7 @@ impl<W: Playable> App<W> {
 
     /// Opens the palette with the current answer to a question.
     pub(super) fn edit_answer(&mut self, question_number: usize) {
-        let Some(question) = self.find_question(question_number) else {
+        let Some(question) = homework::find_question(&self.workspace, question_number) else {
             return self
                 .workspace
                 .show_error(format!("There is no question {question_number}"));
@@ -181,26 +150,6 @@ impl<W: Playable> App<W> {
             self.workspace.show_notice("The cluster has begun again, in your variant. Your answers are kept: check that they still fit");
         }
     }
-
-    /// Writes the solution to the file that the task names, and says what it still lacks.
-    pub(super) fn export_solution(&mut self) {
-        let Some(assignment) = &self.workspace.view.assignment else {
-            return self
-                .workspace
-                .show_file_error(&TaskActionError::NothingToGrade.into());
-        };
-        let file = assignment.file.clone();
-        let advice = format_hand_in_advice(assignment, self.workspace.toast_state.command_prefix());
-
-        exports::export_script(&mut self.workspace, &file);
-
-        // If the file was written, the toast has its path.
-        if let Some(toast) = &mut self.workspace.view.toast
-            && !toast.is_error
-        {
-            toast.text = format!("{}. {advice}", toast.text);
-        }
-    }
 }
 
 /// Returns one palette row per choice, e.g. `answer 2 a`, or `answer 2 ANSWER` for a free answer.
@@ -223,26 +172,4 @@ fn list_answer_candidates(question_number: usize, question: &Asked) -> Vec<Palet
         }
     }
     rows
-}
-
-/// Says whether a solution is complete, e.g. `Question 2 has no answer yet. Hand this file in`.
-fn format_hand_in_advice(assignment: &Assignment, colon: CommandPrefix) -> String {
-    let first_unanswered = assignment
-        .questions
-        .iter()
-        .position(|question| question.answer.is_empty());
-    let answer_status = match first_unanswered {
-        Some(index) => format!("Question {} has no answer yet", index + 1),
-        None => "It has your answers, too".to_owned(),
-    };
-
-    let has_unmet_goal = assignment.goals.iter().any(|(_, is_met)| !is_met);
-    let next_step = if has_unmet_goal {
-        "A goal is not met yet"
-    } else if assignment.student.is_none() {
-        &format!("Hand this file in. It has no name: {colon}student NAME adds one, but restarts the cluster")
-    } else {
-        "Hand this file in"
-    };
-    format!("{answer_status}. {next_step}")
 }

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use crate::app::handlers::homework;
 use crate::app::handlers::quitting;
 use crate::app::{App, Navigation};
 use crate::cluster::clock::Clock;
@@ -37,5 +38,12 @@ impl<W: Playable> App<W> {
     /// Saves the cluster as `last` and returns the path of the save.
     pub fn save_last(&mut self) -> Result<PathBuf, String> {
         quitting::save_last(&mut self.workspace)
+    }
+
+    /// Returns what is wrong with the format of an answer that the user is typing, if anything.
+    ///
+    /// It never reveals whether the answer is correct.
+    pub fn remark_on(&self, question_number: usize, answer: &str) -> Option<String> {
+        homework::find_answer_format_error(&self.workspace, question_number, answer)
     }
 }

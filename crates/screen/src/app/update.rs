@@ -20,6 +20,7 @@ use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
 use crate::app::handlers::commands;
 use crate::app::handlers::exports;
+use crate::app::handlers::homework;
 use crate::app::handlers::links;
 use crate::app::handlers::log_cursor;
 use crate::app::handlers::messages;
@@ -216,11 +217,11 @@ impl<W: Playable> App<W> {
                 let slide = self.activity.shown_slide(&self.workspace.view);
                 exports::export_animation(&mut self.workspace, &file, stretch, steps, slide);
             }
-            Action::Grade => self.grade_task(),
+            Action::Grade => homework::grade_task(&mut self.workspace),
             Action::Answer(question, text) => self.answer_question(question, &text),
             Action::EditAnswer(question) => self.edit_answer(question),
             Action::Student(name) => self.restart_task_for_student(name),
-            Action::HandIn => self.export_solution(),
+            Action::HandIn => homework::export_solution(&mut self.workspace),
             Action::Export(name) => self.export_screenshot(&name),
             Action::Confirm => self.handle_overlay_input(OverlayInput::Confirm),
             Action::Choose(step) => self.handle_overlay_input(OverlayInput::MoveSelection(step)),

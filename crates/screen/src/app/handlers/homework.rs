@@ -1,0 +1,79 @@
+//! Grades a homework task, looks up its questions, and writes the solution to hand in.
+
+use super::exports;
+use crate::cluster::session::Playable;
+use crate::describe::command_prefix::CommandPrefix;
+use crate::state::assignment::{Asked, Assignment};
+use crate::state::view::Overlay;
+use crate::store::error::TaskActionError;
+use crate::workspace::Workspace;
+
+/// Grades the run so far, and shows the result in the task panel.
+pub(crate) fn grade_task<W: Playable>(cx: &mut Workspace<W>) {
+    let colon = cx.toast_state.command_prefix();
+    match cx.files.get_mut().grade_run(cx.session.run_so_far(), colon) {
+        Ok(progress) => {
+            cx.show_notice(progress.summary.clone());
+            cx.view.overlay = Some(Overlay::Task(Box::new(progress)));
+        }
+        Err(error) => cx.show_file_error(&error),
+    }
+}
+
+/// Returns a question of the open task. Questions are numbered from 1.
+pub(crate) fn find_question<W: Playable>(cx: &Workspace<W>, question_number: usize) -> Option<&Asked> {
+    let assignment = cx.view.assignment.as_ref()?;
+    let index = question_number.checked_sub(1)?;
+    assignment.questions.get(index)
+}
+
+/// Returns what is wrong with the format of an answer that the user is typing, if anything.
+///
+/// It never reveals whether the answer is correct.
+pub(crate) fn find_answer_format_error<W: Playable>(
+    cx: &Workspace<W>,
+    question_number: usize,
+    answer: &str,
+) -> Option<String> {
+    find_question(cx, question_number)?.find_format_error(answer)
+}
+
+/// Writes the solution to the file that the task names, and says what it still lacks.
+pub(crate) fn export_solution<W: Playable>(cx: &mut Workspace<W>) {
+    let Some(assignment) = &cx.view.assignment else {
+        return cx.show_file_error(&TaskActionError::NothingToGrade.into());
+    };
+    let file = assignment.file.clone();
+    let advice = format_hand_in_advice(assignment, cx.toast_state.command_prefix());
+
+    exports::export_script(cx, &file);
+
+    // If the file was written, the toast has its path.
+    if let Some(toast) = &mut cx.view.toast
+        && !toast.is_error
+    {
+        toast.text = format!("{}. {advice}", toast.text);
+    }
+}
+
+/// Says whether a solution is complete, e.g. `Question 2 has no answer yet. Hand this file in`.
+fn format_hand_in_advice(assignment: &Assignment, colon: CommandPrefix) -> String {
+    let first_unanswered = assignment
+        .questions
+        .iter()
+        .position(|question| question.answer.is_empty());
+    let answer_status = match first_unanswered {
+        Some(index) => format!("Question {} has no answer yet", index + 1),
+        None => "It has your answers, too".to_owned(),
+    };
+
+    let has_unmet_goal = assignment.goals.iter().any(|(_, is_met)| !is_met);
+    let next_step = if has_unmet_goal {
+        "A goal is not met yet"
+    } else if assignment.student.is_none() {
+        &format!("Hand this file in. It has no name: {colon}student NAME adds one, but restarts the cluster")
+    } else {
+        "Hand this file in"
+    };
+    format!("{answer_status}. {next_step}")
+}
