@@ -5,6 +5,7 @@
 //! actions and ticks always produce the same frames. Files are accessed only through the traits in
 //! `store::files`. `App` never accesses the terminal.
 
+mod activity_handlers;
 mod activity_info;
 mod autosave;
 mod course;
@@ -30,7 +31,6 @@ mod reseed;
 mod save_dialog;
 pub(crate) mod search;
 mod sharing;
-pub(crate) mod slides;
 pub(crate) mod start;
 mod time;
 mod update;
@@ -156,31 +156,6 @@ impl<W: Playable> App<W> {
             pending_keys: keys::PendingKeys::default(),
             drag_start: None,
         }
-    }
-
-    /// Lets the activity and the automatic saves react to changes in the cluster.
-    ///
-    /// Must be called after each action with `None`, and after each tick with its wall time.
-    fn update_activity_and_autosave(&mut self, elapsed: Option<std::time::Duration>) {
-        // Report a background save that has finished in the meantime, without blocking.
-        saving::wait_for_background_save(&mut self.workspace, std::time::Duration::ZERO);
-
-        let cx = &mut self.workspace;
-        let activity = &mut self.activity;
-        activity.update(cx, elapsed);
-        cx.autosave_if_due(elapsed.unwrap_or_default());
-    }
-
-    /// Refreshes the view, and lets the notes see the cluster.
-    fn refresh_view_and_notes(&mut self) {
-        self.workspace.refresh_view();
-
-        // Once the welcome has ended, it never comes back.
-        if !self.activity.has_first_steps() || !self.workspace.session.commands().is_empty() {
-            self.workspace.view.welcomes = false;
-        }
-
-        self.activity.observe_cluster(self.workspace.session.snapshot());
     }
 
     /// Returns the cluster, its story and the view.

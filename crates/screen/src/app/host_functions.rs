@@ -1,8 +1,15 @@
 //! The calls on an [`App`] that only our own hosts need. `__private` exports them.
 
+use raft_play_files::__private::slides::SlideAddress;
+
 use super::App;
+use super::activity_handlers::refresh;
+pub use super::activity_handlers::slides::NoteJump;
+use crate::activity::UserActivity;
+use crate::app::activity_handlers::slides;
 use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
+use crate::export::html::{self, PictureExportMode};
 use crate::state::action::Action;
 use crate::state::view::Overlay;
 
@@ -25,4 +32,49 @@ pub fn visit<W: Playable>(app: &mut App<W>, line: usize) {
 /// screen exports that picture instead.
 pub fn take_export<W: Playable>(app: &mut App<W>) -> Option<String> {
     app.workspace.host_output.exported_file.take()
+}
+
+/// Goes to the slide at `address`, e.g. the one that a link or `--from` names.
+///
+/// # Errors
+///
+/// Returns a message for the user if there is no such slide.
+pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Result<(), String> {
+    let UserActivity::Lecture(lecture) = &mut app.activity else {
+        return Err("Only a lecture has slides. Leave out `from`".to_owned());
+    };
+    lecture.go_to_slide(&mut app.workspace, address)?;
+
+    refresh::refresh_view_and_notes(&mut app.workspace, &mut app.activity);
+    refresh::update_activity_and_autosave(&mut app.workspace, &mut app.activity, None);
+    Ok(())
+}
+
+/// Goes to the note of a scene or a task that a link names. `number` counts from 1.
+///
+/// # Errors
+///
+/// Returns a message for the user if there is no such note.
+pub fn show_note<W: Playable>(app: &mut App<W>, number: usize, jump: NoteJump) -> Result<(), String> {
+    if jump == NoteJump::WithCluster {
+        app.block_until_past_recovered();
+    }
+    slides::go_to_note(&mut app.workspace, &mut app.activity, number, false, jump)?;
+
+    refresh::refresh_after_action(&mut app.workspace, &mut app.activity);
+    Ok(())
+}
+
+/// Sets whether the host lays out the slides itself. If it doesn't, `PgDn` goes through a long text
+/// one screenful at a time.
+pub const fn lay_out_by_host<W: Playable>(app: &mut App<W>, is_laid_out_by_host: bool) {
+    app.workspace.is_laid_out_by_host = is_laid_out_by_host;
+}
+
+/// Renders the current slide as HTML, with its pictures. Returns an empty string if none is shown.
+pub fn slide_html<W: Playable>(app: &App<W>) -> String {
+    app.activity
+        .shown_slide(&app.workspace.view)
+        .map(|slide| html::render_slide_text(slide, PictureExportMode::Included))
+        .unwrap_or_default()
 }

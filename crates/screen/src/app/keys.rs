@@ -8,6 +8,8 @@ use std::time::Duration;
 use raft_consensus::types::NodeId;
 
 use super::App;
+use super::activity_handlers::refresh;
+use crate::activity::UserActivity;
 use crate::app::handlers::panes;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -232,6 +234,32 @@ impl<W: Playable> App<W> {
             }
             _ => return KeyOutcome::Ignored,
         }
+        KeyOutcome::Consumed
+    }
+
+    /// Answers the slide's multiple-choice question if `key` is the letter of a choice.
+    fn handle_answer_key(&mut self, key: KeyPress) -> KeyOutcome {
+        let Some(slide) = self.activity.shown_slide(&self.workspace.view) else {
+            return KeyOutcome::Ignored;
+        };
+        if self.workspace.view.overlay.is_some() {
+            return KeyOutcome::Ignored;
+        }
+        let (KeyCode::Char(character), Modifiers::NONE) = (key.code, key.modifiers) else {
+            return KeyOutcome::Ignored;
+        };
+
+        let mut choice_letters = ('a'..='z').take(slide.open_choice_count);
+        let Some(choice) = choice_letters.position(|letter| letter.eq_ignore_ascii_case(&character)) else {
+            return KeyOutcome::Ignored;
+        };
+
+        self.workspace.view.toast = None;
+        if let UserActivity::Lecture(lecture) = &mut self.activity {
+            lecture.choose_answer(&mut self.workspace, choice);
+        }
+        refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
+        refresh::update_activity_and_autosave(&mut self.workspace, &mut self.activity, None);
         KeyOutcome::Consumed
     }
 }

@@ -2,11 +2,12 @@
 
 use raft_consensus::types::LogIndex;
 
+use crate::activity::UserActivity;
 use crate::app::App;
 use crate::app::handlers::log_cursor;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::draw::layout::Layout;
+use crate::draw::layout::{Layout, lay_out_slide};
 use crate::draw::{self};
 use crate::state::view::{Pane, Selection, Tab};
 
@@ -180,6 +181,42 @@ impl<W: Playable> App<W> {
                 visible.start() + overshoot
             };
             self.workspace.view.log_scroll = Some(first_visible);
+        }
+    }
+
+    /// Goes to the next or the previous note, or to another part of a long slide.
+    pub(super) fn turn_notes(&mut self, step: Step) {
+        let screenful = self.adjacent_screenful(step);
+        let cx = &mut self.workspace;
+        let activity = &mut self.activity;
+
+        if let UserActivity::Lecture(lecture) = activity
+            && let Some(screenful) = screenful
+        {
+            lecture.scroll_to_screenful(screenful);
+        } else {
+            activity.go_to_adjacent_note_or_slide(cx, step);
+        }
+    }
+
+    /// Returns the index of the next or previous screenful of a long slide, or `None` if the step
+    /// should not scroll the slide.
+    fn adjacent_screenful(&self, step: Step) -> Option<usize> {
+        let slide = self.activity.shown_slide(&self.workspace.view)?;
+        if self.workspace.is_laid_out_by_host || self.activity.is_playing_note() {
+            return None;
+        }
+
+        let layout = lay_out_slide(&self.frame_input(), self.workspace.screen_area())?;
+        let last_index = layout.screenful_count() - 1;
+        let current_index = slide.screenful.min(last_index);
+
+        match step {
+            Step::Forward if current_index < last_index => Some(current_index + 1),
+            Step::Forward => None,
+            // Going back first undoes what the slide or the user has done to the cluster.
+            Step::Back if slide.position.is_played || slide.is_touched => None,
+            Step::Back => current_index.checked_sub(1),
         }
     }
 }

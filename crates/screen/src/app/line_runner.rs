@@ -16,6 +16,8 @@ use raft_play_files::save::scalar::{brief, neutralised};
 use raft_simulator::playground::{BranchId, Command, Moment};
 
 use super::App;
+use crate::app::activity_handlers::refresh;
+use crate::app::activity_handlers::slides;
 use crate::app::handlers::travel;
 use crate::cluster::session::{Playable, Session, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
@@ -179,7 +181,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         self.app.block_until_past_recovered();
         self.collect_toasts();
         self.app.catch_up();
-        self.app.update_activity_and_autosave(Some(Duration::ZERO));
+        refresh::update_activity_and_autosave(
+            &mut self.app.workspace,
+            &mut self.app.activity,
+            Some(Duration::ZERO),
+        );
         self.collect_toasts();
     }
 
@@ -342,7 +348,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     /// toasts are collected both before and after it.
     pub(super) fn refresh_and_collect_toasts(&mut self) {
         self.collect_toasts();
-        self.app.refresh_after_action();
+        refresh::refresh_after_action(&mut self.app.workspace, &mut self.app.activity);
         self.collect_toasts();
     }
 
@@ -371,7 +377,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             .with_typed_verb(&parsed.text, |app| app.dispatch_intent(parsed.intent.clone()));
 
         // No frames follow that could play the step of a scene's note.
-        self.app.skip_to_end_of_scene_step();
+        slides::skip_to_end_of_scene_step(&mut self.app.workspace, &mut self.app.activity);
 
         let position = self.run_position();
         let has_advanced_same_cluster =

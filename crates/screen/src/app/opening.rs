@@ -21,6 +21,7 @@ use crate::activity::UserActivity;
 use crate::activity::course::{CourseActivity, CourseActivityKind};
 use crate::activity::free::FreePlay;
 use crate::activity::lecture::LectureActivity;
+use crate::app::activity_handlers::refresh;
 use crate::cluster::session::{DataFolderSyncTarget, Playable};
 use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::view::{Host, Notes, Pace, Selection};
@@ -318,8 +319,12 @@ impl<W: Playable> App<W> {
             }
         }
 
-        self.refresh_view_and_notes();
-        self.update_activity_and_autosave(Some(std::time::Duration::ZERO));
+        refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
+        refresh::update_activity_and_autosave(
+            &mut self.workspace,
+            &mut self.activity,
+            Some(std::time::Duration::ZERO),
+        );
     }
 
     /// Begins the homework task if the opened file has one, and free play otherwise.
@@ -336,7 +341,7 @@ impl<W: Playable> App<W> {
         self.workspace.pending_run_replay.run = files.take_run_to_repeat();
         self.warn_if_start_is_unreachable();
         self.begin_recovering_past(pose.unwrap_or_default());
-        self.refresh_view_and_notes();
+        refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
     }
 
     /// Keeps an interrupted lecture on hold during free play or a story, so that it can be resumed.

@@ -11,6 +11,7 @@ use raft_play_files::save::{Fingerprint, Past, Save, shipped};
 
 use super::{App, Repeat};
 use crate::activity::UserActivity;
+use crate::app::activity_handlers::refresh;
 use crate::cluster::details::label;
 use crate::cluster::progress::WORK_TIMEOUT;
 use crate::cluster::session::{Playable, SessionHistoryRecovery};
@@ -206,7 +207,7 @@ impl<W: Playable> App<W> {
             .session
             .end_at(self.workspace.files.get().task_end_time());
         self.workspace.view.violation = self.workspace.session.violation();
-        self.refresh_view_and_notes();
+        refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
         if has_failed {
             self.workspace.view.pace = Pace::Paused;
         }

@@ -1,6 +1,7 @@
 //! Replays a recorded run before the user can act.
 
 use super::App;
+use crate::app::activity_handlers::refresh;
 use crate::app::handlers::travel;
 use crate::cluster::session::{Playable, Recording};
 use crate::state::view::Pace;
@@ -45,7 +46,11 @@ impl<W: Playable> App<W> {
 
         // A paused screen gets no tick, so the goals of a task would wait for the next key.
         if had_pending_work {
-            self.update_activity_and_autosave(Some(std::time::Duration::ZERO));
+            refresh::update_activity_and_autosave(
+                &mut self.workspace,
+                &mut self.activity,
+                Some(std::time::Duration::ZERO),
+            );
         }
     }
 
@@ -76,6 +81,6 @@ impl<W: Playable> App<W> {
         } else if let Some(script) = script {
             self.warn_if_replay_differs(&script);
         }
-        self.refresh_view_and_notes();
+        refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
     }
 }

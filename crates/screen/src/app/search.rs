@@ -8,6 +8,7 @@ use tui_input::Input;
 use super::App;
 use super::keys::KeyOutcome;
 use super::overlay::{LineEdit, OverlayInput};
+use crate::app::activity_handlers::refresh;
 use crate::cluster::session::Playable;
 use crate::draw;
 use crate::input::key::{KeyCode, KeyPress};
@@ -32,7 +33,7 @@ pub fn format_search_notice(question: &str) -> Option<String> {
 pub fn open_result<W: Playable>(app: &mut App<W>, line: String) {
     app.workspace.view.toast = None;
     app.visit_search_result(line);
-    app.refresh_after_action();
+    refresh::refresh_after_action(&mut app.workspace, &mut app.activity);
 }
 
 /// True if the open window accepts pasted text. In the help, the text begins a search.

@@ -10,6 +10,7 @@ use raft_server::machine::{Inspect, KeyValue};
 
 use super::opening::find_autosave_hash;
 use super::{App, Start};
+use crate::app::activity_handlers::refresh;
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::Opening;
@@ -58,7 +59,7 @@ impl<W: Playable> App<W> {
     pub(crate) fn from_open_cluster(world: W, files: ScreenFilesOwner<W>, start: Start) -> Self {
         let mut app = Self::new_without_activity(world, files, start);
         app.begin_free_play_or_task(None);
-        app.update_activity_and_autosave(Some(Duration::ZERO));
+        refresh::update_activity_and_autosave(&mut app.workspace, &mut app.activity, Some(Duration::ZERO));
         app
     }
 }

@@ -7,6 +7,8 @@ use raft_play_files::__private::language::WaitCommand;
 use raft_simulator::playground::NodeView;
 
 use super::App;
+use crate::app::activity_handlers::refresh;
+use crate::app::activity_handlers::slides;
 use crate::app::handlers::travel;
 use crate::cluster::clock::Clock;
 use crate::cluster::session::{Playable, Session, Ticked, WaitOutcome};
@@ -111,7 +113,7 @@ impl<W: Playable> App<W> {
         if self.runs() {
             self.run_cluster_for_frame(elapsed.min(TICK_MAX));
         }
-        self.update_activity_and_autosave(Some(elapsed));
+        refresh::update_activity_and_autosave(&mut self.workspace, &mut self.activity, Some(elapsed));
     }
 
     /// Counts down the toast's time, and removes the toast when it runs out.
@@ -150,7 +152,7 @@ impl<W: Playable> App<W> {
             (None, Pace::Paused) => return,
         };
 
-        self.refresh_view_and_notes();
+        refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
         self.handle_tick_result(ticked);
         travel::announce_new_branch(&mut self.workspace);
         self.workspace.show_session_error();
@@ -168,7 +170,7 @@ impl<W: Playable> App<W> {
         &mut self,
         run_session: impl FnOnce(&mut Session<W>) -> T,
     ) -> T {
-        self.watch_current_note();
+        slides::watch_current_note(&mut self.workspace, &mut self.activity);
 
         // Lectures and levels have no guide, and expect refusals: while a rule is on, a step of its
         // counterexample can be impossible.

@@ -18,6 +18,8 @@ use raft_simulator::playground::Command;
 
 use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
+use crate::app::activity_handlers::refresh;
+use crate::app::activity_handlers::slides;
 use crate::app::handlers::commands;
 use crate::app::handlers::exports;
 use crate::app::handlers::homework;
@@ -71,15 +73,8 @@ impl<W: Playable> App<W> {
             self.dispatch_if_supported(action);
         }
 
-        self.refresh_after_action();
+        refresh::refresh_after_action(&mut self.workspace, &mut self.activity);
         self.refresh_disk_records();
-    }
-
-    /// Updates everything that depends on the cluster, after an action of the user.
-    pub(super) fn refresh_after_action(&mut self) {
-        self.refresh_view_and_notes();
-        self.update_activity_and_autosave(None);
-        self.workspace.show_session_error();
     }
 
     /// Dispatches an action, unless the state machine or the kind of cluster rules it out. Most
@@ -104,7 +99,7 @@ impl<W: Playable> App<W> {
             return;
         }
 
-        self.watch_current_note();
+        slides::watch_current_note(&mut self.workspace, &mut self.activity);
         let work_before = self.workspace.session.user_action_count();
         self.dispatch_action(action);
         if self.workspace.session.user_action_count() > work_before {
@@ -128,7 +123,9 @@ impl<W: Playable> App<W> {
             Action::GoTo(time) => travel::go_to_time(&mut self.workspace, time),
             Action::GoToBookmark(name) => travel::go_to_bookmark(&mut self.workspace, &name),
             Action::Bookmark(name) => travel::add_bookmark(&mut self.workspace, &name),
-            Action::Undo if self.can_return_to_left_run() => self.return_to_left_run(),
+            Action::Undo if slides::can_return_to_left_run(&self.workspace, &self.activity) => {
+                slides::return_to_left_run(&mut self.workspace, &mut self.activity)
+            }
             Action::Undo if self.should_undo_return_to_previous_screen() => self.return_to_previous_screen(),
             Action::Undo if self.can_undo_answer() => self.undo_answer(),
             Action::Undo => travel::undo_command(&mut self.workspace),
@@ -282,7 +279,7 @@ impl<W: Playable> App<W> {
             }
         }
 
-        self.watch_current_note();
+        slides::watch_current_note(&mut self.workspace, &mut self.activity);
         match intent {
             PaletteIntent::Action(action) => self.dispatch_if_supported(action),
             PaletteIntent::Help(question) => self.open_help(Some(question)),
@@ -291,7 +288,9 @@ impl<W: Playable> App<W> {
             PaletteIntent::Open(opening) => self.open_or_show_error(opening),
             PaletteIntent::Figure2(is_plain) => self.restart_as_figure_2_or_full_raft(is_plain),
             PaletteIntent::Wait(wait) => self.run_wait_command(&wait, self.workspace.view.last_leader),
-            PaletteIntent::Slide(address) => self.go_to_slide(address),
+            PaletteIntent::Slide(address) => {
+                slides::go_to_slide(&mut self.workspace, &mut self.activity, address)
+            }
             PaletteIntent::Row(step) => self.step_by_row(step),
             PaletteIntent::Seed(seed) => self.restart_with_seed(seed),
             PaletteIntent::Note(text) => self.add_or_delete_slide(text.as_deref()),

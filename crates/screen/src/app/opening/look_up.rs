@@ -4,6 +4,7 @@ use super::{NavigationHistory, SuspendedScreen};
 use crate::activity::UserActivity;
 use crate::activity::lecture::LectureActivity;
 use crate::app::App;
+use crate::app::activity_handlers::refresh;
 use crate::app::keys::{KeyOutcome, russian_key_to_latin};
 use crate::cluster::session::Playable;
 use crate::input::key::{KeyCode, KeyPress};
@@ -115,7 +116,7 @@ impl<W: Playable> App<W> {
         }
 
         self.return_to_previous_screen();
-        self.refresh_after_action();
+        refresh::refresh_after_action(&mut self.workspace, &mut self.activity);
         KeyOutcome::Consumed
     }
 

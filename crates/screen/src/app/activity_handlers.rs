@@ -1,0 +1,6 @@
+//! The handlers that also need the [`UserActivity`](crate::activity::UserActivity).
+//!
+//! They are functions like those in `handlers`, and may call these.
+
+pub(crate) mod refresh;
+pub(crate) mod slides;
