@@ -32,7 +32,6 @@ mod save_dialog;
 pub(crate) mod search;
 mod sharing;
 pub(crate) mod start;
-mod time;
 mod update;
 mod why;
 mod windows;

@@ -4,3 +4,4 @@
 
 pub(crate) mod refresh;
 pub(crate) mod slides;
+pub(crate) mod time;

@@ -1,7 +1,10 @@
 //! The methods with which a host lets time pass, replays runs, opens clusters and saves them.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
+use super::activity_handlers::refresh;
+use crate::app::activity_handlers::time;
 use crate::app::handlers::homework;
 use crate::app::handlers::quitting;
 use crate::app::{App, Navigation};
@@ -45,5 +48,40 @@ impl<W: Playable> App<W> {
     /// It never reveals whether the answer is correct.
     pub fn remark_on(&self, question_number: usize, answer: &str) -> Option<String> {
         homework::find_answer_format_error(&self.workspace, question_number, answer)
+    }
+
+    /// Returns true if time runs. Most overlays pause it.
+    pub fn runs(&self) -> bool {
+        self.workspace.is_time_running()
+    }
+
+    /// Limits the wall time of a [`tick`](Self::tick), so that the next frame is not late. Without
+    /// a limit, a tick simulates all of its time.
+    pub fn limit_work(&mut self, limit: Duration, clock: Clock) {
+        self.workspace.session.limit_work(limit, clock);
+    }
+
+    /// Advances the application by `elapsed` wall time, and the cluster with it unless it is
+    /// paused.
+    pub fn tick(&mut self, elapsed: Duration) {
+        self.pending_keys.advance_digit_timeout(elapsed);
+        time::advance_toast_timeout(&mut self.workspace, elapsed);
+
+        // These continue while time is paused.
+        self.advance_recovery_for_frame();
+        self.workspace.session.receive();
+        self.workspace.show_session_error();
+
+        if self.runs() {
+            time::run_cluster_for_frame(&mut self.workspace, &mut self.activity, elapsed);
+            self.refresh_disk_records();
+        }
+        refresh::update_activity_and_autosave(&mut self.workspace, &mut self.activity, Some(elapsed));
+    }
+
+    /// Returns how long a host may wait for input before it must call [`tick`](Self::tick) and draw
+    /// again. `None` means forever.
+    pub fn rests_for(&self) -> Option<Duration> {
+        time::rests_for(&self.workspace, &self.activity)
     }
 }

@@ -18,6 +18,7 @@ use raft_simulator::playground::{BranchId, Command, Moment};
 use super::App;
 use crate::app::activity_handlers::refresh;
 use crate::app::activity_handlers::slides;
+use crate::app::activity_handlers::time;
 use crate::app::handlers::travel;
 use crate::cluster::session::{Playable, Session, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
@@ -397,7 +398,12 @@ impl<'a, W: Playable> LineRunner<'a, W> {
                 .app
                 .workspace
                 .show_notice(format!("This has happened already, at {time} s")),
-            None => self.app.run_wait_command(wait, self.last_leader),
+            None => time::run_wait_command(
+                &mut self.app.workspace,
+                &mut self.app.activity,
+                wait,
+                self.last_leader,
+            ),
         }
     }
 
@@ -431,9 +437,10 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         let pending = self.pending_commands();
-        let outcome = self
-            .app
-            .advance_session_with_guide(|session| session.run_wait_command(&wait, None));
+        let outcome =
+            time::advance_session_with_guide(&mut self.app.workspace, &mut self.app.activity, |session| {
+                session.run_wait_command(&wait, None)
+            });
         travel::announce_new_branch(&mut self.app.workspace);
 
         // Pending commands stay pending at the new position.
@@ -506,7 +513,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         app.activity.stop_playback();
-        let outcome = app.advance_session_with_guide(run_session);
+        let outcome = time::advance_session_with_guide(&mut app.workspace, &mut app.activity, run_session);
         app.workspace.view.violation = app.workspace.session.violation();
 
         travel::announce_new_branch(&mut app.workspace);
@@ -514,7 +521,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             app.workspace
                 .show_error("Time has stopped before the cluster has settled. `run` goes on");
         } else if app.workspace.session.is_over() {
-            app.announce_end_of_task();
+            time::announce_end_of_task(&mut app.workspace);
         }
         self.refresh_and_collect_toasts();
     }

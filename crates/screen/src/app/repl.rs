@@ -18,6 +18,7 @@ use self::topic::{PrintedPane, ReplReplyKind};
 use super::App;
 use super::line_runner::{LineError, LineRunner, ParsedLine};
 use crate::activity::UserActivity;
+use crate::app::activity_handlers::time;
 use crate::app::handlers::saving;
 use crate::app::handlers::travel;
 use crate::cluster::session::{Playable, Session};
@@ -444,8 +445,9 @@ impl<'a, W: Playable> Repl<'a, W> {
         let app = &mut *self.runner.app;
         let mut has_time_left = app.workspace.session.start_wait_timer();
         while app.workspace.view.pace == Pace::ToNextLine && has_time_left() {
-            let tick_outcome = app.advance_session_with_guide(Session::finish_line);
-            app.handle_tick_result(tick_outcome);
+            let tick_outcome =
+                time::advance_session_with_guide(&mut app.workspace, &mut app.activity, Session::finish_line);
+            time::handle_tick_result(&mut app.workspace, &mut app.activity, tick_outcome);
             travel::announce_new_branch(&mut app.workspace);
         }
 

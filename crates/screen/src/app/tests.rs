@@ -55,8 +55,8 @@ use raft_simulator::playground::{Command, Condition};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
-use super::time::FRAME;
 use super::*;
+use crate::app::activity_handlers::time::FRAME;
 use crate::cluster::story::Step;
 use crate::export::picture;
 use crate::state::action::{Action, Place};

@@ -20,6 +20,7 @@ use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
 use crate::app::activity_handlers::refresh;
 use crate::app::activity_handlers::slides;
+use crate::app::activity_handlers::time;
 use crate::app::handlers::commands;
 use crate::app::handlers::exports;
 use crate::app::handlers::homework;
@@ -112,10 +113,10 @@ impl<W: Playable> App<W> {
     #[expect(clippy::too_many_lines, reason = "one line for each action")]
     fn dispatch_action(&mut self, action: Action) {
         match action {
-            Action::ToggleRun => self.toggle_pause(),
-            Action::Run => self.resume_time(Pace::Running),
+            Action::ToggleRun => time::toggle_pause(&mut self.workspace, &self.activity),
+            Action::Run => time::resume_time(&mut self.workspace, Pace::Running),
             Action::Pause => self.workspace.pause(),
-            Action::NextLine => self.go_to_next_line(),
+            Action::NextLine => time::go_to_next_line(&mut self.workspace, &mut self.activity),
             Action::PreviousLine => travel::go_to_previous_line(&mut self.workspace),
             Action::ToMark(step) => travel::go_to_adjacent_mark(&mut self.workspace, step),
             Action::Home => travel::go_to_beginning(&mut self.workspace),
@@ -137,14 +138,20 @@ impl<W: Playable> App<W> {
                 travel::compare_with_branch(&mut self.workspace, &name, now);
             }
             Action::Slower => {
-                let slower = speed::slower(self.current_speed(), self.workspace.session.snapshot());
-                self.change_speed(slower, "This is the slowest speed.");
+                let slower = speed::slower(
+                    time::current_speed(&self.workspace),
+                    self.workspace.session.snapshot(),
+                );
+                time::change_speed(&mut self.workspace, slower, "This is the slowest speed.");
             }
             Action::Faster => {
-                let faster = speed::faster(self.current_speed(), self.workspace.session.snapshot());
-                self.change_speed(faster, "This is the fastest speed.");
+                let faster = speed::faster(
+                    time::current_speed(&self.workspace),
+                    self.workspace.session.snapshot(),
+                );
+                time::change_speed(&mut self.workspace, faster, "This is the fastest speed.");
             }
-            Action::SetSpeed(speed) => self.set_speed(speed),
+            Action::SetSpeed(speed) => time::set_speed(&mut self.workspace, speed),
             Action::Pick(id) => panes::select_server(&mut self.workspace, id),
             Action::PickNeighbour(step) => panes::select_adjacent_server(&mut self.workspace, step),
             Action::PickLeader => panes::select_next_leader(&mut self.workspace),
@@ -287,7 +294,10 @@ impl<W: Playable> App<W> {
             PaletteIntent::EndFaults => self.end_all_faults(),
             PaletteIntent::Open(opening) => self.open_or_show_error(opening),
             PaletteIntent::Figure2(is_plain) => self.restart_as_figure_2_or_full_raft(is_plain),
-            PaletteIntent::Wait(wait) => self.run_wait_command(&wait, self.workspace.view.last_leader),
+            PaletteIntent::Wait(wait) => {
+                let last_leader = self.workspace.view.last_leader;
+                time::run_wait_command(&mut self.workspace, &mut self.activity, &wait, last_leader);
+            }
             PaletteIntent::Slide(address) => {
                 slides::go_to_slide(&mut self.workspace, &mut self.activity, address)
             }

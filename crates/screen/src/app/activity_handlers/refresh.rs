@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::activity::UserActivity;
-use crate::app::saving;
+use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::workspace::Workspace;
 

@@ -1,0 +1,355 @@
+//! Advances the cluster's time: ticks, speed, pauses, and stepping to the next line of the Story.
+
+use std::time::Duration;
+
+use raft_consensus::types::NodeId;
+use raft_play_files::__private::language::WaitCommand;
+use raft_simulator::playground::NodeView;
+
+use crate::activity::UserActivity;
+use crate::app::activity_handlers::refresh;
+use crate::app::activity_handlers::slides;
+use crate::app::handlers::travel;
+use crate::cluster::session::{Playable, Session, Ticked, WaitOutcome};
+use crate::cluster::speed;
+use crate::cluster::speed::Speed;
+use crate::cluster::story::Step;
+use crate::state::servers::Servers;
+use crate::state::slide::ShownSlide;
+use crate::state::view::{Motion, Pace};
+use crate::store::autosaver::SAVE_POLL_INTERVAL;
+use crate::workspace::Workspace;
+
+/// The message at the end of a recording.
+const END_OF_RECORDING: &str = "This is the end of the recording. Home goes to the beginning";
+/// Time between two frames while something moves.
+pub(crate) const FRAME: Duration = Duration::from_millis(33);
+/// Time between two frames if everything moves so slowly that more frames would look the same.
+const SLOW_FRAME: Duration = Duration::from_millis(100);
+/// Time between two frames if the user has chosen reduced motion.
+const REDUCED_MOTION_FRAME: Duration = Duration::from_millis(250);
+/// The least virtual time between two frames that makes a visible difference.
+const MIN_VISIBLE_STEP: Duration = Duration::from_micros(100);
+/// The most wall time that one tick can add. After the computer wakes from sleep, the cluster
+/// continues where it was.
+const TICK_MAX: Duration = Duration::from_millis(100);
+
+/// Returns how long a host may wait for input before it must call [`tick`](Self::tick) and draw
+/// again. `None` means forever.
+pub(crate) fn rests_for<W: Playable>(cx: &Workspace<W>, activity: &UserActivity) -> Option<Duration> {
+    let next_frame = if cx.session.is_live() {
+        // A real cluster keeps running while the screen shows its past.
+        Some(SLOW_FRAME)
+    } else if cx.is_time_running() {
+        Some(frame_interval(cx))
+    } else {
+        None
+    };
+    let toast_expiry = cx.view.toast.is_some().then_some(cx.toast_state.time_left);
+    let next_recovery_step = cx.recovery.is_some().then_some(Duration::ZERO);
+    let next_save_poll = cx.background_save.is_some().then_some(SAVE_POLL_INTERVAL);
+
+    let deadlines = [
+        next_frame,
+        toast_expiry,
+        next_recovery_step,
+        next_save_poll,
+        activity.time_until_file_poll(),
+        cx.autosave.saver.time_until_next_check(),
+    ];
+    deadlines.into_iter().flatten().min()
+}
+
+pub(crate) fn current_speed<W: Playable>(cx: &Workspace<W>) -> Speed {
+    cx.view.speed_now(cx.session.snapshot())
+}
+
+/// Returns the wall time between two frames while time runs. A low speed needs fewer frames.
+fn frame_interval<W: Playable>(cx: &Workspace<W>) -> Duration {
+    if cx.view.motion == Motion::Reduced {
+        return REDUCED_MOTION_FRAME;
+    }
+
+    match speed::rate(current_speed(cx), cx.session.snapshot()) {
+        Some(rate) if cx.view.pace == Pace::Running => {
+            rate.wall_for(MIN_VISIBLE_STEP).clamp(FRAME, SLOW_FRAME)
+        }
+        Some(_) | None => FRAME,
+    }
+}
+
+/// Counts down the toast's time, and removes the toast when it runs out.
+pub(crate) fn advance_toast_timeout<W: Playable>(cx: &mut Workspace<W>, elapsed: Duration) {
+    cx.toast_state.time_left = cx.toast_state.time_left.saturating_sub(elapsed);
+    if cx.toast_state.time_left.is_zero() {
+        cx.view.toast = None;
+    }
+}
+
+/// Runs the cluster for `elapsed` wall time at the current speed, and shows what has happened.
+pub(crate) fn run_cluster_for_frame<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &mut UserActivity,
+    elapsed: Duration,
+) {
+    let elapsed = elapsed.min(TICK_MAX);
+    let speed = current_speed(cx);
+    let current_note = cx.view.notes.steps.get(cx.view.notes.current);
+    let note_goal = current_note.and_then(|note| note.until.clone());
+
+    let is_automatic = cx.view.pace == Pace::Running && cx.view.speed == Speed::Auto;
+    let step_result = is_automatic.then(|| activity.play_frame(cx, elapsed));
+
+    let ticked = match (step_result.flatten(), cx.view.pace) {
+        (Some(ticked), _) => ticked,
+        (None, Pace::Running) => advance_session_with_guide(cx, activity, |session| {
+            session.run_tick_capped_at_note_time(note_goal.as_ref(), |session| session.tick(elapsed, speed))
+        }),
+        (None, Pace::ToNextLine) => {
+            advance_session_with_guide(cx, activity, |session| session.tick_to_line(elapsed, speed))
+        }
+        (None, Pace::Paused) => return,
+    };
+
+    refresh::refresh_view_and_notes(cx, activity);
+    handle_tick_result(cx, activity, ticked);
+    travel::announce_new_branch(cx);
+    cx.show_session_error();
+
+    if cx.view.pace != Pace::Paused && is_at_end_of_recording(cx) {
+        cx.pause();
+        cx.show_notice(END_OF_RECORDING);
+    }
+}
+
+/// Calls `run_session`, which advances the cluster's time, while the notes follow each event.
+/// Shows an error if the cluster refuses a scheduled command meanwhile.
+pub(crate) fn advance_session_with_guide<W: Playable, T>(
+    cx: &mut Workspace<W>,
+    activity: &mut UserActivity,
+    run_session: impl FnOnce(&mut Session<W>) -> T,
+) -> T {
+    slides::watch_current_note(cx, activity);
+
+    // Lectures and levels have no guide, and expect refusals: while a rule is on, a step of its
+    // counterexample can be impossible.
+    let Some(guide) = activity.guide_mut() else {
+        return run_session(&mut cx.session);
+    };
+
+    // Discard any earlier refusal. It comes from a jump in time, perhaps on another branch.
+    cx.session.take_refusal();
+
+    let result = cx.session.run_with_guide(guide, run_session);
+    if let Some(refusal) = cx.session.take_refusal() {
+        cx.show_error(refusal);
+    }
+    result
+}
+
+/// Reacts to the result of a tick. The activity, such as a lecture, may handle it first.
+pub(crate) fn handle_tick_result<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &mut UserActivity,
+    ticked: Ticked,
+) {
+    let is_handled_by_activity = activity.handle_tick_result(cx, ticked);
+    if !is_handled_by_activity {
+        pause_if_tick_stopped(cx, ticked);
+    }
+
+    // The activity follows the cluster in either case.
+    activity.advance_if_note_or_goal_is_done(cx, ticked);
+}
+
+/// Pauses if the tick has reached something that stops time, and tells the user why.
+fn pause_if_tick_stopped<W: Playable>(cx: &mut Workspace<W>, ticked: Ticked) {
+    match ticked {
+        // A step continues past lines that the filter hides.
+        Ticked::Line if is_newest_line_visible(cx) => cx.pause(),
+        Ticked::RunsOn | Ticked::Line | Ticked::Goal => {}
+        Ticked::End => {
+            cx.pause();
+            announce_end_of_task(cx);
+        }
+        Ticked::NoLine => {
+            cx.pause();
+            announce_idle_cluster(cx);
+        }
+        Ticked::Violation => {
+            let has_resumed = cx.session.resume_after_secondary_violation();
+            let keeps_running = has_resumed && cx.view.pace == Pace::Running;
+            if !keeps_running {
+                cx.pause();
+            }
+            cx.view.violation = cx.session.violation();
+        }
+    }
+}
+
+/// Tells the user that a step has found no next line within its time limit.
+fn announce_idle_cluster<W: Playable>(cx: &mut Workspace<W>) {
+    if is_at_end_of_recording(cx) {
+        return cx.show_notice(END_OF_RECORDING);
+    }
+
+    match cx.view.servers {
+        Servers::Recorded => cx.show_notice("Nothing happened for 2 s"),
+        Servers::Simulated | Servers::Live => {
+            let propose_key = cx.toast_state.key_or_command_for("propose");
+            cx.show_notice_with_keys(
+                format!("Only heartbeats for 2 s. {propose_key} sends a value"),
+                "Only heartbeats for 2 s. Write a value",
+            );
+        }
+    }
+}
+
+/// Returns true if the filter shows the newest line of the story, or another line of the same
+/// time.
+fn is_newest_line_visible<W: Playable>(cx: &Workspace<W>) -> bool {
+    let story = cx.session.story();
+    let Some(last_visible_line) = story.shown_next(story.len(), Step::Back) else {
+        return false;
+    };
+    story
+        .last()
+        .is_some_and(|newest| newest.at == story[last_visible_line].at)
+}
+
+pub(crate) fn announce_end_of_task<W: Playable>(cx: &mut Workspace<W>) {
+    let back_key = cx.toast_state.key_or_command_for("previous-row");
+    let colon = cx.toast_state.command_prefix();
+    cx.show_notice(format!(
+        "The time of this task is over. {back_key} goes back, and {colon}grade checks your goals"
+    ));
+}
+
+fn announce_manual_mode<W: Playable>(cx: &mut Workspace<W>) {
+    let list_key = cx.toast_state.key_or_command_for("messages");
+    let toggle_key = cx.toast_state.key_or_command_for("manual");
+    cx.show_notice(format!(
+        "Manual mode: time stands still. {list_key} lists the next events, {toggle_key} ends it"
+    ));
+}
+
+/// Executes a line such as `wait 100ms` or `until a new leader` without animation, then pauses.
+/// `last_leader` is the latest leader, which may be down by now.
+pub(crate) fn run_wait_command<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &mut UserActivity,
+    wait: &WaitCommand,
+    last_leader: Option<NodeId>,
+) {
+    if cx.session.is_manual() {
+        return announce_manual_mode(cx);
+    }
+
+    activity.stop_playback();
+    let position_before = cx.session.position_and_branch_end();
+
+    let outcome = advance_session_with_guide(cx, activity, |session| {
+        session.run_wait_command(wait, last_leader)
+    });
+    cx.pause();
+    cx.view.violation = cx.session.violation();
+
+    let waits_for_condition = matches!(wait, WaitCommand::Until(_));
+    let has_moved = cx.session.position_and_branch_end() != position_before;
+    match outcome {
+        WaitOutcome::Met if cx.session.is_over() => announce_end_of_task(cx),
+        WaitOutcome::Met if waits_for_condition && !has_moved => cx.show_notice("This is true already"),
+        WaitOutcome::Met | WaitOutcome::Violation => travel::announce_new_branch(cx),
+        WaitOutcome::Stopped => {
+            let now = cx.session.snapshot().now;
+            cx.show_error(format!(
+                "This takes too long, and has stopped at {now} s. Give the command again to go on"
+            ));
+        }
+        WaitOutcome::Unmet(error) => cx.show_error(error.to_string()),
+    }
+}
+
+/// Pauses or resumes time.
+pub(crate) fn toggle_pause<W: Playable>(cx: &mut Workspace<W>, activity: &UserActivity) {
+    if cx.view.pace != Pace::Paused {
+        return cx.pause();
+    }
+
+    // The cluster behind a text-only slide belongs to an earlier slide, so it must not run.
+    if activity
+        .shown_slide(&cx.view)
+        .is_some_and(ShownSlide::is_only_text)
+    {
+        let next_key = cx.toast_state.key_or_command_for("notes on");
+        return cx.show_notice_with_keys(
+            format!("This slide has only text. {next_key} goes on"),
+            "This slide has only text. “Next” goes on",
+        );
+    }
+    resume_time(cx, Pace::Running);
+}
+
+/// Resumes time, or tells the user why it can't run. Also resumes after a violation, so that
+/// the user can see the consequences.
+pub(crate) fn resume_time<W: Playable>(cx: &mut Workspace<W>, pace: Pace) {
+    cx.session.go_on();
+    cx.view.violation = None;
+
+    if cx.session.is_alive() {
+        cx.view.pace = pace;
+    } else if cx.session.is_manual() {
+        announce_manual_mode(cx);
+    } else if cx.session.is_over() {
+        announce_end_of_task(cx);
+    } else if is_at_end_of_recording(cx) {
+        cx.show_notice(END_OF_RECORDING);
+    } else {
+        let restart_key = cx.toast_state.key_or_command_for("restart");
+        cx.show_notice_with_keys(
+            format!("Nothing can happen: every server is down or frozen. {restart_key} restarts one"),
+            "Nothing can happen: every server is down or frozen. Restart one.",
+        );
+    }
+}
+
+/// Returns true if no event is left although a server is up. That happens only in a recording,
+/// because a simulated server always has a timer.
+pub(crate) fn is_at_end_of_recording<W: Playable>(cx: &Workspace<W>) -> bool {
+    let can_continue = cx.session.is_alive() || cx.session.is_manual();
+    if can_continue || cx.session.violation().is_some() {
+        return false;
+    }
+    cx.session.snapshot().nodes.iter().any(NodeView::is_up)
+}
+
+/// Jumps to the next line of the Story if it has happened already. Otherwise lets time run
+/// until there is one.
+pub(crate) fn go_to_next_line<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+    // If the previous step is still running, finish it at once.
+    if cx.view.pace == Pace::ToNextLine && cx.session.is_searching() {
+        let ticked = advance_session_with_guide(cx, activity, Session::finish_line);
+        handle_tick_result(cx, activity, ticked);
+    }
+
+    match travel::find_next_visible_story_line(cx) {
+        Some(line) => {
+            let has_arrived = cx.session.go_to_line(line);
+            travel::pause_and_report_jump(cx, has_arrived);
+        }
+        None => resume_time(cx, Pace::ToNextLine),
+    }
+}
+
+/// Sets the next slower or faster speed. At the end of the scale, `speed` is the current speed,
+/// and `limit_message` is shown.
+pub(crate) fn change_speed<W: Playable>(cx: &mut Workspace<W>, speed: Speed, limit_message: &str) {
+    if speed == cx.view.speed {
+        cx.show_notice(limit_message);
+    }
+    set_speed(cx, speed);
+}
+
+pub(crate) fn set_speed<W: Playable>(cx: &mut Workspace<W>, speed: Speed) {
+    cx.view.speed = speed;
+}
