@@ -2,6 +2,7 @@
 //!
 //! They are functions like those in `handlers`, and may call these.
 
+pub(crate) mod recovery;
 pub(crate) mod refresh;
 pub(crate) mod slides;
 pub(crate) mod time;

@@ -6,6 +6,7 @@ use super::App;
 use super::activity_handlers::refresh;
 pub use super::activity_handlers::slides::NoteJump;
 use crate::activity::UserActivity;
+use crate::app::activity_handlers::recovery;
 use crate::app::activity_handlers::slides;
 use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
@@ -57,7 +58,7 @@ pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Resul
 /// Returns a message for the user if there is no such note.
 pub fn show_note<W: Playable>(app: &mut App<W>, number: usize, jump: NoteJump) -> Result<(), String> {
     if jump == NoteJump::WithCluster {
-        app.block_until_past_recovered();
+        recovery::block_until_past_recovered(&mut app.workspace, &mut app.activity);
     }
     slides::go_to_note(&mut app.workspace, &mut app.activity, number, false, jump)?;
 

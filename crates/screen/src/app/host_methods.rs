@@ -3,13 +3,18 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use raft_play_files::save::script::Script;
+
 use super::activity_handlers::refresh;
+use crate::app::activity_handlers::recovery;
 use crate::app::activity_handlers::time;
 use crate::app::handlers::homework;
 use crate::app::handlers::quitting;
 use crate::app::{App, Navigation};
 use crate::cluster::clock::Clock;
 use crate::cluster::session::Playable;
+use crate::cluster::session::Recording;
+use crate::store::files::Repeat;
 
 impl<W: Playable> App<W> {
     /// Turns on automatic saves: the user's work is saved as `last` soon after each action.
@@ -68,7 +73,7 @@ impl<W: Playable> App<W> {
         time::advance_toast_timeout(&mut self.workspace, elapsed);
 
         // These continue while time is paused.
-        self.advance_recovery_for_frame();
+        recovery::advance_recovery_for_frame(&mut self.workspace, &mut self.activity);
         self.workspace.session.receive();
         self.workspace.show_session_error();
 
@@ -83,5 +88,33 @@ impl<W: Playable> App<W> {
     /// again. `None` means forever.
     pub fn rests_for(&self) -> Option<Duration> {
         time::rests_for(&self.workspace, &self.activity)
+    }
+
+    /// Schedules a script to be replayed by [`catch_up`](Self::catch_up). After the replay, the
+    /// screen warns if the run can differ from the recorded one.
+    pub fn repeat_script(&mut self, script: Script) {
+        recovery::repeat_script(&mut self.workspace, script);
+    }
+
+    /// Replays a recorded run up to its last moment, and pauses there.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if the run can't be replayed. Time is then paused where the
+    /// run stopped.
+    pub fn replay(&mut self, recording: Recording<'_>) -> Result<(), String> {
+        recovery::replay(&mut self.workspace, recording)
+    }
+
+    /// Schedules a recorded run to be replayed by [`catch_up`](Self::catch_up), which can show its
+    /// progress. If a run is scheduled already, the new commands are appended to it.
+    pub fn repeat_later(&mut self, run: Repeat) {
+        recovery::repeat_later(&mut self.workspace, run);
+    }
+
+    /// Replays the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
+    /// the screen shows why. Also continues to recover the past of an opened save.
+    pub fn catch_up(&mut self) {
+        recovery::catch_up(&mut self.workspace, &mut self.activity);
     }
 }

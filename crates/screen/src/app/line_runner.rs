@@ -16,6 +16,7 @@ use raft_play_files::save::scalar::{brief, neutralised};
 use raft_simulator::playground::{BranchId, Command, Moment};
 
 use super::App;
+use crate::app::activity_handlers::recovery;
 use crate::app::activity_handlers::refresh;
 use crate::app::activity_handlers::slides;
 use crate::app::activity_handlers::time;
@@ -177,9 +178,9 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
     /// Recovers the whole past of a save, which a screen does between its frames.
     fn finish_opening(&mut self) {
-        self.app.clear_recovery_progress_toast();
+        recovery::clear_recovery_progress_toast(&mut self.app.workspace);
         self.collect_toasts();
-        self.app.block_until_past_recovered();
+        recovery::block_until_past_recovered(&mut self.app.workspace, &mut self.app.activity);
         self.collect_toasts();
         self.app.catch_up();
         refresh::update_activity_and_autosave(

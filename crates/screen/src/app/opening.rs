@@ -21,6 +21,7 @@ use crate::activity::UserActivity;
 use crate::activity::course::{CourseActivity, CourseActivityKind};
 use crate::activity::free::FreePlay;
 use crate::activity::lecture::LectureActivity;
+use crate::app::activity_handlers::recovery;
 use crate::app::activity_handlers::refresh;
 use crate::cluster::session::{DataFolderSyncTarget, Playable};
 use crate::state::opening::{Opening, UrlFragmentParams};
@@ -215,7 +216,7 @@ impl<W: Playable> App<W> {
             self.show_opened_notice();
         }
         self.begin_activity(opening, pose, purpose);
-        self.catch_up();
+        recovery::catch_up(&mut self.workspace, &mut self.activity);
         self.hold_or_end_interrupted_lecture(old_lecture);
         self.report_closed_cluster(previous_save_result, loses_data_folder);
         self.navigation_history.is_in_data_folder = false;
@@ -282,7 +283,7 @@ impl<W: Playable> App<W> {
             ActivityAfterOpen::Play => self.begin_free_play_or_task(pose),
             ActivityAfterOpen::Repeat(script) => {
                 self.begin_free_play_or_task(pose);
-                self.repeat_script(*script);
+                recovery::repeat_script(&mut self.workspace, *script);
             }
             ActivityAfterOpen::Lecture(prepared) => {
                 let lecture = LectureActivity::begin(&mut self.workspace, *prepared);
@@ -340,7 +341,7 @@ impl<W: Playable> App<W> {
 
         self.workspace.pending_run_replay.run = files.take_run_to_repeat();
         self.warn_if_start_is_unreachable();
-        self.begin_recovering_past(pose.unwrap_or_default());
+        recovery::begin_recovering_past(&mut self.workspace, &mut self.activity, pose.unwrap_or_default());
         refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
     }
 

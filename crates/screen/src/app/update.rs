@@ -18,6 +18,8 @@ use raft_simulator::playground::Command;
 
 use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
+use crate::activity::UserActivity;
+use crate::app::activity_handlers::recovery;
 use crate::app::activity_handlers::refresh;
 use crate::app::activity_handlers::slides;
 use crate::app::activity_handlers::time;
@@ -280,7 +282,7 @@ impl<W: Playable> App<W> {
             intent,
             PaletteIntent::Wait(_) | PaletteIntent::Note(_) | PaletteIntent::Row(_) | PaletteIntent::Slide(_)
         ) {
-            let is_past_recovered = self.try_finish_recovery();
+            let is_past_recovered = recovery::try_finish_recovery(&mut self.workspace, &mut self.activity);
             if !is_past_recovered {
                 return;
             }
@@ -365,7 +367,7 @@ impl<W: Playable> App<W> {
     /// Executes none if the task refuses any, and stops at the first that the cluster refuses.
     pub(super) fn execute_commands_as_one_undo_step(&mut self, commands: Vec<Command>) {
         // Commands in the past of an opened save count towards the task's limit.
-        let is_past_recovered = self.try_finish_recovery();
+        let is_past_recovered = recovery::try_finish_recovery(&mut self.workspace, &mut self.activity);
         if !is_past_recovered {
             return;
         }
@@ -396,5 +398,34 @@ impl<W: Playable> App<W> {
         self.workspace.typed_verb = canonical_line.map(|line| line.name);
         execute(self);
         self.workspace.typed_verb = None;
+    }
+
+    /// Waits briefly for the recovery if `action` needs the past. Returns true if the action can be
+    /// executed now. `Esc` cancels the recovery instead.
+    fn wait_for_recovery_before_action(&mut self, action: &Action) -> bool {
+        if self.workspace.recovery.is_none() {
+            return true;
+        }
+
+        match action {
+            // These actions don't need the past.
+            Action::Resize(_)
+            | Action::Leave(_)
+            | Action::Suspend
+            | Action::Repaint
+            | Action::Pause
+            | Action::Words(_)
+            | Action::ShowNotes(_)
+            | Action::Pick(_)
+            | Action::NextTab => true,
+            Action::TurnNotes(_) if matches!(self.activity, UserActivity::Task(_)) => true,
+            Action::Undo if self.should_undo_return_to_previous_screen() => true,
+
+            Action::Back => {
+                recovery::skip_recovery(&mut self.workspace, &mut self.activity);
+                false
+            }
+            _ => recovery::try_finish_recovery(&mut self.workspace, &mut self.activity),
+        }
     }
 }

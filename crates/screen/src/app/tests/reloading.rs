@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use raft_simulator::fuzz::Random;
 
+use crate::app::activity_handlers::recovery;
 use crate::cluster::clock::Clock;
 use crate::cluster::progress::{WORK_TIMEOUT, Watcher};
 use crate::testing::Keyboard;
@@ -59,7 +60,7 @@ fn a_recovery_that_runs_out_of_time_names_the_limit() {
 
     let watcher = Watcher::new(hasty_clock, |progress| progress.elapsed < WORK_TIMEOUT);
     keyboard.app.watch(watcher);
-    keyboard.app.block_until_past_recovered();
+    recovery::block_until_past_recovered(&mut keyboard.app.workspace, &mut keyboard.app.activity);
 
     let toast = keyboard.toast();
     assert!(toast.contains("longer than the limit of 60 s"), "{toast}");
