@@ -18,6 +18,7 @@ use self::topic::{PrintedPane, ReplReplyKind};
 use super::App;
 use super::line_runner::{LineError, LineRunner, ParsedLine};
 use crate::activity::UserActivity;
+use crate::app::activity_handlers::lecture;
 use crate::app::activity_handlers::time;
 use crate::app::handlers::saving;
 use crate::app::handlers::travel;
@@ -467,7 +468,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         } else {
             Overwrite::No
         };
-        app.save_cluster_or_lecture(name, overwrite);
+        lecture::save_cluster_or_lecture(&mut app.workspace, &app.activity, name, overwrite);
         saving::wait_for_background_save(&mut app.workspace, Duration::MAX);
 
         // The prompt can't show the dialog that asks whether to overwrite, so report an error.

@@ -4,6 +4,7 @@ use tui_input::InputRequest;
 
 use super::App;
 use super::overlay::{LineEdit, OverlayInput};
+use crate::app::activity_handlers::lecture;
 use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -109,6 +110,6 @@ impl<W: Playable> App<W> {
         } else {
             Overwrite::No
         };
-        self.save_cluster_or_lecture(name, overwrite);
+        lecture::save_cluster_or_lecture(&mut self.workspace, &self.activity, name, overwrite);
     }
 }

@@ -19,8 +19,10 @@ use raft_simulator::playground::Command;
 use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
 use crate::activity::UserActivity;
+use crate::app::activity_handlers::lecture;
 use crate::app::activity_handlers::recovery;
 use crate::app::activity_handlers::refresh;
+use crate::app::activity_handlers::sharing;
 use crate::app::activity_handlers::slides;
 use crate::app::activity_handlers::time;
 use crate::app::handlers::commands;
@@ -211,11 +213,15 @@ impl<W: Playable> App<W> {
             Action::OnLink(verb) => links::change_selected_link(&mut self.workspace, verb),
             Action::SetTheme(theme) => self.workspace.view.theme = theme,
             Action::SetMotion(motion) => self.workspace.view.motion = motion,
-            Action::Save(name) => self.save_cluster_or_lecture(&name, Overwrite::No),
+            Action::Save(name) => {
+                lecture::save_cluster_or_lecture(&mut self.workspace, &self.activity, &name, Overwrite::No)
+            }
             Action::Open(name) => self.open_or_show_error(Opening::Name(name)),
             Action::NewCluster(nodes) => self.open_or_show_error(Opening::New(Some(nodes), None)),
             Action::Script(name) => exports::export_script(&mut self.workspace, &name),
-            Action::Share(file) => self.export_share_code(file.as_deref()),
+            Action::Share(file) => {
+                sharing::export_share_code(&mut self.workspace, &self.activity, file.as_deref())
+            }
             Action::Lamport { file, stretch } => {
                 exports::export_lamport_diagram(&mut self.workspace, &file, stretch)
             }
@@ -305,7 +311,9 @@ impl<W: Playable> App<W> {
             }
             PaletteIntent::Row(step) => self.step_by_row(step),
             PaletteIntent::Seed(seed) => self.restart_with_seed(seed),
-            PaletteIntent::Note(text) => self.add_or_delete_slide(text.as_deref()),
+            PaletteIntent::Note(text) => {
+                lecture::add_or_delete_slide(&mut self.workspace, &mut self.activity, text.as_deref())
+            }
             PaletteIntent::Possible(text) => self.answer_typed_question(&text),
             PaletteIntent::Report => self
                 .workspace

@@ -1,0 +1,137 @@
+//! Adds slides to a run while the user plays, and saves a Markdown lecture.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use raft_play_files::__private::slides::{
+    ExportedLecture, FirstSlideMoment, export_run_as_lesson, is_saved_as_lecture,
+};
+use raft_play_files::save::scalar::brief;
+
+use crate::activity::UserActivity;
+use crate::app::handlers::saving;
+use crate::cluster::session::Playable;
+use crate::state::view::Notes;
+use crate::store::error::{FileError, TaskActionError, UnsupportedError};
+use crate::store::host::Overwrite;
+use crate::store::markdown::compile_exported_lecture;
+use crate::workspace::Workspace;
+
+/// Adds a slide with this text at the shown moment. For `None`, deletes the latest slide.
+pub(crate) fn add_or_delete_slide<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &mut UserActivity,
+    text: Option<&str>,
+) {
+    match text {
+        Some(text) => add_slide(cx, activity, text),
+        None => delete_latest_slide(cx),
+    }
+}
+
+fn delete_latest_slide<W: Playable>(cx: &mut Workspace<W>) {
+    match cx.session.delete_latest_bookmark() {
+        Some(text) => cx.show_notice(format!("Deleted: {text}")),
+        None => cx.show_error("There is no slide up to this moment"),
+    }
+}
+
+/// Pauses, and adds a slide with this text at the shown moment.
+fn add_slide<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity, text: &str) {
+    cx.pause();
+    cx.session.add_slide_bookmark(text);
+
+    // Remove the hints for a first cluster, which could be mistaken for the slide.
+    if let UserActivity::Free(free_play) = activity
+        && free_play.first_steps.is_some()
+    {
+        free_play.first_steps = None;
+        cx.view.notes = Notes::default();
+    }
+
+    // A recorded lecture has only one part, so all its slides are numbered `1.N`.
+    let number = cx.session.journey().bookmarks.len();
+    let colon = cx.toast_state.command_prefix();
+    cx.show_notice(format!(
+        "Slide 1.{number}: {} · {colon}save NAME.md writes the lecture",
+        brief(text)
+    ));
+}
+
+/// Writes the open Markdown lecture to a file. If none is open, converts the current branch.
+fn save_lecture<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &UserActivity,
+    name: &str,
+    overwrite: Overwrite,
+) -> Result<PathBuf, FileError> {
+    if cx.machine_vtable().is_custom_machine() {
+        return Err(UnsupportedError::CustomMachine.into());
+    }
+
+    let exported = match activity.unchanged_markdown_lecture(&cx.session) {
+        Some(markdown) => ExportedLecture {
+            text: markdown.text.clone(),
+            start_save: None,
+        },
+        None => convert_run_to_lecture(cx, name)?,
+    };
+    cx.files.get_mut().write_lecture(name, &exported, overwrite)
+}
+
+/// Converts the current branch and its slides to a lecture, and checks that it can be read back.
+fn convert_run_to_lecture<W: Playable>(
+    cx: &mut Workspace<W>,
+    name: &str,
+) -> Result<ExportedLecture, FileError> {
+    if cx.view.assignment.is_some() {
+        return Err(TaskActionError::NoLecture.into());
+    }
+
+    let past = cx.capture_run_for_save().and_then(|run| run.past);
+    let past = past.ok_or(UnsupportedError::LectureOfPrograms)?;
+    let exported = export_run_as_lesson(
+        &past,
+        cx.session.story().labels(),
+        name,
+        FirstSlideMoment::Bookmark,
+    )?;
+
+    // A run that exceeds the limits of a lecture must fail here, and not in front of the class.
+    compile_exported_lecture(&exported, name).map_err(FileError::Invalid)?;
+    Ok(exported)
+}
+
+/// Saves the cluster, or writes a Markdown lecture if `name` has the extension of one.
+pub(crate) fn save_cluster_or_lecture<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &UserActivity,
+    name: &str,
+    overwrite: Overwrite,
+) {
+    if is_saved_as_lecture(name) {
+        saving::wait_for_background_save(cx, Duration::MAX);
+        save_lecture_and_report(cx, activity, name, overwrite);
+    } else {
+        saving::save_cluster_as(cx, name, overwrite);
+    }
+}
+
+/// Writes a Markdown lecture, and shows how to present it or why it was not written.
+fn save_lecture_and_report<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &UserActivity,
+    name: &str,
+    overwrite: Overwrite,
+) {
+    let save_result = save_lecture(cx, activity, name, overwrite);
+    let saved_path = save_result.as_ref().ok().cloned();
+    saving::report_save(cx, name, None, save_result);
+
+    if let Some(path) = saved_path {
+        saving::close_save_dialog(cx);
+        let notice = format!("Saved as {}", path.display());
+        let colon = cx.toast_state.command_prefix();
+        cx.show_notice_with_keys(format!("{notice}. {colon}lecture {name} presents it"), notice);
+    }
+}

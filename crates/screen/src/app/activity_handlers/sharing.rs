@@ -1,0 +1,177 @@
+//! Encodes the run or the open Markdown lecture as a share code.
+
+use raft_play_files::__private::ExportKind;
+use raft_play_files::__private::slides::{SlideAddress, pack_lesson};
+use raft_play_files::save::past::Pose;
+use raft_play_files::save::share::ShareError;
+
+use crate::activity::UserActivity;
+use crate::activity::lecture::LectureActivity;
+use crate::app::handlers::exports;
+use crate::cluster::session::Playable;
+use crate::state::view::Host;
+use crate::workspace::Workspace;
+use crate::workspace::pending::AppRequest;
+
+/// A run or a Markdown lecture, encoded as text that others can open.
+struct ShareCode {
+    text: String,
+    /// True if the run was too long to encode, so that the code has only the current state.
+    is_state_only: bool,
+}
+
+/// Creates a share code, and writes it to `file`, or else to the clipboard or the prompt.
+pub(crate) fn export_share_code<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &UserActivity,
+    file: Option<&str>,
+) {
+    let code = match create_share_code(cx, activity) {
+        Ok(code) => code,
+        Err(message) => return cx.show_error(message),
+    };
+
+    match file {
+        Some(file) => write_share_code(cx, &code, file),
+        None if cx.view.host == Host::Page => share_code_on_page(cx, activity, code),
+        None => share_code_in_terminal(cx, activity, code),
+    }
+}
+
+/// Encodes the open Markdown lecture, or else the run. If the run is too long, encodes only its
+/// state.
+fn create_share_code<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &UserActivity,
+) -> Result<ShareCode, String> {
+    let pose = cx.prepare_plain_save();
+    if let Some(lecture_code) = encode_lecture_for_sharing(cx, activity) {
+        return Ok(ShareCode {
+            text: lecture_code?,
+            is_state_only: false,
+        });
+    }
+
+    let run_error = match encode_run_for_sharing(cx, pose) {
+        Ok(text) => {
+            return Ok(ShareCode {
+                text,
+                is_state_only: false,
+            });
+        }
+        Err(message) => message,
+    };
+
+    match cx.files.get_mut().share_state(cx.session.world_mut()) {
+        Ok(text) => Ok(ShareCode {
+            text,
+            is_state_only: true,
+        }),
+        Err(_) => Err(run_error),
+    }
+}
+
+/// Encodes the whole run as a share code. Falls back to its commands, if they can be replayed.
+fn encode_run_for_sharing<W: Playable>(cx: &mut Workspace<W>, pose: Pose) -> Result<String, String> {
+    let run_code = cx.files.get_mut().share_run(cx.session.world_mut(), pose);
+    if let Some(code) = run_code {
+        return Ok(code);
+    }
+
+    if !cx.session.is_repeatable() {
+        return Err(format!(
+            "This run is too long for a share code. Save it with {}, and share the file",
+            cx.toast_state.key_or_command_for("save")
+        ));
+    }
+    let code = cx.files.get_mut().share_commands(cx.session.run_so_far());
+    code.map_err(|error| error.describe_with_hint(cx.toast_state.command_prefix()))
+}
+
+fn write_share_code<W: Playable>(cx: &mut Workspace<W>, code: &ShareCode, file: &str) {
+    let write_result = cx.files.get_mut().write_text(file, &format!("{}\n", code.text));
+
+    let message_prefix = if code.is_state_only {
+        "The run is too long. A share code that begins at this moment is in"
+    } else {
+        "The share code is in"
+    };
+    exports::report_export(cx, write_result, ExportKind::Text, message_prefix);
+}
+
+/// Asks the web page to copy a link with the code, and says what the link leaves out.
+fn share_code_on_page<W: Playable>(cx: &mut Workspace<W>, activity: &UserActivity, code: ShareCode) {
+    if code.is_state_only {
+        cx.show_notice("The run is too long for a link, so the link begins at this moment.");
+    } else if activity
+        .unchanged_markdown_lecture(&cx.session)
+        .is_some_and(|markdown| markdown.reads_pictures)
+    {
+        cx.show_notice("A link can't contain the files of pictures, so it shows their descriptions.");
+    }
+
+    // The web page itself tells the user whether the browser has copied the link.
+    cx.host_output.request = Some(AppRequest::Copy(code.text));
+}
+
+/// Copies the code to the clipboard, or prints it at the prompt, and says how to open it.
+fn share_code_in_terminal<W: Playable>(cx: &mut Workspace<W>, activity: &UserActivity, code: ShareCode) {
+    let from_flag = match slide_to_share(cx, activity) {
+        Some(address) if address != SlideAddress::FIRST => format!(" --from {address}"),
+        Some(_) | None => String::new(),
+    };
+    let caveat = if code.is_state_only {
+        "The run was too long, so the code begins at this moment."
+    } else {
+        ""
+    };
+
+    if cx.toast_state.is_at_prompt {
+        return cx.show_notice(format!("raft-play --share {}{from_flag}\n{caveat}", code.text));
+    }
+
+    let separator = if code.is_state_only { " " } else { "" };
+    cx.show_notice(format!(
+        "Copied {} letters. raft-play --share CODE{from_flag} opens them.{separator}{caveat} \
+         Not in your clipboard? :share FILE saves the code",
+        code.text.len()
+    ));
+    cx.host_output.request = Some(AppRequest::Copy(code.text.clone()));
+    cx.host_output.share_code = Some(code.text);
+}
+
+/// Returns the slide at which a shared lecture should open, or `None` if no Markdown is shared.
+fn slide_to_share<W: Playable>(cx: &Workspace<W>, activity: &UserActivity) -> Option<SlideAddress> {
+    match activity.unchanged_markdown_lecture(&cx.session) {
+        Some(_) => activity.ongoing_lecture().map(LectureActivity::slide_address),
+        None => None,
+    }
+}
+
+/// Returns the share code of the open lecture, or a message that says why it can't be shared.
+///
+/// Returns `None` if no unchanged Markdown lecture is open.
+fn encode_lecture_for_sharing<W: Playable>(
+    cx: &Workspace<W>,
+    activity: &UserActivity,
+) -> Option<Result<String, String>> {
+    let markdown = activity.unchanged_markdown_lecture(&cx.session)?;
+    if let Some(line_number) = markdown.first_line_opening_file {
+        return Some(Err(format!(
+            "Line {line_number} opens a file of yours, which a link can't contain. Share the files instead"
+        )));
+    }
+
+    let medium = if cx.view.host == Host::Page {
+        "link"
+    } else {
+        "share code"
+    };
+    let code = pack_lesson(&markdown.text).map_err(|error| match error {
+        ShareError::NoRoom(_) => {
+            format!("This lecture is too large for a {medium}. Share its file instead")
+        }
+        error => error.to_string(),
+    });
+    Some(code)
+}
