@@ -16,9 +16,9 @@ pub use crate::app::handout::{handout, lecture_on};
 pub use crate::app::host_functions::take_export;
 pub use crate::app::host_functions::visit;
 pub use crate::app::host_functions::{NoteJump, lay_out_by_host, show_note, show_place, slide_html};
+pub use crate::app::host_functions::{format_search_notice, open_result, results_for, takes_text};
 pub use crate::app::line_runner::{LineError, run_startup_lines};
 pub use crate::app::repl::{JsonReportFn, Repl, ReplReply};
-pub use crate::app::search::{format_search_notice, open_result, results_for, takes_text};
 #[cfg(feature = "terminal")]
 pub use crate::app::start::new_observer_app;
 pub use crate::app::start::{

@@ -1,6 +1,7 @@
 //! The calls on an [`App`] that only our own hosts need. `__private` exports them.
 
 use raft_play_files::__private::slides::SlideAddress;
+use serde::Serialize;
 
 use super::App;
 use super::activity_handlers::refresh;
@@ -11,7 +12,9 @@ use crate::app::activity_handlers::slides;
 use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::export::html::{self, PictureExportMode};
+use crate::input::palette;
 use crate::state::action::Action;
+use crate::state::overlay::Mode;
 use crate::state::view::Overlay;
 
 /// Goes to a line of the story, and explains it.
@@ -78,4 +81,26 @@ pub fn slide_html<W: Playable>(app: &App<W>) -> String {
         .shown_slide(&app.workspace.view)
         .map(|slide| html::render_slide_text(slide, PictureExportMode::Included))
         .unwrap_or_default()
+}
+
+/// Returns the results for the web page's search field, best first, to be serialized as JSON.
+pub fn results_for<W: Playable>(app: &App<W>, question: &str) -> impl Serialize + use<W> {
+    palette::search_help(question, &[], &app.workspace.command_scope())
+}
+
+/// Returns a notice for the web page's search field that lists corrected and unknown words.
+pub fn format_search_notice(question: &str) -> Option<String> {
+    palette::describe_misspelled_query_words(question, &[])
+}
+
+/// Opens a search result. `line` is the command that the result links to, e.g. `open figure-7`.
+pub fn open_result<W: Playable>(app: &mut App<W>, line: String) {
+    app.workspace.view.toast = None;
+    app.visit_search_result(line);
+    refresh::refresh_after_action(&mut app.workspace, &mut app.activity);
+}
+
+/// True if the open window accepts pasted text. In the help, the text begins a search.
+pub fn takes_text<W: Playable>(app: &App<W>) -> bool {
+    app.mode().types() || app.mode() == Mode::Help
 }

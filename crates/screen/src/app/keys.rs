@@ -17,6 +17,8 @@ use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::input::keymap;
 use crate::input::palette;
 use crate::state::action::Action;
+use crate::state::overlay::Mode;
+use crate::state::search::SearchSession;
 use crate::state::view::{Overlay, PartitionDraft};
 
 /// The longest time between the two digits of a server number.
@@ -260,6 +262,38 @@ impl<W: Playable> App<W> {
         }
         refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
         refresh::update_activity_and_autosave(&mut self.workspace, &mut self.activity, None);
+        KeyOutcome::Consumed
+    }
+
+    /// Handles a key while the help is open. `/` begins a search, which then gets all further keys.
+    fn handle_search_key(&mut self, key: KeyPress) -> KeyOutcome {
+        let Some(Overlay::Help(page)) = &mut self.workspace.view.overlay else {
+            return KeyOutcome::Ignored;
+        };
+
+        let Some(search) = &self.windows.search else {
+            if key.code != KeyCode::Char('/') {
+                return KeyOutcome::Ignored;
+            }
+            self.windows.search = Some(SearchSession {
+                returns_to_keys: true,
+                ..SearchSession::default()
+            });
+            return KeyOutcome::Consumed;
+        };
+
+        // If the search began in the list of keys, `Esc` returns there instead of closing the help.
+        if key.code == KeyCode::Esc && search.returns_to_keys {
+            *page = 0;
+            self.windows.search = None;
+            return KeyOutcome::Consumed;
+        }
+
+        // The search has the same key bindings as the open dialog.
+        let Some(action) = keymap::action(Mode::Open, key) else {
+            return KeyOutcome::Ignored;
+        };
+        self.update(action);
         KeyOutcome::Consumed
     }
 }

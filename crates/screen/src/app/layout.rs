@@ -2,6 +2,7 @@
 
 use raft_consensus::types::LogIndex;
 
+use super::windows::input::{FollowUp, OverlayInput};
 use crate::activity::UserActivity;
 use crate::app::App;
 use crate::app::handlers::log_cursor;
@@ -9,6 +10,7 @@ use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::{Layout, lay_out_slide};
 use crate::draw::{self};
+use crate::input::keymap;
 use crate::state::view::{Pane, Selection, Tab};
 
 impl<W: Playable> App<W> {
@@ -218,5 +220,20 @@ impl<W: Playable> App<W> {
             Step::Back if slide.position.is_played || slide.is_touched => None,
             Step::Back => current_index.checked_sub(1),
         }
+    }
+
+    /// Passes input to the open window. The number of the help's pages depends on the layout.
+    pub(super) fn pass_input_to_window(&mut self, input: OverlayInput<'_>) -> Option<FollowUp> {
+        let help_page_count = self.count_help_pages();
+        self.handle_overlay_input(input, help_page_count)
+    }
+
+    fn count_help_pages(&self) -> usize {
+        let help = draw::HelpContent {
+            rows: &self.help_rows(&self.keys()),
+            lecture_keys: &keymap::list_lecture_keys(&self.frame_input()),
+            lists_commands: self.is_help_listing_commands(),
+        };
+        help.count_pages(self.workspace.screen_area())
     }
 }

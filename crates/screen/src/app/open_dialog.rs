@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::App;
-use super::overlay::{LineEdit, OverlayInput};
+use super::windows::input::{FollowUp, LineEdit, OverlayInput};
 use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
@@ -79,10 +79,10 @@ impl<W: Playable> App<W> {
         dialog
     }
 
-    /// Moves the selection, edits the filter, or opens a save.
-    pub(super) fn handle_open_dialog_input(&mut self, input: OverlayInput<'_>) {
+    /// Moves the selection, edits the filter, or asks to open a save.
+    pub(super) fn handle_open_dialog_input(&mut self, input: OverlayInput<'_>) -> Option<FollowUp> {
         let Some(Overlay::Open(dialog)) = &mut self.workspace.view.overlay else {
-            return;
+            return None;
         };
 
         match input {
@@ -97,17 +97,16 @@ impl<W: Playable> App<W> {
                 self.refresh_preview();
             }
             OverlayInput::ClickRow(row) if row < dialog.rows.len() => {
-                let was_selected = dialog.chosen == row;
                 dialog.chosen = row;
                 self.refresh_preview();
-                self.confirm_on_second_click(was_selected);
             }
-            OverlayInput::Confirm => {
-                let dialog = dialog.clone();
-                self.open_selected_save(&dialog);
-            }
+            OverlayInput::Confirm => match find_selected_opening(dialog) {
+                Some(opening) => return Some(FollowUp::Open(opening)),
+                None => self.workspace.show_error("No saves found. Type the path of one."),
+            },
             OverlayInput::ClickRow(_) | OverlayInput::ClickServer(_) => {}
         }
+        None
     }
 
     /// Updates the preview of the selected save, if the list of saves is on the screen.
@@ -118,18 +117,16 @@ impl<W: Playable> App<W> {
                 .load_preview(dialog, self.workspace.files.get());
         }
     }
+}
 
-    /// Opens the selected row, or the typed path.
-    fn open_selected_save(&mut self, dialog: &OpenDialog) {
-        let filter_text = dialog.filter.value().trim();
-        match dialog.rows.get(dialog.chosen) {
-            Some(row) if row.is_lecture() => {
-                self.open_or_show_error(Opening::Lecture(row.name.clone(), (1, 1)));
-            }
-            Some(row) => self.open_or_show_error(Opening::Name(row.name.clone())),
-            // If no row matches, the typed text can be a path.
-            None if !filter_text.is_empty() => self.open_or_show_error(Opening::Name(filter_text.to_owned())),
-            None => self.workspace.show_error("No saves found. Type the path of one."),
-        }
+/// Returns the selected row or the typed path, or `None` if there is neither.
+fn find_selected_opening(dialog: &OpenDialog) -> Option<Opening> {
+    let filter_text = dialog.filter.value().trim();
+    match dialog.rows.get(dialog.chosen) {
+        Some(row) if row.is_lecture() => Some(Opening::Lecture(row.name.clone(), (1, 1))),
+        Some(row) => Some(Opening::Name(row.name.clone())),
+        // If no row matches, the typed text can be a path.
+        None if !filter_text.is_empty() => Some(Opening::Name(filter_text.to_owned())),
+        None => None,
     }
 }

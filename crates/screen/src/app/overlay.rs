@@ -1,11 +1,14 @@
 //! Opens and closes the overlays, and routes input to the open one.
 
+use std::ops::ControlFlow;
+
 use raft_consensus::types::NodeId;
 use raft_play_files::lesson::CommandKind;
 use raft_simulator::playground::Command;
-use tui_input::{Input, InputRequest};
+use tui_input::Input;
 
 use super::App;
+use super::windows::input::{ClosedPalette, FollowUp, LineEdit, OverlayInput};
 use crate::app::handlers::commands;
 use crate::app::handlers::links;
 use crate::app::handlers::log_cursor;
@@ -16,45 +19,10 @@ use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::input::palette::{self, CommandFeedback, CommandScope, Entered};
 use crate::state::action::{Action, Question};
-use crate::state::overlay::Mode;
 use crate::state::prompt::{self, History};
 use crate::state::search::SearchSession;
 use crate::state::sliders::Slider;
 use crate::state::view::{Overlay, Palette};
-
-/// Input for an overlay.
-pub(super) enum OverlayInput<'a> {
-    /// Moves the selection.
-    MoveSelection(Step),
-    /// Changes the typed line.
-    EditLine(LineEdit<'a>),
-    /// A click on a server.
-    ClickServer(NodeId),
-    /// A click on a row.
-    ClickRow(usize),
-    /// Confirms the overlay.
-    Confirm,
-}
-
-/// A change of the typed line.
-pub(super) enum LineEdit<'a> {
-    /// A key press.
-    Key(InputRequest),
-    /// Pasted text.
-    Paste(&'a str),
-}
-
-impl LineEdit<'_> {
-    /// Applies this edit to the typed line.
-    pub(super) fn apply_to(self, line: &mut Input) {
-        match self {
-            Self::Key(request) => {
-                line.handle(request);
-            }
-            Self::Paste(text) => prompt::paste(line, text),
-        }
-    }
-}
 
 /// Returns an error if the input pastes too much text, or confirms several pasted lines in a prompt
 /// that takes only one.
@@ -191,38 +159,51 @@ impl<W: Playable> App<W> {
     }
 
     /// Handles input for the open overlay. Overlays ignore input that they don't need.
-    pub(super) fn handle_overlay_input(&mut self, input: OverlayInput<'_>) {
-        match (self.mode(), &input) {
-            (Mode::Why, OverlayInput::MoveSelection(step)) => return self.explain_adjacent_step(*step),
-            (Mode::Why, OverlayInput::Confirm) => return self.go_to_explained_step(),
-            _ => {}
-        }
+    pub(super) fn handle_overlay_input(
+        &mut self,
+        input: OverlayInput<'_>,
+        help_page_count: usize,
+    ) -> Option<FollowUp> {
+        let input = match input {
+            OverlayInput::ClickRow(row) if self.is_selected_row(row) => OverlayInput::Confirm,
+            input => input,
+        };
 
         if let Some(overlay) = &self.workspace.view.overlay
             && let Some(error) = find_paste_error(overlay, self.active_search(), &input)
         {
-            return self.workspace.show_error(error);
+            self.workspace.show_error(error);
+            return None;
         }
 
         // A search sees the input before the window that shows it.
-        let unhandled_input = self.handle_search_input(input);
-        if let Some(input) = unhandled_input {
-            self.dispatch_overlay_input(input);
+        match self.handle_search_input(input) {
+            ControlFlow::Continue(input) => self.route_overlay_input(input, help_page_count),
+            ControlFlow::Break(follow_up) => follow_up,
+        }
+    }
+
+    /// True if this row of the palette or of the list of saves is selected, so that a click on it
+    /// confirms. A search has a selection of its own.
+    fn is_selected_row(&self, row: usize) -> bool {
+        match &self.workspace.view.overlay {
+            Some(Overlay::Palette(palette)) => palette.selected == Some(row),
+            Some(Overlay::Open(dialog)) => {
+                self.windows.search.is_none() && row < dialog.rows.len() && row == dialog.chosen
+            }
+            _ => false,
         }
     }
 
     /// Updates the input history, and calls the open overlay's handler for the input.
-    fn dispatch_overlay_input(&mut self, input: OverlayInput<'_>) {
-        let help_page_count = self.count_help_pages();
+    fn route_overlay_input(&mut self, input: OverlayInput<'_>, help_page_count: usize) -> Option<FollowUp> {
         let history = self
             .windows
             .input_histories
             .entry(self.workspace.view.mode())
             .or_default();
         let cluster = self.workspace.session.snapshot();
-        let Some(overlay) = &mut self.workspace.view.overlay else {
-            return;
-        };
+        let overlay = self.workspace.view.overlay.as_mut()?;
 
         match (&input, overlay.input()) {
             (OverlayInput::EditLine(_), _) => history.restart(),
@@ -231,6 +212,11 @@ impl<W: Playable> App<W> {
         }
 
         match (overlay, input) {
+            (Overlay::Why(_) | Overlay::Because(_), OverlayInput::MoveSelection(step)) => {
+                self.explain_adjacent_step(step)
+            }
+            (Overlay::Why(_) | Overlay::Because(_), OverlayInput::Confirm) => self.go_to_explained_step(),
+
             (Overlay::Help(page), OverlayInput::MoveSelection(step)) => {
                 prompt::choose(page, help_page_count, step);
             }
@@ -246,15 +232,13 @@ impl<W: Playable> App<W> {
                 self.with_palette(palette::refresh_candidates);
             }
             (Overlay::Palette(palette), OverlayInput::ClickRow(row)) if row < palette.candidates.len() => {
-                let was_selected = palette.selected == Some(row);
                 palette.selected = Some(row);
-                self.confirm_on_second_click(was_selected);
             }
-            (Overlay::Palette(_), OverlayInput::Confirm) => self.submit_palette_line(),
+            (Overlay::Palette(_), OverlayInput::Confirm) => return self.submit_palette_line(),
 
-            (Overlay::Open(_), input) => self.handle_open_dialog_input(input),
+            (Overlay::Open(_), input) => return self.handle_open_dialog_input(input),
 
-            (Overlay::Save(_), input) => self.handle_save_dialog_input(input),
+            (Overlay::Save(_), input) => return self.handle_save_dialog_input(input),
 
             (Overlay::Propose(typed_line), OverlayInput::EditLine(edit)) => edit.apply_to(typed_line),
             (
@@ -312,6 +296,7 @@ impl<W: Playable> App<W> {
                 | OverlayInput::Confirm,
             ) => {}
         }
+        None
     }
 
     /// Filters the Story by the text in the filter prompt, if that prompt is open.
@@ -319,13 +304,6 @@ impl<W: Playable> App<W> {
         if let Some(Overlay::Filter(typed_line)) = &self.workspace.view.overlay {
             self.workspace.session.show_only(Filter::new(typed_line.value()));
             self.workspace.view.story_scroll = None;
-        }
-    }
-
-    /// Confirms the overlay if the clicked row was selected already.
-    pub(super) fn confirm_on_second_click(&mut self, was_selected: bool) {
-        if was_selected {
-            self.handle_overlay_input(OverlayInput::Confirm);
         }
     }
 
@@ -352,27 +330,29 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Handles `Enter` in the palette: parses its line, closes it, and dispatches the action. If
-    /// the action is refused, the palette opens again.
-    fn submit_palette_line(&mut self) {
-        let Some(Entered::Run(action)) = self.with_palette(palette::handle_enter) else {
-            return;
+    /// Handles `Enter` in the palette: parses its line, closes it, and asks to execute the line.
+    fn submit_palette_line(&mut self) -> Option<FollowUp> {
+        let Entered::Run(action) = self.with_palette(palette::handle_enter)? else {
+            return None;
         };
         let Some(Overlay::Palette(palette)) = self.workspace.view.overlay.take() else {
-            return;
+            return None;
         };
 
         let feedback = self.prepare_command_feedback(&palette);
         if matches!(action, Action::Export(_)) {
             self.restore_window_behind_palette();
         }
+        Some(FollowUp::RunLine(
+            action,
+            Box::new(ClosedPalette { palette, feedback }),
+        ))
+    }
 
-        let selected_candidate = palette.selected.and_then(|row| palette.candidates.get(row));
-        let line = selected_candidate.map_or(palette.input.value(), |candidate| &candidate.words);
-        self.with_typed_verb(line, |app| app.dispatch_if_supported(action));
-
-        self.append_feedback_to_toast(feedback);
-        self.reopen_palette_if_refused(palette);
+    /// Shows the feedback on the line that was executed, or opens the palette again if it was refused.
+    pub(super) fn report_line_result(&mut self, closed_palette: ClosedPalette) {
+        self.append_feedback_to_toast(closed_palette.feedback);
+        self.reopen_palette_if_refused(closed_palette.palette);
     }
 
     /// Returns the sentences to show after the typed line has succeeded or was refused, e.g.

@@ -6,7 +6,7 @@ use raft_consensus::types::NodeId;
 use ratatui::layout::Position;
 
 use super::App;
-use super::overlay::OverlayInput;
+use super::windows::input::{FollowUp, OverlayInput};
 use crate::app::handlers::links;
 use crate::app::handlers::panes;
 use crate::app::handlers::travel;
@@ -53,43 +53,44 @@ impl<W: Playable> App<W> {
     }
 
     /// Handles a press of the mouse button. The layers of the screen are tested from top to bottom.
-    pub(super) fn handle_mouse_press(&mut self, place: Place) {
+    pub(super) fn handle_mouse_press(&mut self, place: Place) -> Option<FollowUp> {
         self.drag_start = None;
         let position = Position::new(place.column, place.row);
+        let area = self.workspace.screen_area();
 
         // While search results are shown, only they react to clicks.
         if let Some(search) = self.active_search()
             && !self.is_help_listing_commands()
         {
-            if let Some(row) = draw::search::result_at(search, self.workspace.screen_area(), position) {
-                self.handle_overlay_input(OverlayInput::ClickRow(row));
-            }
-            return;
+            let row = draw::search::result_at(search, area, position)?;
+            return self.pass_input_to_window(OverlayInput::ClickRow(row));
         }
 
         // The help covers everything else, also the key bar.
         if matches!(self.workspace.view.overlay, Some(Overlay::Help(_))) {
             self.workspace.view.overlay = None;
-            return;
+            return None;
         }
 
         if let Some(action) = self.key_bar_action_at(position) {
-            return self.dispatch_if_supported(action);
+            return Some(FollowUp::Dispatch(action));
         }
-        if let Some(line) = draw::cause_step_at(&self.frame_input(), self.workspace.screen_area(), position) {
-            return self.explain_story_line(line);
+        if let Some(line) = draw::cause_step_at(&self.frame_input(), area, position) {
+            self.explain_story_line(line);
+            return None;
         }
-        if let Some(row) = draw::story_row_at(&self.frame_input(), self.workspace.screen_area(), position) {
-            return self.explain_story_row(row);
+        if let Some(row) = draw::story_row_at(&self.frame_input(), area, position) {
+            self.explain_story_row(row);
+            return None;
         }
 
         match self.hit_test(place) {
-            Hit::Node(id) => self.handle_server_click(id, Explainable::Node(id), place),
+            Hit::Node(id) => return self.handle_server_click(id, Explainable::Node(id), place),
             Hit::Entry { node, index } => {
-                self.handle_server_click(node, Explainable::Entry { node, index }, place);
+                return self.handle_server_click(node, Explainable::Entry { node, index }, place);
             }
+            Hit::Row(row) => return self.pass_input_to_window(OverlayInput::ClickRow(row)),
             Hit::Line(line) => self.explain_story_line(line),
-            Hit::Row(row) => self.handle_overlay_input(OverlayInput::ClickRow(row)),
             Hit::Time(time) => {
                 self.drag_start = Some(MousePressTarget::Time);
                 travel::go_to_time(&mut self.workspace, time);
@@ -101,13 +102,15 @@ impl<W: Playable> App<W> {
             }
             Hit::Pane(_) | Hit::Nothing => {}
         }
+        None
     }
 
     /// Selects the clicked server, or passes it to the open overlay. `subject` is the server itself
     /// or the clicked entry of its log.
-    fn handle_server_click(&mut self, id: NodeId, subject: Explainable, place: Place) {
+    fn handle_server_click(&mut self, id: NodeId, subject: Explainable, place: Place) -> Option<FollowUp> {
         if self.workspace.view.course.is_some() {
-            return panes::select_server(&mut self.workspace, id);
+            panes::select_server(&mut self.workspace, id);
+            return None;
         }
 
         // A click closes the keyboard's cursor in the logs.
@@ -115,7 +118,7 @@ impl<W: Playable> App<W> {
             self.workspace.view.overlay = None;
         }
         if self.workspace.view.overlay.is_some() {
-            return self.handle_overlay_input(OverlayInput::ClickServer(id));
+            return self.pass_input_to_window(OverlayInput::ClickServer(id));
         }
 
         // Only the release shows whether this is a second click or the start of a drag.
@@ -126,6 +129,7 @@ impl<W: Playable> App<W> {
             press_place: place,
             subject_to_explain: was_selected.then_some(subject),
         });
+        None
     }
 
     /// Moves a slider or moves through time, depending on where the drag began.
@@ -187,9 +191,9 @@ impl<W: Playable> App<W> {
     }
 
     /// Moves the selection of the open overlay, or else scrolls the pane under the mouse.
-    pub(super) fn handle_mouse_wheel(&mut self, place: Place, step: Step) {
+    pub(super) fn handle_mouse_wheel(&mut self, place: Place, step: Step) -> Option<FollowUp> {
         if self.workspace.view.overlay.is_some() {
-            return self.handle_overlay_input(OverlayInput::MoveSelection(step));
+            return self.pass_input_to_window(OverlayInput::MoveSelection(step));
         }
 
         match self.hit_test(place) {
@@ -198,6 +202,7 @@ impl<W: Playable> App<W> {
             Hit::Pane(Pane::Inspector) if self.workspace.view.tab == Tab::Disk => self.scroll_disk(step),
             _ => {}
         }
+        None
     }
 
     /// Returns the action of the key bar's hint at this position.

@@ -3,8 +3,7 @@
 use tui_input::InputRequest;
 
 use super::App;
-use super::overlay::{LineEdit, OverlayInput};
-use crate::app::activity_handlers::lecture;
+use super::windows::input::{FollowUp, LineEdit, OverlayInput};
 use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -68,10 +67,10 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Edits the name, recalls an earlier one, or saves.
-    pub(super) fn handle_save_dialog_input(&mut self, input: OverlayInput<'_>) {
+    /// Edits the name, recalls an earlier one, or asks to save.
+    pub(super) fn handle_save_dialog_input(&mut self, input: OverlayInput<'_>) -> Option<FollowUp> {
         let Some(Overlay::Save(dialog)) = &mut self.workspace.view.overlay else {
-            return;
+            return None;
         };
 
         // The question whether to overwrite a file has replaced the suggested name.
@@ -87,17 +86,19 @@ impl<W: Playable> App<W> {
             OverlayInput::EditLine(edit) => self.windows.save_dialog.edit_name(dialog, edit),
             OverlayInput::Confirm => {
                 let dialog = dialog.clone();
-                self.confirm_save_dialog(&dialog);
+                return self.confirm_save_dialog(&dialog);
             }
             OverlayInput::ClickRow(_) | OverlayInput::ClickServer(_) => {}
         }
+        None
     }
 
-    /// Saves the cluster under the name in the dialog.
-    fn confirm_save_dialog(&mut self, dialog: &SaveDialog) {
+    /// Asks to save the cluster under the name in the dialog.
+    fn confirm_save_dialog(&mut self, dialog: &SaveDialog) -> Option<FollowUp> {
         let name = dialog.name.value().trim();
         if name.is_empty() {
-            return self.workspace.show_error("Type a name for the save.");
+            self.workspace.show_error("Type a name for the save.");
+            return None;
         }
 
         // The user agrees to overwrite a file by accepting the suggested name, or by confirming
@@ -110,6 +111,6 @@ impl<W: Playable> App<W> {
         } else {
             Overwrite::No
         };
-        lecture::save_cluster_or_lecture(&mut self.workspace, &self.activity, name, overwrite);
+        Some(FollowUp::Save(name.to_owned(), overwrite))
     }
 }

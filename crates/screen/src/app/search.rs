@@ -1,45 +1,20 @@
 //! The search in the help and in the open dialog. The open dialog lists matching saves first.
 
+use std::ops::ControlFlow;
 use std::path::Path;
 
-use serde::Serialize;
 use tui_input::Input;
 
 use super::App;
-use super::keys::KeyOutcome;
-use super::overlay::{LineEdit, OverlayInput};
-use crate::app::activity_handlers::refresh;
+use super::windows::input::{FollowUp, LineEdit, OverlayInput};
 use crate::cluster::session::Playable;
 use crate::draw;
-use crate::input::key::{KeyCode, KeyPress};
 use crate::input::keymap::{self, KeyHint};
 use crate::input::palette;
 use crate::state::overlay::Mode;
 use crate::state::prompt;
 use crate::state::search::{SearchResult, SearchResultAction, SearchSession};
 use crate::state::view::{OpenDialog, OpenRow, Overlay};
-
-/// Returns the results for the web page's search field, best first, to be serialized as JSON.
-pub fn results_for<W: Playable>(app: &App<W>, question: &str) -> impl Serialize + use<W> {
-    palette::search_help(question, &[], &app.workspace.command_scope())
-}
-
-/// Returns a notice for the web page's search field that lists corrected and unknown words.
-pub fn format_search_notice(question: &str) -> Option<String> {
-    palette::describe_misspelled_query_words(question, &[])
-}
-
-/// Opens a search result. `line` is the command that the result links to, e.g. `open figure-7`.
-pub fn open_result<W: Playable>(app: &mut App<W>, line: String) {
-    app.workspace.view.toast = None;
-    app.visit_search_result(line);
-    refresh::refresh_after_action(&mut app.workspace, &mut app.activity);
-}
-
-/// True if the open window accepts pasted text. In the help, the text begins a search.
-pub fn takes_text<W: Playable>(app: &App<W>) -> bool {
-    app.mode().types() || app.mode() == Mode::Help
-}
 
 impl<W: Playable> App<W> {
     /// Opens the first page of the help, or the search results for `question`.
@@ -70,22 +45,13 @@ impl<W: Playable> App<W> {
         }
     }
 
-    pub(super) fn count_help_pages(&self) -> usize {
-        let help = draw::HelpContent {
-            rows: &self.help_rows(&self.keys()),
-            lecture_keys: &keymap::list_lecture_keys(&self.frame_input()),
-            lists_commands: self.is_help_listing_commands(),
-        };
-        help.count_pages(self.workspace.screen_area())
-    }
-
     /// Searches for the typed text, and returns a session with the first result selected.
     fn search_help_and_legend(&self, input: Input) -> SearchSession {
         let is_course = self.workspace.view.course.is_some();
         let keys = if is_course {
             keymap::list_course_keys()
         } else {
-            self.keys()
+            keymap::list_main_screen_keys(self.workspace.view.servers, self.workspace.machine_vtable())
         };
         let mut results = palette::search_help(input.value(), &keys, &self.workspace.command_scope());
 
@@ -111,59 +77,30 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Handles a key while the help is open. `/` begins a search, which then gets all further keys.
-    pub(super) fn handle_search_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let Some(Overlay::Help(page)) = &mut self.workspace.view.overlay else {
-            return KeyOutcome::Ignored;
-        };
-
-        let Some(search) = &self.windows.search else {
-            if key.code != KeyCode::Char('/') {
-                return KeyOutcome::Ignored;
-            }
-            self.windows.search = Some(SearchSession {
-                returns_to_keys: true,
-                ..SearchSession::default()
-            });
-            return KeyOutcome::Consumed;
-        };
-
-        // If the search began in the list of keys, `Esc` returns there instead of closing the help.
-        if key.code == KeyCode::Esc && search.returns_to_keys {
-            *page = 0;
-            self.windows.search = None;
-            return KeyOutcome::Consumed;
-        }
-
-        // The search has the same key bindings as the open dialog.
-        let Some(action) = keymap::action(Mode::Open, key) else {
-            return KeyOutcome::Ignored;
-        };
-        self.update(action);
-        KeyOutcome::Consumed
-    }
-
-    /// Handles input for the search. Returns the input that the search's window must handle
-    /// instead, or `None` if it is consumed.
-    pub(super) fn handle_search_input<'t>(&mut self, input: OverlayInput<'t>) -> Option<OverlayInput<'t>> {
+    /// Handles input for the search. Continues with the input that the search's window must handle
+    /// instead.
+    pub(super) fn handle_search_input<'t>(
+        &mut self,
+        input: OverlayInput<'t>,
+    ) -> ControlFlow<Option<FollowUp>, OverlayInput<'t>> {
         if self.mode() == Mode::Help
             && let OverlayInput::EditLine(edit) = input
         {
             self.edit_help_search(edit);
-            return None;
+            return ControlFlow::Break(None);
         }
 
         // The list of all commands has pages like the help, and no results to select.
         if self.is_help_listing_commands() {
             if matches!(input, OverlayInput::Confirm) {
                 self.workspace.view.overlay = None;
-                return None;
+                return ControlFlow::Break(None);
             }
-            return Some(input);
+            return ControlFlow::Continue(input);
         }
 
         let Some(search) = self.active_search() else {
-            return Some(input);
+            return ControlFlow::Continue(input);
         };
         let mut selected_row = search.selected_index;
         match input {
@@ -175,13 +112,13 @@ impl<W: Playable> App<W> {
             // A click on the selected row confirms it. The open dialog opens saves itself.
             OverlayInput::Confirm | OverlayInput::ClickRow(_) => {
                 if self.should_open_save_on_confirm(selected_row) {
-                    return Some(OverlayInput::Confirm);
+                    return ControlFlow::Continue(OverlayInput::Confirm);
                 }
-                self.open_selected_result();
+                return ControlFlow::Break(self.open_selected_result());
             }
-            OverlayInput::EditLine(_) | OverlayInput::ClickServer(_) => return Some(input),
+            OverlayInput::EditLine(_) | OverlayInput::ClickServer(_) => return ControlFlow::Continue(input),
         }
-        None
+        ControlFlow::Break(None)
     }
 
     /// Edits the text of the help's search, and searches again. Begins a search if there is none.
@@ -271,27 +208,23 @@ impl<W: Playable> App<W> {
     }
 
     /// Follows the link of the selected result. A link to a command only types it into the palette.
-    fn open_selected_result(&mut self) {
-        let Some(search) = self.active_search() else {
-            return;
-        };
-        let Some(result) = search.results.get(search.selected_index) else {
-            return;
-        };
+    fn open_selected_result(&mut self) -> Option<FollowUp> {
+        let search = self.active_search()?;
+        let result = search.results.get(search.selected_index)?;
 
-        match result.link.clone() {
-            Some(SearchResultAction::Opens(line)) => {
+        match result.link.clone()? {
+            SearchResultAction::Opens(line) => {
                 self.workspace.view.overlay = None;
-                self.visit_search_result(line);
+                Some(FollowUp::VisitSearchResult(line))
             }
-            Some(SearchResultAction::Types(prefix)) => {
+            SearchResultAction::Types(prefix) => {
                 self.windows.behind_palette = None;
                 self.workspace.view.overlay = Some(Overlay::Palette(palette::open_with_text(
                     &prefix,
                     &self.workspace.command_scope(),
                 )));
+                None
             }
-            None => {}
         }
     }
 }

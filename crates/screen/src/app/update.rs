@@ -16,7 +16,7 @@
 use raft_play_files::__private::language::build_heal_all_commands;
 use raft_simulator::playground::Command;
 
-use super::overlay::{LineEdit, OverlayInput};
+use super::windows::input::{FollowUp, LineEdit, OverlayInput};
 use super::{App, AppRequest};
 use crate::activity::UserActivity;
 use crate::app::activity_handlers::lecture;
@@ -106,7 +106,9 @@ impl<W: Playable> App<W> {
 
         slides::watch_current_note(&mut self.workspace, &mut self.activity);
         let work_before = self.workspace.session.user_action_count();
-        self.dispatch_action(action);
+        if let Some(follow_up) = self.dispatch_action(action) {
+            self.execute_follow_up(follow_up);
+        }
         if self.workspace.session.user_action_count() > work_before {
             // An earlier warning about unsaved work does not cover the new work.
             self.workspace.autosave.refused_leave = None;
@@ -115,7 +117,7 @@ impl<W: Playable> App<W> {
 
     /// Calls the handler of an action.
     #[expect(clippy::too_many_lines, reason = "one line for each action")]
-    fn dispatch_action(&mut self, action: Action) {
+    fn dispatch_action(&mut self, action: Action) -> Option<FollowUp> {
         match action {
             Action::ToggleRun => time::toggle_pause(&mut self.workspace, &self.activity),
             Action::Run => time::resume_time(&mut self.workspace, Pace::Running),
@@ -235,20 +237,22 @@ impl<W: Playable> App<W> {
             Action::Student(name) => self.restart_task_for_student(name),
             Action::HandIn => homework::export_solution(&mut self.workspace),
             Action::Export(name) => self.export_screenshot(&name),
-            Action::Confirm => self.handle_overlay_input(OverlayInput::Confirm),
-            Action::Choose(step) => self.handle_overlay_input(OverlayInput::MoveSelection(step)),
+            Action::Confirm => return self.pass_input_to_window(OverlayInput::Confirm),
+            Action::Choose(step) => return self.pass_input_to_window(OverlayInput::MoveSelection(step)),
             Action::Complete => self.complete_palette_line(),
             Action::Edit(request) => {
-                self.handle_overlay_input(OverlayInput::EditLine(LineEdit::Key(request)));
+                return self.pass_input_to_window(OverlayInput::EditLine(LineEdit::Key(request)));
             }
-            Action::Paste(text) => self.handle_overlay_input(OverlayInput::EditLine(LineEdit::Paste(&text))),
+            Action::Paste(text) => {
+                return self.pass_input_to_window(OverlayInput::EditLine(LineEdit::Paste(&text)));
+            }
             Action::MoveIntoGroup(id) => self.move_server_into_partition_group(id),
             Action::NewGroup => self.add_partition_group(),
             Action::LinkTo(id) => self.confirm_link_prompt(id),
-            Action::Press(place) => self.handle_mouse_press(place),
+            Action::Press(place) => return self.handle_mouse_press(place),
             Action::Drag(place) => self.handle_mouse_drag(place),
             Action::Release(place) => self.handle_mouse_release(place),
-            Action::Wheel(place, step) => self.handle_mouse_wheel(place, step),
+            Action::Wheel(place, step) => return self.handle_mouse_wheel(place, step),
             Action::Unbound(key) => self.explain_unbound_key(&key),
             Action::Resize(size) => self.workspace.size = size,
             Action::Leave(_) | Action::Suspend if self.workspace.view.host == Host::Page => {
@@ -257,6 +261,26 @@ impl<W: Playable> App<W> {
             Action::Leave(exit) => quitting::save_and_quit_or_warn(&mut self.workspace, exit),
             Action::Suspend => quitting::save_and_suspend(&mut self.workspace),
             Action::Repaint => self.workspace.host_output.request = Some(AppRequest::Repaint),
+        }
+        None
+    }
+
+    /// Does what a window or the mouse has asked for.
+    fn execute_follow_up(&mut self, follow_up: FollowUp) {
+        match follow_up {
+            FollowUp::Dispatch(action) => self.dispatch_if_supported(action),
+            FollowUp::RunLine(action, closed_palette) => {
+                let palette = &closed_palette.palette;
+                let selected_candidate = palette.selected.and_then(|row| palette.candidates.get(row));
+                let line = selected_candidate.map_or(palette.input.value(), |candidate| &candidate.words);
+                self.with_typed_verb(line, |app| app.dispatch_if_supported(action));
+                self.report_line_result(*closed_palette);
+            }
+            FollowUp::Open(opening) => self.open_or_show_error(opening),
+            FollowUp::VisitSearchResult(line) => self.visit_search_result(line),
+            FollowUp::Save(name, overwrite) => {
+                lecture::save_cluster_or_lecture(&mut self.workspace, &self.activity, &name, overwrite);
+            }
         }
     }
 

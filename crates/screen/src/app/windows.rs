@@ -4,6 +4,8 @@
 //! `view.overlay` alone says which window is open. The state of a closed window is stale. So it is
 //! reset when the window opens, or read through a method that looks at the overlay first.
 
+pub(crate) mod input;
+
 use std::collections::BTreeMap;
 
 use super::open_dialog::OpenDialogState;

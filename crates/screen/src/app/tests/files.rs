@@ -1,7 +1,7 @@
 //! Saving, opening and quitting.
 
 use super::*;
-use crate::app::overlay::OverlayInput;
+use crate::app::windows::input::OverlayInput;
 
 #[test]
 fn overwriting_a_save_asks_for_confirmation_once() {
@@ -60,7 +60,8 @@ fn a_click_in_the_open_dialog_previews_the_clicked_row() {
     let second = selected_save_preview(keyboard.press("↓"));
     assert_ne!(first, second);
 
-    keyboard.app.handle_overlay_input(OverlayInput::ClickRow(0));
+    let follow_up = keyboard.app.pass_input_to_window(OverlayInput::ClickRow(0));
+    assert!(follow_up.is_none());
     assert_eq!(selected_save_preview(&keyboard), first);
 }
 

@@ -179,8 +179,7 @@ fn a_click_that_opens_the_pane_of_a_server_cuts_no_link() {
     {
         let mut keyboard = Keyboard::open_by_name("five-nodes");
         resize_and_lay_out(&mut keyboard, (120, 36));
-        keyboard.app.handle_mouse_press(Place { column, row });
-        keyboard.app.handle_mouse_release(Place { column, row });
+        keyboard.click(Place { column, row });
         assert_eq!(recorded_commands(&keyboard), [], "{column}, {row}");
     }
 }

@@ -1,0 +1,66 @@
+//! The input that a window gets, and the requests that it returns.
+
+use raft_consensus::types::NodeId;
+use tui_input::{Input, InputRequest};
+
+use crate::cluster::story::Step;
+use crate::input::palette::CommandFeedback;
+use crate::state::action::Action;
+use crate::state::opening::Opening;
+use crate::state::prompt;
+use crate::state::view::Palette;
+use crate::store::host::Overwrite;
+
+/// Input for an overlay.
+pub(crate) enum OverlayInput<'a> {
+    /// Moves the selection.
+    MoveSelection(Step),
+    /// Changes the typed line.
+    EditLine(LineEdit<'a>),
+    /// A click on a server.
+    ClickServer(NodeId),
+    /// A click on a row.
+    ClickRow(usize),
+    /// Confirms the overlay.
+    Confirm,
+}
+
+/// A change of the typed line.
+pub(crate) enum LineEdit<'a> {
+    /// A key press.
+    Key(InputRequest),
+    /// Pasted text.
+    Paste(&'a str),
+}
+
+impl LineEdit<'_> {
+    /// Applies this edit to the typed line.
+    pub(crate) fn apply_to(self, line: &mut Input) {
+        match self {
+            Self::Key(request) => {
+                line.handle(request);
+            }
+            Self::Paste(text) => prompt::paste(line, text),
+        }
+    }
+}
+
+/// What a window or the mouse asks `App` to do next. Neither can dispatch or reach the activity.
+#[must_use]
+pub(crate) enum FollowUp {
+    /// Dispatches the action of a clicked key.
+    Dispatch(Action),
+    /// Executes the line of the palette.
+    RunLine(Action, Box<ClosedPalette>),
+    Open(Opening),
+    /// Opens a search result by executing this line.
+    VisitSearchResult(String),
+    /// Saves the cluster under this name.
+    Save(String, Overwrite),
+}
+
+/// The palette while its line is being executed. It opens again if the line is refused.
+pub(crate) struct ClosedPalette {
+    pub(crate) palette: Palette,
+    pub(crate) feedback: CommandFeedback,
+}
