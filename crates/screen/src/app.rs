@@ -29,7 +29,6 @@ mod save_dialog;
 pub(crate) mod search;
 pub(crate) mod start;
 mod update;
-mod why;
 mod windows;
 
 use raft_play_files::lesson::Step as Note;
@@ -67,7 +66,7 @@ pub struct App<W: Playable> {
     pub(crate) workspace: Workspace<W>,
     activity: UserActivity,
     navigation_history: opening::NavigationHistory,
-    windows: windows::WindowStates,
+    pub(crate) windows: windows::WindowStates,
 
     pending_keys: keys::PendingKeys,
     /// The start of a drag, while the mouse button is down.
@@ -168,7 +167,7 @@ impl<W: Playable> App<W> {
                 .workspace
                 .overlay_details
                 .arrival_preview_for_overlay(overlay),
-            explanation: self.windows.why.explanation_for_overlay(overlay),
+            explanation: self.windows.shown_explanation(&self.workspace),
             is_unsaved: self.unsaved().is_some(),
             offers_previous_name: self.windows.save_dialog.offers_name(overlay),
             scene_to_overwrite: self.workspace.overlay_details.scene_to_overwrite(overlay),

@@ -14,6 +14,7 @@ use crate::app::handlers::links;
 use crate::app::handlers::log_cursor;
 use crate::app::handlers::messages;
 use crate::app::handlers::travel;
+use crate::app::windows::why;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -213,9 +214,11 @@ impl<W: Playable> App<W> {
 
         match (overlay, input) {
             (Overlay::Why(_) | Overlay::Because(_), OverlayInput::MoveSelection(step)) => {
-                self.explain_adjacent_step(step)
+                self.windows.explain_adjacent_step(&mut self.workspace, step)
             }
-            (Overlay::Why(_) | Overlay::Because(_), OverlayInput::Confirm) => self.go_to_explained_step(),
+            (Overlay::Why(_) | Overlay::Because(_), OverlayInput::Confirm) => {
+                why::go_to_explained_step(&mut self.workspace)
+            }
 
             (Overlay::Help(page), OverlayInput::MoveSelection(step)) => {
                 prompt::choose(page, help_page_count, step);
@@ -376,7 +379,7 @@ impl<W: Playable> App<W> {
     /// Shows the window that the palette has replaced, so that an export includes it.
     fn restore_window_behind_palette(&mut self) {
         match self.windows.behind_palette.clone() {
-            Some(Overlay::Why(line)) => self.show_explanation_step(line),
+            Some(Overlay::Why(line)) => why::show_explanation_step(&mut self.workspace, line),
             window => self.workspace.view.overlay = window,
         }
     }

@@ -10,6 +10,7 @@ use super::windows::input::{FollowUp, OverlayInput};
 use crate::app::handlers::links;
 use crate::app::handlers::panes;
 use crate::app::handlers::travel;
+use crate::app::windows::why;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::Layout;
@@ -76,11 +77,11 @@ impl<W: Playable> App<W> {
             return Some(FollowUp::Dispatch(action));
         }
         if let Some(line) = draw::cause_step_at(&self.frame_input(), area, position) {
-            self.explain_story_line(line);
+            self.windows.explain_story_line(&mut self.workspace, line);
             return None;
         }
         if let Some(row) = draw::story_row_at(&self.frame_input(), area, position) {
-            self.explain_story_row(row);
+            self.windows.explain_story_row(&mut self.workspace, row);
             return None;
         }
 
@@ -90,7 +91,7 @@ impl<W: Playable> App<W> {
                 return self.handle_server_click(node, Explainable::Entry { node, index }, place);
             }
             Hit::Row(row) => return self.pass_input_to_window(OverlayInput::ClickRow(row)),
-            Hit::Line(line) => self.explain_story_line(line),
+            Hit::Line(line) => self.windows.explain_story_line(&mut self.workspace, line),
             Hit::Time(time) => {
                 self.drag_start = Some(MousePressTarget::Time);
                 travel::go_to_time(&mut self.workspace, time);
@@ -174,7 +175,7 @@ impl<W: Playable> App<W> {
         if let Some(subject) = subject_to_explain
             && hit_to_explainable(hit) == Some(subject)
         {
-            return self.explain_subject(subject, None);
+            return why::explain_subject(&mut self.workspace, subject, None);
         }
 
         // This is no drag, even if the selected server's pane has moved another card under the

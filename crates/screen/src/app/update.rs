@@ -34,6 +34,7 @@ use crate::app::handlers::messages;
 use crate::app::handlers::panes;
 use crate::app::handlers::quitting;
 use crate::app::handlers::travel;
+use crate::app::windows::why;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::speed;
@@ -179,10 +180,10 @@ impl<W: Playable> App<W> {
                 }
                 self.open_overlay(question);
             }
-            Action::Why => self.explain_current_moment(),
-            Action::WhyLine(line) => self.explain_story_line(line),
-            Action::WhyOf(subject) => self.explain_subject(subject, None),
-            Action::WhyChosen => self.explain_selection(),
+            Action::Why => self.windows.explain_current_moment(&mut self.workspace),
+            Action::WhyLine(line) => self.windows.explain_story_line(&mut self.workspace, line),
+            Action::WhyOf(subject) => why::explain_subject(&mut self.workspace, subject, None),
+            Action::WhyChosen => why::explain_selection(&mut self.workspace),
             Action::Help if self.mode() == Mode::Course => self.open_help(Some(String::new())),
             Action::Help => self.open_help(None),
             Action::TurnNotes(step) => self.turn_notes(step),
@@ -378,7 +379,7 @@ impl<W: Playable> App<W> {
     /// Moves by one row of the Story, or by one outcome if an explanation is open.
     fn step_by_row(&mut self, step: Step) {
         if self.mode() == Mode::Why {
-            return self.explain_adjacent_outcome(step);
+            return self.windows.explain_adjacent_outcome(&mut self.workspace, step);
         }
 
         let has_jumped = travel::go_to_adjacent_row(&mut self.workspace, step);

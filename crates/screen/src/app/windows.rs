@@ -5,12 +5,13 @@
 //! reset when the window opens, or read through a method that looks at the overlay first.
 
 pub(crate) mod input;
+pub(crate) mod why;
 
 use std::collections::BTreeMap;
 
 use super::open_dialog::OpenDialogState;
 use super::save_dialog::SaveDialogState;
-use super::why::WhyWindowState;
+use crate::describe::why::RowExplanation;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;
 use crate::state::search::SearchSession;
@@ -18,10 +19,11 @@ use crate::state::view::Overlay;
 
 /// The private state of each window.
 #[derive(Default)]
-pub(super) struct WindowStates {
+pub(crate) struct WindowStates {
     pub(super) open_dialog: OpenDialogState,
     pub(super) save_dialog: SaveDialogState,
-    pub(super) why: WhyWindowState,
+    /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen step.
+    explanation: Option<RowExplanation>,
     /// The latest search of the help or of the open dialog. While it is shown, it handles the
     /// selection in place of its window.
     pub(super) search: Option<SearchSession>,

@@ -80,7 +80,10 @@ fn a_retried_command_is_not_called_impossible_to_commit() {
 
         let rows = story_row_texts(&keyboard);
         let row = rows.iter().position(|row| row.contains("will be lost")).unwrap();
-        keyboard.app.explain_story_row(row);
+        keyboard
+            .app
+            .windows
+            .explain_story_row(&mut keyboard.app.workspace, row);
         assert_omits(&format_explanation(&keyboard), "can never be committed");
     }
 }

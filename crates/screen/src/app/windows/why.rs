@@ -1,0 +1,260 @@
+//! Answers "Why?" for a row of the Story, a single event, or a thing in the picture.
+
+use raft_consensus::types::LogIndex;
+use raft_simulator::playground::Weight;
+
+use super::WindowStates;
+use crate::app::handlers::panes;
+use crate::app::handlers::travel;
+use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::describe::request;
+use crate::describe::why::{RowExplanation, subject};
+use crate::state::explanation::{self, AskedIn, Because, Explainable, MessageArrivalPreview};
+use crate::state::prompt;
+use crate::state::view::Overlay;
+use crate::workspace::Workspace;
+
+/// Returns the number of story lines that have happened up to the shown moment.
+fn passed_line_count<W: Playable>(cx: &Workspace<W>) -> usize {
+    cx.session.journey().passed(cx.session.story().len())
+}
+
+impl WindowStates {
+    /// Returns the chain of causes, if the open window shows one of its steps.
+    pub(crate) fn shown_explanation<W: Playable>(&self, cx: &Workspace<W>) -> Option<&RowExplanation> {
+        let Some(Overlay::Why(line)) = cx.view.overlay else {
+            return None;
+        };
+        let explanation = self.explanation.as_ref()?;
+
+        let contains_line = explanation.step_index_of_line(line).is_some();
+        contains_line.then_some(explanation)
+    }
+
+    /// Explains the row with the cursor, or the last row that was not routine, or else the event at
+    /// the shown moment.
+    pub(crate) fn explain_current_moment<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+        if let Some(row) = cx.pane_input().row_to_explain() {
+            return self.explain_story_row(cx, row);
+        }
+        let Some(line) = find_line_to_explain(cx) else {
+            return cx.show_notice("Nothing has happened yet");
+        };
+
+        // If the filter hides that line, use the last visible one before it.
+        match cx.session.story().shown_next(line + 1, Step::Back) {
+            Some(visible_line) => self.explain_single_event(cx, visible_line),
+            None => cx.show_notice_with_keys(
+                format!(
+                    "The filter shows no events yet. {}filter off shows all",
+                    cx.toast_state.command_prefix()
+                ),
+                "The filter shows no events yet.",
+            ),
+        }
+    }
+
+    /// Opens the chain of causes for a row of the Story, with its deciding step selected.
+    pub(crate) fn explain_story_row<W: Playable>(&mut self, cx: &mut Workspace<W>, row: usize) {
+        // The chain must describe the current moment, not the preview of an earlier step.
+        cx.session.end_moment_preview();
+        let explanation = RowExplanation::for_row(
+            cx.session.story(),
+            row,
+            passed_line_count(cx),
+            &cx.pane_input().outlook(),
+        );
+
+        show_explanation_step(cx, explanation.deciding_line);
+        self.explanation = Some(explanation);
+    }
+
+    /// Explains a story line alone, without a chain of causes.
+    fn explain_single_event<W: Playable>(&mut self, cx: &mut Workspace<W>, line: usize) {
+        self.explanation = None;
+        show_explanation_step(cx, line);
+    }
+
+    /// Explains a line of the Story. If the open chain of causes contains it, that step is
+    /// selected. Otherwise this opens the chain of a row that the line decides, or explains the
+    /// line alone.
+    pub(crate) fn explain_story_line<W: Playable>(&mut self, cx: &mut Workspace<W>, line: usize) {
+        if line >= cx.session.story().len() {
+            return;
+        }
+        cx.session.end_moment_preview();
+
+        let is_in_open_chain = self
+            .shown_explanation(cx)
+            .is_some_and(|chain| chain.step_index_of_line(line).is_some());
+        if !is_in_open_chain {
+            self.explanation = find_chain_with_line(cx, line);
+        }
+        show_explanation_step(cx, line);
+    }
+
+    /// Selects the next or the previous step of the open chain of causes. For a single event,
+    /// explains the next or the previous event that the filter shows.
+    pub(crate) fn explain_adjacent_step<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
+        let Some(line) = cx.view.explained() else {
+            return;
+        };
+
+        if let Some(chain) = self.shown_explanation(cx) {
+            let mut step_index = chain.step_index_of_line(line).unwrap_or(0);
+            prompt::choose(&mut step_index, chain.steps.len(), step);
+            return show_explanation_step(cx, chain.steps[step_index].line);
+        }
+
+        // A forward search includes its start, and a backward search excludes it.
+        let search_start = match step {
+            Step::Back => line,
+            Step::Forward => line + 1,
+        };
+        if let Some(adjacent_line) = cx.session.story().shown_next(search_start, step) {
+            self.explain_single_event(cx, adjacent_line);
+        }
+    }
+
+    /// Explains the previous or the next outcome that a user would ask about.
+    pub(crate) fn explain_adjacent_outcome<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
+        let story = cx.session.story();
+        let current_row = match self.shown_explanation(cx) {
+            Some(chain) => Some(chain.row),
+            None => cx
+                .view
+                .explained()
+                .and_then(|line| story.history().row_of_line(line)),
+        };
+        let Some(current_row) = current_row else {
+            return;
+        };
+
+        let adjacent_row = subject::notable_rows_from(story, current_row, step, passed_line_count(cx)).next();
+        match (adjacent_row, step) {
+            (Some(row), _) => self.explain_story_row(cx, row),
+            (None, Step::Back) => cx.show_notice("Nothing earlier needs an explanation"),
+            (None, Step::Forward) => cx.show_notice("Nothing later needs an explanation"),
+        }
+    }
+}
+
+/// Returns the story line that "Why?" refers to, or `None` before the first line.
+fn find_line_to_explain<W: Playable>(cx: &Workspace<W>) -> Option<usize> {
+    let current_line = cx.session.here()?;
+    if !cx.is_time_running() {
+        return Some(current_line);
+    }
+
+    // While time runs, the user can't choose a line. Assume the last important event, such as
+    // an election, unless the user has given a command since.
+    let lines = &cx.session.story()[..=current_line];
+    let last_command_or_important = lines.iter().rposition(|line| line.weight >= Weight::Act);
+    match last_command_or_important {
+        Some(index) if lines[index].weight == Weight::Turn => Some(index),
+        Some(_) | None => Some(current_line),
+    }
+}
+
+/// Shows the explanation of a story line, and previews its moment in the picture.
+pub(crate) fn show_explanation_step<W: Playable>(cx: &mut Workspace<W>, line: usize) {
+    cx.view.overlay = Some(Overlay::Why(line));
+    cx.overlay_details.position_when_asked = Some(cx.session.position_and_branch_end());
+
+    // The prompt has no picture.
+    if !cx.toast_state.is_at_prompt {
+        let is_moment_stored = cx
+            .session
+            .begin_moment_preview(line, request::SHOWN_REQUEST_COUNT);
+        if !is_moment_stored {
+            cx.show_error("This moment is no longer stored, so the picture stays as it is");
+        }
+    }
+    cx.refresh_view();
+}
+
+/// Returns a chain of causes that has `line` as a step, from a row that the line begins or
+/// decides.
+fn find_chain_with_line<W: Playable>(cx: &Workspace<W>, line: usize) -> Option<RowExplanation> {
+    // A filtered Story lists single lines instead of rows.
+    let story = cx.session.story();
+    if story.filter().is_some() {
+        return None;
+    }
+
+    // The line can be later than the shown moment, but the chain must include it.
+    let passed_lines = passed_line_count(cx).max(line + 1);
+    let outlook = story.outlook(cx.session.snapshot());
+    subject::find_rows_begun_or_decided_by(story, line)
+        .into_iter()
+        .map(|row| RowExplanation::for_row(story, row, passed_lines, &outlook))
+        .find(|chain| chain.step_index_of_line(line).is_some())
+}
+
+/// Explains something in the picture, such as a server, an entry or a message. `asked_in` is
+/// the view to return to.
+pub(crate) fn explain_subject<W: Playable>(
+    cx: &mut Workspace<W>,
+    subject: Explainable,
+    asked_in: Option<AskedIn>,
+) {
+    let cluster = cx.session.snapshot();
+    let story = cx.session.story();
+    let passed_lines = &story[..passed_line_count(cx)];
+
+    match explanation::explain_cause_of_subject(subject, cluster, story.names(), passed_lines) {
+        Ok(because) => {
+            cx.overlay_details.arrival = MessageArrivalPreview::for_message(subject, cluster);
+            cx.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
+        }
+        Err(error) => cx.show_error(error),
+    }
+}
+
+/// Closes the explanation, and goes to the moment of the selected step, if it has steps.
+pub(crate) fn go_to_explained_step<W: Playable>(cx: &mut Workspace<W>) {
+    let Some(Overlay::Why(line)) = cx.view.overlay else {
+        return panes::close_overlay(cx);
+    };
+
+    cx.view.overlay = None;
+    if cx.session.journey().cursor != Some(line) {
+        let has_arrived = cx.session.go_to_line(line);
+        travel::pause_and_report_jump(cx, has_arrived);
+    }
+}
+
+/// Explains what is selected in the logs or in the message list. Closing the explanation
+/// returns there.
+pub(crate) fn explain_selection<W: Playable>(cx: &mut Workspace<W>) {
+    if let Some(Overlay::Point(cursor)) = cx.view.overlay {
+        return explain_at_log_cursor(cx, cursor);
+    }
+    let Some(Overlay::Messages(list)) = &mut cx.view.overlay else {
+        return;
+    };
+
+    let cluster = cx.session.snapshot();
+    list.settle(cluster);
+    let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
+        return cx.show_notice("There is nothing to select");
+    };
+
+    let subject = explanation::thing_of(cluster, event);
+    let asked_in = AskedIn::Messages(*list);
+    explain_subject(cx, subject, Some(asked_in));
+}
+
+/// Explains the selected server's entry at the cursor, or the server itself for `None`.
+pub(crate) fn explain_at_log_cursor<W: Playable>(cx: &mut Workspace<W>, cursor: Option<LogIndex>) {
+    let Some(node) = cx.view.selected(cx.session.snapshot()) else {
+        return;
+    };
+
+    let subject = match cursor {
+        Some(index) => Explainable::Entry { node, index },
+        None => Explainable::Node(node),
+    };
+    explain_subject(cx, subject, Some(AskedIn::Logs(cursor)));
+}
