@@ -18,15 +18,12 @@ mod key_bar;
 mod keys;
 mod layout;
 pub(crate) mod line_runner;
-mod open_dialog;
 mod opening;
 mod overlay;
 mod pointer;
 mod possible;
 pub(crate) mod repl;
 mod reseed;
-mod save_dialog;
-pub(crate) mod search;
 pub(crate) mod start;
 mod update;
 mod windows;
@@ -162,7 +159,7 @@ impl<W: Playable> App<W> {
         let overlay = self.workspace.view.overlay.as_ref();
         FrameInput {
             slide: self.activity.shown_slide(&self.workspace.view),
-            search: self.active_search(),
+            search: self.windows.active_search(&self.workspace),
             arrival_preview: self
                 .workspace
                 .overlay_details
@@ -258,7 +255,12 @@ impl<W: Playable> App<W> {
     /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
     pub fn draw(&self, help: &[KeyHint], frame: &mut ratatui::Frame<'_>) {
         let key_bar = self.key_bar_hints(frame.area().width);
-        draw_frame(&self.frame_input(), &self.help_rows(help), &key_bar, frame);
+        draw_frame(
+            &self.frame_input(),
+            &self.windows.help_rows(&self.workspace, help),
+            &key_bar,
+            frame,
+        );
     }
 
     /// Writes a picture of the current screen to a file.

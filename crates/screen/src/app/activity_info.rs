@@ -53,7 +53,7 @@ impl<W: Playable> App<W> {
                 UserActivity::Free(free) => free.next_turn_of_notes(&self.workspace.view),
                 _ => None,
             },
-            shows_keys: self.mode() == Mode::Help && self.active_search().is_none(),
+            shows_keys: self.mode() == Mode::Help && self.windows.active_search(&self.workspace).is_none(),
             offers_name: self
                 .windows
                 .save_dialog

@@ -11,7 +11,7 @@ impl<W: Playable> App<W> {
     /// Returns the hints for a key bar of this width.
     pub(super) fn key_bar_hints(&self, width: u16) -> Vec<KeyHint> {
         // The search window lists its keys itself.
-        if self.active_search().is_some() {
+        if self.windows.active_search(&self.workspace).is_some() {
             return Vec::new();
         }
 

@@ -230,9 +230,9 @@ impl<W: Playable> App<W> {
 
     fn count_help_pages(&self) -> usize {
         let help = draw::HelpContent {
-            rows: &self.help_rows(&self.keys()),
+            rows: &self.windows.help_rows(&self.workspace, &self.keys()),
             lecture_keys: &keymap::list_lecture_keys(&self.frame_input()),
-            lists_commands: self.is_help_listing_commands(),
+            lists_commands: self.windows.is_help_listing_commands(&self.workspace),
         };
         help.count_pages(self.workspace.screen_area())
     }

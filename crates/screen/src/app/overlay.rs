@@ -112,8 +112,10 @@ impl<W: Playable> App<W> {
             Question::Point => {
                 selected.map(|_| Overlay::Point(log_cursor::last_index_of_selected_server(&self.workspace)))
             }
-            Question::Save => Some(Overlay::Save(self.new_save_dialog())),
-            Question::Open => Some(Overlay::Open(self.autosave_and_build_open_dialog())),
+            Question::Save => Some(Overlay::Save(self.windows.new_save_dialog(&self.workspace))),
+            Question::Open => Some(Overlay::Open(
+                self.windows.autosave_and_build_open_dialog(&mut self.workspace),
+            )),
         };
 
         let previous = std::mem::replace(&mut self.workspace.view.overlay, overlay);
@@ -171,14 +173,15 @@ impl<W: Playable> App<W> {
         };
 
         if let Some(overlay) = &self.workspace.view.overlay
-            && let Some(error) = find_paste_error(overlay, self.active_search(), &input)
+            && let Some(error) =
+                find_paste_error(overlay, self.windows.active_search(&self.workspace), &input)
         {
             self.workspace.show_error(error);
             return None;
         }
 
         // A search sees the input before the window that shows it.
-        match self.handle_search_input(input) {
+        match self.windows.handle_search_input(&mut self.workspace, input) {
             ControlFlow::Continue(input) => self.route_overlay_input(input, help_page_count),
             ControlFlow::Break(follow_up) => follow_up,
         }
@@ -239,9 +242,13 @@ impl<W: Playable> App<W> {
             }
             (Overlay::Palette(_), OverlayInput::Confirm) => return self.submit_palette_line(),
 
-            (Overlay::Open(_), input) => return self.handle_open_dialog_input(input),
+            (Overlay::Open(_), input) => {
+                return self.windows.handle_open_dialog_input(&mut self.workspace, input);
+            }
 
-            (Overlay::Save(_), input) => return self.handle_save_dialog_input(input),
+            (Overlay::Save(_), input) => {
+                return self.windows.handle_save_dialog_input(&mut self.workspace, input);
+            }
 
             (Overlay::Propose(typed_line), OverlayInput::EditLine(edit)) => edit.apply_to(typed_line),
             (

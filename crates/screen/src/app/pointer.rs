@@ -60,8 +60,8 @@ impl<W: Playable> App<W> {
         let area = self.workspace.screen_area();
 
         // While search results are shown, only they react to clicks.
-        if let Some(search) = self.active_search()
-            && !self.is_help_listing_commands()
+        if let Some(search) = self.windows.active_search(&self.workspace)
+            && !self.windows.is_help_listing_commands(&self.workspace)
         {
             let row = draw::search::result_at(search, area, position)?;
             return self.pass_input_to_window(OverlayInput::ClickRow(row));

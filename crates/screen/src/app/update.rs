@@ -184,8 +184,10 @@ impl<W: Playable> App<W> {
             Action::WhyLine(line) => self.windows.explain_story_line(&mut self.workspace, line),
             Action::WhyOf(subject) => why::explain_subject(&mut self.workspace, subject, None),
             Action::WhyChosen => why::explain_selection(&mut self.workspace),
-            Action::Help if self.mode() == Mode::Course => self.open_help(Some(String::new())),
-            Action::Help => self.open_help(None),
+            Action::Help if self.mode() == Mode::Course => {
+                self.windows.open_help(&mut self.workspace, Some(String::new()))
+            }
+            Action::Help => self.windows.open_help(&mut self.workspace, None),
             Action::TurnNotes(step) => self.turn_notes(step),
             Action::Lecture(name) => self.open_or_show_error(Opening::Lecture(name, (1, 1))),
             Action::Learn(action) => self.handle_learn_action(action),
@@ -322,7 +324,7 @@ impl<W: Playable> App<W> {
         slides::watch_current_note(&mut self.workspace, &mut self.activity);
         match intent {
             PaletteIntent::Action(action) => self.dispatch_if_supported(action),
-            PaletteIntent::Help(question) => self.open_help(Some(question)),
+            PaletteIntent::Help(question) => self.windows.open_help(&mut self.workspace, Some(question)),
             PaletteIntent::Each(commands) => self.execute_commands_as_one_undo_step(commands),
             PaletteIntent::EndFaults => self.end_all_faults(),
             PaletteIntent::Open(opening) => self.open_or_show_error(opening),

@@ -5,12 +5,15 @@
 //! reset when the window opens, or read through a method that looks at the overlay first.
 
 pub(crate) mod input;
+pub(crate) mod open_dialog;
+pub(crate) mod save_dialog;
+pub(crate) mod search;
 pub(crate) mod why;
 
 use std::collections::BTreeMap;
 
-use super::open_dialog::OpenDialogState;
-use super::save_dialog::SaveDialogState;
+use crate::app::windows::open_dialog::OpenDialogState;
+use crate::app::windows::save_dialog::SaveDialogState;
 use crate::describe::why::RowExplanation;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;
@@ -20,7 +23,7 @@ use crate::state::view::Overlay;
 /// The private state of each window.
 #[derive(Default)]
 pub(crate) struct WindowStates {
-    pub(super) open_dialog: OpenDialogState,
+    open_dialog: OpenDialogState,
     pub(super) save_dialog: SaveDialogState,
     /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen step.
     explanation: Option<RowExplanation>,
@@ -34,14 +37,6 @@ pub(crate) struct WindowStates {
 }
 
 impl WindowStates {
-    /// Returns the search, if the window of this mode shows one.
-    pub(super) fn search_for_mode(&self, mode: Mode) -> Option<&SearchSession> {
-        match mode {
-            Mode::Help | Mode::Open => self.search.as_ref(),
-            _ => None,
-        }
-    }
-
     /// Prepares the window of `mode`, which an `Action::Ask` has just opened in place of
     /// `previous`.
     pub(super) fn prepare_prompt(&mut self, mode: Mode, previous: Option<Overlay>) {

@@ -311,9 +311,9 @@ impl<W: Playable> App<W> {
                 None => verbs::build_action_buttons(&self.scene(), self.has_undoable_action()),
             },
             slide,
-            search: frame
-                .search
-                .map(|search| dialog::PageSearch::new(search, self.is_help_listing_commands())),
+            search: frame.search.map(|search| {
+                dialog::PageSearch::new(search, self.windows.is_help_listing_commands(&self.workspace))
+            }),
         }
     }
 
@@ -361,8 +361,8 @@ impl<W: Playable> App<W> {
 
     /// Returns the name and the description of each command or search result that the help lists.
     fn list_help_search_choices(&self, search: &SearchSession) -> Vec<(String, String)> {
-        if self.is_help_listing_commands() {
-            let commands = self.help_rows(&[]).into_iter();
+        if self.windows.is_help_listing_commands(&self.workspace) {
+            let commands = self.windows.help_rows(&self.workspace, &[]).into_iter();
             commands.map(|hint| (hint.keys, hint.what)).collect()
         } else {
             let results = search.results.iter().cloned();

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use super::App;
-use super::windows::input::{FollowUp, LineEdit, OverlayInput};
+use super::WindowStates;
 use crate::app::handlers::saving;
+use crate::app::windows::input::{FollowUp, LineEdit, OverlayInput};
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::view::{Host, OpenDialog, OpenRow, Overlay};
 use crate::store::files::ScreenFiles;
+use crate::workspace::Workspace;
 
 /// The rows and previews that the open dialog has read since it was opened.
 #[derive(Default)]
@@ -44,81 +45,6 @@ impl OpenDialogState {
     }
 }
 
-impl<W: Playable> App<W> {
-    /// Lists the saves, and returns a dialog that shows them all.
-    pub(super) fn autosave_and_build_open_dialog(&mut self) -> OpenDialog {
-        // An automatic save renames the older ones, which must not happen while the user chooses.
-        // So save first. A failure can be ignored here, because the header shows it.
-        let is_autosave_on = self.workspace.autosave.saver.clock.is_some();
-        if is_autosave_on && self.workspace.has_work() && self.workspace.files.get().can_save_last() {
-            let _ = self.workspace.flush_autosave();
-        }
-        let mut rows = saving::list_saves(&self.workspace);
-
-        // Insert the lectures before the included scenes. A web page lists the lectures itself.
-        if self.workspace.view.host == Host::Terminal
-            && !self.workspace.machine_vtable().is_custom_machine()
-            && let Some(first_included) = rows.iter().position(|row| !row.is_user_save())
-        {
-            rows.splice(first_included..first_included, OpenRow::included_lectures());
-        }
-
-        self.windows.search = None;
-        self.windows.open_dialog = OpenDialogState {
-            all_rows: rows.clone(),
-            previews: BTreeMap::new(),
-        };
-
-        let mut dialog = OpenDialog {
-            rows,
-            ..OpenDialog::default()
-        };
-        self.windows
-            .open_dialog
-            .load_preview(&mut dialog, self.workspace.files.get());
-        dialog
-    }
-
-    /// Moves the selection, edits the filter, or asks to open a save.
-    pub(super) fn handle_open_dialog_input(&mut self, input: OverlayInput<'_>) -> Option<FollowUp> {
-        let Some(Overlay::Open(dialog)) = &mut self.workspace.view.overlay else {
-            return None;
-        };
-
-        match input {
-            OverlayInput::MoveSelection(step) => {
-                prompt::choose(&mut dialog.chosen, dialog.rows.len(), step);
-                self.refresh_preview();
-            }
-            OverlayInput::EditLine(edit) => {
-                self.windows.open_dialog.edit_filter(dialog, edit);
-                let dialog = dialog.clone();
-                self.update_open_dialog_search(&dialog);
-                self.refresh_preview();
-            }
-            OverlayInput::ClickRow(row) if row < dialog.rows.len() => {
-                dialog.chosen = row;
-                self.refresh_preview();
-            }
-            OverlayInput::Confirm => match find_selected_opening(dialog) {
-                Some(opening) => return Some(FollowUp::Open(opening)),
-                None => self.workspace.show_error("No saves found. Type the path of one."),
-            },
-            OverlayInput::ClickRow(_) | OverlayInput::ClickServer(_) => {}
-        }
-        None
-    }
-
-    /// Updates the preview of the selected save, if the list of saves is on the screen.
-    pub(super) fn refresh_preview(&mut self) {
-        if let Some(Overlay::Open(dialog)) = &mut self.workspace.view.overlay {
-            self.windows
-                .open_dialog
-                .load_preview(dialog, self.workspace.files.get());
-        }
-    }
-}
-
 /// Returns the selected row or the typed path, or `None` if there is neither.
 fn find_selected_opening(dialog: &OpenDialog) -> Option<Opening> {
     let filter_text = dialog.filter.value().trim();
@@ -128,5 +54,83 @@ fn find_selected_opening(dialog: &OpenDialog) -> Option<Opening> {
         // If no row matches, the typed text can be a path.
         None if !filter_text.is_empty() => Some(Opening::Name(filter_text.to_owned())),
         None => None,
+    }
+}
+
+impl WindowStates {
+    /// Lists the saves, and returns a dialog that shows them all.
+    pub(crate) fn autosave_and_build_open_dialog<W: Playable>(
+        &mut self,
+        cx: &mut Workspace<W>,
+    ) -> OpenDialog {
+        // An automatic save renames the older ones, which must not happen while the user chooses.
+        // So save first. A failure can be ignored here, because the header shows it.
+        let is_autosave_on = cx.autosave.saver.clock.is_some();
+        if is_autosave_on && cx.has_work() && cx.files.get().can_save_last() {
+            let _ = cx.flush_autosave();
+        }
+        let mut rows = saving::list_saves(cx);
+
+        // Insert the lectures before the included scenes. A web page lists the lectures itself.
+        if cx.view.host == Host::Terminal
+            && !cx.machine_vtable().is_custom_machine()
+            && let Some(first_included) = rows.iter().position(|row| !row.is_user_save())
+        {
+            rows.splice(first_included..first_included, OpenRow::included_lectures());
+        }
+
+        self.search = None;
+        self.open_dialog = OpenDialogState {
+            all_rows: rows.clone(),
+            previews: BTreeMap::new(),
+        };
+
+        let mut dialog = OpenDialog {
+            rows,
+            ..OpenDialog::default()
+        };
+        self.open_dialog.load_preview(&mut dialog, cx.files.get());
+        dialog
+    }
+
+    /// Moves the selection, edits the filter, or asks to open a save.
+    pub(crate) fn handle_open_dialog_input<W: Playable>(
+        &mut self,
+        cx: &mut Workspace<W>,
+        input: OverlayInput<'_>,
+    ) -> Option<FollowUp> {
+        let Some(Overlay::Open(dialog)) = &mut cx.view.overlay else {
+            return None;
+        };
+
+        match input {
+            OverlayInput::MoveSelection(step) => {
+                prompt::choose(&mut dialog.chosen, dialog.rows.len(), step);
+                self.refresh_preview(cx);
+            }
+            OverlayInput::EditLine(edit) => {
+                self.open_dialog.edit_filter(dialog, edit);
+                let dialog = dialog.clone();
+                self.update_open_dialog_search(cx, &dialog);
+                self.refresh_preview(cx);
+            }
+            OverlayInput::ClickRow(row) if row < dialog.rows.len() => {
+                dialog.chosen = row;
+                self.refresh_preview(cx);
+            }
+            OverlayInput::Confirm => match find_selected_opening(dialog) {
+                Some(opening) => return Some(FollowUp::Open(opening)),
+                None => cx.show_error("No saves found. Type the path of one."),
+            },
+            OverlayInput::ClickRow(_) | OverlayInput::ClickServer(_) => {}
+        }
+        None
+    }
+
+    /// Updates the preview of the selected save, if the list of saves is on the screen.
+    pub(crate) fn refresh_preview<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+        if let Some(Overlay::Open(dialog)) = &mut cx.view.overlay {
+            self.open_dialog.load_preview(dialog, cx.files.get());
+        }
     }
 }
