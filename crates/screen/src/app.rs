@@ -19,7 +19,6 @@ mod keys;
 mod layout;
 pub(crate) mod line_runner;
 mod opening;
-mod overlay;
 mod pointer;
 mod possible;
 pub(crate) mod repl;

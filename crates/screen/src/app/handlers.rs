@@ -10,6 +10,7 @@ pub(crate) mod links;
 pub(crate) mod log_cursor;
 pub(crate) mod messages;
 pub(crate) mod panes;
+pub(crate) mod prompts;
 pub(crate) mod quitting;
 pub(crate) mod saving;
 pub(crate) mod travel;

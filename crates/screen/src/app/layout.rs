@@ -225,7 +225,8 @@ impl<W: Playable> App<W> {
     /// Passes input to the open window. The number of the help's pages depends on the layout.
     pub(super) fn pass_input_to_window(&mut self, input: OverlayInput<'_>) -> Option<FollowUp> {
         let help_page_count = self.count_help_pages();
-        self.handle_overlay_input(input, help_page_count)
+        self.windows
+            .handle_overlay_input(&mut self.workspace, input, help_page_count)
     }
 
     fn count_help_pages(&self) -> usize {

@@ -60,8 +60,6 @@ pub(super) struct NavigationHistory {
     pub(super) action_count: u64,
     /// The answers that `u` restores, newest last.
     pub(super) replaced_answers: Vec<ReplacedAnswer>,
-    /// True while the user types an answer after selecting its question in the task panel.
-    pub(super) is_answering_from_panel: bool,
     /// The latest navigation, until the web page takes it.
     pub(super) pending_navigation: Option<Navigation>,
 }

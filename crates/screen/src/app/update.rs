@@ -32,8 +32,10 @@ use crate::app::handlers::links;
 use crate::app::handlers::log_cursor;
 use crate::app::handlers::messages;
 use crate::app::handlers::panes;
+use crate::app::handlers::prompts;
 use crate::app::handlers::quitting;
 use crate::app::handlers::travel;
+use crate::app::windows::command_palette;
 use crate::app::windows::why;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
@@ -178,7 +180,7 @@ impl<W: Playable> App<W> {
                 if question == Question::Point {
                     self.reveal_last_entry();
                 }
-                self.open_overlay(question);
+                self.windows.open_overlay(&mut self.workspace, question);
             }
             Action::Why => self.windows.explain_current_moment(&mut self.workspace),
             Action::WhyLine(line) => self.windows.explain_story_line(&mut self.workspace, line),
@@ -235,23 +237,26 @@ impl<W: Playable> App<W> {
                 exports::export_animation(&mut self.workspace, &file, stretch, steps, slide);
             }
             Action::Grade => homework::grade_task(&mut self.workspace),
-            Action::Answer(question, text) => self.answer_question(question, &text),
-            Action::EditAnswer(question) => self.edit_answer(question),
+            Action::Answer(question, text) => {
+                self.windows.return_to_task_panel(&mut self.workspace);
+                self.answer_question(question, &text);
+            }
+            Action::EditAnswer(question) => self.windows.edit_answer(&mut self.workspace, question),
             Action::Student(name) => self.restart_task_for_student(name),
             Action::HandIn => homework::export_solution(&mut self.workspace),
             Action::Export(name) => self.export_screenshot(&name),
             Action::Confirm => return self.pass_input_to_window(OverlayInput::Confirm),
             Action::Choose(step) => return self.pass_input_to_window(OverlayInput::MoveSelection(step)),
-            Action::Complete => self.complete_palette_line(),
+            Action::Complete => command_palette::complete_palette_line(&mut self.workspace),
             Action::Edit(request) => {
                 return self.pass_input_to_window(OverlayInput::EditLine(LineEdit::Key(request)));
             }
             Action::Paste(text) => {
                 return self.pass_input_to_window(OverlayInput::EditLine(LineEdit::Paste(&text)));
             }
-            Action::MoveIntoGroup(id) => self.move_server_into_partition_group(id),
-            Action::NewGroup => self.add_partition_group(),
-            Action::LinkTo(id) => self.confirm_link_prompt(id),
+            Action::MoveIntoGroup(id) => prompts::move_server_into_partition_group(&mut self.workspace, id),
+            Action::NewGroup => prompts::add_partition_group(&mut self.workspace),
+            Action::LinkTo(id) => prompts::confirm_link_prompt(&mut self.workspace, id),
             Action::Press(place) => return self.handle_mouse_press(place),
             Action::Drag(place) => self.handle_mouse_drag(place),
             Action::Release(place) => self.handle_mouse_release(place),
@@ -277,7 +282,7 @@ impl<W: Playable> App<W> {
                 let selected_candidate = palette.selected.and_then(|row| palette.candidates.get(row));
                 let line = selected_candidate.map_or(palette.input.value(), |candidate| &candidate.words);
                 self.with_typed_verb(line, |app| app.dispatch_if_supported(action));
-                self.report_line_result(*closed_palette);
+                command_palette::report_line_result(&mut self.workspace, *closed_palette);
             }
             FollowUp::Open(opening) => self.open_or_show_error(opening),
             FollowUp::VisitSearchResult(line) => self.visit_search_result(line),

@@ -4,8 +4,10 @@
 //! `view.overlay` alone says which window is open. The state of a closed window is stale. So it is
 //! reset when the window opens, or read through a method that looks at the overlay first.
 
+pub(crate) mod command_palette;
 pub(crate) mod input;
 pub(crate) mod open_dialog;
+mod routing;
 pub(crate) mod save_dialog;
 pub(crate) mod search;
 pub(crate) mod why;
@@ -32,6 +34,8 @@ pub(crate) struct WindowStates {
     pub(super) search: Option<SearchSession>,
     /// The window that the palette has replaced. `:export` shows it again.
     pub(super) behind_palette: Option<Overlay>,
+    /// True while the user types an answer after selecting its question in the task panel.
+    is_answering_from_panel: bool,
     /// The lines that were entered in each prompt. They are kept when the prompt closes.
     pub(super) input_histories: BTreeMap<Mode, History>,
 }

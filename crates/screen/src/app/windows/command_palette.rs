@@ -1,0 +1,228 @@
+//! The palette: completes and submits its line, and shows the feedback on it. The answers to the
+//! questions of a task are typed there, too.
+
+use raft_play_files::lesson::CommandKind;
+
+use super::WindowStates;
+use crate::app::handlers::homework;
+use crate::app::windows::input::{ClosedPalette, FollowUp};
+use crate::app::windows::why;
+use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::describe::command_prefix::CommandPrefix;
+use crate::input::palette::{self, CommandFeedback, CommandScope, Entered};
+use crate::state::action::Action;
+use crate::state::assignment::Asked;
+use crate::state::prompt::History;
+use crate::state::view::PaletteRow;
+use crate::state::view::{Overlay, Palette};
+use crate::workspace::Workspace;
+
+/// Completes the line in the palette with the highlighted candidate.
+pub(crate) fn complete_palette_line<W: Playable>(cx: &mut Workspace<W>) {
+    with_palette(cx, palette::complete_typed_line);
+}
+
+/// Calls `change` on the open palette, and returns its result. Returns `None` if no palette is
+/// open.
+pub(crate) fn with_palette<W: Playable, T>(
+    cx: &mut Workspace<W>,
+    change: impl FnOnce(&mut Palette, &CommandScope<'_>) -> T,
+) -> Option<T> {
+    // Take the palette out of the view meanwhile, because the scope borrows all of `self`.
+    match cx.view.overlay.take() {
+        Some(Overlay::Palette(mut palette)) => {
+            let result = change(&mut palette, &cx.command_scope());
+            add_answer_hints(cx, &mut palette);
+            cx.view.overlay = Some(Overlay::Palette(palette));
+            Some(result)
+        }
+        other_overlay => {
+            cx.view.overlay = other_overlay;
+            None
+        }
+    }
+}
+
+impl WindowStates {
+    /// Handles `Enter` in the palette: parses its line, closes it, and asks to execute the line.
+    pub(crate) fn submit_palette_line<W: Playable>(&self, cx: &mut Workspace<W>) -> Option<FollowUp> {
+        let Entered::Run(action) = with_palette(cx, palette::handle_enter)? else {
+            return None;
+        };
+        let Some(Overlay::Palette(palette)) = cx.view.overlay.take() else {
+            return None;
+        };
+
+        let feedback = prepare_command_feedback(cx, &palette);
+        if matches!(action, Action::Export(_)) {
+            self.restore_window_behind_palette(cx);
+        }
+        Some(FollowUp::RunLine(
+            action,
+            Box::new(ClosedPalette { palette, feedback }),
+        ))
+    }
+
+    /// Shows the window that the palette has replaced, so that an export includes it.
+    fn restore_window_behind_palette<W: Playable>(&self, cx: &mut Workspace<W>) {
+        match self.behind_palette.clone() {
+            Some(Overlay::Why(line)) => why::show_explanation_step(cx, line),
+            window => cx.view.overlay = window,
+        }
+    }
+
+    /// Reopens the task panel if the user has chosen the question there. Without the panel, the
+    /// letters of the next answer would run as keys.
+    pub(crate) fn return_to_task_panel<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+        let is_from_panel = std::mem::take(&mut self.is_answering_from_panel);
+        if is_from_panel && let Some(assignment) = &cx.view.assignment {
+            let progress = assignment.to_task_progress(CommandPrefix::Colon);
+            cx.view.overlay = Some(Overlay::Task(Box::new(progress)));
+        }
+    }
+
+    /// Opens the palette with the current answer to a question.
+    pub(crate) fn edit_answer<W: Playable>(&mut self, cx: &mut Workspace<W>, question_number: usize) {
+        let Some(question) = homework::find_question(cx, question_number) else {
+            return cx.show_error(format!("There is no question {question_number}"));
+        };
+        let question_text = question.text.clone();
+
+        let line = format!("answer {question_number} {}", question.answer);
+        let mut palette = palette::open_with_text(&line, &cx.command_scope());
+        add_answer_hints(cx, &mut palette);
+
+        self.behind_palette = cx.view.overlay.replace(Overlay::Palette(palette));
+        self.is_answering_from_panel = true;
+        cx.show_notice(question_text);
+    }
+}
+
+/// Shows the feedback on the line that was executed, or opens the palette again if it was refused.
+pub(crate) fn report_line_result<W: Playable>(cx: &mut Workspace<W>, closed_palette: ClosedPalette) {
+    append_feedback_to_toast(cx, closed_palette.feedback);
+    reopen_palette_if_refused(cx, closed_palette.palette);
+}
+
+/// Returns the sentences to show after the typed line has succeeded or was refused, e.g.
+/// `That was :crash 2` for a synonym. A candidate from the list gets none.
+fn prepare_command_feedback<W: Playable>(cx: &Workspace<W>, palette: &Palette) -> CommandFeedback {
+    if palette.selected.is_some() {
+        return CommandFeedback::default();
+    }
+    let mut feedback = palette::prepare_command_feedback(palette.input.value(), &cx.command_scope());
+
+    // The advice after a refusal is to crash a server and restart it, which a task may forbid.
+    let can_follow_advice = cx.view.permits(CommandKind::Crash) && cx.view.permits(CommandKind::Restart);
+    if !can_follow_advice {
+        feedback.on_refusal = None;
+    }
+    feedback
+}
+
+/// Moves an error toast into the palette and opens it again, so that the user can correct the
+/// refused command.
+fn reopen_palette_if_refused<W: Playable>(cx: &mut Workspace<W>, mut palette: Palette) {
+    // Logs that Raft can't reach are not refused: they open with a verdict.
+    if cx.view.overlay.is_some() || cx.toast_state.verdict.is_some() {
+        return;
+    }
+
+    let refusal = cx.view.toast.take_if(|toast| toast.is_error);
+    if let Some(toast) = refusal {
+        palette.error = Some(toast.text);
+        cx.view.overlay = Some(Overlay::Palette(palette));
+    }
+}
+
+/// Adds the feedback on a typed line to the toast that the line has caused. If there is no
+/// toast, shows the feedback alone, unless the line has opened a window.
+fn append_feedback_to_toast<W: Playable>(cx: &mut Workspace<W>, feedback: CommandFeedback) {
+    let is_refused = cx.view.toast.as_ref().is_some_and(|toast| toast.is_error);
+    let sentence = if is_refused {
+        feedback.on_refusal
+    } else {
+        feedback.on_success
+    };
+    let Some(sentence) = sentence else {
+        return;
+    };
+
+    if let Some(toast) = &mut cx.view.toast {
+        append_sentence(&mut toast.text, &sentence);
+        if let Some(text) = &mut toast.for_buttons {
+            append_sentence(text, &sentence);
+        }
+    } else if cx.view.overlay.is_none() {
+        cx.show_notice(sentence);
+    }
+}
+
+/// Helps with an `answer` command in the palette. For `answer 2`, lists the possible answers.
+/// For `answer 2 xyz`, shows what is wrong with the format of `xyz`, if anything.
+fn add_answer_hints<W: Playable>(cx: &Workspace<W>, palette: &mut Palette) {
+    let line = palette.input.value();
+
+    // Until the answer has its first character, the line does not parse as a command.
+    if let Some(arguments) = line.strip_prefix("answer ")
+        && let Ok(question_number) = arguments.trim().parse()
+        && let Some(question) = homework::find_question(cx, question_number)
+    {
+        palette.candidates = list_answer_candidates(question_number, question);
+        return;
+    }
+
+    if let Ok(Action::Answer(question_number, answer)) = palette::parse_action(line, &cx.command_scope())
+        && let Some(format_problem) = homework::find_answer_format_error(cx, question_number, &answer)
+        && let Some(first_row) = palette.candidates.first_mut()
+    {
+        first_row.explanation = format_problem;
+    }
+}
+
+/// Returns one palette row per choice, e.g. `answer 2 a`, or `answer 2 ANSWER` for a free answer.
+fn list_answer_candidates(question_number: usize, question: &Asked) -> Vec<PaletteRow> {
+    let new_row = |answer: &str, explanation: &str| PaletteRow {
+        words: format!("answer {question_number} {answer}"),
+        explanation: explanation.to_owned(),
+        key: None,
+    };
+    if question.choices.is_empty() {
+        return vec![new_row("ANSWER", &question.expects)];
+    }
+
+    let mut rows = Vec::new();
+    for (letter, choice) in ('a'..='z').zip(&question.choices) {
+        if question.has_letters {
+            rows.push(new_row(&letter.to_string(), choice));
+        } else {
+            rows.push(new_row(choice, choice));
+        }
+    }
+    rows
+}
+
+/// Appends a sentence to `text`, with exactly one full stop between them.
+fn append_sentence(text: &mut String, sentence: &str) {
+    let separator = if text.is_empty() { "" } else { ". " };
+    *text = format!("{}{separator}{sentence}", text.trim_end_matches('.'));
+}
+
+/// Handles `↑` or `↓` in the palette. The input history is above the list of candidates, so the
+/// keys walk through it while no candidate is selected.
+///
+/// Returns true if the step was within the list, which leaves the typed line unchanged.
+pub(super) fn step_palette_history_or_selection(
+    palette: &mut Palette,
+    history: &mut History,
+    step: Step,
+) -> bool {
+    if palette.selected.is_none() {
+        let has_recalled_line = history.walk(step, &mut palette.input);
+        if has_recalled_line {
+            return false;
+        }
+    }
+    palette::select(palette, step)
+}
