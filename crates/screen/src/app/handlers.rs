@@ -12,5 +12,6 @@ pub(crate) mod messages;
 pub(crate) mod panes;
 pub(crate) mod prompts;
 pub(crate) mod quitting;
+pub(crate) mod reachability;
 pub(crate) mod saving;
 pub(crate) mod travel;

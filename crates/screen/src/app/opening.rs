@@ -23,6 +23,7 @@ use crate::activity::free::FreePlay;
 use crate::activity::lecture::LectureActivity;
 use crate::app::activity_handlers::recovery;
 use crate::app::activity_handlers::refresh;
+use crate::app::handlers::reachability;
 use crate::cluster::session::{DataFolderSyncTarget, Playable};
 use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::view::{Host, Notes, Pace, Selection};
@@ -312,7 +313,7 @@ impl<W: Playable> App<W> {
             let mut free_play = Box::<FreePlay>::default();
             free_play.has_typed_logs = true;
             self.activity = UserActivity::Free(free_play);
-            self.check_and_show_reachability(&state);
+            reachability::check_and_show_reachability(&mut self.workspace, &state);
             if let Some(question) = question {
                 self.answer_possibility_question(question);
             }
@@ -338,7 +339,7 @@ impl<W: Playable> App<W> {
         }
 
         self.workspace.pending_run_replay.run = files.take_run_to_repeat();
-        self.warn_if_start_is_unreachable();
+        reachability::warn_if_start_is_unreachable(&mut self.workspace);
         recovery::begin_recovering_past(&mut self.workspace, &mut self.activity, pose.unwrap_or_default());
         refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_consensus::types::{LogIndex, NodeId, Term, VirtualTime};
 use raft_play_files::__private::{EditedServer, labelled, typed};
 use raft_play_files::possible;
-use raft_play_files::possible::{Answer, Question, State, Verdict};
+use raft_play_files::possible::{Answer, Question, State};
 use raft_play_files::save::SavedRun;
 use raft_simulator::__private::ServerNames;
 
@@ -14,6 +14,7 @@ use super::App;
 use super::opening::NavigationKind;
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
+use crate::app::handlers::reachability;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::action::{LogEdit, Outcome};
@@ -22,7 +23,6 @@ use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
 use crate::store::files::ClusterSource;
 use crate::store::open::ResolvedOpenRequest;
-use crate::workspace::toast::CanThisHappenVerdict;
 
 /// The wall time limit for a search on a web page, where `Esc` can't interrupt it.
 const PAGE_SEARCH_LIMIT: Duration = Duration::from_secs(3);
@@ -35,115 +35,12 @@ struct SearchOutcome {
 }
 
 impl<W: Playable> App<W> {
-    /// Shows a warning if Raft can't reach the state that was opened.
-    pub(super) fn warn_if_start_is_unreachable(&mut self) {
-        if !self.workspace.session.has_impossible_start() {
-            return;
-        }
-
-        if let Some(reason) = possible::objection(self.workspace.session.snapshot()) {
-            self.show_unreachable_verdict(&self.workspace.server_names().replace_usual_names(&reason));
-        }
-    }
-
     /// Opens a cluster with the logs that the user has typed.
     pub(super) fn open_typed_logs(&mut self, state: State) {
         match self.open(Opening::Logs(state, None)) {
             Ok(()) => self.workspace.session.count_user_action(),
             Err(error) => self.workspace.show_error(error),
         }
-    }
-
-    /// Returns `state` with the labels of the current run, such as its server names.
-    fn apply_current_labels(&self, state: State) -> State {
-        let labels = self
-            .workspace
-            .session
-            .story()
-            .labels()
-            .cloned()
-            .unwrap_or_default();
-        typed::with_labels(state, labels)
-    }
-
-    /// Runs a short search, and tells the user whether Raft can reach the typed logs.
-    pub(super) fn check_and_show_reachability(&mut self, state: &State) {
-        // The answer must use the names on the screen, which are not always the typed ones.
-        let unnamed_state = typed::without_custom_names(state.clone());
-        let mut may_search_longer = || false;
-        let Ok(answer) = possible::ask_of_logs(&unnamed_state, Question::Occurs, &mut may_search_longer)
-        else {
-            return;
-        };
-
-        let remarks = self.format_state_remarks(state);
-        match answer.answer {
-            Verdict::Yes => {
-                let colon = self.workspace.toast_state.command_prefix();
-                self.workspace.show_notice_with_keys(
-                    format!("This state is possible.{remarks} {colon}possible shows how, and e edits it"),
-                    format!("This state is possible.{remarks}"),
-                );
-                self.store_verdict("This state is possible.", remarks.trim_start());
-            }
-            Verdict::Never if typed::can_occur_in_larger_cluster(&unnamed_state) => {
-                const HEADLINE: &str = "These logs occur only in a larger cluster.";
-                let advice = format!("`/ ?` adds a server.{remarks}");
-                self.workspace.show_notice(format!("{HEADLINE} {advice}"));
-                self.store_verdict(HEADLINE, &advice);
-            }
-            Verdict::Never => {
-                let reason = self.workspace.server_names().replace_usual_names(&answer.reason);
-                self.show_unreachable_verdict(&format!("{reason}{remarks}"));
-            }
-            _ => {
-                let text = "A short search found no run that leads to this state, and no reason against one";
-                self.workspace.show_notice(text);
-                self.store_verdict(text, "");
-            }
-        }
-    }
-
-    /// Returns the remarks on typed logs, each after a space, e.g. ` The key 1 picks S0.`
-    fn format_state_remarks(&self, state: &State) -> String {
-        let mut remarks = typed::list_parser_remarks(state);
-        if let Some(legend) = typed::describe_fill_ins_for_unknown_logs(state) {
-            remarks.push(legend);
-        }
-
-        // Ask the cluster and not `state`, because an edit keeps the votes of a run.
-        if let Ok(opened_state) = possible::plain_state(self.workspace.session.snapshot()) {
-            remarks.extend(typed::describe_implied_votes(
-                &self.apply_current_labels(opened_state),
-            ));
-        }
-
-        // The keys count servers from 1, even if their names count from 0.
-        if let Some(first_name) = self.workspace.server_names().custom_name(NodeId::new(1))
-            && first_name.ends_with('0')
-        {
-            remarks.push(format!("The key 1 picks {first_name}."));
-        }
-
-        remarks.iter().flat_map(|remark| [" ", remark]).collect()
-    }
-
-    /// Shows an error that Raft can't reach the current state. It stays until the user acts.
-    fn show_unreachable_verdict(&mut self, reason: &str) {
-        const HEADLINE: &str = "Raft can't reach this state.";
-        self.workspace.show_lasting_error(format!("{HEADLINE} {reason}"));
-        self.store_verdict(HEADLINE, reason);
-    }
-
-    /// Stores the current toast's headline and reason separately, for the web page. Must be called
-    /// after the toast is shown, because a new toast clears the verdict.
-    fn store_verdict(&mut self, headline: &str, reason: &str) {
-        let toast = self.workspace.view.toast.as_ref();
-        self.workspace.toast_state.verdict = toast.map(|toast| CanThisHappenVerdict {
-            headline: headline.to_owned(),
-            reason: reason.to_owned(),
-            is_bad: toast.is_error,
-        });
     }
 
     /// Edits the selected server at the cursor in the logs, or shows why that is impossible.
@@ -190,7 +87,7 @@ impl<W: Playable> App<W> {
         };
 
         // A round trip through text drops the state's votes, and checks its limits.
-        let state_text = format!("{:#}", self.apply_current_labels(state));
+        let state_text = format!("{:#}", reachability::apply_current_labels(&self.workspace, state));
         let state: State = state_text.parse()?;
 
         self.reopen_with_edited_server(&edited_server, state)?;
@@ -268,7 +165,7 @@ impl<W: Playable> App<W> {
     /// Answers a question that the palette could not parse, e.g. because it uses custom server
     /// names.
     pub(super) fn answer_typed_question(&mut self, text: &str) {
-        let labelled_state = self.apply_current_labels(State::default());
+        let labelled_state = reachability::apply_current_labels(&self.workspace, State::default());
         match typed::parse_question_about(&labelled_state, text) {
             Ok(parsed) => self.search_and_show_answer(parsed.question, parsed.fallback_notice()),
             Err(error) => self.workspace.show_error(error),
@@ -333,7 +230,11 @@ impl<W: Playable> App<W> {
         let (verdict, reason) = answer.headline();
         let headline = format!("{heading} {}", names.replace_usual_names(&verdict));
         let reason = names.replace_usual_names(&reason);
-        self.store_verdict(headline.trim_end(), &format!("{reason}{button_hint}"));
+        reachability::store_verdict(
+            &mut self.workspace,
+            headline.trim_end(),
+            &format!("{reason}{button_hint}"),
+        );
     }
 
     /// Searches until the question is answered, the user stops the search, or a web page runs out
@@ -391,8 +292,12 @@ impl<W: Playable> App<W> {
 
         // The page's address holds the logs and the question. Read the logs before they are
         // replaced.
-        let question_opening = possible::plain_state(self.workspace.session.snapshot())
-            .map(|state| Opening::Logs(self.apply_current_labels(state), Some(question)));
+        let question_opening = possible::plain_state(self.workspace.session.snapshot()).map(|state| {
+            Opening::Logs(
+                reachability::apply_current_labels(&self.workspace, state),
+                Some(question),
+            )
+        });
 
         let run = labelled(
             SavedRun::from(save),
