@@ -7,22 +7,17 @@
 
 mod activity_handlers;
 mod activity_info;
-mod autosave;
-mod course;
 mod handlers;
 pub(crate) mod handout;
-mod homework;
 pub(crate) mod host_functions;
 mod host_methods;
 mod key_bar;
 mod keys;
 mod layout;
 pub(crate) mod line_runner;
-mod opening;
+mod navigator;
 mod pointer;
-mod possible;
 pub(crate) mod repl;
-mod reseed;
 pub(crate) mod start;
 mod update;
 mod windows;
@@ -30,7 +25,8 @@ mod windows;
 use raft_play_files::lesson::Step as Note;
 
 pub(crate) use self::activity_info::ActivityInfo;
-pub use self::opening::Navigation;
+pub use self::navigator::Navigation;
+use self::navigator::Navigator;
 use self::pointer::MousePressTarget;
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
@@ -60,8 +56,7 @@ pub use crate::workspace::pending::AppRequest;
 /// The application: a cluster, the user's view of it, and the saves.
 pub struct App<W: Playable> {
     pub(crate) workspace: Workspace<W>,
-    activity: UserActivity,
-    navigation_history: opening::NavigationHistory,
+    pub(crate) navigator: Navigator,
     pub(crate) windows: windows::WindowStates,
 
     pending_keys: keys::PendingKeys,
@@ -140,8 +135,7 @@ impl<W: Playable> App<W> {
 
         Self {
             workspace: Workspace::new(session, view, files),
-            activity: UserActivity::Free(free_play),
-            navigation_history: opening::NavigationHistory::default(),
+            navigator: Navigator::new(UserActivity::Free(free_play)),
             windows: windows::WindowStates::default(),
             pending_keys: keys::PendingKeys::default(),
             drag_start: None,
@@ -157,7 +151,7 @@ impl<W: Playable> App<W> {
     pub(crate) fn frame_input(&self) -> FrameInput<'_> {
         let overlay = self.workspace.view.overlay.as_ref();
         FrameInput {
-            slide: self.activity.shown_slide(&self.workspace.view),
+            slide: self.navigator.activity.shown_slide(&self.workspace.view),
             search: self.windows.active_search(&self.workspace),
             arrival_preview: self
                 .workspace
@@ -167,7 +161,10 @@ impl<W: Playable> App<W> {
             is_unsaved: self.unsaved().is_some(),
             offers_previous_name: self.windows.save_dialog.offers_name(overlay),
             scene_to_overwrite: self.workspace.overlay_details.scene_to_overwrite(overlay),
-            resumes_lecture: self.activity.resumes_lecture(&self.workspace.view, Step::Forward),
+            resumes_lecture: self
+                .navigator
+                .activity
+                .resumes_lecture(&self.workspace.view, Step::Forward),
             ..FrameInput::from_session_with_preview(&self.workspace.session, &self.workspace.view)
         }
     }
@@ -179,17 +176,19 @@ impl<W: Playable> App<W> {
 
     /// Returns true if the notes are the hints for a user's first cluster.
     pub fn has_first_steps(&self) -> bool {
-        self.activity.has_first_steps()
+        self.navigator.activity.has_first_steps()
     }
 
     /// Returns what `PgDn` does next. `None` if no lecture runs.
     pub fn next_turn(&self) -> Option<NextTurn> {
-        self.activity.next_page_down_effect(&self.workspace.view)
+        self.navigator
+            .activity
+            .next_page_down_effect(&self.workspace.view)
     }
 
     /// Returns true while a note of the lecture is being played.
     pub fn is_playing_note(&self) -> bool {
-        self.activity.is_playing_note()
+        self.navigator.activity.is_playing_note()
     }
 
     /// Returns the saves that can be opened.

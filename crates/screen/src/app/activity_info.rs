@@ -6,7 +6,6 @@ use super::App;
 use crate::activity::UserActivity;
 use crate::activity::playback::NextTurn;
 use crate::cluster::session::Playable;
-use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::workspace::toast::CanThisHappenVerdict;
 
@@ -42,14 +41,15 @@ impl<W: Playable> App<W> {
         };
 
         ActivityInfo {
-            activity: self.activity.kind_name(),
-            has_typed_logs: self.activity.has_typed_logs(),
+            activity: self.navigator.activity.kind_name(),
+            has_typed_logs: self.navigator.activity.has_typed_logs(),
             may_ask: self
+                .navigator
                 .activity
                 .check_may_ask_possibility(&self.workspace.view)
                 .is_ok(),
             verdict,
-            note_turn: match &self.activity {
+            note_turn: match &self.navigator.activity {
                 UserActivity::Free(free) => free.next_turn_of_notes(&self.workspace.view),
                 _ => None,
             },
@@ -58,27 +58,6 @@ impl<W: Playable> App<W> {
                 .windows
                 .save_dialog
                 .offers_name(self.workspace.view.overlay.as_ref()),
-        }
-    }
-
-    /// True if the user has given a command or an answer.
-    pub(crate) fn has_undoable_action(&self) -> bool {
-        !self.workspace.session.commands().is_empty() || !self.navigation_history.replaced_answers.is_empty()
-    }
-
-    /// Returns the URL parameters that change without a [`Navigation`](super::Navigation): the
-    /// position in a lecture or the course, the seed of a quiz, and edited logs.
-    pub fn position(&self) -> Vec<(&'static str, String)> {
-        if let Some(lecture) = self.activity.ongoing_lecture() {
-            return lecture.url_fragment_params();
-        }
-
-        match self.activity.opening_at_current_position() {
-            Some(position) => Opening::to_url_params(&position),
-            None if self.activity.is_editing_logs(&self.workspace.session) => {
-                self.navigation_history.address.clone()
-            }
-            None => Vec::new(),
         }
     }
 }

@@ -76,7 +76,7 @@ pub fn handout<S: Store + 'static>(
 /// Returns the [`Opening`] that opens the current lecture at its first slide, or `None` if no
 /// lecture is open.
 pub fn lecture_on<W: Playable>(app: &App<W>) -> Option<Opening> {
-    let lecture = app.activity.ongoing_lecture()?;
+    let lecture = app.navigator.activity.ongoing_lecture()?;
     match lecture.opening_at_current_slide() {
         Opening::Lecture(name, _) => Some(Opening::Lecture(name, (1, 1))),
         opening => Some(opening),

@@ -44,13 +44,13 @@ pub fn take_export<W: Playable>(app: &mut App<W>) -> Option<String> {
 ///
 /// Returns a message for the user if there is no such slide.
 pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Result<(), String> {
-    let UserActivity::Lecture(lecture) = &mut app.activity else {
+    let UserActivity::Lecture(lecture) = &mut app.navigator.activity else {
         return Err("Only a lecture has slides. Leave out `from`".to_owned());
     };
     lecture.go_to_slide(&mut app.workspace, address)?;
 
-    refresh::refresh_view_and_notes(&mut app.workspace, &mut app.activity);
-    refresh::update_activity_and_autosave(&mut app.workspace, &mut app.activity, None);
+    refresh::refresh_view_and_notes(&mut app.workspace, &mut app.navigator.activity);
+    refresh::update_activity_and_autosave(&mut app.workspace, &mut app.navigator.activity, None);
     Ok(())
 }
 
@@ -61,11 +61,17 @@ pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Resul
 /// Returns a message for the user if there is no such note.
 pub fn show_note<W: Playable>(app: &mut App<W>, number: usize, jump: NoteJump) -> Result<(), String> {
     if jump == NoteJump::WithCluster {
-        recovery::block_until_past_recovered(&mut app.workspace, &mut app.activity);
+        recovery::block_until_past_recovered(&mut app.workspace, &mut app.navigator.activity);
     }
-    slides::go_to_note(&mut app.workspace, &mut app.activity, number, false, jump)?;
+    slides::go_to_note(
+        &mut app.workspace,
+        &mut app.navigator.activity,
+        number,
+        false,
+        jump,
+    )?;
 
-    refresh::refresh_after_action(&mut app.workspace, &mut app.activity);
+    refresh::refresh_after_action(&mut app.workspace, &mut app.navigator.activity);
     Ok(())
 }
 
@@ -77,7 +83,8 @@ pub const fn lay_out_by_host<W: Playable>(app: &mut App<W>, is_laid_out_by_host:
 
 /// Renders the current slide as HTML, with its pictures. Returns an empty string if none is shown.
 pub fn slide_html<W: Playable>(app: &App<W>) -> String {
-    app.activity
+    app.navigator
+        .activity
         .shown_slide(&app.workspace.view)
         .map(|slide| html::render_slide_text(slide, PictureExportMode::Included))
         .unwrap_or_default()
@@ -97,7 +104,7 @@ pub fn format_search_notice(question: &str) -> Option<String> {
 pub fn open_result<W: Playable>(app: &mut App<W>, line: String) {
     app.workspace.view.toast = None;
     app.visit_search_result(line);
-    refresh::refresh_after_action(&mut app.workspace, &mut app.activity);
+    refresh::refresh_after_action(&mut app.workspace, &mut app.navigator.activity);
 }
 
 /// True if the open window accepts pasted text. In the help, the text begins a search.

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use raft_play_files::save::SavedRun;
 use raft_play_files::save::script::Script;
 
 use super::activity_handlers::refresh;
@@ -14,6 +15,7 @@ use crate::app::{App, Navigation};
 use crate::cluster::clock::Clock;
 use crate::cluster::session::Playable;
 use crate::cluster::session::Recording;
+use crate::state::opening::Opening;
 use crate::store::files::Repeat;
 
 impl<W: Playable> App<W> {
@@ -22,7 +24,7 @@ impl<W: Playable> App<W> {
     /// Actions before this call count as the host's, not the user's.
     pub fn save_automatically(&mut self, clock: Clock) {
         self.workspace.autosave.saver.clock = Some(clock);
-        self.navigation_history.action_count = 0;
+        self.navigator.action_count = 0;
     }
 
     /// Returns why the automatic save has failed, or `None` if no work is at risk.
@@ -40,7 +42,7 @@ impl<W: Playable> App<W> {
 
     /// Takes what the user has opened since the last call. Always `None` outside a web page.
     pub fn take_navigation(&mut self) -> Option<Navigation> {
-        self.navigation_history.pending_navigation.take()
+        self.navigator.pending_navigation.take()
     }
 
     /// Saves the cluster as `last` and returns the path of the save.
@@ -73,21 +75,25 @@ impl<W: Playable> App<W> {
         time::advance_toast_timeout(&mut self.workspace, elapsed);
 
         // These continue while time is paused.
-        recovery::advance_recovery_for_frame(&mut self.workspace, &mut self.activity);
+        recovery::advance_recovery_for_frame(&mut self.workspace, &mut self.navigator.activity);
         self.workspace.session.receive();
         self.workspace.show_session_error();
 
         if self.runs() {
-            time::run_cluster_for_frame(&mut self.workspace, &mut self.activity, elapsed);
+            time::run_cluster_for_frame(&mut self.workspace, &mut self.navigator.activity, elapsed);
             self.refresh_disk_records();
         }
-        refresh::update_activity_and_autosave(&mut self.workspace, &mut self.activity, Some(elapsed));
+        refresh::update_activity_and_autosave(
+            &mut self.workspace,
+            &mut self.navigator.activity,
+            Some(elapsed),
+        );
     }
 
     /// Returns how long a host may wait for input before it must call [`tick`](Self::tick) and draw
     /// again. `None` means forever.
     pub fn rests_for(&self) -> Option<Duration> {
-        time::rests_for(&self.workspace, &self.activity)
+        time::rests_for(&self.workspace, &self.navigator.activity)
     }
 
     /// Schedules a script to be replayed by [`catch_up`](Self::catch_up). After the replay, the
@@ -115,6 +121,40 @@ impl<W: Playable> App<W> {
     /// Replays the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
     /// the screen shows why. Also continues to recover the past of an opened save.
     pub fn catch_up(&mut self) {
-        recovery::catch_up(&mut self.workspace, &mut self.activity);
+        recovery::catch_up(&mut self.workspace, &mut self.navigator.activity);
+    }
+
+    /// Saves the user's work, and then replaces what is on the screen with `opening`.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if `opening` can't be opened, or if the work can't be saved.
+    /// The screen is then unchanged. Calling this again drops the work that can't be saved.
+    pub fn open(&mut self, opening: Opening) -> Result<(), String> {
+        self.navigator.open(&mut self.workspace, opening)
+    }
+
+    /// Saves the cluster as `last` before the program exits, and returns the text to print then,
+    /// e.g. `To continue: raft-play --load last`.
+    ///
+    /// A cluster that the user has only watched does not replace earlier work in `last`.
+    pub fn leave(&mut self) -> Result<String, String> {
+        self.navigator.leave(&mut self.workspace)
+    }
+
+    /// Returns the message to print after the program exits, e.g. `To continue: raft-play learn`.
+    pub fn farewell(&self) -> String {
+        self.navigator.farewell(&self.workspace)
+    }
+
+    /// Returns the URL parameters that change without a [`Navigation`](Navigation): the
+    /// position in a lecture or the course, the seed of a quiz, and edited logs.
+    pub fn position(&self) -> Vec<(&'static str, String)> {
+        self.navigator.position(&self.workspace)
+    }
+
+    /// Returns the current run, or `None` if opening the current address would reproduce it.
+    pub fn changed_run(&mut self) -> Option<SavedRun> {
+        self.navigator.changed_run(&mut self.workspace)
     }
 }

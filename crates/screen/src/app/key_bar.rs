@@ -18,13 +18,13 @@ impl<W: Playable> App<W> {
         let mut hints = keymap::bar(&self.scene(), width);
 
         // In a lecture, `F5` is the start button of a presentation clicker.
-        if self.activity.ongoing_lecture().is_some() {
+        if self.navigator.activity.ongoing_lecture().is_some() {
             let start_key = KeyCode::F(5).to_string();
             hints.retain(|hint| hint.keys != start_key);
         }
 
         // A slide draws no hints itself, so the key bar shows them.
-        if let Some(slide) = self.activity.shown_slide(&self.workspace.view)
+        if let Some(slide) = self.navigator.activity.shown_slide(&self.workspace.view)
             && !self.workspace.view.presents
             && self.workspace.view.overlay.is_none()
         {

@@ -27,7 +27,7 @@ const SECOND_DIGIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Whether a handler has used a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
-pub(super) enum KeyOutcome {
+enum KeyOutcome {
     /// The key has had its effect, and no later handler sees it.
     Consumed,
     /// The key goes on to the next handler, and finally to the key table.
@@ -78,7 +78,7 @@ fn key_to_digit(key: KeyPress) -> Option<u64> {
 
 /// Maps a letter of the Russian layout to the same physical key on a US keyboard, e.g. `й` to `q`.
 /// Returns `None` for any other key.
-pub(super) fn russian_key_to_latin(key: KeyPress) -> Option<KeyPress> {
+fn russian_key_to_latin(key: KeyPress) -> Option<KeyPress> {
     const RUSSIAN: &str = "йцукенгшщзхъфывапролджэячсмитьбюЙЦУКЕНГШЩЗХЪФЫВАПРОЛДЖЭЯЧСМИТЬБЮ";
     const LATIN: &str = "qwertyuiop[]asdfghjkl;'zxcvbnm,.QWERTYUIOP{}ASDFGHJKL:\"ZXCVBNM<>";
 
@@ -188,7 +188,8 @@ impl<W: Playable> App<W> {
 
     /// Handles the buttons of a clicker in a presented lecture.
     fn handle_clicker_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let is_presenting_lecture = self.activity.ongoing_lecture().is_some() && self.workspace.view.presents;
+        let is_presenting_lecture =
+            self.navigator.activity.ongoing_lecture().is_some() && self.workspace.view.presents;
         if !is_presenting_lecture || self.workspace.view.overlay.is_some() {
             return KeyOutcome::Ignored;
         }
@@ -241,7 +242,7 @@ impl<W: Playable> App<W> {
 
     /// Answers the slide's multiple-choice question if `key` is the letter of a choice.
     fn handle_answer_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let Some(slide) = self.activity.shown_slide(&self.workspace.view) else {
+        let Some(slide) = self.navigator.activity.shown_slide(&self.workspace.view) else {
             return KeyOutcome::Ignored;
         };
         if self.workspace.view.overlay.is_some() {
@@ -257,11 +258,11 @@ impl<W: Playable> App<W> {
         };
 
         self.workspace.view.toast = None;
-        if let UserActivity::Lecture(lecture) = &mut self.activity {
+        if let UserActivity::Lecture(lecture) = &mut self.navigator.activity {
             lecture.choose_answer(&mut self.workspace, choice);
         }
-        refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
-        refresh::update_activity_and_autosave(&mut self.workspace, &mut self.activity, None);
+        refresh::refresh_view_and_notes(&mut self.workspace, &mut self.navigator.activity);
+        refresh::update_activity_and_autosave(&mut self.workspace, &mut self.navigator.activity, None);
         KeyOutcome::Consumed
     }
 
@@ -294,6 +295,20 @@ impl<W: Playable> App<W> {
             return KeyOutcome::Ignored;
         };
         self.update(action);
+        KeyOutcome::Consumed
+    }
+
+    /// Handles `u` in a course step or a counterexample that a search has opened. The key returns
+    /// to the previous screen, as it does in any other result.
+    fn handle_undo_key_in_search_result(&mut self, key: KeyPress) -> KeyOutcome {
+        let key = russian_key_to_latin(key).unwrap_or(key);
+        let is_undo = self.workspace.view.overlay.is_none() && key == KeyPress::plain(KeyCode::Char('u'));
+        if !is_undo || !self.navigator.is_unchanged_course_result() {
+            return KeyOutcome::Ignored;
+        }
+
+        self.navigator.return_to_previous_screen(&mut self.workspace);
+        refresh::refresh_after_action(&mut self.workspace, &mut self.navigator.activity);
         KeyOutcome::Consumed
     }
 }

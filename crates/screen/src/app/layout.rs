@@ -190,7 +190,7 @@ impl<W: Playable> App<W> {
     pub(super) fn turn_notes(&mut self, step: Step) {
         let screenful = self.adjacent_screenful(step);
         let cx = &mut self.workspace;
-        let activity = &mut self.activity;
+        let activity = &mut self.navigator.activity;
 
         if let UserActivity::Lecture(lecture) = activity
             && let Some(screenful) = screenful
@@ -204,8 +204,8 @@ impl<W: Playable> App<W> {
     /// Returns the index of the next or previous screenful of a long slide, or `None` if the step
     /// should not scroll the slide.
     fn adjacent_screenful(&self, step: Step) -> Option<usize> {
-        let slide = self.activity.shown_slide(&self.workspace.view)?;
-        if self.workspace.is_laid_out_by_host || self.activity.is_playing_note() {
+        let slide = self.navigator.activity.shown_slide(&self.workspace.view)?;
+        if self.workspace.is_laid_out_by_host || self.navigator.activity.is_playing_note() {
             return None;
         }
 

@@ -165,10 +165,21 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         let is_verdict_at_prompt = toast_state.is_at_prompt && toast_state.verdict.is_some();
 
         // The usual verdict on typed logs names the key `e`, which has no equivalent at the prompt.
-        if is_verdict_at_prompt && self.app.activity.is_editing_logs(&self.app.workspace.session) {
+        if is_verdict_at_prompt
+            && self
+                .app
+                .navigator
+                .activity
+                .is_editing_logs(&self.app.workspace.session)
+        {
             toast.text = toast.for_buttons.take().unwrap_or(toast.text);
         }
-        if is_verdict_at_prompt && self.app.should_undo_return_to_previous_screen() {
+        if is_verdict_at_prompt
+            && self
+                .app
+                .navigator
+                .should_undo_return_to_previous_screen(&self.app.workspace)
+        {
             toast
                 .text
                 .push_str("\nThis is another cluster. `undo` returns to yours");
@@ -180,12 +191,12 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     fn finish_opening(&mut self) {
         recovery::clear_recovery_progress_toast(&mut self.app.workspace);
         self.collect_toasts();
-        recovery::block_until_past_recovered(&mut self.app.workspace, &mut self.app.activity);
+        recovery::block_until_past_recovered(&mut self.app.workspace, &mut self.app.navigator.activity);
         self.collect_toasts();
         self.app.catch_up();
         refresh::update_activity_and_autosave(
             &mut self.app.workspace,
-            &mut self.app.activity,
+            &mut self.app.navigator.activity,
             Some(Duration::ZERO),
         );
         self.collect_toasts();
@@ -350,7 +361,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     /// toasts are collected both before and after it.
     pub(super) fn refresh_and_collect_toasts(&mut self) {
         self.collect_toasts();
-        refresh::refresh_after_action(&mut self.app.workspace, &mut self.app.activity);
+        refresh::refresh_after_action(&mut self.app.workspace, &mut self.app.navigator.activity);
         self.collect_toasts();
     }
 
@@ -379,7 +390,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             .with_typed_verb(&parsed.text, |app| app.dispatch_intent(parsed.intent.clone()));
 
         // No frames follow that could play the step of a scene's note.
-        slides::skip_to_end_of_scene_step(&mut self.app.workspace, &mut self.app.activity);
+        slides::skip_to_end_of_scene_step(&mut self.app.workspace, &mut self.app.navigator.activity);
 
         let position = self.run_position();
         let has_advanced_same_cluster =
@@ -401,7 +412,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
                 .show_notice(format!("This has happened already, at {time} s")),
             None => time::run_wait_command(
                 &mut self.app.workspace,
-                &mut self.app.activity,
+                &mut self.app.navigator.activity,
                 wait,
                 self.last_leader,
             ),
@@ -438,10 +449,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         let pending = self.pending_commands();
-        let outcome =
-            time::advance_session_with_guide(&mut self.app.workspace, &mut self.app.activity, |session| {
-                session.run_wait_command(&wait, None)
-            });
+        let outcome = time::advance_session_with_guide(
+            &mut self.app.workspace,
+            &mut self.app.navigator.activity,
+            |session| session.run_wait_command(&wait, None),
+        );
         travel::announce_new_branch(&mut self.app.workspace);
 
         // Pending commands stay pending at the new position.
@@ -513,8 +525,9 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             return;
         }
 
-        app.activity.stop_playback();
-        let outcome = time::advance_session_with_guide(&mut app.workspace, &mut app.activity, run_session);
+        app.navigator.activity.stop_playback();
+        let outcome =
+            time::advance_session_with_guide(&mut app.workspace, &mut app.navigator.activity, run_session);
         app.workspace.view.violation = app.workspace.session.violation();
 
         travel::announce_new_branch(&mut app.workspace);

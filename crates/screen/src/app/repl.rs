@@ -240,7 +240,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// Only a plain cluster command in free play never does. Notes and goals can read the contents.
     fn may_need_machine_contents(&self, intent: &PaletteIntent) -> bool {
         let app = &*self.runner.app;
-        let is_plain_free_play = matches!(app.activity, UserActivity::Free(_))
+        let is_plain_free_play = matches!(app.navigator.activity, UserActivity::Free(_))
             && app.workspace.view.notes.steps.is_empty()
             && !app.workspace.machine_vtable().is_custom_machine();
         let is_cluster_command = matches!(intent, PaletteIntent::Action(Action::Do(_)));
@@ -414,7 +414,7 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         let app = &mut *self.runner.app;
         let has_stopped_mirroring = was_mirrored && !app.workspace.session.is_mirrored_to_data_folder();
-        if app.navigation_history.is_in_data_folder && has_stopped_mirroring {
+        if app.navigator.is_in_data_folder && has_stopped_mirroring {
             app.workspace
                 .show_notice("Your data folder keeps the later state, until you give a command here");
         }
@@ -446,9 +446,12 @@ impl<'a, W: Playable> Repl<'a, W> {
         let app = &mut *self.runner.app;
         let mut has_time_left = app.workspace.session.start_wait_timer();
         while app.workspace.view.pace == Pace::ToNextLine && has_time_left() {
-            let tick_outcome =
-                time::advance_session_with_guide(&mut app.workspace, &mut app.activity, Session::finish_line);
-            time::handle_tick_result(&mut app.workspace, &mut app.activity, tick_outcome);
+            let tick_outcome = time::advance_session_with_guide(
+                &mut app.workspace,
+                &mut app.navigator.activity,
+                Session::finish_line,
+            );
+            time::handle_tick_result(&mut app.workspace, &mut app.navigator.activity, tick_outcome);
             travel::announce_new_branch(&mut app.workspace);
         }
 
@@ -468,7 +471,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         } else {
             Overwrite::No
         };
-        lecture::save_cluster_or_lecture(&mut app.workspace, &app.activity, name, overwrite);
+        lecture::save_cluster_or_lecture(&mut app.workspace, &app.navigator.activity, name, overwrite);
         saving::wait_for_background_save(&mut app.workspace, Duration::MAX);
 
         // The prompt can't show the dialog that asks whether to overwrite, so report an error.

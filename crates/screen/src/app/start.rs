@@ -8,9 +8,9 @@ use raft_play_files::__private::{LogTableLabels, plan_with_latest_generator};
 use raft_play_files::possible::State;
 use raft_server::machine::{Inspect, KeyValue};
 
-use super::opening::find_autosave_hash;
 use super::{App, Start};
 use crate::app::activity_handlers::refresh;
+use crate::app::navigator::opening::find_autosave_hash;
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::Opening;
@@ -58,8 +58,12 @@ impl<W: Playable> App<W> {
     /// Creates an application for a cluster that is open already.
     pub(crate) fn from_open_cluster(world: W, files: ScreenFilesOwner<W>, start: Start) -> Self {
         let mut app = Self::new_without_activity(world, files, start);
-        app.begin_free_play_or_task(None);
-        refresh::update_activity_and_autosave(&mut app.workspace, &mut app.activity, Some(Duration::ZERO));
+        app.navigator.begin_free_play_or_task(&mut app.workspace, None);
+        refresh::update_activity_and_autosave(
+            &mut app.workspace,
+            &mut app.navigator.activity,
+            Some(Duration::ZERO),
+        );
         app
     }
 }
@@ -120,11 +124,12 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
     );
     app.workspace.autosave.saver.slots = history;
     app.workspace.reset_autosave(saved_version);
-    app.begin_activity(opening, pose, purpose);
+    app.navigator
+        .begin_activity(&mut app.workspace, opening, pose, purpose);
 
     // The browser has an entry for the first address already.
-    app.navigation_history.pending_navigation = None;
-    app.navigation_history.is_in_data_folder = is_in_data_folder;
+    app.navigator.pending_navigation = None;
+    app.navigator.is_in_data_folder = is_in_data_folder;
     Ok(app)
 }
 
@@ -173,7 +178,12 @@ pub fn new_observer_app<S: Store + 'static>(
 
 /// Treats the first cluster as the typed logs in `state`, even if its seed or its rules differ.
 pub fn treat_as_typed_logs<W: Playable>(app: &mut App<W>, state: State) {
-    app.begin_activity(Opening::Logs(state, None), None, ActivityAfterOpen::Play);
+    app.navigator.begin_activity(
+        &mut app.workspace,
+        Opening::Logs(state, None),
+        None,
+        ActivityAfterOpen::Play,
+    );
 }
 
 /// Executes the lines of a script that change the view.

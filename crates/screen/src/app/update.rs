@@ -81,7 +81,7 @@ impl<W: Playable> App<W> {
             self.dispatch_if_supported(action);
         }
 
-        refresh::refresh_after_action(&mut self.workspace, &mut self.activity);
+        refresh::refresh_after_action(&mut self.workspace, &mut self.navigator.activity);
         self.refresh_disk_records();
     }
 
@@ -97,7 +97,9 @@ impl<W: Playable> App<W> {
         }
 
         // If the user keeps working after a warning on quitting, they may have forgotten it.
-        let is_deliberate_action = self.count_action_unless_passive(&action);
+        let is_deliberate_action = self
+            .navigator
+            .count_action_unless_passive(&self.workspace, &action);
         if is_deliberate_action && self.workspace.autosave.refused_leave == Some(LeaveReason::Quitting) {
             self.workspace.autosave.refused_leave = None;
         }
@@ -107,7 +109,7 @@ impl<W: Playable> App<W> {
             return;
         }
 
-        slides::watch_current_note(&mut self.workspace, &mut self.activity);
+        slides::watch_current_note(&mut self.workspace, &mut self.navigator.activity);
         let work_before = self.workspace.session.user_action_count();
         if let Some(follow_up) = self.dispatch_action(action) {
             self.execute_follow_up(follow_up);
@@ -122,10 +124,10 @@ impl<W: Playable> App<W> {
     #[expect(clippy::too_many_lines, reason = "one line for each action")]
     fn dispatch_action(&mut self, action: Action) -> Option<FollowUp> {
         match action {
-            Action::ToggleRun => time::toggle_pause(&mut self.workspace, &self.activity),
+            Action::ToggleRun => time::toggle_pause(&mut self.workspace, &self.navigator.activity),
             Action::Run => time::resume_time(&mut self.workspace, Pace::Running),
             Action::Pause => self.workspace.pause(),
-            Action::NextLine => time::go_to_next_line(&mut self.workspace, &mut self.activity),
+            Action::NextLine => time::go_to_next_line(&mut self.workspace, &mut self.navigator.activity),
             Action::PreviousLine => travel::go_to_previous_line(&mut self.workspace),
             Action::ToMark(step) => travel::go_to_adjacent_mark(&mut self.workspace, step),
             Action::Home => travel::go_to_beginning(&mut self.workspace),
@@ -133,13 +135,23 @@ impl<W: Playable> App<W> {
             Action::GoTo(time) => travel::go_to_time(&mut self.workspace, time),
             Action::GoToBookmark(name) => travel::go_to_bookmark(&mut self.workspace, &name),
             Action::Bookmark(name) => travel::add_bookmark(&mut self.workspace, &name),
-            Action::Undo if slides::can_return_to_left_run(&self.workspace, &self.activity) => {
-                slides::return_to_left_run(&mut self.workspace, &mut self.activity)
+            Action::Undo if slides::can_return_to_left_run(&self.workspace, &self.navigator.activity) => {
+                slides::return_to_left_run(&mut self.workspace, &mut self.navigator.activity)
             }
-            Action::Undo if self.should_undo_return_to_previous_screen() => self.return_to_previous_screen(),
-            Action::Undo if self.can_undo_answer() => self.undo_answer(),
+            Action::Undo
+                if self
+                    .navigator
+                    .should_undo_return_to_previous_screen(&self.workspace) =>
+            {
+                self.navigator.return_to_previous_screen(&mut self.workspace)
+            }
+            Action::Undo if self.navigator.can_undo_answer(&self.workspace) => {
+                self.navigator.undo_answer(&mut self.workspace)
+            }
             Action::Undo => travel::undo_command(&mut self.workspace),
-            Action::Redo if self.can_redo_edit() => self.redo_edit(),
+            Action::Redo if self.navigator.can_redo_edit(&self.workspace) => {
+                self.navigator.redo_edit(&mut self.workspace)
+            }
             Action::Redo => travel::redo_command(&mut self.workspace),
             Action::Branch(name) => travel::switch_to_branch(&mut self.workspace, &name),
             Action::Compare(name) => {
@@ -191,12 +203,18 @@ impl<W: Playable> App<W> {
             }
             Action::Help => self.windows.open_help(&mut self.workspace, None),
             Action::TurnNotes(step) => self.turn_notes(step),
-            Action::Lecture(name) => self.open_or_show_error(Opening::Lecture(name, (1, 1))),
-            Action::Learn(action) => self.handle_learn_action(action),
-            Action::Logs(state) => self.open_typed_logs(state),
-            Action::EditLogs(edit) => self.edit_logs(edit),
-            Action::Possible(question) => self.answer_possibility_question(question),
-            Action::PossibleHere(outcome) => self.answer_possibility_at_cursor(outcome),
+            Action::Lecture(name) => self
+                .navigator
+                .open_or_show_error(&mut self.workspace, Opening::Lecture(name, (1, 1))),
+            Action::Learn(action) => self.navigator.handle_learn_action(&mut self.workspace, action),
+            Action::Logs(state) => self.navigator.open_typed_logs(&mut self.workspace, state),
+            Action::EditLogs(edit) => self.navigator.edit_logs(&mut self.workspace, edit),
+            Action::Possible(question) => self
+                .navigator
+                .answer_possibility_question(&mut self.workspace, question),
+            Action::PossibleHere(outcome) => self
+                .navigator
+                .answer_possibility_at_cursor(&mut self.workspace, outcome),
             Action::ShowNotes(is_visible) => self.workspace.view.notes.hidden = !is_visible,
             Action::Scroll(step) => self.scroll_disk_or_logs(step),
             Action::CycleZoom => panes::cycle_zoom(&mut self.workspace),
@@ -220,29 +238,37 @@ impl<W: Playable> App<W> {
             Action::OnLink(verb) => links::change_selected_link(&mut self.workspace, verb),
             Action::SetTheme(theme) => self.workspace.view.theme = theme,
             Action::SetMotion(motion) => self.workspace.view.motion = motion,
-            Action::Save(name) => {
-                lecture::save_cluster_or_lecture(&mut self.workspace, &self.activity, &name, Overwrite::No)
-            }
-            Action::Open(name) => self.open_or_show_error(Opening::Name(name)),
-            Action::NewCluster(nodes) => self.open_or_show_error(Opening::New(Some(nodes), None)),
+            Action::Save(name) => lecture::save_cluster_or_lecture(
+                &mut self.workspace,
+                &self.navigator.activity,
+                &name,
+                Overwrite::No,
+            ),
+            Action::Open(name) => self
+                .navigator
+                .open_or_show_error(&mut self.workspace, Opening::Name(name)),
+            Action::NewCluster(nodes) => self
+                .navigator
+                .open_or_show_error(&mut self.workspace, Opening::New(Some(nodes), None)),
             Action::Script(name) => exports::export_script(&mut self.workspace, &name),
             Action::Share(file) => {
-                sharing::export_share_code(&mut self.workspace, &self.activity, file.as_deref())
+                sharing::export_share_code(&mut self.workspace, &self.navigator.activity, file.as_deref())
             }
             Action::Lamport { file, stretch } => {
                 exports::export_lamport_diagram(&mut self.workspace, &file, stretch)
             }
             Action::Record { file, stretch, steps } => {
-                let slide = self.activity.shown_slide(&self.workspace.view);
+                let slide = self.navigator.activity.shown_slide(&self.workspace.view);
                 exports::export_animation(&mut self.workspace, &file, stretch, steps, slide);
             }
             Action::Grade => homework::grade_task(&mut self.workspace),
             Action::Answer(question, text) => {
                 self.windows.return_to_task_panel(&mut self.workspace);
-                self.answer_question(question, &text);
+                self.navigator
+                    .answer_question(&mut self.workspace, question, &text);
             }
             Action::EditAnswer(question) => self.windows.edit_answer(&mut self.workspace, question),
-            Action::Student(name) => self.restart_task_for_student(name),
+            Action::Student(name) => self.navigator.restart_task_for_student(&mut self.workspace, name),
             Action::HandIn => homework::export_solution(&mut self.workspace),
             Action::Export(name) => self.export_screenshot(&name),
             Action::Confirm => return self.pass_input_to_window(OverlayInput::Confirm),
@@ -284,10 +310,15 @@ impl<W: Playable> App<W> {
                 self.with_typed_verb(line, |app| app.dispatch_if_supported(action));
                 command_palette::report_line_result(&mut self.workspace, *closed_palette);
             }
-            FollowUp::Open(opening) => self.open_or_show_error(opening),
+            FollowUp::Open(opening) => self.navigator.open_or_show_error(&mut self.workspace, opening),
             FollowUp::VisitSearchResult(line) => self.visit_search_result(line),
             FollowUp::Save(name, overwrite) => {
-                lecture::save_cluster_or_lecture(&mut self.workspace, &self.activity, &name, overwrite);
+                lecture::save_cluster_or_lecture(
+                    &mut self.workspace,
+                    &self.navigator.activity,
+                    &name,
+                    overwrite,
+                );
             }
         }
     }
@@ -320,33 +351,43 @@ impl<W: Playable> App<W> {
             intent,
             PaletteIntent::Wait(_) | PaletteIntent::Note(_) | PaletteIntent::Row(_) | PaletteIntent::Slide(_)
         ) {
-            let is_past_recovered = recovery::try_finish_recovery(&mut self.workspace, &mut self.activity);
+            let is_past_recovered =
+                recovery::try_finish_recovery(&mut self.workspace, &mut self.navigator.activity);
             if !is_past_recovered {
                 return;
             }
         }
 
-        slides::watch_current_note(&mut self.workspace, &mut self.activity);
+        slides::watch_current_note(&mut self.workspace, &mut self.navigator.activity);
         match intent {
             PaletteIntent::Action(action) => self.dispatch_if_supported(action),
             PaletteIntent::Help(question) => self.windows.open_help(&mut self.workspace, Some(question)),
             PaletteIntent::Each(commands) => self.execute_commands_as_one_undo_step(commands),
             PaletteIntent::EndFaults => self.end_all_faults(),
-            PaletteIntent::Open(opening) => self.open_or_show_error(opening),
-            PaletteIntent::Figure2(is_plain) => self.restart_as_figure_2_or_full_raft(is_plain),
+            PaletteIntent::Open(opening) => self.navigator.open_or_show_error(&mut self.workspace, opening),
+            PaletteIntent::Figure2(is_plain) => self
+                .navigator
+                .restart_as_figure_2_or_full_raft(&mut self.workspace, is_plain),
             PaletteIntent::Wait(wait) => {
                 let last_leader = self.workspace.view.last_leader;
-                time::run_wait_command(&mut self.workspace, &mut self.activity, &wait, last_leader);
+                time::run_wait_command(
+                    &mut self.workspace,
+                    &mut self.navigator.activity,
+                    &wait,
+                    last_leader,
+                );
             }
             PaletteIntent::Slide(address) => {
-                slides::go_to_slide(&mut self.workspace, &mut self.activity, address)
+                slides::go_to_slide(&mut self.workspace, &mut self.navigator.activity, address)
             }
             PaletteIntent::Row(step) => self.step_by_row(step),
-            PaletteIntent::Seed(seed) => self.restart_with_seed(seed),
-            PaletteIntent::Note(text) => {
-                lecture::add_or_delete_slide(&mut self.workspace, &mut self.activity, text.as_deref())
-            }
-            PaletteIntent::Possible(text) => self.answer_typed_question(&text),
+            PaletteIntent::Seed(seed) => self.navigator.restart_with_seed(&mut self.workspace, seed),
+            PaletteIntent::Note(text) => lecture::add_or_delete_slide(
+                &mut self.workspace,
+                &mut self.navigator.activity,
+                text.as_deref(),
+            ),
+            PaletteIntent::Possible(text) => self.navigator.answer_typed_question(&mut self.workspace, &text),
             PaletteIntent::Report => self
                 .workspace
                 .show_error("Only a script and the prompt of --repl print JSON"),
@@ -392,7 +433,7 @@ impl<W: Playable> App<W> {
         let has_jumped = travel::go_to_adjacent_row(&mut self.workspace, step);
         if has_jumped {
             // This jump is no `Action`, so `count_action_unless_passive` has not counted it.
-            self.navigation_history.action_count += 1;
+            self.navigator.action_count += 1;
             return;
         }
 
@@ -407,7 +448,8 @@ impl<W: Playable> App<W> {
     /// Executes none if the task refuses any, and stops at the first that the cluster refuses.
     pub(super) fn execute_commands_as_one_undo_step(&mut self, commands: Vec<Command>) {
         // Commands in the past of an opened save count towards the task's limit.
-        let is_past_recovered = recovery::try_finish_recovery(&mut self.workspace, &mut self.activity);
+        let is_past_recovered =
+            recovery::try_finish_recovery(&mut self.workspace, &mut self.navigator.activity);
         if !is_past_recovered {
             return;
         }
@@ -458,14 +500,27 @@ impl<W: Playable> App<W> {
             | Action::ShowNotes(_)
             | Action::Pick(_)
             | Action::NextTab => true,
-            Action::TurnNotes(_) if matches!(self.activity, UserActivity::Task(_)) => true,
-            Action::Undo if self.should_undo_return_to_previous_screen() => true,
+            Action::TurnNotes(_) if matches!(self.navigator.activity, UserActivity::Task(_)) => true,
+            Action::Undo
+                if self
+                    .navigator
+                    .should_undo_return_to_previous_screen(&self.workspace) =>
+            {
+                true
+            }
 
             Action::Back => {
-                recovery::skip_recovery(&mut self.workspace, &mut self.activity);
+                recovery::skip_recovery(&mut self.workspace, &mut self.navigator.activity);
                 false
             }
-            _ => recovery::try_finish_recovery(&mut self.workspace, &mut self.activity),
+            _ => recovery::try_finish_recovery(&mut self.workspace, &mut self.navigator.activity),
         }
+    }
+
+    /// Opens a search result by executing its command line.
+    pub(super) fn visit_search_result(&mut self, command_line: String) {
+        let visit = self.navigator.begin_search_visit(&mut self.workspace);
+        self.dispatch_if_supported(Action::Words(command_line));
+        self.navigator.finish_search_visit(&mut self.workspace, visit);
     }
 }

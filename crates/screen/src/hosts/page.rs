@@ -308,7 +308,10 @@ impl<W: Playable> App<W> {
             outcomes: PageStory::from_frame(&frame),
             verbs: match &input.view.course {
                 Some(panel) => course::build_course_buttons(&self.scene(), panel),
-                None => verbs::build_action_buttons(&self.scene(), self.has_undoable_action()),
+                None => verbs::build_action_buttons(
+                    &self.scene(),
+                    self.navigator.has_undoable_action(&self.workspace),
+                ),
             },
             slide,
             search: frame.search.map(|search| {

@@ -157,7 +157,7 @@ fn first_steps_end_when_a_rule_is_broken() {
 impl<W: Playable> App<W> {
     /// Replaces the notes, as if a save with these steps was opened.
     fn show_steps(&mut self, steps: Vec<Note>) {
-        self.activity = UserActivity::default();
+        self.navigator.activity = UserActivity::default();
         self.workspace.view.notes = Notes::from_steps(steps);
     }
 }

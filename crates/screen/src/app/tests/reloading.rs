@@ -60,7 +60,7 @@ fn a_recovery_that_runs_out_of_time_names_the_limit() {
 
     let watcher = Watcher::new(hasty_clock, |progress| progress.elapsed < WORK_TIMEOUT);
     keyboard.app.watch(watcher);
-    recovery::block_until_past_recovered(&mut keyboard.app.workspace, &mut keyboard.app.activity);
+    recovery::block_until_past_recovered(&mut keyboard.app.workspace, &mut keyboard.app.navigator.activity);
 
     let toast = keyboard.toast();
     assert!(toast.contains("longer than the limit of 60 s"), "{toast}");

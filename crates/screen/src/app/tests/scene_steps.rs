@@ -249,7 +249,10 @@ fn scene_opened_from_a_lecture_shows_its_answer_before_the_lecture_returns() {
     assert!(render_screen(&mut keyboard, 80, 24).contains("PgDn back to the lecture"));
 
     keyboard.press("PgDn");
-    assert!(matches!(keyboard.app.activity, UserActivity::Lecture(_)));
+    assert!(matches!(
+        keyboard.app.navigator.activity,
+        UserActivity::Lecture(_)
+    ));
 }
 
 #[test]

@@ -188,7 +188,7 @@ fn undo_returns_from_a_result_after_the_commands_given_there() {
 #[test]
 fn undo_returns_to_the_data_folder_after_a_result_was_changed() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.app.navigation_history.is_in_data_folder = true;
+    keyboard.app.navigator.is_in_data_folder = true;
 
     for (question, keys) in [
         ("Minority leader", "Enter n"),
@@ -207,7 +207,7 @@ fn undo_returns_to_the_data_folder_after_a_result_was_changed() {
             .unwrap()
             .contains("start again with the same --data-dir")
     );
-    assert!(keyboard.press("u u u").app.navigation_history.is_in_data_folder);
+    assert!(keyboard.press("u u u").app.navigator.is_in_data_folder);
 }
 
 #[test]
@@ -372,7 +372,7 @@ fn a_slide_that_was_looked_up_leaves_no_lecture_behind() {
         assert_eq!(
             [
                 app.workspace.view.presents,
-                app.activity.ongoing_lecture().is_some()
+                app.navigator.activity.ongoing_lecture().is_some()
             ],
             [is_slide; 2]
         );

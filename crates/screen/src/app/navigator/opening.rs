@@ -1,22 +1,18 @@
 //! Replaces the cluster on the screen, and begins its activity.
 //!
 //! The command line, a link and the palette only build an `Opening`. `ScreenFiles::find` resolves
-//! it to a cluster. `App::open` then saves the user's work, changes the `UserActivity`, and reports
+//! it to a cluster. `Navigator::open` then saves the user's work, changes the `UserActivity`, and reports
 //! the new address to the web page. An activity sees only the `Workspace`, never the `App`.
 //! A new kind of exercise needs one variant in each of the two enums.
 
-mod look_up;
-mod notices;
-mod undo;
-
 use raft_play_files::__private::plan_with_latest_generator;
 use raft_play_files::quiz::Plan;
+use raft_play_files::save::BYTES_MAX;
 use raft_play_files::save::past::Pose;
-use raft_play_files::save::{BYTES_MAX, SavedRun};
 
-use self::look_up::{SearchResultReturnPath, SearchResultVisitStage};
-use super::App;
-use super::homework::ReplacedAnswer;
+use super::Navigator;
+use super::look_up::SearchResultVisitStage;
+use super::notices;
 use crate::activity::UserActivity;
 use crate::activity::course::{CourseActivity, CourseActivityKind};
 use crate::activity::free::FreePlay;
@@ -24,76 +20,14 @@ use crate::activity::lecture::LectureActivity;
 use crate::app::activity_handlers::recovery;
 use crate::app::activity_handlers::refresh;
 use crate::app::handlers::reachability;
-use crate::cluster::session::{DataFolderSyncTarget, Playable};
-use crate::state::opening::{Opening, UrlFragmentParams};
-use crate::state::view::{Host, Notes, Pace, Selection};
+use crate::cluster::session::Playable;
+use crate::state::opening::Opening;
+use crate::state::view::Pace;
 use crate::store::error::FileError;
-use crate::store::files::{ScreenFiles, UserNamedSave};
+use crate::store::files::ScreenFiles;
 use crate::store::history::{SaveHash, Slots};
 use crate::store::open::{ActivityAfterOpen, ResolvedOpenRequest};
-
-/// Reports that the user has opened something else. A web page adds it to the browser's history.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct Navigation {
-    /// The open scene, as parameters of the page's address.
-    pub address: Vec<(&'static str, String)>,
-    /// The run that was open before, unless it was a lecture.
-    pub left: Option<SavedRun>,
-}
-
-/// The state of the current screen since it was opened, and the screens for undo and redo.
-#[derive(Default)]
-pub(super) struct NavigationHistory {
-    /// The URL parameters of the current screen.
-    pub(super) address: UrlFragmentParams,
-    /// The screens that `u` returns to, newest last. Only a series of edits leaves more than one.
-    undo_screens: Vec<SuspendedScreen>,
-    /// `None` unless the current screen is a search result.
-    search_visit: Option<SearchResultVisitStage>,
-    /// The number of commands that a lecture had given before the user's first one.
-    slide_command_count: usize,
-    /// The edits that `u` has undone. The last one is the next to redo.
-    redo_screens: Vec<SuspendedScreen>,
-    /// True while the first cluster, whose files are in the user's data folder, is on the screen.
-    pub(super) is_in_data_folder: bool,
-    /// The number of actions since the screen was opened, not counting typing and closing dialogs.
-    pub(super) action_count: u64,
-    /// The answers that `u` restores, newest last.
-    pub(super) replaced_answers: Vec<ReplacedAnswer>,
-    /// The latest navigation, until the web page takes it.
-    pub(super) pending_navigation: Option<Navigation>,
-}
-
-impl NavigationHistory {
-    /// True if undo leads back to the cluster whose files are in the user's data folder.
-    fn can_return_to_data_folder(&self) -> bool {
-        self.undo_screens
-            .iter()
-            .any(|screen| screen.search_origin().is_in_data_folder)
-    }
-}
-
-/// Everything that is needed to restore a screen that the user has left.
-struct SuspendedScreen {
-    run: SavedRun,
-    activity: UserActivity,
-    address: UrlFragmentParams,
-    title: Option<String>,
-    notes: Notes,
-    /// The index of the note to save, and whether it is answered, if `notes` are from another run.
-    note_to_save: Option<(usize, bool)>,
-    is_presenting: bool,
-    selection: Selection,
-    has_work: bool,
-    /// The automatic save that holds this screen's work.
-    saved_version: Option<SaveHash>,
-    user_named_save: Option<UserNamedSave>,
-    data_folder_sync_target: DataFolderSyncTarget,
-    is_in_data_folder: bool,
-    /// The screens before this one, if it is a search result that the user has changed.
-    return_path: Option<SearchResultReturnPath>,
-}
+use crate::workspace::Workspace;
 
 /// How an opened cluster relates to the current one. Unrelated clusters have no `NavigationKind`.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -105,7 +39,7 @@ pub(crate) enum NavigationKind {
 }
 
 /// Returns the hash of the automatic save that `opening` refers to, if there is one.
-pub(super) fn find_autosave_hash(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<SaveHash> {
+pub(crate) fn find_autosave_hash(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<SaveHash> {
     match opening {
         Opening::Name(name) => slots.read_work_version(name),
         Opening::Run(run) => {
@@ -117,39 +51,64 @@ pub(super) fn find_autosave_hash(opening: &Opening, slots: &(dyn Slots + 'static
     }
 }
 
-impl<W: Playable> App<W> {
+/// Returns whether `opening` is a quiz, the story of a broken rule, or the course itself.
+fn choose_course_kind(opening: &Opening) -> CourseActivityKind {
+    if let Opening::Quiz(plan, _) = opening {
+        return CourseActivityKind::Quiz(plan.unwrap_or(Plan::new(0)));
+    }
+
+    match opening.disabled_rule() {
+        Some(rule) => CourseActivityKind::Story(rule),
+        None => CourseActivityKind::Course,
+    }
+}
+
+/// Returns the title for an opened cluster whose save has none.
+fn default_title(opening: &Opening) -> Option<String> {
+    match opening {
+        Opening::Name(name) => Some(name.clone()),
+        Opening::New(..) => Some("new cluster".to_owned()),
+        _ => None,
+    }
+}
+
+impl Navigator {
     /// Saves the user's work, and then replaces what is on the screen with `opening`.
     ///
     /// # Errors
     ///
     /// Returns a message for the user if `opening` can't be opened, or if the work can't be saved.
     /// The screen is then unchanged. Calling this again drops the work that can't be saved.
-    pub fn open(&mut self, opening: Opening) -> Result<(), String> {
+    pub(crate) fn open<W: Playable>(
+        &mut self,
+        cx: &mut Workspace<W>,
+        opening: Opening,
+    ) -> Result<(), String> {
         // A quiz without a plan uses the seed of the current cluster.
         let opening = match opening {
             Opening::Quiz(None, count) => Opening::Quiz(
-                Some(plan_with_latest_generator(self.workspace.session.snapshot().seed)),
+                Some(plan_with_latest_generator(cx.session.snapshot().seed)),
                 count,
             ),
             opening => opening,
         };
         let warning = match &opening {
-            Opening::Name(name) => self.workspace.files.get().warning_about_name(name),
+            Opening::Name(name) => cx.files.get().warning_about_name(name),
             _ => None,
         };
 
-        self.replace_cluster(|files| files.open_cluster_and_choose_activity(opening), None)?;
+        self.replace_cluster(cx, |files| files.open_cluster_and_choose_activity(opening), None)?;
         if let Some(warning) = warning {
-            self.show_file_warning(warning);
+            notices::show_file_warning(cx, warning);
         }
         Ok(())
     }
 
     /// Like [`open`](Self::open), but shows an error to the user instead of returning it.
-    pub(super) fn open_or_show_error(&mut self, opening: Opening) {
-        let open_result = self.open(opening);
+    pub(crate) fn open_or_show_error<W: Playable>(&mut self, cx: &mut Workspace<W>, opening: Opening) {
+        let open_result = self.open(cx, opening);
         if let Err(message) = open_result {
-            self.workspace.show_error(message);
+            cx.show_error(message);
         }
     }
 
@@ -157,14 +116,14 @@ impl<W: Playable> App<W> {
     ///
     /// `kind` is `None` if the new cluster is unrelated to the current one. On an error, the screen
     /// is unchanged.
-    pub(crate) fn replace_cluster(
+    pub(crate) fn replace_cluster<W: Playable>(
         &mut self,
+        cx: &mut Workspace<W>,
         resolve: impl FnOnce(&mut dyn ScreenFiles<W>) -> Result<ResolvedOpenRequest<W>, FileError>,
         kind: Option<NavigationKind>,
     ) -> Result<(), String> {
         // Capture the current run first, because `resolve` switches the files to the new cluster.
         // An edit continues the same work, so it leaves no work behind.
-        let cx = &mut self.workspace;
         let old_work = if kind == Some(NavigationKind::NextEdit) {
             cx.autosave.saver.wait_for_pending_save();
             None
@@ -202,48 +161,37 @@ impl<W: Playable> App<W> {
         } else {
             old_run.clone()
         };
-        let loses_data_folder = kind.is_none() && self.navigation_history.can_return_to_data_folder();
-        self.leave_screen(old_run, kind);
+        let loses_data_folder = kind.is_none() && self.can_return_to_data_folder();
+        self.leave_screen(cx, old_run, kind);
 
         // Show the new cluster, and begin its activity.
         opened.title = opened.title.or_else(|| default_title(&opening));
-        self.workspace.replace_cluster(opened, saved_version);
+        cx.replace_cluster(opened, saved_version);
         if pose.as_ref().is_some_and(|pose| pose.is_running) {
-            self.workspace.view.pace = Pace::Running;
+            cx.view.pace = Pace::Running;
         }
         if matches!(purpose, ActivityAfterOpen::Play | ActivityAfterOpen::Repeat(_)) {
-            self.show_opened_notice();
+            notices::show_opened_notice(cx);
         }
-        self.begin_activity(opening, pose, purpose);
-        recovery::catch_up(&mut self.workspace, &mut self.activity);
-        self.hold_or_end_interrupted_lecture(old_lecture);
-        self.report_closed_cluster(previous_save_result, loses_data_folder);
-        self.navigation_history.is_in_data_folder = false;
+        self.begin_activity(cx, opening, pose, purpose);
+        recovery::catch_up(cx, &mut self.activity);
+        self.hold_or_end_interrupted_lecture(cx, old_lecture);
+        self.report_closed_cluster(cx, previous_save_result, loses_data_folder);
+        self.is_in_data_folder = false;
 
         // The web page keeps the address of a lecture while the user looks at another cluster.
         let is_lecture_on_hold =
             self.activity.ongoing_lecture().is_some() && !matches!(self.activity, UserActivity::Lecture(_));
         if is_new_history_entry && !is_lecture_on_hold {
-            self.add_browser_history_entry(run_for_browser_history);
+            self.add_browser_history_entry(cx, run_for_browser_history);
         }
         Ok(())
-    }
-
-    /// Asks the web page to add the current address to the browser's history. Does nothing in a
-    /// terminal.
-    fn add_browser_history_entry(&mut self, previous_run: Option<SavedRun>) {
-        if self.workspace.view.host == Host::Page {
-            self.navigation_history.pending_navigation = Some(Navigation {
-                address: self.navigation_history.address.clone(),
-                left: previous_run,
-            });
-        }
     }
 
     /// True if `opening` only moves from the course or a quiz to another step or quiz. A search
     /// result never counts as such a move.
     fn continues_course_or_quiz(&self, opening: &Opening) -> bool {
-        if self.navigation_history.search_visit == Some(SearchResultVisitStage::Opening) {
+        if self.search_visit == Some(SearchResultVisitStage::Opening) {
             return false;
         }
 
@@ -257,15 +205,16 @@ impl<W: Playable> App<W> {
     }
 
     /// Begins the activity for a cluster that has just been opened.
-    pub(super) fn begin_activity(
+    pub(crate) fn begin_activity<W: Playable>(
         &mut self,
+        cx: &mut Workspace<W>,
         opening: Opening,
         pose: Option<Pose>,
         purpose: ActivityAfterOpen,
     ) {
         // A student's variant keeps the address of its task.
         if !matches!(opening, Opening::Student(_)) {
-            self.navigation_history.address = opening.to_url_params();
+            self.address = opening.to_url_params();
         }
 
         // Offer to save under the same name only if the file has a past. A file without one can be
@@ -275,29 +224,29 @@ impl<W: Playable> App<W> {
             && matches!(purpose, ActivityAfterOpen::Play)
             && let Opening::Name(name) = &opening
         {
-            self.workspace.autosave.user_named_save = self.workspace.files.get().find_user_save(name);
+            cx.autosave.user_named_save = cx.files.get().find_user_save(name);
         }
 
         match purpose {
-            ActivityAfterOpen::Play => self.begin_free_play_or_task(pose),
+            ActivityAfterOpen::Play => self.begin_free_play_or_task(cx, pose),
             ActivityAfterOpen::Repeat(script) => {
-                self.begin_free_play_or_task(pose);
-                recovery::repeat_script(&mut self.workspace, *script);
+                self.begin_free_play_or_task(cx, pose);
+                recovery::repeat_script(cx, *script);
             }
             ActivityAfterOpen::Lecture(prepared) => {
-                let lecture = LectureActivity::begin(&mut self.workspace, *prepared);
+                let lecture = LectureActivity::begin(cx, *prepared);
                 self.activity = UserActivity::Lecture(Box::new(lecture));
             }
             ActivityAfterOpen::Course(course, (chapter, step), progress) => {
                 let kind = choose_course_kind(&opening);
                 let mut course_activity = Box::new(CourseActivity::start_at(
-                    &mut self.workspace,
+                    cx,
                     kind,
                     *course,
                     (chapter, step),
                     progress,
                 ));
-                if self.navigation_history.search_visit.is_some() {
+                if self.search_visit.is_some() {
                     course_activity.searched_chapter = Some(chapter);
                 }
                 self.activity = match kind {
@@ -313,77 +262,54 @@ impl<W: Playable> App<W> {
             let mut free_play = Box::<FreePlay>::default();
             free_play.has_typed_logs = true;
             self.activity = UserActivity::Free(free_play);
-            reachability::check_and_show_reachability(&mut self.workspace, &state);
+            reachability::check_and_show_reachability(cx, &state);
             if let Some(question) = question {
-                self.answer_possibility_question(question);
+                self.answer_possibility_question(cx, question);
             }
         }
 
-        refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
-        refresh::update_activity_and_autosave(
-            &mut self.workspace,
-            &mut self.activity,
-            Some(std::time::Duration::ZERO),
-        );
+        refresh::refresh_view_and_notes(cx, &mut self.activity);
+        refresh::update_activity_and_autosave(cx, &mut self.activity, Some(std::time::Duration::ZERO));
     }
 
     /// Begins the homework task if the opened file has one, and free play otherwise.
-    pub(super) fn begin_free_play_or_task(&mut self, pose: Option<Pose>) {
-        let files = self.workspace.files.get_mut();
-        let is_task = files.task_end_time().is_some()
-            || files
-                .grade_for_task_panel(self.workspace.session.run_so_far())
-                .is_some();
+    pub(crate) fn begin_free_play_or_task<W: Playable>(&mut self, cx: &mut Workspace<W>, pose: Option<Pose>) {
+        let files = cx.files.get_mut();
+        let is_task =
+            files.task_end_time().is_some() || files.grade_for_task_panel(cx.session.run_so_far()).is_some();
         if is_task {
             self.activity = UserActivity::Task(Box::default());
         }
 
-        self.workspace.pending_run_replay.run = files.take_run_to_repeat();
-        reachability::warn_if_start_is_unreachable(&mut self.workspace);
-        recovery::begin_recovering_past(&mut self.workspace, &mut self.activity, pose.unwrap_or_default());
-        refresh::refresh_view_and_notes(&mut self.workspace, &mut self.activity);
+        cx.pending_run_replay.run = files.take_run_to_repeat();
+        reachability::warn_if_start_is_unreachable(cx);
+        recovery::begin_recovering_past(cx, &mut self.activity, pose.unwrap_or_default());
+        refresh::refresh_view_and_notes(cx, &mut self.activity);
     }
 
     /// Keeps an interrupted lecture on hold during free play or a story, so that it can be resumed.
     /// Any other activity ends the lecture.
-    fn hold_or_end_interrupted_lecture(&mut self, lecture: Option<Box<LectureActivity>>) {
+    pub(super) fn hold_or_end_interrupted_lecture<W: Playable>(
+        &mut self,
+        cx: &mut Workspace<W>,
+        lecture: Option<Box<LectureActivity>>,
+    ) {
         match (&mut self.activity, lecture) {
             (UserActivity::Free(free_play), lecture) => free_play.lecture = lecture,
             (UserActivity::Story(story), lecture) => story.lecture = lecture,
             (UserActivity::Task(_), Some(lecture)) => {
                 let command = lecture.format_resume_command();
-                self.workspace.view.presents = false;
-                self.workspace.show_notice_with_keys(
+                cx.view.presents = false;
+                cx.show_notice_with_keys(
                     format!(
                         "The task ends the lecture. {} returns to it now. Later: {command}",
-                        self.workspace.toast_state.key_or_command_for("undo")
+                        cx.toast_state.key_or_command_for("undo")
                     ),
                     "The task ends the lecture. Your browser's Back returns to it.",
                 );
-                self.workspace.prolong_toast();
+                cx.prolong_toast();
             }
             _ => {}
         }
-    }
-}
-
-/// Returns whether `opening` is a quiz, the story of a broken rule, or the course itself.
-fn choose_course_kind(opening: &Opening) -> CourseActivityKind {
-    if let Opening::Quiz(plan, _) = opening {
-        return CourseActivityKind::Quiz(plan.unwrap_or(Plan::new(0)));
-    }
-
-    match opening.disabled_rule() {
-        Some(rule) => CourseActivityKind::Story(rule),
-        None => CourseActivityKind::Course,
-    }
-}
-
-/// Returns the title for an opened cluster whose save has none.
-fn default_title(opening: &Opening) -> Option<String> {
-    match opening {
-        Opening::Name(name) => Some(name.clone()),
-        Opening::New(..) => Some("new cluster".to_owned()),
-        _ => None,
     }
 }

@@ -1,25 +1,25 @@
-//! Saves the user's work when the program quits or is suspended, and tells hosts what is saved.
+//! Saves the user's work when the program exits, and says how to continue.
 
-use raft_play_files::save::SavedRun;
 use raft_play_files::save::shelf::{LAST, SPARE};
 
-use super::App;
+use super::Navigator;
 use crate::activity::UserActivity;
 use crate::app::handlers::quitting;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
+use crate::workspace::Workspace;
 
-impl<W: Playable> App<W> {
+impl Navigator {
     /// Saves the cluster as `last` before the program exits, and returns the text to print then,
     /// e.g. `To continue: raft-play --load last`.
     ///
     /// A cluster that the user has only watched does not replace earlier work in `last`.
-    pub fn leave(&mut self) -> Result<String, String> {
-        self.workspace.session.sync_files();
-        let mut lines = self.workspace.session.drain_complaints();
-        let farewell = self.save_before_exit()?;
+    pub(crate) fn leave<W: Playable>(&self, cx: &mut Workspace<W>) -> Result<String, String> {
+        cx.session.sync_files();
+        let mut lines = cx.session.drain_complaints();
+        let farewell = self.save_before_exit(cx)?;
 
-        if let Some(instruction) = self.describe_return_to_search_origin() {
+        if let Some(instruction) = self.describe_return_to_search_origin(cx) {
             lines.push(format!("To continue from before the search: {instruction}"));
         }
         lines.push(farewell);
@@ -27,53 +27,48 @@ impl<W: Playable> App<W> {
     }
 
     /// Saves the cluster if it is worth saving. Returns the message that says how to continue.
-    fn save_before_exit(&mut self) -> Result<String, String> {
-        let has_work = self.workspace.has_work();
+    fn save_before_exit<W: Playable>(&self, cx: &mut Workspace<W>) -> Result<String, String> {
+        let has_work = cx.has_work();
 
         // The cluster of a lecture or the course is not the user's until the user changes it.
         if self.activity.is_scripted() && !has_work {
-            return Ok(self.farewell());
+            return Ok(self.farewell(cx));
         }
 
-        if quitting::has_autosave_history(&self.workspace) {
-            self.workspace.autosave.saver.wait_for_pending_save();
+        if quitting::has_autosave_history(cx) {
+            cx.autosave.saver.wait_for_pending_save();
             // Forget the last saved state, so that the run is written even if it has not changed.
-            self.workspace.autosave.saver.saved_fingerprint = None;
-            self.workspace.flush_autosave()?;
-            return Ok(self.format_farewell_after_autosave(has_work));
+            cx.autosave.saver.saved_fingerprint = None;
+            cx.flush_autosave()?;
+            return Ok(self.format_farewell_after_autosave(cx, has_work));
         }
 
         // Without a history, an untouched cluster must not overwrite the earlier work in `last`.
-        let is_untouched = !has_work && self.navigation_history.action_count == 0;
-        if is_untouched
-            && self.workspace.files.get().can_save_last()
-            && self.workspace.files.get().has_last_save()
-        {
-            return Ok(self.format_unchanged_farewell());
+        let is_untouched = !has_work && self.action_count == 0;
+        if is_untouched && cx.files.get().can_save_last() && cx.files.get().has_last_save() {
+            return Ok(format_unchanged_farewell(cx));
         }
 
-        quitting::save_last(&mut self.workspace)?;
-        Ok(self.farewell())
+        quitting::save_last(cx)?;
+        Ok(self.farewell(cx))
     }
 
     /// Returns the exit message after the final automatic save, e.g.
     /// `To continue: raft-play --load last`.
-    fn format_farewell_after_autosave(&self, has_work: bool) -> String {
+    fn format_farewell_after_autosave<W: Playable>(&self, cx: &Workspace<W>, has_work: bool) -> String {
         let resume_hint = self.format_resume_hint();
 
         // There is no name if the run was not worth saving.
-        let Some(save_name) = self.workspace.autosave.saver.last_save_name else {
-            return resume_hint.unwrap_or_else(|| self.format_unchanged_farewell());
+        let Some(save_name) = cx.autosave.saver.last_save_name else {
+            return resume_hint.unwrap_or_else(|| format_unchanged_farewell(cx));
         };
-        let program = self.workspace.machine_vtable().program;
+        let program = cx.machine_vtable().program;
         let load_command = format!("{program} --load {save_name}");
 
         match resume_hint {
             Some(hint) if has_work => format!("Your own actions: {load_command}\n{hint}"),
             Some(hint) => hint,
-            None if matches!(self.activity, UserActivity::Task(_)) => {
-                self.workspace.files.get().farewell_message()
-            }
+            None if matches!(self.activity, UserActivity::Task(_)) => cx.files.get().farewell_message(),
             None if save_name == SPARE => {
                 format!("`{LAST}` can't be read, and stays as it is. To continue: {load_command}")
             }
@@ -81,16 +76,10 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Returns the exit message for a cluster that was not saved, because the user changed nothing.
-    fn format_unchanged_farewell(&self) -> String {
-        let program = self.workspace.machine_vtable().program;
-        format!("You changed nothing in this cluster. To continue your earlier work: {program} --load last")
-    }
-
     /// Returns the message to print after the program exits, e.g. `To continue: raft-play learn`.
-    pub fn farewell(&self) -> String {
+    pub(crate) fn farewell<W: Playable>(&self, cx: &Workspace<W>) -> String {
         self.format_resume_hint()
-            .unwrap_or_else(|| self.workspace.files.get().farewell_message())
+            .unwrap_or_else(|| cx.files.get().farewell_message())
     }
 
     /// Says how to resume the lecture, the course or the quiz, e.g. `To continue: raft-play learn`.
@@ -114,15 +103,10 @@ impl<W: Playable> App<W> {
         };
         Some(format!("To {goal}: {command_line}"))
     }
+}
 
-    /// Returns the current run, or `None` if opening the current address would reproduce it.
-    pub fn changed_run(&mut self) -> Option<SavedRun> {
-        let is_described_by_address = self.activity.opening_at_current_position().is_some()
-            || self.activity.is_editing_logs(&self.workspace.session);
-        let is_changed = self.navigation_history.action_count > 0 || self.workspace.has_work();
-        if is_described_by_address || !is_changed {
-            return None;
-        }
-        self.workspace.capture_run_for_save()
-    }
+/// Returns the exit message for a cluster that was not saved, because the user changed nothing.
+fn format_unchanged_farewell<W: Playable>(cx: &Workspace<W>) -> String {
+    let program = cx.machine_vtable().program;
+    format!("You changed nothing in this cluster. To continue your earlier work: {program} --load last")
 }
