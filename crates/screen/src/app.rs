@@ -7,6 +7,8 @@
 
 mod activity_handlers;
 mod activity_info;
+mod dispatch;
+mod guards;
 mod handlers;
 pub(crate) mod handout;
 pub(crate) mod host_functions;
@@ -19,7 +21,6 @@ mod navigator;
 mod pointer;
 pub(crate) mod repl;
 pub(crate) mod start;
-mod update;
 mod windows;
 
 use raft_play_files::lesson::Step as Note;

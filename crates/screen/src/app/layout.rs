@@ -20,6 +20,16 @@ impl<W: Playable> App<W> {
         layout.is_some_and(|layout| layout.inspector.is_some())
     }
 
+    /// Shows the next tab of the inspector. If the inspector is hidden, shows its current tab first.
+    pub(super) fn show_next_tab(&mut self) {
+        let view = &self.workspace.view;
+        if self.is_inspector_visible() {
+            self.show_tab(view.tab.next(view.servers));
+        } else {
+            self.show_tab(view.tab);
+        }
+    }
+
     /// Shows a tab of the inspector. If the screen has no room for the inspector, zooms it.
     pub(super) fn show_tab(&mut self, tab: Tab) {
         self.workspace.view.tab = tab;

@@ -258,7 +258,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         line: &CanonicalLine,
     ) -> Result<PaletteIntent, String> {
         let Some(verb) = find_verb_by_name(line.name) else {
-            return palette::parse_intent(text, &self.command_scope());
+            return self.parse_intent(text);
         };
 
         // `elect S1` must take effect before `write x=1`, for example.
@@ -279,12 +279,16 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             self.wait_for_prerequisite(prerequisite);
         }
 
-        let intent = palette::parse_intent(text, &self.command_scope());
+        let intent = self.parse_intent(text);
         if intent.is_err() && refers_to_missing_leader(text, self.app.workspace.session.snapshot()) {
             self.wait_for_prerequisite(CommandPrerequisite::Leader);
-            return palette::parse_intent(text, &self.command_scope());
+            return self.parse_intent(text);
         }
         intent
+    }
+
+    fn parse_intent(&self, text: &str) -> Result<PaletteIntent, String> {
+        Ok(palette::parse_line(text, &self.command_scope())?.intent)
     }
 
     /// Replaces the choices that the screen would make for the user with those of a script.
@@ -387,7 +391,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             self.app.workspace.session.go_on();
         }
         self.app
-            .with_typed_verb(&parsed.text, |app| app.dispatch_intent(parsed.intent.clone()));
+            .dispatch_typed(Some(parsed.canonical_line.name), parsed.intent.clone());
 
         // No frames follow that could play the step of a scene's note.
         slides::skip_to_end_of_scene_step(&mut self.app.workspace, &mut self.app.navigator.activity);

@@ -392,7 +392,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.is_paused = false;
 
         // If time can't run, the action shows the reason and leaves the view paused.
-        self.runner.app.dispatch_if_supported(Action::Run);
+        self.runner.app.dispatch(Action::Run.into());
         if self.runner.app.workspace.view.pace == Pace::Paused {
             return;
         }

@@ -34,7 +34,7 @@ use crate::cluster::story::Step;
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::palette::{Context, complete, enter, open, parse, refresh};
 use crate::state::action::{Action, Question};
-use crate::state::intent::PaletteIntent;
+use crate::state::intent::{PaletteIntent, TypedLine};
 use crate::state::prompt::{LINE_BREAK_MARK, SEVERAL_LINES_ERROR};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
@@ -46,18 +46,21 @@ use crate::state::view::{Host, Palette, PaletteRow};
 ///
 /// Says what is wrong, and what to type instead.
 pub(crate) fn parse_action(line: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
-    parse_intent(line, scope).map(|intent| intent.into_action(line))
+    parse_line(line, scope).map(TypedLine::into_action)
 }
 
 /// Parses a typed line such as `wait 300ms` into the intent that the application executes.
-pub(crate) fn parse_intent(line: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
-    match identify_command(line, scope) {
-        Ok((command, canonical_line)) => parse_arguments(command, &canonical_line.arguments, scope),
+pub(crate) fn parse_line(line: &str, scope: &CommandScope<'_>) -> Result<TypedLine, String> {
+    let (verb, intent) = match identify_command(line, scope) {
+        Ok((command, canonical_line)) => (
+            Some(command.name),
+            parse_arguments(command, &canonical_line.arguments, scope)?,
+        ),
         // Some names, such as `palette`, exist only in the key table.
-        Err(error) => keymap::action_for(line.trim())
-            .map(PaletteIntent::Action)
-            .ok_or(error),
-    }
+        Err(error) => (None, keymap::action_for(line.trim()).ok_or(error)?.into()),
+    };
+    let text = line.to_owned();
+    Ok(TypedLine { text, verb, intent })
 }
 
 /// Parses the text after a command's name, e.g. the `3` of `crash 3`.
@@ -194,8 +197,9 @@ pub enum Entered {
     Stay,
 }
 
-/// Handles Enter: runs the selected candidate, or else the typed line. Never runs a guess.
-pub(crate) fn handle_enter(palette: &mut Palette, scope: &CommandScope<'_>) -> Entered {
+/// Handles Enter: returns the selected candidate to run, or else the typed line, but never a guess.
+/// Returns `None` if the palette stays open, because its line is incomplete or wrong.
+pub(crate) fn handle_enter(palette: &mut Palette, scope: &CommandScope<'_>) -> Option<TypedLine> {
     let Some(row) = selected_row(palette) else {
         return confirm_typed_line(palette, scope);
     };
@@ -204,24 +208,26 @@ pub(crate) fn handle_enter(palette: &mut Palette, scope: &CommandScope<'_>) -> E
     let has_placeholders = strip_placeholders(&row.words) != row.words;
     if has_placeholders {
         complete_typed_line(palette, scope);
-        return Entered::Stay;
+        return None;
     }
 
-    match parse_action(&row.words, scope) {
-        Ok(action) => Entered::Run(action),
+    match parse_line(&row.words, scope) {
+        Ok(typed_line) => Some(typed_line),
         Err(error) => stay_with_error(palette, error),
     }
 }
 
 /// Handles Enter while no candidate is selected.
-fn confirm_typed_line(palette: &mut Palette, scope: &CommandScope<'_>) -> Entered {
+fn confirm_typed_line(palette: &mut Palette, scope: &CommandScope<'_>) -> Option<TypedLine> {
     let line = palette.input.value().to_owned();
     match resolve_and_complete_line(&line, scope) {
-        // This action would only reopen the palette with the same text, e.g. `break `.
-        ResolvedPaletteLine::Runnable(_, Action::Ask(Question::Palette(prefix))) if prefix == line => {
-            stay_with_error(palette, format_missing_argument_error(line.trim(), scope))
-        }
-        ResolvedPaletteLine::Runnable(_, action) => Entered::Run(action),
+        ResolvedPaletteLine::Runnable(_, typed_line) => match typed_line.intent {
+            // This action would only reopen the palette with the same text, e.g. `break `.
+            PaletteIntent::Action(Action::Ask(Question::Palette(prefix))) if prefix == line => {
+                stay_with_error(palette, format_missing_argument_error(line.trim(), scope))
+            }
+            _ => Some(typed_line),
+        },
         ResolvedPaletteLine::Invalid(error) => stay_with_error(palette, error),
         ResolvedPaletteLine::Incomplete(row) => {
             // Expand an abbreviation first, e.g. `timeo` to `election-timeout `.
@@ -229,25 +235,25 @@ fn confirm_typed_line(palette: &mut Palette, scope: &CommandScope<'_>) -> Entere
             if line.trim() != expanded_line.trim() {
                 palette.input = Input::new(expanded_line.to_owned());
                 refresh_candidates(palette, scope);
-                return Entered::Stay;
+                return None;
             }
 
             // The name is complete, so report what is missing.
-            let error = parse_action(&line, scope).err();
+            let error = parse_line(&line, scope).err();
             stay_with_error(palette, error.unwrap_or_default())
         }
     }
 }
 
-fn stay_with_error(palette: &mut Palette, error: String) -> Entered {
+fn stay_with_error(palette: &mut Palette, error: String) -> Option<TypedLine> {
     palette.error = Some(error);
-    Entered::Stay
+    None
 }
 
 /// The meaning of a typed line.
 enum ResolvedPaletteLine {
     /// A complete command, with the row that shows it.
-    Runnable(PaletteRow, Action),
+    Runnable(PaletteRow, TypedLine),
     /// A command whose arguments are missing.
     Incomplete(PaletteRow),
     /// An unknown or ambiguous command, or invalid arguments. Holds the error message.
@@ -287,16 +293,16 @@ fn resolve_without_arguments(command: &PaletteCommand, scope: &CommandScope<'_>)
         .into_iter()
         .find(|row| command_name(&row.words) == command.name);
 
-    let (action, row) = match server_row {
-        Some(row) => (parse_action(&row.words, scope), row),
+    let (parse_result, row) = match server_row {
+        Some(row) => (parse_line(&row.words, scope), row),
         // The usage text has placeholders, so it is only shown. The name alone is parsed.
         None => (
-            parse_action(command.name, scope),
+            parse_line(command.name, scope),
             usage_row(command, scope.machine_vtable),
         ),
     };
-    match action {
-        Ok(action) => ResolvedPaletteLine::Runnable(row, action),
+    match parse_result {
+        Ok(typed_line) => ResolvedPaletteLine::Runnable(row, typed_line),
         Err(_) => ResolvedPaletteLine::Incomplete(row),
     }
 }
@@ -311,12 +317,16 @@ fn resolve_with_arguments(
     let line = command
         .canonical_line_if_different(arguments, scope)
         .unwrap_or_else(|| join_command_line(command.name, arguments));
-    let action = intent.into_action(&line);
+    let typed_line = TypedLine {
+        text: line.clone(),
+        verb: Some(command.name),
+        intent,
+    };
 
     // A reworded line can name another command. The row then describes that command.
     let final_command = find_command_by_prefix(command_name(&line), scope.machine_vtable).unwrap_or(command);
     let row = new_row(line, final_command.description.to_owned());
-    Ok(ResolvedPaletteLine::Runnable(row, action))
+    Ok(ResolvedPaletteLine::Runnable(row, typed_line))
 }
 
 /// Returns the command's only completion that starts with `prefix`, e.g. `light` for `theme li`.

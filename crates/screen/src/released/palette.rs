@@ -76,5 +76,8 @@ pub fn complete(palette: &mut Palette, context: &Context<'_>) {
 /// Runs the selected candidate, or else the typed line. Never runs a guess.
 #[deprecated = "give `Action::Confirm` to `App::update`"]
 pub fn enter(palette: &mut Palette, context: &Context<'_>) -> Entered {
-    palette::handle_enter(palette, &context.into())
+    match palette::handle_enter(palette, &context.into()) {
+        Some(typed_line) => Entered::Run(typed_line.into_action()),
+        None => Entered::Stay,
+    }
 }

@@ -12,7 +12,7 @@ use super::action::Action;
 use super::opening::Opening;
 use crate::cluster::story::Step;
 
-/// The meaning of a line of the palette.
+/// The meaning of a key, a click or a typed line.
 #[derive(Clone, Debug)]
 pub(crate) enum PaletteIntent {
     /// An action that a key can have, too.
@@ -44,24 +44,27 @@ pub(crate) enum PaletteIntent {
     Report,
 }
 
-impl PaletteIntent {
-    /// Converts the intent to an action. If no action expresses it, the result reruns `line`, the
-    /// palette line from which the intent was parsed.
-    pub(crate) fn into_action(self, line: &str) -> Action {
-        match self {
-            Self::Action(action) => action,
-            Self::Each(_)
-            | Self::EndFaults
-            | Self::Open(_)
-            | Self::Figure2(_)
-            | Self::Possible(_)
-            | Self::Help(_)
-            | Self::Wait(_)
-            | Self::Seed(_)
-            | Self::Note(_)
-            | Self::Slide(_)
-            | Self::Report
-            | Self::Row(_) => Action::Words(line.to_owned()),
+impl From<Action> for PaletteIntent {
+    fn from(action: Action) -> Self {
+        Self::Action(action)
+    }
+}
+
+/// A typed line and its meaning.
+#[derive(Clone, Debug)]
+pub(crate) struct TypedLine {
+    pub(crate) text: String,
+    /// The main name of its command, e.g. `crash` for `kill 2`. `None` if only a key has that name.
+    pub(crate) verb: Option<&'static str>,
+    pub(crate) intent: PaletteIntent,
+}
+
+impl TypedLine {
+    /// Converts the line to an action. If no action expresses its intent, the result holds its text.
+    pub(crate) fn into_action(self) -> Action {
+        match self.intent {
+            PaletteIntent::Action(action) => action,
+            _ => Action::Words(self.text),
         }
     }
 }

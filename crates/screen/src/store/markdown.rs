@@ -114,7 +114,7 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
         servers: Servers::Simulated,
     };
 
-    match palette::parse_intent(line, &scope)? {
+    match palette::parse_line(line, &scope)?.intent {
         PaletteIntent::Action(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
         PaletteIntent::Action(Action::Zoom(pane)) => view.zoom = pane,
         PaletteIntent::Action(Action::Pick(id)) => view.selection = Selection::Node(id),

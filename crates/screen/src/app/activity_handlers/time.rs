@@ -60,7 +60,7 @@ pub(crate) fn rests_for<W: Playable>(cx: &Workspace<W>, activity: &UserActivity)
     deadlines.into_iter().flatten().min()
 }
 
-pub(crate) fn current_speed<W: Playable>(cx: &Workspace<W>) -> Speed {
+fn current_speed<W: Playable>(cx: &Workspace<W>) -> Speed {
     cx.view.speed_now(cx.session.snapshot())
 }
 
@@ -341,15 +341,22 @@ pub(crate) fn go_to_next_line<W: Playable>(cx: &mut Workspace<W>, activity: &mut
     }
 }
 
-/// Sets the next slower or faster speed. At the end of the scale, `speed` is the current speed,
-/// and `limit_message` is shown.
-pub(crate) fn change_speed<W: Playable>(cx: &mut Workspace<W>, speed: Speed, limit_message: &str) {
+/// Sets the next slower or faster speed. At the end of the scale, tells the user.
+pub(crate) fn change_speed<W: Playable>(cx: &mut Workspace<W>, step: Step) {
+    let cluster = cx.session.snapshot();
+    let (speed, limit_message) = match step {
+        Step::Back => (
+            speed::slower(current_speed(cx), cluster),
+            "This is the slowest speed.",
+        ),
+        Step::Forward => (
+            speed::faster(current_speed(cx), cluster),
+            "This is the fastest speed.",
+        ),
+    };
+
     if speed == cx.view.speed {
         cx.show_notice(limit_message);
     }
-    set_speed(cx, speed);
-}
-
-pub(crate) fn set_speed<W: Playable>(cx: &mut Workspace<W>, speed: Speed) {
     cx.view.speed = speed;
 }

@@ -5,6 +5,7 @@ use raft_consensus::types::NodeId;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::explanation::AskedIn;
+use crate::state::overlay::Mode;
 use crate::state::view::{Overlay, Pane, Selection, Tab};
 use crate::workspace::Workspace;
 
@@ -105,5 +106,18 @@ pub(crate) fn close_overlay<W: Playable>(cx: &mut Workspace<W>) {
             });
         }
         Some(_) | None => {}
+    }
+}
+
+/// Tells the user that a key has no function, and which key helps.
+pub(crate) fn explain_unbound_key<W: Playable>(cx: &mut Workspace<W>, key: &str) {
+    if cx.view.mode() == Mode::Course {
+        cx.show_notice(format!("{key} has no function here. ? gives a hint."));
+    } else if cx.view.overlay.is_some() {
+        cx.show_error(format!("{key} has no function here. Esc closes this."));
+    } else {
+        cx.show_error(format!(
+            "{key} has no function. ? lists all keys, : all commands."
+        ));
     }
 }

@@ -6,8 +6,11 @@ use super::look_up::SearchResultVisitStage;
 use super::opening::NavigationKind;
 use super::{Navigator, SuspendedScreen};
 use crate::activity::UserActivity;
+use crate::app::activity_handlers::slides;
+use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::state::action::Action;
+use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::view::Pace;
@@ -18,6 +21,20 @@ use crate::workspace::pending::PendingRunReplay;
 const MAX_UNDOABLE_EDITS: usize = 200;
 
 impl Navigator {
+    /// Handles `u`. It returns to a run that the notes have left or to the previous screen, or takes
+    /// back an answer or a command.
+    pub(crate) fn undo_last_step<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+        if slides::can_return_to_left_run(cx, &self.activity) {
+            slides::return_to_left_run(cx, &mut self.activity);
+        } else if self.should_undo_return_to_previous_screen(cx) {
+            self.return_to_previous_screen(cx);
+        } else if self.can_undo_answer(cx) {
+            self.undo_answer(cx);
+        } else {
+            travel::undo_command(cx);
+        }
+    }
+
     /// Ends the activity, remembers the screen for undo, and resets the state that belongs to it.
     ///
     /// `run` is `None` if the cluster can't be saved. Undo can't return to it then.
@@ -80,27 +97,14 @@ impl Navigator {
     }
 
     /// Counts an action as user activity on this screen, and returns true if it was counted.
-    ///
-    /// Actions that only type, close a dialog or lead to another action are not counted.
     pub(crate) fn count_action_unless_passive<W: Playable>(
         &mut self,
         cx: &Workspace<W>,
-        action: &Action,
+        intent: &PaletteIntent,
     ) -> bool {
-        let is_passive = match action {
-            Action::Confirm | Action::Choose(_) | Action::Complete => cx.view.mode() == Mode::Palette,
-            Action::Resize(_)
-            | Action::Leave(_)
-            | Action::Suspend
-            | Action::Repaint
-            | Action::Help
-            | Action::Back
-            | Action::Unbound(_)
-            | Action::Ask(_)
-            | Action::Edit(_)
-            | Action::Paste(_)
-            | Action::Words(_) => true,
-            _ => false,
+        let is_passive = match intent {
+            PaletteIntent::Action(action) => is_passive_action(action, cx.view.mode()),
+            _ => true,
         };
         if !is_passive {
             self.action_count += 1;
@@ -301,4 +305,23 @@ fn has_commands_in_history<W: Playable>(cx: &Workspace<W>) -> bool {
         .branches
         .iter()
         .any(|branch| !branch.commands.is_empty())
+}
+
+/// True if an action only types, closes a dialog or leads to another action.
+fn is_passive_action(action: &Action, mode: Mode) -> bool {
+    match action {
+        Action::Confirm | Action::Choose(_) | Action::Complete => mode == Mode::Palette,
+        Action::Resize(_)
+        | Action::Leave(_)
+        | Action::Suspend
+        | Action::Repaint
+        | Action::Help
+        | Action::Back
+        | Action::Unbound(_)
+        | Action::Ask(_)
+        | Action::Edit(_)
+        | Action::Paste(_)
+        | Action::Words(_) => true,
+        _ => false,
+    }
 }

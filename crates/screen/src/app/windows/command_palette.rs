@@ -10,9 +10,10 @@ use crate::app::windows::why;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::describe::command_prefix::CommandPrefix;
-use crate::input::palette::{self, CommandFeedback, CommandScope, Entered};
+use crate::input::palette::{self, CommandFeedback, CommandScope};
 use crate::state::action::Action;
 use crate::state::assignment::Asked;
+use crate::state::intent::PaletteIntent;
 use crate::state::prompt::History;
 use crate::state::view::PaletteRow;
 use crate::state::view::{Overlay, Palette};
@@ -47,19 +48,17 @@ pub(crate) fn with_palette<W: Playable, T>(
 impl WindowStates {
     /// Handles `Enter` in the palette: parses its line, closes it, and asks to execute the line.
     pub(crate) fn submit_palette_line<W: Playable>(&self, cx: &mut Workspace<W>) -> Option<FollowUp> {
-        let Entered::Run(action) = with_palette(cx, palette::handle_enter)? else {
-            return None;
-        };
+        let typed_line = with_palette(cx, palette::handle_enter).flatten()?;
         let Some(Overlay::Palette(palette)) = cx.view.overlay.take() else {
             return None;
         };
 
         let feedback = prepare_command_feedback(cx, &palette);
-        if matches!(action, Action::Export(_)) {
+        if matches!(typed_line.intent, PaletteIntent::Action(Action::Export(_))) {
             self.restore_window_behind_palette(cx);
         }
         Some(FollowUp::RunLine(
-            action,
+            typed_line,
             Box::new(ClosedPalette { palette, feedback }),
         ))
     }

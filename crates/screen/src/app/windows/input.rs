@@ -6,6 +6,7 @@ use tui_input::{Input, InputRequest};
 use crate::cluster::story::Step;
 use crate::input::palette::CommandFeedback;
 use crate::state::action::Action;
+use crate::state::intent::TypedLine;
 use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::view::Palette;
@@ -51,7 +52,7 @@ pub(crate) enum FollowUp {
     /// Dispatches the action of a clicked key.
     Dispatch(Action),
     /// Executes the line of the palette.
-    RunLine(Action, Box<ClosedPalette>),
+    RunLine(TypedLine, Box<ClosedPalette>),
     Open(Opening),
     /// Opens a search result by executing this line.
     VisitSearchResult(String),
@@ -61,6 +62,6 @@ pub(crate) enum FollowUp {
 
 /// The palette while its line is being executed. It opens again if the line is refused.
 pub(crate) struct ClosedPalette {
-    pub(crate) palette: Palette,
-    pub(crate) feedback: CommandFeedback,
+    pub(super) palette: Palette,
+    pub(super) feedback: CommandFeedback,
 }

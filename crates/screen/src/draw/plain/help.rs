@@ -146,7 +146,7 @@ fn print_search_result(result: &SearchResult, scope: &CommandScope<'_>, out: &mu
         out.push_indented(&format!("From the lecture {}", result.source));
     } else if let Some(SearchResultAction::Opens(command)) = &result.link {
         let opens_at_prompt = matches!(
-            palette::parse_intent(command, scope),
+            palette::parse_line(command, scope).map(|line| line.intent),
             Ok(PaletteIntent::Action(Action::Open(_)) | PaletteIntent::Open(Opening::Lecture(..)))
         );
         if opens_at_prompt {

@@ -11,7 +11,7 @@ use super::request_hints::explain_surprising_request;
 use super::{
     CommandScope, ResolvedPaletteLine, needs_full_screen, resolve_and_complete_line, split_command_line,
 };
-use crate::state::action::Action;
+use crate::state::intent::PaletteIntent;
 use crate::state::view::PaletteRow;
 
 /// The remarks to show after a typed line has run, depending on its outcome.
@@ -28,11 +28,12 @@ pub(crate) fn prepare_command_feedback(typed: &str, scope: &CommandScope<'_>) ->
     let Ok((command, line)) = identify_command(typed, scope) else {
         return CommandFeedback::default();
     };
-    let ResolvedPaletteLine::Runnable(row, action) = resolve_and_complete_line(typed, scope) else {
+    let ResolvedPaletteLine::Runnable(row, typed_line) = resolve_and_complete_line(typed, scope) else {
         return CommandFeedback::default();
     };
 
-    let mut success_remark = explain_surprising_effect(&normalize_first_word(typed), &line, &action, scope);
+    let mut success_remark =
+        explain_surprising_effect(&normalize_first_word(typed), &line, &typed_line.intent, scope);
     if success_remark.is_none() && is_reworded(command, &line, scope) {
         let colon = scope.command_prefix;
         success_remark = Some(format!("That was {colon}{}", line_to_show(command, &row)));
@@ -63,7 +64,7 @@ fn suggest_crash_before_restart(line: &CanonicalLine, scope: &CommandScope<'_>) 
 /// Returns `None` if the line is invalid, or if it does exactly what it says.
 pub(crate) fn preview_surprising_line(typed: &str, scope: &CommandScope<'_>) -> Option<String> {
     let (command, line) = identify_command(typed, scope).ok()?;
-    let ResolvedPaletteLine::Runnable(row, action) = resolve_and_complete_line(typed, scope) else {
+    let ResolvedPaletteLine::Runnable(row, typed_line) = resolve_and_complete_line(typed, scope) else {
         return None;
     };
 
@@ -81,7 +82,7 @@ pub(crate) fn preview_surprising_line(typed: &str, scope: &CommandScope<'_>) -> 
     let is_surprising = !is_name_or_alias
         || is_reworded(command, &line, scope)
         || has_implicit_server
-        || explain_surprising_effect(&first_word, &line, &action, scope).is_some();
+        || explain_surprising_effect(&first_word, &line, &typed_line.intent, scope).is_some();
 
     is_surprising.then(|| format!("{}: {}", line_to_show(command, &row), row.explanation))
 }
@@ -115,7 +116,7 @@ fn line_to_show<'a>(command: &PaletteCommand, row: &'a PaletteRow) -> &'a str {
 fn explain_surprising_effect(
     first_word: &str,
     line: &CanonicalLine,
-    action: &Action,
+    intent: &PaletteIntent,
     scope: &CommandScope<'_>,
 ) -> Option<String> {
     let arguments = line.arguments.as_str();
@@ -139,7 +140,10 @@ fn explain_surprising_effect(
         "wait" if arguments.parse::<f64>().is_ok() => Some(format!(
             "That waited for {arguments} seconds. For milliseconds, type {colon}wait {arguments}ms"
         )),
-        "propose" | "read" => explain_surprising_request(action, scope),
+        "propose" | "read" => match intent {
+            PaletteIntent::Action(action) => explain_surprising_request(action, scope),
+            _ => None,
+        },
         _ => None,
     }
 }

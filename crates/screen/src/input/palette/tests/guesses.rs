@@ -23,9 +23,8 @@ fn cluster_after(lines: &[&str]) -> Keyboard {
 fn describe_effect(line: &str, scope: &CommandScope<'_>) -> Result<String, String> {
     let mut palette = palette_with_line(line, scope);
     match handle_enter(&mut palette, scope) {
-        Entered::Run(Action::Words(words)) => parse_intent(&words, scope).map(|intent| format!("{intent:?}")),
-        Entered::Run(action) => Ok(format!("{:?}", PaletteIntent::Action(action))),
-        Entered::Stay => Err(palette.error.unwrap_or_default()),
+        Some(typed_line) => Ok(format!("{:?}", typed_line.intent)),
+        None => Err(palette.error.unwrap_or_default()),
     }
 }
 
@@ -180,6 +179,6 @@ proptest! {
     #[test]
     #[ignore = "slow; ./check runs it"]
     fn no_line_panics(line in "(crash|partition|cut|latency|heal|add|set|disconnect|drift)[ (]([ ,;.()\\[\"→>|#=%-]|é|[0-9]|n|s|a |to |and |node |followers ){0,12}") {
-        with_scope(|scope| drop(parse_intent(&line, scope)));
+        with_scope(|scope| drop(parse_line(&line, scope)));
     }
 }

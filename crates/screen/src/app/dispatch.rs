@@ -1,0 +1,367 @@
+//! The one path from a key, a click or a typed line to its handler.
+//!
+//! 1. [`App::update`] is the entry for hosts. It clears the toast before the action, and refreshes
+//!    the view after it.
+//! 2. `dispatch` asks the guards, and calls one handler. It takes a [`PaletteIntent`], because
+//!    `Action` is released and can't grow. The palette and the prompt pass it the intent of their
+//!    parsed line. Key bindings, search results and programs send text in an `Action::Words`.
+//! 3. A window or the mouse can return a [`FollowUp`], such as a save to open.
+
+use raft_play_files::__private::language::build_heal_all_commands;
+use raft_simulator::playground::Command;
+
+use super::guards;
+use super::windows::input::{FollowUp, LineEdit, OverlayInput};
+use super::{App, AppRequest};
+use crate::app::activity_handlers::lecture;
+use crate::app::activity_handlers::recovery;
+use crate::app::activity_handlers::refresh;
+use crate::app::activity_handlers::sharing;
+use crate::app::activity_handlers::slides;
+use crate::app::activity_handlers::time;
+use crate::app::handlers::commands;
+use crate::app::handlers::exports;
+use crate::app::handlers::homework;
+use crate::app::handlers::links;
+use crate::app::handlers::log_cursor;
+use crate::app::handlers::messages;
+use crate::app::handlers::panes;
+use crate::app::handlers::prompts;
+use crate::app::handlers::quitting;
+use crate::app::handlers::travel;
+use crate::app::windows::command_palette;
+use crate::app::windows::why;
+use crate::cluster::filter::Filter;
+use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::describe::faults::describe_fault_left_after_healing;
+use crate::input::palette;
+use crate::state::action::{Action, Question};
+use crate::state::intent::PaletteIntent;
+use crate::state::opening::Opening;
+use crate::state::overlay::Mode;
+use crate::state::view::{Host, Pace};
+use crate::store::host::Overwrite;
+use crate::workspace::autosave::LeaveReason;
+
+impl<W: Playable> App<W> {
+    /// Executes an action, and refreshes everything that depends on the cluster.
+    pub fn update(&mut self, action: Action) {
+        // These actions are not a response to the toast, so it stays.
+        let keeps_toast = matches!(
+            action,
+            Action::Resize(_) | Action::Leave(_) | Action::Suspend | Action::Repaint
+        );
+        if keeps_toast {
+            self.dispatch(action.into());
+            self.refresh_disk_records();
+            return;
+        }
+
+        let toast = self.workspace.view.toast.take();
+        let is_escape = action == Action::Back;
+        if is_escape {
+            // `Esc` dismisses a warning about unsaved work, so the next attempt to leave warns
+            // again.
+            self.workspace.autosave.refused_leave = None;
+        }
+
+        // If an error is shown, `Esc` only closes it.
+        let had_error = toast.is_some_and(|toast| toast.is_error);
+        let only_closes_error = is_escape && had_error && self.workspace.view.overlay.is_none();
+        if !only_closes_error {
+            self.dispatch(action.into());
+        }
+
+        refresh::refresh_after_action(&mut self.workspace, &mut self.navigator.activity);
+        self.refresh_disk_records();
+    }
+
+    /// Calls the handler of an intent, unless the state machine or the kind of cluster rules it out.
+    /// An intent that needs the past of an opened save is dropped while that is still being recovered.
+    pub(super) fn dispatch(&mut self, intent: PaletteIntent) {
+        let cx = &mut self.workspace;
+        if let Some(refusal) = guards::find_refusal(cx, &intent) {
+            return cx.show_error(refusal);
+        }
+
+        // If the user keeps working after a warning on quitting, they may have forgotten it.
+        let is_deliberate_action = self.navigator.count_action_unless_passive(cx, &intent);
+        if is_deliberate_action && cx.autosave.refused_leave == Some(LeaveReason::Quitting) {
+            cx.autosave.refused_leave = None;
+        }
+
+        let is_ready = guards::wait_for_recovery(cx, &mut self.navigator, &intent);
+        if !is_ready {
+            return;
+        }
+
+        slides::watch_current_note(cx, &mut self.navigator.activity);
+        let work_before = cx.session.user_action_count();
+        if let Some(follow_up) = self.call_handler(intent) {
+            self.execute_follow_up(follow_up);
+        }
+        if self.workspace.session.user_action_count() > work_before {
+            // An earlier warning about unsaved work does not cover the new work.
+            self.workspace.autosave.refused_leave = None;
+        }
+    }
+
+    /// Dispatches the intent of a typed line. If a task refuses it, the error names `verb`.
+    pub(super) fn dispatch_typed(&mut self, verb: Option<&'static str>, intent: PaletteIntent) {
+        self.workspace.typed_verb = verb;
+        self.dispatch(intent);
+        self.workspace.typed_verb = None;
+    }
+
+    fn parse_and_dispatch(&mut self, line: &str) {
+        match palette::parse_line(line, &self.workspace.command_scope()) {
+            Ok(line) => self.dispatch_typed(line.verb, line.intent),
+            Err(error) => self.workspace.show_error(error),
+        }
+    }
+
+    fn call_handler(&mut self, intent: PaletteIntent) -> Option<FollowUp> {
+        let cx = &mut self.workspace;
+        let navigator = &mut self.navigator;
+
+        match intent {
+            PaletteIntent::Action(action) => return self.call_action_handler(action),
+            PaletteIntent::Help(question) => self.windows.open_help(cx, Some(question)),
+            PaletteIntent::Each(commands) => self.execute_commands_as_one_undo_step(commands),
+            PaletteIntent::EndFaults => self.end_all_faults(),
+            PaletteIntent::Open(opening) => navigator.open_or_show_error(cx, opening),
+            PaletteIntent::Figure2(is_plain) => navigator.restart_as_figure_2_or_full_raft(cx, is_plain),
+            PaletteIntent::Wait(wait) => {
+                time::run_wait_command(cx, &mut navigator.activity, &wait, cx.view.last_leader)
+            }
+            PaletteIntent::Slide(address) => slides::go_to_slide(cx, &mut navigator.activity, address),
+            PaletteIntent::Row(step) => self.step_by_row(step),
+            PaletteIntent::Seed(seed) => navigator.restart_with_seed(cx, seed),
+            PaletteIntent::Note(text) => {
+                lecture::add_or_delete_slide(cx, &mut navigator.activity, text.as_deref())
+            }
+            PaletteIntent::Possible(text) => navigator.answer_typed_question(cx, &text),
+            PaletteIntent::Report => cx.show_error("Only a script and the prompt of --repl print JSON"),
+        }
+        None
+    }
+
+    #[expect(clippy::too_many_lines, reason = "one line for each action")]
+    fn call_action_handler(&mut self, action: Action) -> Option<FollowUp> {
+        let cx = &mut self.workspace;
+        let navigator = &mut self.navigator;
+        let windows = &mut self.windows;
+
+        match action {
+            Action::ToggleRun => time::toggle_pause(cx, &navigator.activity),
+            Action::Run => time::resume_time(cx, Pace::Running),
+            Action::Pause => cx.pause(),
+            Action::NextLine => time::go_to_next_line(cx, &mut navigator.activity),
+            Action::PreviousLine => travel::go_to_previous_line(cx),
+            Action::ToMark(step) => travel::go_to_adjacent_mark(cx, step),
+            Action::Home => travel::go_to_beginning(cx),
+            Action::End => travel::go_to_end(cx),
+            Action::GoTo(time) => travel::go_to_time(cx, time),
+            Action::GoToBookmark(name) => travel::go_to_bookmark(cx, &name),
+            Action::Bookmark(name) => travel::add_bookmark(cx, &name),
+            Action::Undo => navigator.undo_last_step(cx),
+            Action::Redo if navigator.can_redo_edit(cx) => navigator.redo_edit(cx),
+            Action::Redo => travel::redo_command(cx),
+            Action::Branch(name) => travel::switch_to_branch(cx, &name),
+            Action::Compare(name) => travel::compare_with_branch(cx, &name, cx.session.snapshot().now),
+            Action::Slower => time::change_speed(cx, Step::Back),
+            Action::Faster => time::change_speed(cx, Step::Forward),
+            Action::SetSpeed(speed) => cx.view.speed = speed,
+            Action::Pick(id) => panes::select_server(cx, id),
+            Action::PickNeighbour(step) => panes::select_adjacent_server(cx, step),
+            Action::PickLeader => panes::select_next_leader(cx),
+            Action::FollowLeader => panes::follow_leader(cx),
+            Action::Back => panes::handle_escape(cx),
+            Action::OnSelected(verb) => commands::apply_server_verb(cx, verb),
+            Action::Do(command) => {
+                commands::execute_cluster_command(cx, command);
+            }
+            Action::ProposeNext => commands::propose_next_value(cx),
+            Action::ToggleWorkload => commands::toggle_workload(cx),
+            Action::Propose { to, command } => {
+                commands::propose(cx, to, &command);
+            }
+            Action::Words(line) => self.parse_and_dispatch(&line),
+            Action::Ask(Question::Point) => {
+                self.reveal_last_entry();
+                self.windows.open_overlay(&mut self.workspace, Question::Point);
+            }
+            Action::Ask(question) => windows.open_overlay(cx, question),
+            Action::Why => windows.explain_current_moment(cx),
+            Action::WhyLine(line) => windows.explain_story_line(cx, line),
+            Action::WhyOf(subject) => why::explain_subject(cx, subject, None),
+            Action::WhyChosen => why::explain_selection(cx),
+            Action::Help if cx.view.mode() == Mode::Course => windows.open_help(cx, Some(String::new())),
+            Action::Help => windows.open_help(cx, None),
+            Action::TurnNotes(step) => self.turn_notes(step),
+            Action::Lecture(name) => navigator.open_or_show_error(cx, Opening::Lecture(name, (1, 1))),
+            Action::Learn(action) => navigator.handle_learn_action(cx, action),
+            Action::Logs(state) => navigator.open_typed_logs(cx, state),
+            Action::EditLogs(edit) => navigator.edit_logs(cx, edit),
+            Action::Possible(question) => navigator.answer_possibility_question(cx, question),
+            Action::PossibleHere(outcome) => navigator.answer_possibility_at_cursor(cx, outcome),
+            Action::ShowNotes(is_visible) => cx.view.notes.hidden = !is_visible,
+            Action::Scroll(step) => self.scroll_disk_or_logs(step),
+            Action::CycleZoom => panes::cycle_zoom(cx),
+            Action::TogglePresenter => cx.view.presents = !cx.view.presents,
+            Action::ToggleFields => cx.view.shows_fields = !cx.view.shows_fields,
+            Action::Zoom(pane) => cx.view.zoom = pane,
+            Action::Filter(text) => cx.session.show_only(Filter::new(&text)),
+            Action::OnMessage(verb) => messages::apply_message_verb(cx, verb),
+            Action::ListOnly(id) => messages::toggle_message_server_filter(cx, id),
+            Action::FoldMessages => messages::toggle_routine_messages(cx),
+            Action::ToggleManual => messages::toggle_manual_mode(cx),
+            Action::NextTab => self.show_next_tab(),
+            Action::ShowTab(tab) => self.show_tab(tab),
+            Action::MoveLink(direction) => links::move_link_selection(cx, direction),
+            Action::MoveSlider(step) => links::move_slider(cx, step),
+            Action::MoveFinger(reach) => {
+                log_cursor::move_log_cursor(cx, reach);
+                self.scroll_entry_into_view(self.workspace.view.finger().flatten());
+            }
+            Action::OnLink(verb) => links::change_selected_link(cx, verb),
+            Action::SetTheme(theme) => cx.view.theme = theme,
+            Action::SetMotion(motion) => cx.view.motion = motion,
+            Action::Save(name) => {
+                lecture::save_cluster_or_lecture(cx, &navigator.activity, &name, Overwrite::No)
+            }
+            Action::Open(name) => navigator.open_or_show_error(cx, Opening::Name(name)),
+            Action::NewCluster(nodes) => navigator.open_or_show_error(cx, Opening::New(Some(nodes), None)),
+            Action::Script(name) => exports::export_script(cx, &name),
+            Action::Share(file) => sharing::export_share_code(cx, &navigator.activity, file.as_deref()),
+            Action::Lamport { file, stretch } => exports::export_lamport_diagram(cx, &file, stretch),
+            Action::Record { file, stretch, steps } => {
+                let slide = navigator.activity.shown_slide(&cx.view);
+                exports::export_animation(cx, &file, stretch, steps, slide);
+            }
+            Action::Grade => homework::grade_task(cx),
+            Action::Answer(question, text) => {
+                windows.return_to_task_panel(cx);
+                navigator.answer_question(cx, question, &text);
+            }
+            Action::EditAnswer(question) => windows.edit_answer(cx, question),
+            Action::Student(name) => navigator.restart_task_for_student(cx, name),
+            Action::HandIn => homework::export_solution(cx),
+            Action::Export(name) => self.export_screenshot(&name),
+            Action::Confirm => return self.pass_input_to_window(OverlayInput::Confirm),
+            Action::Choose(step) => return self.pass_input_to_window(OverlayInput::MoveSelection(step)),
+            Action::Complete => command_palette::complete_palette_line(cx),
+            Action::Edit(request) => {
+                return self.pass_input_to_window(OverlayInput::EditLine(LineEdit::Key(request)));
+            }
+            Action::Paste(text) => {
+                return self.pass_input_to_window(OverlayInput::EditLine(LineEdit::Paste(&text)));
+            }
+            Action::MoveIntoGroup(id) => prompts::move_server_into_partition_group(cx, id),
+            Action::NewGroup => prompts::add_partition_group(cx),
+            Action::LinkTo(id) => prompts::confirm_link_prompt(cx, id),
+            Action::Press(place) => return self.handle_mouse_press(place),
+            Action::Drag(place) => self.handle_mouse_drag(place),
+            Action::Release(place) => self.handle_mouse_release(place),
+            Action::Wheel(place, step) => return self.handle_mouse_wheel(place, step),
+            Action::Unbound(key) => panes::explain_unbound_key(cx, &key),
+            Action::Resize(size) => cx.size = size,
+            Action::Leave(_) | Action::Suspend if cx.view.host == Host::Page => {
+                cx.show_error("Close the page to leave.");
+            }
+            Action::Leave(exit) => quitting::save_and_quit_or_warn(cx, exit),
+            Action::Suspend => quitting::save_and_suspend(cx),
+            Action::Repaint => cx.host_output.request = Some(AppRequest::Repaint),
+        }
+        None
+    }
+
+    /// Does what a window or the mouse has asked for.
+    fn execute_follow_up(&mut self, follow_up: FollowUp) {
+        let cx = &mut self.workspace;
+        match follow_up {
+            FollowUp::Dispatch(action) => self.dispatch(action.into()),
+            FollowUp::RunLine(line, closed_palette) => {
+                self.dispatch_typed(line.verb, line.intent);
+                command_palette::report_line_result(&mut self.workspace, *closed_palette);
+            }
+            FollowUp::Open(opening) => self.navigator.open_or_show_error(cx, opening),
+            FollowUp::VisitSearchResult(line) => self.visit_search_result(line),
+            FollowUp::Save(name, overwrite) => {
+                lecture::save_cluster_or_lecture(cx, &self.navigator.activity, &name, overwrite)
+            }
+        }
+    }
+
+    /// Opens a search result by executing its command line.
+    pub(super) fn visit_search_result(&mut self, command_line: String) {
+        let visit = self.navigator.begin_search_visit(&mut self.workspace);
+        self.dispatch(Action::Words(command_line).into());
+        self.navigator.finish_search_visit(&mut self.workspace, visit);
+    }
+
+    /// Moves by one row of the Story, or by one outcome if an explanation is open.
+    fn step_by_row(&mut self, step: Step) {
+        let cx = &mut self.workspace;
+        if cx.view.mode() == Mode::Why {
+            return self.windows.explain_adjacent_outcome(cx, step);
+        }
+
+        let has_jumped = travel::go_to_adjacent_row(cx, step);
+        if has_jumped {
+            // This jump is no `Action`, so `count_action_unless_passive` has not counted it.
+            self.navigator.action_count += 1;
+            return;
+        }
+
+        // The next row is not known before it has happened, so time runs to the next event.
+        let single_step = match step {
+            Step::Back => Action::PreviousLine,
+            Step::Forward => Action::NextLine,
+        };
+        self.dispatch(single_step.into());
+    }
+
+    /// Executes `heal all`, and tells the user about a fault that it does not end.
+    fn end_all_faults(&mut self) {
+        let cx = &mut self.workspace;
+        let commands = build_heal_all_commands(cx.session.snapshot(), cx.session.disk_overrides());
+        let colon = cx.toast_state.command_prefix();
+        if let Some(notice) = describe_fault_left_after_healing(cx.session.snapshot(), colon) {
+            cx.show_notice(notice);
+        } else if commands.is_empty() {
+            cx.show_notice("No fault is on");
+        }
+        self.execute_commands_as_one_undo_step(commands);
+    }
+
+    /// Executes the commands of one typed line at the same moment, as a single undo step.
+    /// Executes none if the task refuses any, and stops at the first that the cluster refuses.
+    fn execute_commands_as_one_undo_step(&mut self, commands: Vec<Command>) {
+        // Commands in the past of an opened save count towards the task's limit.
+        let is_past_recovered =
+            recovery::try_finish_recovery(&mut self.workspace, &mut self.navigator.activity);
+        if !is_past_recovered {
+            return;
+        }
+        let is_permitted = commands::check_task_permits_or_show_error(&mut self.workspace, &commands);
+        if !is_permitted {
+            return;
+        }
+
+        let count_before = self.workspace.session.commands().len();
+        for (index, command) in commands.into_iter().enumerate() {
+            self.dispatch(Action::Do(command).into());
+
+            // The session records only the commands that the cluster accepts.
+            let is_accepted = self.workspace.session.commands().len() > count_before + index;
+            if !is_accepted {
+                break;
+            }
+            if index > 0 {
+                self.workspace.session.join_last_command_for_undo();
+            }
+        }
+    }
+}
