@@ -13,10 +13,10 @@ pub mod lesson {
 use raft_play_files::recording::Observation;
 
 pub use crate::app::handout::{handout, lecture_on};
-pub use crate::app::host_functions::take_export;
-pub use crate::app::host_functions::visit;
-pub use crate::app::host_functions::{NoteJump, lay_out_by_host, show_note, show_place, slide_html};
-pub use crate::app::host_functions::{format_search_notice, open_result, results_for, takes_text};
+pub use crate::app::host_functions::{
+    NoteJump, format_search_notice, lay_out_by_host, open_result, results_for, show_note, show_place,
+    slide_html, take_export, takes_text, visit,
+};
 pub use crate::app::line_runner::{LineError, run_startup_lines};
 pub use crate::app::repl::{JsonReportFn, Repl, ReplReply};
 #[cfg(feature = "terminal")]

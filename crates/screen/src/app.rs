@@ -8,12 +8,12 @@
 mod activity_handlers;
 mod activity_info;
 mod dispatch;
+mod frames;
 mod guards;
 mod handlers;
 pub(crate) mod handout;
 pub(crate) mod host_functions;
 mod host_methods;
-mod key_bar;
 mod keys;
 mod layout;
 pub(crate) mod line_runner;
@@ -26,31 +26,21 @@ mod windows;
 use raft_play_files::lesson::Step as Note;
 
 pub(crate) use self::activity_info::ActivityInfo;
+use self::handlers::saving;
+use self::keys::PendingKeys;
 pub use self::navigator::Navigation;
 use self::navigator::Navigator;
 use self::pointer::MousePressTarget;
-use crate::activity::UserActivity;
-use crate::activity::free::FreePlay;
+use self::windows::WindowStates;
 pub use crate::activity::playback::NextTurn;
-use crate::app::handlers::exports;
-use crate::app::handlers::saving;
 use crate::cluster::progress::Watcher;
-use crate::cluster::session::{Playable, Session};
+use crate::cluster::session::Playable;
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
-use crate::cluster::story::Step;
-use crate::draw::draw_frame;
-use crate::export::screenshot;
-use crate::input::keymap;
-use crate::input::keymap::KeyHint;
-use crate::state::action::Exit;
-use crate::state::first_steps::FirstSteps;
-use crate::state::frame::FrameInput;
+use crate::input::keymap::{self, KeyHint};
 use crate::state::overlay::Mode;
-use crate::state::servers::Servers;
-use crate::state::view::{Host, Motion, Notes, OpenRow, Pace, PaneInput, View};
+use crate::state::view::{Host, Motion, OpenRow, PaneInput};
 pub use crate::store::files::Repeat;
-use crate::store::files::ScreenFilesOwner;
 use crate::workspace::Workspace;
 pub use crate::workspace::pending::AppRequest;
 
@@ -58,9 +48,9 @@ pub use crate::workspace::pending::AppRequest;
 pub struct App<W: Playable> {
     pub(crate) workspace: Workspace<W>,
     pub(crate) navigator: Navigator,
-    pub(crate) windows: windows::WindowStates,
+    pub(crate) windows: WindowStates,
 
-    pending_keys: keys::PendingKeys,
+    pending_keys: PendingKeys,
     /// The start of a drag, while the mouse button is down.
     drag_start: Option<MousePressTarget>,
 }
@@ -89,85 +79,9 @@ pub struct Start {
 }
 
 impl<W: Playable> App<W> {
-    /// Creates an application that shows `world`. The caller must then begin an activity.
-    fn new_without_activity(world: W, files: ScreenFilesOwner<W>, start: Start) -> Self {
-        let mut session = Session::new(world);
-        session.end_at(files.get().task_end_time());
-
-        let servers = if session.is_live() {
-            Servers::Live
-        } else if session.snapshot().is_observed {
-            Servers::Recorded
-        } else {
-            Servers::Simulated
-        };
-
-        // The hints for a first cluster are shown as notes, so the notes of a save replace them.
-        let (first_steps, notes) = if start.first_steps && start.notes.is_empty() {
-            let (first_steps, notes) = FirstSteps::new(session.snapshot());
-            (Some(first_steps), notes)
-        } else {
-            (None, Notes::from_steps(start.notes))
-        };
-
-        let pace = if start.is_paused {
-            Pace::Paused
-        } else {
-            Pace::Running
-        };
-        let view = View {
-            pace,
-            speed: start.speed.unwrap_or(Speed::Auto),
-            notes,
-            host: start.host,
-            title: start.title,
-            theme: start.theme,
-            ascii: start.ascii,
-            motion: start.motion,
-            violation: session.violation(),
-            servers,
-            permitted: files.get().permitted_command_kinds(),
-            welcomes: first_steps.is_some(),
-            ..View::default()
-        };
-
-        let mut free_play = Box::<FreePlay>::default();
-        free_play.first_steps = first_steps;
-
-        Self {
-            workspace: Workspace::new(session, view, files),
-            navigator: Navigator::new(UserActivity::Free(free_play)),
-            windows: windows::WindowStates::default(),
-            pending_keys: keys::PendingKeys::default(),
-            drag_start: None,
-        }
-    }
-
     /// Returns the cluster, its story and the view.
     pub fn scene(&self) -> PaneInput<'_> {
         self.workspace.pane_input()
-    }
-
-    /// Collects all the state that is needed to draw a frame.
-    pub(crate) fn frame_input(&self) -> FrameInput<'_> {
-        let overlay = self.workspace.view.overlay.as_ref();
-        FrameInput {
-            slide: self.navigator.activity.shown_slide(&self.workspace.view),
-            search: self.windows.active_search(&self.workspace),
-            arrival_preview: self
-                .workspace
-                .overlay_details
-                .arrival_preview_for_overlay(overlay),
-            explanation: self.windows.shown_explanation(&self.workspace),
-            is_unsaved: self.unsaved().is_some(),
-            offers_previous_name: self.windows.save_dialog.offers_name(overlay),
-            scene_to_overwrite: self.workspace.overlay_details.scene_to_overwrite(overlay),
-            resumes_lecture: self
-                .navigator
-                .activity
-                .resumes_lecture(&self.workspace.view, Step::Forward),
-            ..FrameInput::from_session_with_preview(&self.workspace.session, &self.workspace.view)
-        }
     }
 
     /// Returns the most recently lost messages, oldest first.
@@ -251,25 +165,17 @@ impl<W: Playable> App<W> {
         self.workspace.show_error(message);
     }
 
-    /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
-    pub fn draw(&self, help: &[KeyHint], frame: &mut ratatui::Frame<'_>) {
-        let key_bar = self.key_bar_hints(frame.area().width);
-        draw_frame(
-            &self.frame_input(),
-            &self.windows.help_rows(&self.workspace, help),
-            &key_bar,
-            frame,
-        );
-    }
+    /// Returns why the automatic save has failed, or `None` if no work is at risk.
+    pub fn unsaved(&self) -> Option<&str> {
+        let saver = &self.workspace.autosave.saver;
+        let work_done = self.workspace.session.user_action_count();
 
-    /// Writes a picture of the current screen to a file.
-    fn export_screenshot(&mut self, file: &str) {
-        // The header of presenter mode would show the Enter key that confirmed this command.
-        self.workspace.view.last_key = None;
-        let svg = screenshot::render_to_svg(self.workspace.size, self.workspace.view.theme, |canvas| {
-            self.draw(&self.keys(), canvas);
-        });
-        exports::write_screenshot(&mut self.workspace, file, &svg);
+        // Work is settled if the user has saved it by hand, or has agreed to drop it.
+        let is_settled = saver.settled_work == Some(work_done);
+        if work_done == 0 || is_settled {
+            return None;
+        }
+        saver.failure.as_deref()
     }
 }
 

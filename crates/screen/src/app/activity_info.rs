@@ -30,34 +30,30 @@ pub(crate) struct ActivityInfo {
     offers_name: bool,
 }
 
-impl<W: Playable> App<W> {
+impl ActivityInfo {
     /// Describes the current activity and the open dialog for the web page.
-    pub(crate) fn activity_info(&self) -> ActivityInfo {
+    pub(crate) fn from_app<W: Playable>(app: &App<W>) -> Self {
+        let cx = &app.workspace;
+        let activity = &app.navigator.activity;
+
         // The stored verdict can outlive the toast that showed it.
-        let verdict = if self.workspace.view.toast.is_some() {
-            self.workspace.toast_state.verdict.clone()
+        let verdict = if cx.view.toast.is_some() {
+            cx.toast_state.verdict.clone()
         } else {
             None
         };
 
-        ActivityInfo {
-            activity: self.navigator.activity.kind_name(),
-            has_typed_logs: self.navigator.activity.has_typed_logs(),
-            may_ask: self
-                .navigator
-                .activity
-                .check_may_ask_possibility(&self.workspace.view)
-                .is_ok(),
+        Self {
+            activity: activity.kind_name(),
+            has_typed_logs: activity.has_typed_logs(),
+            may_ask: activity.check_may_ask_possibility(&cx.view).is_ok(),
             verdict,
-            note_turn: match &self.navigator.activity {
-                UserActivity::Free(free) => free.next_turn_of_notes(&self.workspace.view),
+            note_turn: match activity {
+                UserActivity::Free(free) => free.next_turn_of_notes(&cx.view),
                 _ => None,
             },
-            shows_keys: self.mode() == Mode::Help && self.windows.active_search(&self.workspace).is_none(),
-            offers_name: self
-                .windows
-                .save_dialog
-                .offers_name(self.workspace.view.overlay.as_ref()),
+            shows_keys: cx.view.mode() == Mode::Help && app.windows.active_search(cx).is_none(),
+            offers_name: app.windows.save_dialog.offers_name(cx.view.overlay.as_ref()),
         }
     }
 }

@@ -10,27 +10,13 @@
 use raft_play_files::__private::language::build_heal_all_commands;
 use raft_simulator::playground::Command;
 
-use super::guards;
+use super::activity_handlers::{lecture, recovery, refresh, sharing, slides, time};
+use super::handlers::{
+    commands, exports, homework, links, log_cursor, messages, panes, prompts, quitting, travel,
+};
 use super::windows::input::{FollowUp, LineEdit, OverlayInput};
-use super::{App, AppRequest};
-use crate::app::activity_handlers::lecture;
-use crate::app::activity_handlers::recovery;
-use crate::app::activity_handlers::refresh;
-use crate::app::activity_handlers::sharing;
-use crate::app::activity_handlers::slides;
-use crate::app::activity_handlers::time;
-use crate::app::handlers::commands;
-use crate::app::handlers::exports;
-use crate::app::handlers::homework;
-use crate::app::handlers::links;
-use crate::app::handlers::log_cursor;
-use crate::app::handlers::messages;
-use crate::app::handlers::panes;
-use crate::app::handlers::prompts;
-use crate::app::handlers::quitting;
-use crate::app::handlers::travel;
-use crate::app::windows::command_palette;
-use crate::app::windows::why;
+use super::windows::{command_palette, why};
+use super::{App, AppRequest, guards};
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;

@@ -4,12 +4,10 @@ use raft_play_files::__private::slides::SlideAddress;
 use serde::Serialize;
 
 use super::App;
-use super::activity_handlers::refresh;
 pub use super::activity_handlers::slides::NoteJump;
+use super::activity_handlers::{recovery, refresh, slides};
+use super::handlers::travel;
 use crate::activity::UserActivity;
-use crate::app::activity_handlers::recovery;
-use crate::app::activity_handlers::slides;
-use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::export::html::{self, PictureExportMode};
 use crate::input::palette;

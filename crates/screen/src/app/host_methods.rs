@@ -6,15 +6,11 @@ use std::time::Duration;
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::script::Script;
 
-use super::activity_handlers::refresh;
-use crate::app::activity_handlers::recovery;
-use crate::app::activity_handlers::time;
-use crate::app::handlers::homework;
-use crate::app::handlers::quitting;
-use crate::app::{App, Navigation};
+use super::activity_handlers::{recovery, refresh, time};
+use super::handlers::{homework, quitting};
+use super::{App, Navigation};
 use crate::cluster::clock::Clock;
-use crate::cluster::session::Playable;
-use crate::cluster::session::Recording;
+use crate::cluster::session::{Playable, Recording};
 use crate::state::opening::Opening;
 use crate::store::files::Repeat;
 
@@ -25,19 +21,6 @@ impl<W: Playable> App<W> {
     pub fn save_automatically(&mut self, clock: Clock) {
         self.workspace.autosave.saver.clock = Some(clock);
         self.navigator.action_count = 0;
-    }
-
-    /// Returns why the automatic save has failed, or `None` if no work is at risk.
-    pub fn unsaved(&self) -> Option<&str> {
-        let saver = &self.workspace.autosave.saver;
-        let work_done = self.workspace.session.user_action_count();
-
-        // Work is settled if the user has saved it by hand, or has agreed to drop it.
-        let is_settled = saver.settled_work == Some(work_done);
-        if work_done == 0 || is_settled {
-            return None;
-        }
-        saver.failure.as_deref()
     }
 
     /// Takes what the user has opened since the last call. Always `None` outside a web page.

@@ -9,13 +9,12 @@ use raft_consensus::types::NodeId;
 
 use super::App;
 use super::activity_handlers::refresh;
+use super::handlers::panes;
 use crate::activity::UserActivity;
-use crate::app::handlers::panes;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
-use crate::input::keymap;
-use crate::input::palette;
+use crate::input::{keymap, palette};
 use crate::state::action::Action;
 use crate::state::overlay::Mode;
 use crate::state::search::SearchSession;

@@ -2,10 +2,10 @@
 
 use raft_consensus::types::LogIndex;
 
+use super::App;
+use super::handlers::log_cursor;
 use super::windows::input::{FollowUp, OverlayInput};
 use crate::activity::UserActivity;
-use crate::app::App;
-use crate::app::handlers::log_cursor;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::{Layout, lay_out_slide};

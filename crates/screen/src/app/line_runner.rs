@@ -16,11 +16,8 @@ use raft_play_files::save::scalar::{brief, neutralised};
 use raft_simulator::playground::{BranchId, Command, Moment};
 
 use super::App;
-use crate::app::activity_handlers::recovery;
-use crate::app::activity_handlers::refresh;
-use crate::app::activity_handlers::slides;
-use crate::app::activity_handlers::time;
-use crate::app::handlers::travel;
+use super::activity_handlers::{recovery, refresh, slides, time};
+use super::handlers::travel;
 use crate::cluster::session::{Playable, Session, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
 use crate::input::palette::{self, CommandScope};

@@ -6,11 +6,9 @@ use raft_consensus::types::NodeId;
 use ratatui::layout::Position;
 
 use super::App;
+use super::handlers::{links, panes, travel};
 use super::windows::input::{FollowUp, OverlayInput};
-use crate::app::handlers::links;
-use crate::app::handlers::panes;
-use crate::app::handlers::travel;
-use crate::app::windows::why;
+use super::windows::why;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::Layout;

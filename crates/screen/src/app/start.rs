@@ -8,18 +8,28 @@ use raft_play_files::__private::{LogTableLabels, plan_with_latest_generator};
 use raft_play_files::possible::State;
 use raft_server::machine::{Inspect, KeyValue};
 
+use super::activity_handlers::refresh;
+use super::keys::PendingKeys;
+use super::navigator::Navigator;
+use super::navigator::opening::find_autosave_hash;
+use super::windows::WindowStates;
 use super::{App, Start};
-use crate::app::activity_handlers::refresh;
-use crate::app::navigator::opening::find_autosave_hash;
-use crate::cluster::session::Playable;
+use crate::activity::UserActivity;
+use crate::activity::free::FreePlay;
+use crate::cluster::session::{Playable, Session};
 use crate::cluster::simulated::NarratedWorld;
+use crate::cluster::speed::Speed;
+use crate::state::first_steps::FirstSteps;
 use crate::state::opening::Opening;
+use crate::state::servers::Servers;
+use crate::state::view::{Notes, Pace, View};
 use crate::store::begin::ClusterDataFolder;
 use crate::store::files::{OpenedCluster, ScreenFilesOwner};
 use crate::store::history::Slots;
 use crate::store::markdown::apply_view_command;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{Desk, Store};
+use crate::workspace::Workspace;
 
 impl App<NarratedWorld<KeyValue>> {
     /// Creates an application that shows `opening`. The notes of `start` are appended to its notes.
@@ -65,6 +75,60 @@ impl<W: Playable> App<W> {
             Some(Duration::ZERO),
         );
         app
+    }
+
+    /// Creates an application that shows `world`. The caller must then begin an activity.
+    fn new_without_activity(world: W, files: ScreenFilesOwner<W>, start: Start) -> Self {
+        let mut session = Session::new(world);
+        session.end_at(files.get().task_end_time());
+
+        let servers = if session.is_live() {
+            Servers::Live
+        } else if session.snapshot().is_observed {
+            Servers::Recorded
+        } else {
+            Servers::Simulated
+        };
+
+        // The hints for a first cluster are shown as notes, so the notes of a save replace them.
+        let (first_steps, notes) = if start.first_steps && start.notes.is_empty() {
+            let (first_steps, notes) = FirstSteps::new(session.snapshot());
+            (Some(first_steps), notes)
+        } else {
+            (None, Notes::from_steps(start.notes))
+        };
+
+        let pace = if start.is_paused {
+            Pace::Paused
+        } else {
+            Pace::Running
+        };
+        let view = View {
+            pace,
+            speed: start.speed.unwrap_or(Speed::Auto),
+            notes,
+            host: start.host,
+            title: start.title,
+            theme: start.theme,
+            ascii: start.ascii,
+            motion: start.motion,
+            violation: session.violation(),
+            servers,
+            permitted: files.get().permitted_command_kinds(),
+            welcomes: first_steps.is_some(),
+            ..View::default()
+        };
+
+        let mut free_play = Box::<FreePlay>::default();
+        free_play.first_steps = first_steps;
+
+        Self {
+            workspace: Workspace::new(session, view, files),
+            navigator: Navigator::new(UserActivity::Free(free_play)),
+            windows: WindowStates::default(),
+            pending_keys: PendingKeys::default(),
+            drag_start: None,
+        }
     }
 }
 

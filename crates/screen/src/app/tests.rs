@@ -55,13 +55,14 @@ use raft_simulator::playground::{Command, Condition};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
+use super::activity_handlers::time::FRAME;
 use super::*;
-use crate::app::activity_handlers::time::FRAME;
+use crate::activity::UserActivity;
 use crate::cluster::story::Step;
 use crate::export::picture;
-use crate::state::action::{Action, Place};
+use crate::state::action::{Action, Exit, Place};
 use crate::state::explanation::Because;
-use crate::state::view::{Overlay, Tab};
+use crate::state::view::{Overlay, Pace, Tab};
 use crate::testing::Keyboard;
 use crate::workspace::toast::TOAST_DURATION;
 

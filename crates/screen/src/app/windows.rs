@@ -14,8 +14,8 @@ pub(crate) mod why;
 
 use std::collections::BTreeMap;
 
-use crate::app::windows::open_dialog::OpenDialogState;
-use crate::app::windows::save_dialog::SaveDialogState;
+use self::open_dialog::OpenDialogState;
+use self::save_dialog::SaveDialogState;
 use crate::describe::why::RowExplanation;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;

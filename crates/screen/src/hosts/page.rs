@@ -302,7 +302,7 @@ impl<W: Playable> App<W> {
         PageFrameData {
             stage,
             groups: input.visible_or_drafted_partition_groups(),
-            doing: self.activity_info(),
+            doing: ActivityInfo::from_app(self),
             shown: input.view.shown(),
             picture,
             outcomes: PageStory::from_frame(&frame),

@@ -1,7 +1,7 @@
 //! Handles the learner's actions in a level: moves, undo, hints, and switching the rule on.
 
-use super::super::playback::SlidePosition;
 use super::CourseActivity;
+use crate::activity::playback::SlidePosition;
 use crate::cluster::session::Playable;
 use crate::describe::request;
 use crate::levels::attack::{AttemptState, LevelAttempt};

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use raft_consensus::types::NodeId;
 use raft_play_files::course::CourseStep;
 
-use super::super::playback::SlidePosition;
 use super::lists::CourseListKind;
 use super::{CourseActivity, CourseActivityKind, CourseStepPhase, required_tool};
+use crate::activity::playback::SlidePosition;
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::describe::word::CourseWord;
 use crate::levels::attack::AttemptState;

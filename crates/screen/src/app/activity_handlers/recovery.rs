@@ -10,8 +10,8 @@ use raft_play_files::save::script::Script;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, shipped};
 
+use super::refresh;
 use crate::activity::UserActivity;
-use crate::app::activity_handlers::refresh;
 use crate::app::handlers::travel;
 use crate::cluster::details::label;
 use crate::cluster::progress::WORK_TIMEOUT;

@@ -6,13 +6,11 @@ use raft_consensus::types::NodeId;
 use raft_play_files::__private::language::WaitCommand;
 use raft_simulator::playground::NodeView;
 
+use super::{refresh, slides};
 use crate::activity::UserActivity;
-use crate::app::activity_handlers::refresh;
-use crate::app::activity_handlers::slides;
 use crate::app::handlers::travel;
 use crate::cluster::session::{Playable, Session, Ticked, WaitOutcome};
-use crate::cluster::speed;
-use crate::cluster::speed::Speed;
+use crate::cluster::speed::{self, Speed};
 use crate::cluster::story::Step;
 use crate::state::servers::Servers;
 use crate::state::slide::ShownSlide;

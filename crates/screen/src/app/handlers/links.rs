@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Span};
 
-use crate::app::handlers::commands;
+use super::commands;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::action::{Direction, LinkVerb};

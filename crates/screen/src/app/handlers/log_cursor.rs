@@ -2,7 +2,7 @@
 
 use raft_consensus::types::LogIndex;
 
-use crate::app::handlers::panes;
+use super::panes;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::action::{Direction, Reach};

@@ -3,7 +3,7 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Choice, Command, Switch};
 
-use crate::app::handlers::commands;
+use super::commands;
 use crate::cluster::session::Playable;
 use crate::state::action::MessageVerb;
 use crate::state::message_list::MessageList;

@@ -3,8 +3,7 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::Command;
 
-use crate::app::handlers::commands;
-use crate::app::handlers::links;
+use super::{commands, links};
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::state::prompt::{self};

@@ -2,8 +2,7 @@
 
 use raft_play_files::save::SavedRun;
 
-use super::Navigation;
-use super::Navigator;
+use super::{Navigation, Navigator};
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::state::view::Host;

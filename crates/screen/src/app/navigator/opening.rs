@@ -10,15 +10,13 @@ use raft_play_files::quiz::Plan;
 use raft_play_files::save::BYTES_MAX;
 use raft_play_files::save::past::Pose;
 
-use super::Navigator;
 use super::look_up::SearchResultVisitStage;
-use super::notices;
+use super::{Navigator, notices};
 use crate::activity::UserActivity;
 use crate::activity::course::{CourseActivity, CourseActivityKind};
 use crate::activity::free::FreePlay;
 use crate::activity::lecture::LectureActivity;
-use crate::app::activity_handlers::recovery;
-use crate::app::activity_handlers::refresh;
+use crate::app::activity_handlers::{recovery, refresh};
 use crate::app::handlers::reachability;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;

@@ -11,10 +11,10 @@ use raft_play_files::save::SavedRun;
 use raft_simulator::__private::ServerNames;
 
 use super::Navigator;
+use super::opening::NavigationKind;
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
 use crate::app::handlers::reachability;
-use crate::app::navigator::opening::NavigationKind;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::action::{LogEdit, Outcome};

@@ -3,10 +3,9 @@
 
 use raft_play_files::lesson::CommandKind;
 
-use super::WindowStates;
+use super::input::{ClosedPalette, FollowUp};
+use super::{WindowStates, why};
 use crate::app::handlers::homework;
-use crate::app::windows::input::{ClosedPalette, FollowUp};
-use crate::app::windows::why;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::describe::command_prefix::CommandPrefix;
@@ -15,8 +14,7 @@ use crate::state::action::Action;
 use crate::state::assignment::Asked;
 use crate::state::intent::PaletteIntent;
 use crate::state::prompt::History;
-use crate::state::view::PaletteRow;
-use crate::state::view::{Overlay, Palette};
+use crate::state::view::{Overlay, Palette, PaletteRow};
 use crate::workspace::Workspace;
 
 /// Completes the line in the palette with the highlighted candidate.

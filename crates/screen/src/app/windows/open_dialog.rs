@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::WindowStates;
+use super::input::{FollowUp, LineEdit, OverlayInput};
 use crate::app::handlers::saving;
-use crate::app::windows::input::{FollowUp, LineEdit, OverlayInput};
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::state::prompt;

@@ -4,15 +4,9 @@ use std::ops::ControlFlow;
 
 use tui_input::Input;
 
-use super::WindowStates;
-use crate::app::handlers::links;
-use crate::app::handlers::log_cursor;
-use crate::app::handlers::messages;
-use crate::app::handlers::prompts;
-use crate::app::handlers::travel;
-use crate::app::windows::command_palette;
-use crate::app::windows::input::{FollowUp, LineEdit, OverlayInput};
-use crate::app::windows::why;
+use super::input::{FollowUp, LineEdit, OverlayInput};
+use super::{WindowStates, command_palette, why};
+use crate::app::handlers::{links, log_cursor, messages, prompts, travel};
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::input::palette::{self};

@@ -3,8 +3,8 @@
 use tui_input::InputRequest;
 
 use super::WindowStates;
+use super::input::{FollowUp, LineEdit, OverlayInput};
 use crate::app::handlers::saving;
-use crate::app::windows::input::{FollowUp, LineEdit, OverlayInput};
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::overlay::Mode;

@@ -6,7 +6,7 @@ use std::path::Path;
 use tui_input::Input;
 
 use super::WindowStates;
-use crate::app::windows::input::{FollowUp, LineEdit, OverlayInput};
+use super::input::{FollowUp, LineEdit, OverlayInput};
 use crate::cluster::session::Playable;
 use crate::draw;
 use crate::input::keymap::{self, KeyHint};

@@ -4,8 +4,7 @@ use raft_consensus::types::LogIndex;
 use raft_simulator::playground::Weight;
 
 use super::WindowStates;
-use crate::app::handlers::panes;
-use crate::app::handlers::travel;
+use crate::app::handlers::{panes, travel};
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::describe::request;

@@ -6,7 +6,7 @@ use raft_consensus::types::NodeId;
 use raft_play_files::course::CourseStep;
 use raft_simulator::playground::ClusterView;
 
-use super::super::CourseActivity;
+use crate::activity::course::CourseActivity;
 use crate::describe::decision::{DecisionAnnotations, LogMark};
 use crate::levels::attack::{AttemptState, LevelAttempt};
 use crate::levels::game::{LevelMove, MOVES_MAX};
