@@ -1,9 +1,8 @@
-//! The application state and its update function.
+//! The application. [`App`] routes input to its three parts, and builds frames from them.
 //!
-//! [`App`] combines a session (the cluster) with a view (what the user has chosen to see). A host
-//! drives it with [`App::press_key`], [`App::update`] and [`App::tick`]. The same world, keys,
-//! actions and ticks always produce the same frames. Files are accessed only through the traits in
-//! `store::files`. `App` never accesses the terminal.
+//! A host drives it with [`App::press_key`], [`App::update`] and [`App::tick`]. The same world,
+//! keys, actions and ticks always produce the same frames. Files are accessed only through the
+//! traits in `store::files`. `App` never accesses the terminal.
 
 mod activity_handlers;
 mod activity_info;
@@ -96,9 +95,8 @@ impl<W: Playable> App<W> {
 
     /// Returns what `PgDn` does next. `None` if no lecture runs.
     pub fn next_turn(&self) -> Option<NextTurn> {
-        self.navigator
-            .activity
-            .next_page_down_effect(&self.workspace.view)
+        let activity = &self.navigator.activity;
+        activity.next_page_down_effect(&self.workspace.view)
     }
 
     /// Returns true while a note of the lecture is being played.

@@ -1,6 +1,4 @@
-//! The handlers that also need the [`UserActivity`](crate::activity::UserActivity).
-//!
-//! They are functions like those in `handlers`, and may call these.
+//! The handlers of actions that need the `Workspace` and the `UserActivity`.
 
 pub(crate) mod lecture;
 pub(crate) mod recovery;

@@ -53,7 +53,7 @@ impl ActivityInfo {
                 _ => None,
             },
             shows_keys: cx.view.mode() == Mode::Help && app.windows.active_search(cx).is_none(),
-            offers_name: app.windows.save_dialog.offers_name(cx.view.overlay.as_ref()),
+            offers_name: app.windows.offers_save_name(cx.view.overlay.as_ref()),
         }
     }
 }

@@ -23,7 +23,7 @@ use crate::cluster::story::Step;
 use crate::describe::faults::describe_fault_left_after_healing;
 use crate::input::palette;
 use crate::state::action::{Action, Question};
-use crate::state::intent::PaletteIntent;
+use crate::state::intent::{PaletteIntent, TypedLine};
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::view::{Host, Pace};
@@ -93,18 +93,11 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Dispatches the intent of a typed line. If a task refuses it, the error names `verb`.
-    pub(super) fn dispatch_typed(&mut self, verb: Option<&'static str>, intent: PaletteIntent) {
-        self.workspace.typed_verb = verb;
-        self.dispatch(intent);
+    /// Dispatches the intent of a typed line. If a task refuses it, the error names the line's verb.
+    pub(super) fn dispatch_typed_line(&mut self, line: TypedLine) {
+        self.workspace.typed_verb = line.verb;
+        self.dispatch(line.intent);
         self.workspace.typed_verb = None;
-    }
-
-    fn parse_and_dispatch(&mut self, line: &str) {
-        match palette::parse_line(line, &self.workspace.command_scope()) {
-            Ok(line) => self.dispatch_typed(line.verb, line.intent),
-            Err(error) => self.workspace.show_error(error),
-        }
     }
 
     fn call_handler(&mut self, intent: PaletteIntent) -> Option<FollowUp> {
@@ -119,14 +112,13 @@ impl<W: Playable> App<W> {
             PaletteIntent::Open(opening) => navigator.open_or_show_error(cx, opening),
             PaletteIntent::Figure2(is_plain) => navigator.restart_as_figure_2_or_full_raft(cx, is_plain),
             PaletteIntent::Wait(wait) => {
-                time::run_wait_command(cx, &mut navigator.activity, &wait, cx.view.last_leader)
+                time::run_wait_command(cx, &mut navigator.activity, &wait, cx.view.last_leader);
             }
             PaletteIntent::Slide(address) => slides::go_to_slide(cx, &mut navigator.activity, address),
             PaletteIntent::Row(step) => self.step_by_row(step),
             PaletteIntent::Seed(seed) => navigator.restart_with_seed(cx, seed),
-            PaletteIntent::Note(text) => {
-                lecture::add_or_delete_slide(cx, &mut navigator.activity, text.as_deref())
-            }
+            PaletteIntent::Note(Some(text)) => lecture::add_slide(cx, &mut navigator.activity, &text),
+            PaletteIntent::Note(None) => lecture::delete_latest_slide(cx),
             PaletteIntent::Possible(text) => navigator.answer_typed_question(cx, &text),
             PaletteIntent::Report => cx.show_error("Only a script and the prompt of --repl print JSON"),
         }
@@ -173,7 +165,10 @@ impl<W: Playable> App<W> {
             Action::Propose { to, command } => {
                 commands::propose(cx, to, &command);
             }
-            Action::Words(line) => self.parse_and_dispatch(&line),
+            Action::Words(text) => match palette::parse_line(&text, &cx.command_scope()) {
+                Ok(line) => self.dispatch_typed_line(line),
+                Err(error) => cx.show_error(error),
+            },
             Action::Ask(Question::Point) => {
                 self.reveal_last_entry();
                 self.windows.open_overlay(&mut self.workspace, Question::Point);
@@ -190,7 +185,7 @@ impl<W: Playable> App<W> {
             Action::Learn(action) => navigator.handle_learn_action(cx, action),
             Action::Logs(state) => navigator.open_typed_logs(cx, state),
             Action::EditLogs(edit) => navigator.edit_logs(cx, edit),
-            Action::Possible(question) => navigator.answer_possibility_question(cx, question),
+            Action::Possible(question) => navigator.search_and_show_answer(cx, question, None),
             Action::PossibleHere(outcome) => navigator.answer_possibility_at_cursor(cx, outcome),
             Action::ShowNotes(is_visible) => cx.view.notes.hidden = !is_visible,
             Action::Scroll(step) => self.scroll_disk_or_logs(step),
@@ -215,7 +210,7 @@ impl<W: Playable> App<W> {
             Action::SetTheme(theme) => cx.view.theme = theme,
             Action::SetMotion(motion) => cx.view.motion = motion,
             Action::Save(name) => {
-                lecture::save_cluster_or_lecture(cx, &navigator.activity, &name, Overwrite::No)
+                lecture::save_cluster_or_lecture(cx, &navigator.activity, &name, Overwrite::No);
             }
             Action::Open(name) => navigator.open_or_show_error(cx, Opening::Name(name)),
             Action::NewCluster(nodes) => navigator.open_or_show_error(cx, Opening::New(Some(nodes), None)),
@@ -269,13 +264,13 @@ impl<W: Playable> App<W> {
         match follow_up {
             FollowUp::Dispatch(action) => self.dispatch(action.into()),
             FollowUp::RunLine(line, closed_palette) => {
-                self.dispatch_typed(line.verb, line.intent);
+                self.dispatch_typed_line(line);
                 command_palette::report_line_result(&mut self.workspace, *closed_palette);
             }
             FollowUp::Open(opening) => self.navigator.open_or_show_error(cx, opening),
             FollowUp::VisitSearchResult(line) => self.visit_search_result(line),
             FollowUp::Save(name, overwrite) => {
-                lecture::save_cluster_or_lecture(cx, &self.navigator.activity, &name, overwrite)
+                lecture::save_cluster_or_lecture(cx, &self.navigator.activity, &name, overwrite);
             }
         }
     }
@@ -326,17 +321,17 @@ impl<W: Playable> App<W> {
     /// Executes none if the task refuses any, and stops at the first that the cluster refuses.
     fn execute_commands_as_one_undo_step(&mut self, commands: Vec<Command>) {
         // Commands in the past of an opened save count towards the task's limit.
-        let is_past_recovered =
-            recovery::try_finish_recovery(&mut self.workspace, &mut self.navigator.activity);
+        let cx = &mut self.workspace;
+        let is_past_recovered = recovery::try_finish_recovery(cx, &mut self.navigator.activity);
         if !is_past_recovered {
             return;
         }
-        let is_permitted = commands::check_task_permits_or_show_error(&mut self.workspace, &commands);
+        let is_permitted = commands::check_task_permits_or_show_error(cx, &commands);
         if !is_permitted {
             return;
         }
 
-        let count_before = self.workspace.session.commands().len();
+        let count_before = cx.session.commands().len();
         for (index, command) in commands.into_iter().enumerate() {
             self.dispatch(Action::Do(command).into());
 

@@ -16,40 +16,33 @@ impl<W: Playable> App<W> {
     /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
     pub fn draw(&self, help: &[KeyHint], frame: &mut ratatui::Frame<'_>) {
         let key_bar = self.key_bar_hints(frame.area().width);
-        draw_frame(
-            &self.frame_input(),
-            &self.windows.help_rows(&self.workspace, help),
-            &key_bar,
-            frame,
-        );
+        let help_rows = self.windows.help_rows(&self.workspace, help);
+        draw_frame(&self.frame_input(), &help_rows, &key_bar, frame);
     }
 
     /// Collects all the state that is needed to draw a frame.
     pub(crate) fn frame_input(&self) -> FrameInput<'_> {
-        let overlay = self.workspace.view.overlay.as_ref();
+        let cx = &self.workspace;
+        let activity = &self.navigator.activity;
+        let overlay = cx.view.overlay.as_ref();
         FrameInput {
-            slide: self.navigator.activity.shown_slide(&self.workspace.view),
-            search: self.windows.active_search(&self.workspace),
-            arrival_preview: self
-                .workspace
-                .overlay_details
-                .arrival_preview_for_overlay(overlay),
-            explanation: self.windows.shown_explanation(&self.workspace),
+            slide: activity.shown_slide(&cx.view),
+            search: self.windows.active_search(cx),
+            arrival_preview: cx.overlay_details.arrival_preview(overlay),
+            explanation: self.windows.shown_explanation(cx),
             is_unsaved: self.unsaved().is_some(),
-            offers_previous_name: self.windows.save_dialog.offers_name(overlay),
-            scene_to_overwrite: self.workspace.overlay_details.scene_to_overwrite(overlay),
-            resumes_lecture: self
-                .navigator
-                .activity
-                .resumes_lecture(&self.workspace.view, Step::Forward),
-            ..FrameInput::from_session_with_preview(&self.workspace.session, &self.workspace.view)
+            offers_previous_name: self.windows.offers_save_name(overlay),
+            scene_to_overwrite: cx.overlay_details.scene_to_overwrite(overlay),
+            resumes_lecture: activity.resumes_lecture(&cx.view, Step::Forward),
+            ..FrameInput::from_session_with_preview(&cx.session, &cx.view)
         }
     }
 
     /// Returns the hints for a key bar of this width.
     pub(super) fn key_bar_hints(&self, width: u16) -> Vec<KeyHint> {
+        let cx = &self.workspace;
         // The search window lists its keys itself.
-        if self.windows.active_search(&self.workspace).is_some() {
+        if self.windows.active_search(cx).is_some() {
             return Vec::new();
         }
 
@@ -62,9 +55,9 @@ impl<W: Playable> App<W> {
         }
 
         // A slide draws no hints itself, so the key bar shows them.
-        if let Some(slide) = self.navigator.activity.shown_slide(&self.workspace.view)
-            && !self.workspace.view.presents
-            && self.workspace.view.overlay.is_none()
+        if let Some(slide) = self.navigator.activity.shown_slide(&cx.view)
+            && !cx.view.presents
+            && cx.view.overlay.is_none()
         {
             prepend_slide_hints(&mut hints, slide);
         }

@@ -29,10 +29,9 @@ pub(super) fn find_refusal<W: Playable>(cx: &Workspace<W>, intent: &PaletteInten
     };
 
     if is_supported {
-        None
-    } else {
-        Some(servers.refusal())
+        return None;
     }
+    Some(servers.refusal())
 }
 
 /// Waits briefly for the recovery if `intent` needs the past of an opened save. Returns true if it

@@ -1,7 +1,5 @@
-//! The handlers of actions that need only the [`Workspace`](crate::workspace::Workspace).
-//!
-//! They are functions, so their signatures show what they can touch: none can change the activity
-//! or dispatch an action.
+//! The handlers of actions that need only the `Workspace`. They are functions, so their signatures
+//! show that none can change the activity or dispatch an action.
 
 pub(crate) mod commands;
 pub(crate) mod exports;

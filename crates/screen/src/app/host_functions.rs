@@ -17,14 +17,15 @@ use crate::state::view::Overlay;
 
 /// Goes to a line of the story, and explains it.
 pub fn visit<W: Playable>(app: &mut App<W>, line: usize) {
+    let cx = &mut app.workspace;
     // An open chain of causes stays open, because the line may be one of its steps.
-    if !matches!(app.workspace.view.overlay, Some(Overlay::Why(_))) {
-        app.workspace.view.overlay = None;
+    if !matches!(cx.view.overlay, Some(Overlay::Why(_))) {
+        cx.view.overlay = None;
     }
-    app.workspace.view.toast = None;
+    cx.view.toast = None;
 
-    let has_arrived = app.workspace.session.go_to_line(line);
-    let has_succeeded = travel::pause_and_report_jump(&mut app.workspace, has_arrived);
+    let has_arrived = cx.session.go_to_line(line);
+    let has_succeeded = travel::pause_and_report_jump(cx, has_arrived);
     if has_succeeded {
         app.update(Action::WhyLine(line));
     }
@@ -58,18 +59,14 @@ pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Resul
 ///
 /// Returns a message for the user if there is no such note.
 pub fn show_note<W: Playable>(app: &mut App<W>, number: usize, jump: NoteJump) -> Result<(), String> {
+    let cx = &mut app.workspace;
+    let activity = &mut app.navigator.activity;
     if jump == NoteJump::WithCluster {
-        recovery::block_until_past_recovered(&mut app.workspace, &mut app.navigator.activity);
+        recovery::block_until_past_recovered(cx, activity);
     }
-    slides::go_to_note(
-        &mut app.workspace,
-        &mut app.navigator.activity,
-        number,
-        false,
-        jump,
-    )?;
+    slides::go_to_note(cx, activity, number, false, jump)?;
 
-    refresh::refresh_after_action(&mut app.workspace, &mut app.navigator.activity);
+    refresh::refresh_after_action(cx, activity);
     Ok(())
 }
 
@@ -81,9 +78,8 @@ pub const fn lay_out_by_host<W: Playable>(app: &mut App<W>, is_laid_out_by_host:
 
 /// Renders the current slide as HTML, with its pictures. Returns an empty string if none is shown.
 pub fn slide_html<W: Playable>(app: &App<W>) -> String {
-    app.navigator
-        .activity
-        .shown_slide(&app.workspace.view)
+    let slide = app.navigator.activity.shown_slide(&app.workspace.view);
+    slide
         .map(|slide| html::render_slide_text(slide, PictureExportMode::Included))
         .unwrap_or_default()
 }

@@ -37,7 +37,7 @@ impl<W: Playable> App<W> {
     ///
     /// It never reveals whether the answer is correct.
     pub fn remark_on(&self, question_number: usize, answer: &str) -> Option<String> {
-        homework::find_answer_format_error(&self.workspace, question_number, answer)
+        homework::find_question(&self.workspace, question_number)?.find_format_error(answer)
     }
 
     /// Returns true if time runs. Most overlays pause it.
@@ -54,29 +54,27 @@ impl<W: Playable> App<W> {
     /// Advances the application by `elapsed` wall time, and the cluster with it unless it is
     /// paused.
     pub fn tick(&mut self, elapsed: Duration) {
+        let cx = &mut self.workspace;
         self.pending_keys.advance_digit_timeout(elapsed);
-        time::advance_toast_timeout(&mut self.workspace, elapsed);
+        time::advance_toast_timeout(cx, elapsed);
 
         // These continue while time is paused.
-        recovery::advance_recovery_for_frame(&mut self.workspace, &mut self.navigator.activity);
-        self.workspace.session.receive();
-        self.workspace.show_session_error();
+        recovery::advance_recovery_for_frame(cx, &mut self.navigator.activity);
+        cx.session.receive();
+        cx.show_session_error();
 
-        if self.runs() {
-            time::run_cluster_for_frame(&mut self.workspace, &mut self.navigator.activity, elapsed);
+        if cx.is_time_running() {
+            time::run_cluster_for_frame(cx, &mut self.navigator.activity, elapsed);
             self.refresh_disk_records();
         }
-        refresh::update_activity_and_autosave(
-            &mut self.workspace,
-            &mut self.navigator.activity,
-            Some(elapsed),
-        );
+        let activity = &mut self.navigator.activity;
+        refresh::update_activity_and_autosave(&mut self.workspace, activity, Some(elapsed));
     }
 
     /// Returns how long a host may wait for input before it must call [`tick`](Self::tick) and draw
     /// again. `None` means forever.
     pub fn rests_for(&self) -> Option<Duration> {
-        time::rests_for(&self.workspace, &self.navigator.activity)
+        time::time_until_next_tick(&self.workspace, &self.navigator.activity)
     }
 
     /// Schedules a script to be replayed by [`catch_up`](Self::catch_up). After the replay, the
@@ -122,18 +120,18 @@ impl<W: Playable> App<W> {
     ///
     /// A cluster that the user has only watched does not replace earlier work in `last`.
     pub fn leave(&mut self) -> Result<String, String> {
-        self.navigator.leave(&mut self.workspace)
+        self.navigator.save_and_format_farewell(&mut self.workspace)
     }
 
     /// Returns the message to print after the program exits, e.g. `To continue: raft-play learn`.
     pub fn farewell(&self) -> String {
-        self.navigator.farewell(&self.workspace)
+        self.navigator.format_farewell(&self.workspace)
     }
 
-    /// Returns the URL parameters that change without a [`Navigation`](Navigation): the
+    /// Returns the URL parameters that change without a [`Navigation`]: the
     /// position in a lecture or the course, the seed of a quiz, and edited logs.
     pub fn position(&self) -> Vec<(&'static str, String)> {
-        self.navigator.position(&self.workspace)
+        self.navigator.position_as_url_params(&self.workspace)
     }
 
     /// Returns the current run, or `None` if opening the current address would reproduce it.

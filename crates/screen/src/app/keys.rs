@@ -187,25 +187,22 @@ impl<W: Playable> App<W> {
 
     /// Handles the buttons of a clicker in a presented lecture.
     fn handle_clicker_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let is_presenting_lecture =
-            self.navigator.activity.ongoing_lecture().is_some() && self.workspace.view.presents;
-        if !is_presenting_lecture || self.workspace.view.overlay.is_some() {
+        let cx = &mut self.workspace;
+        let is_presenting_lecture = self.navigator.activity.ongoing_lecture().is_some() && cx.view.presents;
+        if !is_presenting_lecture || cx.view.overlay.is_some() {
             return KeyOutcome::Ignored;
         }
 
-        let is_plain_view =
-            self.workspace.view.zoom.is_none() && self.workspace.session.story().filter().is_none();
+        let is_plain_view = cx.view.zoom.is_none() && cx.session.story().filter().is_none();
         match key.code {
             KeyCode::Right | KeyCode::Down => self.update(Action::TurnNotes(Step::Forward)),
             KeyCode::Left | KeyCode::Up => self.update(Action::TurnNotes(Step::Back)),
             // The start button sends `F5` and `Esc` alternately.
-            KeyCode::F(5) => self
-                .workspace
-                .show_notice_with_keys(":presenter leaves presenter mode", ""),
+            KeyCode::F(5) => cx.show_notice_with_keys(":presenter leaves presenter mode", ""),
             KeyCode::Esc if is_plain_view => {
-                let closed_toast = self.workspace.view.toast.take();
+                let closed_toast = cx.view.toast.take();
                 if closed_toast.is_none() {
-                    panes::follow_leader(&mut self.workspace);
+                    panes::follow_leader(cx);
                 }
             }
             _ => return KeyOutcome::Ignored,

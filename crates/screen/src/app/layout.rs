@@ -1,4 +1,4 @@
-//! The actions that depend on what fits on the screen. Only [`App`] can build the frame that shows it.
+//! The actions that depend on what fits on the screen. Only [`App`] can build a frame.
 
 use raft_consensus::types::LogIndex;
 
@@ -8,8 +8,8 @@ use super::windows::input::{FollowUp, OverlayInput};
 use crate::activity::UserActivity;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
+use crate::draw;
 use crate::draw::layout::{Layout, lay_out_slide};
-use crate::draw::{self};
 use crate::input::keymap;
 use crate::state::view::{Pane, Selection, Tab};
 
@@ -64,9 +64,8 @@ impl<W: Playable> App<W> {
     /// Scrolls the Story. `story_scroll` is the last visible line, or `None` to follow the newest.
     pub(super) fn scroll_story(&mut self, step: Step) {
         const ROWS_PER_STEP: usize = 3;
-        let Some(visible_lines) =
-            draw::visible_story_lines(&self.frame_input(), self.workspace.screen_area())
-        else {
+        let area = self.workspace.screen_area();
+        let Some(visible_lines) = draw::visible_story_lines(&self.frame_input(), area) else {
             return;
         };
         let story = self.workspace.session.story();
@@ -104,8 +103,8 @@ impl<W: Playable> App<W> {
     /// newest.
     pub(super) fn scroll_disk(&mut self, step: Step) {
         const RECORDS_PER_STEP: u64 = 3;
-        let Some((first_visible, last_visible)) =
-            draw::visible_disk_records(&self.frame_input(), self.workspace.screen_area())
+        let area = self.workspace.screen_area();
+        let Some((first_visible, last_visible)) = draw::visible_disk_records(&self.frame_input(), area)
         else {
             return;
         };
@@ -235,8 +234,8 @@ impl<W: Playable> App<W> {
     /// Passes input to the open window. The number of the help's pages depends on the layout.
     pub(super) fn pass_input_to_window(&mut self, input: OverlayInput<'_>) -> Option<FollowUp> {
         let help_page_count = self.count_help_pages();
-        self.windows
-            .handle_overlay_input(&mut self.workspace, input, help_page_count)
+        let cx = &mut self.workspace;
+        self.windows.handle_overlay_input(cx, input, help_page_count)
     }
 
     fn count_help_pages(&self) -> usize {

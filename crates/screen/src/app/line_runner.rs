@@ -22,7 +22,7 @@ use crate::cluster::session::{Playable, Session, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
-use crate::state::intent::PaletteIntent;
+use crate::state::intent::{PaletteIntent, TypedLine};
 use crate::state::opening::Opening;
 use crate::state::view::Toast;
 
@@ -45,15 +45,6 @@ impl LineError {
             problem: neutralised(problem.as_ref()),
         }
     }
-}
-
-/// A typed line, with the intent that it resolves to.
-pub(super) struct ParsedLine {
-    /// The typed text, without its comment.
-    pub(super) text: String,
-    /// The line with synonyms replaced by the command's canonical name.
-    pub(super) canonical_line: CanonicalLine,
-    pub(super) intent: PaletteIntent,
 }
 
 /// Identifies a moment among all clusters that the application has shown.
@@ -146,7 +137,8 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
     /// Takes the application's file warnings and its toast, before the next toast replaces it.
     pub(super) fn collect_toasts(&mut self) {
-        for text in self.app.workspace.toast_state.file_warnings.drain(..) {
+        let cx = &mut self.app.workspace;
+        for text in cx.toast_state.file_warnings.drain(..) {
             self.toasts.push(Toast {
                 text,
                 for_buttons: None,
@@ -154,29 +146,18 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             });
         }
 
-        let Some(mut toast) = self.app.workspace.view.toast.take() else {
+        let Some(mut toast) = cx.view.toast.take() else {
             return;
         };
 
-        let toast_state = &self.app.workspace.toast_state;
-        let is_verdict_at_prompt = toast_state.is_at_prompt && toast_state.verdict.is_some();
+        let navigator = &self.app.navigator;
+        let is_verdict_at_prompt = cx.toast_state.is_at_prompt && cx.toast_state.verdict.is_some();
 
         // The usual verdict on typed logs names the key `e`, which has no equivalent at the prompt.
-        if is_verdict_at_prompt
-            && self
-                .app
-                .navigator
-                .activity
-                .is_editing_logs(&self.app.workspace.session)
-        {
+        if is_verdict_at_prompt && navigator.activity.is_editing_logs(&cx.session) {
             toast.text = toast.for_buttons.take().unwrap_or(toast.text);
         }
-        if is_verdict_at_prompt
-            && self
-                .app
-                .navigator
-                .should_undo_return_to_previous_screen(&self.app.workspace)
-        {
+        if is_verdict_at_prompt && navigator.should_undo_return_to_previous_screen(cx) {
             toast
                 .text
                 .push_str("\nThis is another cluster. `undo` returns to yours");
@@ -191,11 +172,8 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         recovery::block_until_past_recovered(&mut self.app.workspace, &mut self.app.navigator.activity);
         self.collect_toasts();
         self.app.catch_up();
-        refresh::update_activity_and_autosave(
-            &mut self.app.workspace,
-            &mut self.app.navigator.activity,
-            Some(Duration::ZERO),
-        );
+        let activity = &mut self.app.navigator.activity;
+        refresh::update_activity_and_autosave(&mut self.app.workspace, activity, Some(Duration::ZERO));
         self.collect_toasts();
     }
 
@@ -212,7 +190,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     pub(super) fn parse_line_and_await_prerequisites(
         &mut self,
         raw_line: &str,
-    ) -> Result<Option<ParsedLine>, LineError> {
+    ) -> Result<Option<TypedLine>, LineError> {
         let to_line_error = |problem: String| LineError::new(raw_line.trim(), problem);
 
         let mut text = validate_and_extract_command(raw_line).map_err(to_line_error)?;
@@ -230,8 +208,8 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             raw_line.trim().trim_start_matches(':').clone_into(&mut text);
         }
 
-        let intent = match self.await_prerequisites_and_parse_intent(&text, &line) {
-            Ok(intent) => intent,
+        let parsed = match self.await_prerequisites_and_parse_intent(&text, &line) {
+            Ok(parsed) => parsed,
             // A question can begin with a command, such as `why`.
             Err(problem) if is_question => {
                 let problem = problem.trim_end_matches('.');
@@ -239,23 +217,20 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             }
             Err(problem) => return Err(to_line_error(problem)),
         };
-        let intent = self.apply_script_defaults(intent, &line).map_err(to_line_error)?;
-        Ok(Some(ParsedLine {
-            text,
-            canonical_line: line,
-            intent,
-        }))
+        let intent = self.apply_script_defaults(parsed.intent, &line);
+        let intent = intent.map_err(to_line_error)?;
+        Ok(Some(TypedLine { intent, ..parsed }))
     }
 
-    /// Returns the intent of a line. For a cluster command, first lets time run until the command
+    /// Parses a line. For a cluster command, first lets time run until the command
     /// can be given, as a script does.
     fn await_prerequisites_and_parse_intent(
         &mut self,
         text: &str,
         line: &CanonicalLine,
-    ) -> Result<PaletteIntent, String> {
+    ) -> Result<TypedLine, String> {
         let Some(verb) = find_verb_by_name(line.name) else {
-            return self.parse_intent(text);
+            return palette::parse_line(text, &self.command_scope());
         };
 
         // `elect S1` must take effect before `write x=1`, for example.
@@ -276,16 +251,12 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             self.wait_for_prerequisite(prerequisite);
         }
 
-        let intent = self.parse_intent(text);
-        if intent.is_err() && refers_to_missing_leader(text, self.app.workspace.session.snapshot()) {
+        let parse_result = palette::parse_line(text, &self.command_scope());
+        if parse_result.is_err() && refers_to_missing_leader(text, self.app.workspace.session.snapshot()) {
             self.wait_for_prerequisite(CommandPrerequisite::Leader);
-            return self.parse_intent(text);
+            return palette::parse_line(text, &self.command_scope());
         }
-        intent
-    }
-
-    fn parse_intent(&self, text: &str) -> Result<PaletteIntent, String> {
-        Ok(palette::parse_line(text, &self.command_scope())?.intent)
+        parse_result
     }
 
     /// Replaces the choices that the screen would make for the user with those of a script.
@@ -326,12 +297,12 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     }
 
     /// Executes a line. Returns an error if the application refuses it with an error toast.
-    pub(super) fn execute_line(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
+    pub(super) fn execute_line(&mut self, parsed: &TypedLine) -> Result<(), LineError> {
         let opening_before = self.run_position().cluster_number;
         self.dispatch_line(parsed);
 
         // If a command was refused for lack of a leader, wait for an election and retry once.
-        let is_cluster_command = find_verb_by_name(parsed.canonical_line.name).is_some();
+        let is_cluster_command = parsed.verb.and_then(find_verb_by_name).is_some();
         let has_no_leader_error =
             self.app.workspace.view.toast.is_some() && self.app.workspace.toast_state.reports_missing_leader;
         if is_cluster_command && has_no_leader_error {
@@ -367,7 +338,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     }
 
     /// Dispatches the intent of a line, and records an accepted cluster command as pending.
-    fn dispatch_line(&mut self, parsed: &ParsedLine) {
+    fn dispatch_line(&mut self, parsed: &TypedLine) {
         if let PaletteIntent::Wait(wait) = &parsed.intent {
             return self.run_wait_command(wait);
         }
@@ -383,12 +354,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         });
 
         // A cluster command lets time continue after a violation.
-        let is_cluster_command = find_verb_by_name(parsed.canonical_line.name).is_some();
+        let is_cluster_command = parsed.verb.and_then(find_verb_by_name).is_some();
         if is_cluster_command {
             self.app.workspace.session.go_on();
         }
-        self.app
-            .dispatch_typed(Some(parsed.canonical_line.name), parsed.intent.clone());
+        self.app.dispatch_typed_line(parsed.clone());
 
         // No frames follow that could play the step of a scene's note.
         slides::skip_to_end_of_scene_step(&mut self.app.workspace, &mut self.app.navigator.activity);
@@ -406,17 +376,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     fn run_wait_command(&mut self, wait: &WaitCommand) {
         self.pending = None;
 
-        match self.find_wait_end_during_settling(wait) {
-            Some(time) => self
-                .app
-                .workspace
-                .show_notice(format!("This has happened already, at {time} s")),
-            None => time::run_wait_command(
-                &mut self.app.workspace,
-                &mut self.app.navigator.activity,
-                wait,
-                self.last_leader,
-            ),
+        let end_time = self.find_wait_end_during_settling(wait);
+        let cx = &mut self.app.workspace;
+        match end_time {
+            Some(time) => cx.show_notice(format!("This has happened already, at {time} s")),
+            None => time::run_wait_command(cx, &mut self.app.navigator.activity, wait, self.last_leader),
         }
     }
 
@@ -435,10 +399,8 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         if has_moved_since || waits_for_clock_time {
             return None;
         }
-        self.app
-            .workspace
-            .session
-            .find_end_of_earlier_wait(settling.start_line_count, wait, self.last_leader)
+        let session = &mut self.app.workspace.session;
+        session.find_end_of_earlier_wait(settling.start_line_count, wait, self.last_leader)
     }
 
     /// Lets time run until a command is possible, and returns true if it then is. No time passes if
@@ -450,12 +412,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         let pending = self.pending_commands();
-        let outcome = time::advance_session_with_guide(
-            &mut self.app.workspace,
-            &mut self.app.navigator.activity,
-            |session| session.run_wait_command(&wait, None),
-        );
-        travel::announce_new_branch(&mut self.app.workspace);
+        let cx = &mut self.app.workspace;
+        let outcome = time::advance_session_with_guide(cx, &mut self.app.navigator.activity, |session| {
+            session.run_wait_command(&wait, None)
+        });
+        travel::announce_new_branch(cx);
 
         // Pending commands stay pending at the new position.
         let position = self.run_position();
@@ -521,22 +482,20 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     /// no time passes.
     fn advance_cluster_and_report_stop(&mut self, run_session: impl FnOnce(&mut Session<W>) -> WaitOutcome) {
         self.pending = None;
-        let app = &mut *self.app;
-        if app.workspace.session.is_manual() {
+        let cx = &mut self.app.workspace;
+        if cx.session.is_manual() {
             return;
         }
 
-        app.navigator.activity.stop_playback();
-        let outcome =
-            time::advance_session_with_guide(&mut app.workspace, &mut app.navigator.activity, run_session);
-        app.workspace.view.violation = app.workspace.session.violation();
+        self.app.navigator.activity.stop_playback();
+        let outcome = time::advance_session_with_guide(cx, &mut self.app.navigator.activity, run_session);
+        cx.view.violation = cx.session.violation();
 
-        travel::announce_new_branch(&mut app.workspace);
+        travel::announce_new_branch(cx);
         if outcome == WaitOutcome::Stopped {
-            app.workspace
-                .show_error("Time has stopped before the cluster has settled. `run` goes on");
-        } else if app.workspace.session.is_over() {
-            time::announce_end_of_task(&mut app.workspace);
+            cx.show_error("Time has stopped before the cluster has settled. `run` goes on");
+        } else if cx.session.is_over() {
+            time::announce_end_of_task(cx);
         }
         self.refresh_and_collect_toasts();
     }

@@ -1,7 +1,6 @@
 //! Decides what is on the screen: opens clusters, changes the activity, and returns to earlier
 //! screens on undo.
 
-mod address;
 mod answers;
 mod course;
 mod farewell;
@@ -17,11 +16,12 @@ use raft_play_files::save::SavedRun;
 use self::answers::ReplacedAnswer;
 use self::look_up::{SearchResultReturnPath, SearchResultVisitStage};
 use crate::activity::UserActivity;
-use crate::cluster::session::DataFolderSyncTarget;
-use crate::state::opening::UrlFragmentParams;
-use crate::state::view::{Notes, Selection};
+use crate::cluster::session::{DataFolderSyncTarget, Playable};
+use crate::state::opening::{Opening, UrlFragmentParams};
+use crate::state::view::{Host, Notes, Selection};
 use crate::store::files::UserNamedSave;
 use crate::store::history::SaveHash;
+use crate::workspace::Workspace;
 
 /// Reports that the user has opened something else. A web page adds it to the browser's history.
 #[derive(Debug)]
@@ -58,18 +58,49 @@ pub(crate) struct Navigator {
 }
 
 impl Navigator {
-    pub(super) fn new(activity: UserActivity) -> Self {
-        Self {
-            activity,
-            ..Self::default()
-        }
-    }
-
     /// True if undo leads back to the cluster whose files are in the user's data folder.
     fn can_return_to_data_folder(&self) -> bool {
         self.undo_screens
             .iter()
             .any(|screen| screen.search_origin().is_in_data_folder)
+    }
+
+    /// Returns the URL parameters of the position in a lecture, the course, a quiz or edited logs.
+    pub(crate) fn position_as_url_params<W: Playable>(
+        &self,
+        cx: &Workspace<W>,
+    ) -> Vec<(&'static str, String)> {
+        if let Some(lecture) = self.activity.ongoing_lecture() {
+            return lecture.url_fragment_params();
+        }
+
+        match self.activity.opening_at_current_position() {
+            Some(position) => Opening::to_url_params(&position),
+            None if self.activity.is_editing_logs(&cx.session) => self.address.clone(),
+            None => Vec::new(),
+        }
+    }
+
+    /// Returns the current run, or `None` if opening the current address would reproduce it.
+    pub(crate) fn changed_run<W: Playable>(&self, cx: &mut Workspace<W>) -> Option<SavedRun> {
+        let is_described_by_address = self.activity.opening_at_current_position().is_some()
+            || self.activity.is_editing_logs(&cx.session);
+        let is_changed = self.action_count > 0 || cx.has_work();
+        if is_described_by_address || !is_changed {
+            return None;
+        }
+        cx.capture_run_for_save()
+    }
+
+    /// Asks the web page to add the current address to the browser's history. Does nothing in a
+    /// terminal.
+    fn add_browser_history_entry<W: Playable>(&mut self, cx: &Workspace<W>, previous_run: Option<SavedRun>) {
+        if cx.view.host == Host::Page {
+            self.pending_navigation = Some(Navigation {
+                address: self.address.clone(),
+                left: previous_run,
+            });
+        }
     }
 }
 

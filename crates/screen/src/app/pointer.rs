@@ -207,12 +207,8 @@ impl<W: Playable> App<W> {
     /// Returns the action of the key bar's hint at this position.
     fn key_bar_action_at(&self, position: Position) -> Option<Action> {
         let hints = self.key_bar_hints(self.workspace.size.width);
-        let key_name = draw::find_clicked_key(
-            &self.frame_input(),
-            &hints,
-            self.workspace.screen_area(),
-            position,
-        )?;
+        let area = self.workspace.screen_area();
+        let key_name = draw::find_clicked_key(&self.frame_input(), &hints, area, position)?;
 
         let key = keymap::parse_key(&key_name).ok()?;
         keymap::action(self.mode(), key.press()?)
@@ -220,10 +216,7 @@ impl<W: Playable> App<W> {
 
     /// Returns what is drawn at this cell of the screen.
     fn hit_test(&self, place: Place) -> Hit {
-        draw::hit_test_screen(
-            &self.frame_input(),
-            self.workspace.screen_area(),
-            Position::new(place.column, place.row),
-        )
+        let position = Position::new(place.column, place.row);
+        draw::hit_test_screen(&self.frame_input(), self.workspace.screen_area(), position)
     }
 }

@@ -18,14 +18,14 @@ use self::topic::{PrintedPane, ReplReplyKind};
 use super::App;
 use super::activity_handlers::{lecture, time};
 use super::handlers::{saving, travel};
-use super::line_runner::{LineError, LineRunner, ParsedLine};
+use super::line_runner::{LineError, LineRunner};
 use crate::activity::UserActivity;
 use crate::cluster::session::{Playable, Session};
 use crate::cluster::story::Step;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::input::palette;
 use crate::state::action::Action;
-use crate::state::intent::PaletteIntent;
+use crate::state::intent::{PaletteIntent, TypedLine};
 use crate::state::view::{Overlay, Pace, Tab};
 use crate::store::host::Overwrite;
 
@@ -187,11 +187,8 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         // Listing the contents of the state machines is slow, so skip it if the reply needs none.
         let omits_contents = !self.may_need_machine_contents(&parsed.intent);
-        self.runner
-            .app
-            .workspace
-            .session
-            .set_omits_machine_contents(omits_contents);
+        let session = &mut self.runner.app.workspace.session;
+        session.set_omits_machine_contents(omits_contents);
 
         // During `--do`, let the earlier lines take effect before the cluster is printed or saved.
         let reply_kind = ReplReplyKind::from_intent(&parsed.intent);
@@ -223,10 +220,8 @@ impl<'a, W: Playable> Repl<'a, W> {
                 ));
             }
             ReplReplyKind::Incomplete => {
-                let problem = palette::format_missing_argument_error(
-                    parsed.canonical_line.name,
-                    &self.runner.command_scope(),
-                );
+                let verb = parsed.verb.unwrap_or(&parsed.text);
+                let problem = palette::format_missing_argument_error(verb, &self.runner.command_scope());
                 return Err(LineError::new(&parsed.text, problem));
             }
         }
@@ -250,7 +245,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     }
 
     /// Executes a line that changes the run or a file, and prints its effects.
-    fn execute_change(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
+    fn execute_change(&mut self, parsed: &TypedLine) -> Result<(), LineError> {
         // The closing remark describes the cluster as it is before the command.
         let feedback = palette::prepare_command_feedback(&parsed.text, &self.runner.command_scope());
         let closing_remark = feedback
@@ -329,7 +324,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     ///
     /// A request that finds no leader ends a piped script. A request that names a server does not,
     /// because only that server refuses it.
-    fn add_server_suggestion_to_error(&self, parsed: &ParsedLine, error: LineError) -> LineError {
+    fn add_server_suggestion_to_error(&self, parsed: &TypedLine, error: LineError) -> LineError {
         let scope = self.runner.command_scope();
         if self.runner.app.workspace.toast_state.reports_missing_leader
             && let PaletteIntent::Action(Action::Do(request)) = &parsed.intent
@@ -351,7 +346,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// goes to the newest leader by default, but the user may want to see it fail at the old one.
     ///
     /// Returns e.g. ``That went to the newest leader. `write 1 x=1` asks S1``.
-    fn format_old_leader_hint(&self, parsed: &ParsedLine) -> Option<String> {
+    fn format_old_leader_hint(&self, parsed: &TypedLine) -> Option<String> {
         let PaletteIntent::Action(Action::Do(Command::Propose { to: None, command })) = &parsed.intent else {
             return None;
         };
@@ -373,11 +368,10 @@ impl<'a, W: Playable> Repl<'a, W> {
             return;
         }
 
-        let app = &*self.runner.app;
-        let (_, _, branch_end) = app.workspace.session.position_and_branch_end();
-        let is_new_cluster = branch_end.at.nanos() == 0
-            && app.workspace.view.notes.steps.is_empty()
-            && !app.scene().is_about_logs();
+        let cx = &self.runner.app.workspace;
+        let (_, _, branch_end) = cx.session.position_and_branch_end();
+        let is_new_cluster =
+            branch_end.at.nanos() == 0 && cx.view.notes.steps.is_empty() && !cx.pane_input().is_about_logs();
         let needs_first_election = has_opened_cluster && is_new_cluster;
 
         if self.runner.has_unsettled_commands() || needs_first_election {
@@ -402,7 +396,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     }
 
     /// Executes a line that goes to another moment, and prints the event or the situation there.
-    fn execute_time_travel(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
+    fn execute_time_travel(&mut self, parsed: &TypedLine) -> Result<(), LineError> {
         self.print_updates();
         let story_line_before = self.runner.app.workspace.session.here();
         let was_mirrored = self.runner.app.workspace.session.is_mirrored_to_data_folder();
@@ -441,19 +435,16 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// Finishes any search for the next event, which the full screen would spread over many frames,
     /// and pauses. Gives up if the search takes too long, or if the user cancels it.
     fn finish_running_to_next_event(&mut self) {
-        let app = &mut *self.runner.app;
-        let mut has_time_left = app.workspace.session.start_wait_timer();
-        while app.workspace.view.pace == Pace::ToNextLine && has_time_left() {
-            let tick_outcome = time::advance_session_with_guide(
-                &mut app.workspace,
-                &mut app.navigator.activity,
-                Session::finish_line,
-            );
-            time::handle_tick_result(&mut app.workspace, &mut app.navigator.activity, tick_outcome);
-            travel::announce_new_branch(&mut app.workspace);
+        let cx = &mut self.runner.app.workspace;
+        let activity = &mut self.runner.app.navigator.activity;
+        let mut has_time_left = cx.session.start_wait_timer();
+        while cx.view.pace == Pace::ToNextLine && has_time_left() {
+            let tick_outcome = time::advance_session_with_guide(cx, activity, Session::finish_line);
+            time::handle_tick_result(cx, activity, tick_outcome);
+            travel::announce_new_branch(cx);
         }
 
-        app.workspace.view.pace = Pace::Paused;
+        cx.view.pace = Pace::Paused;
         self.runner.refresh_and_collect_toasts();
     }
 
@@ -461,25 +452,25 @@ impl<'a, W: Playable> Repl<'a, W> {
     ///
     /// An existing file is only overwritten if it is this cluster's save, or if `is_repeated` says
     /// that the user has repeated a refused line.
-    fn execute_save(&mut self, parsed: &ParsedLine, name: &str, is_repeated: bool) -> Result<(), LineError> {
-        let app = &mut *self.runner.app;
-        let may_overwrite = is_repeated || saving::is_unmodified_named_save(&app.workspace, name);
+    fn execute_save(&mut self, parsed: &TypedLine, name: &str, is_repeated: bool) -> Result<(), LineError> {
+        let cx = &mut self.runner.app.workspace;
+        let may_overwrite = is_repeated || saving::is_unmodified_named_save(cx, name);
         let overwrite = if may_overwrite {
             Overwrite::Yes
         } else {
             Overwrite::No
         };
-        lecture::save_cluster_or_lecture(&mut app.workspace, &app.navigator.activity, name, overwrite);
-        saving::wait_for_background_save(&mut app.workspace, Duration::MAX);
+        lecture::save_cluster_or_lecture(cx, &self.runner.app.navigator.activity, name, overwrite);
+        saving::wait_for_background_save(cx, Duration::MAX);
 
         // The prompt can't show the dialog that asks whether to overwrite, so report an error.
-        let overlay = app.workspace.view.overlay.take();
-        let scene_to_overwrite = app.workspace.overlay_details.scene_to_overwrite(overlay.as_ref());
+        let overlay = cx.view.overlay.take();
+        let scene_to_overwrite = cx.overlay_details.scene_to_overwrite(overlay.as_ref());
         if let Some(Overlay::Save(dialog)) = overlay
             && let Some(path) = dialog.overwrite
         {
             self.refused_save_name = Some(name.to_owned());
-            app.workspace.show_error(match scene_to_overwrite {
+            cx.show_error(match scene_to_overwrite {
                 Some(scene) => format!(
                     "{path} is an included scene. Choose another name, such as `{}`",
                     suggest_name_instead_of_scene(scene)
@@ -490,7 +481,7 @@ impl<'a, W: Playable> Repl<'a, W> {
             });
         }
 
-        let error_toast = app.workspace.view.toast.take_if(|toast| toast.is_error);
+        let error_toast = cx.view.toast.take_if(|toast| toast.is_error);
         self.runner.collect_toasts();
         match error_toast {
             Some(toast) => Err(LineError::new(&parsed.text, toast.text)),
@@ -499,7 +490,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     }
 
     /// Executes a line that opens a pane or a window, and prints it.
-    fn open_and_print_pane(&mut self, parsed: &ParsedLine, pane: &PrintedPane) -> Result<(), LineError> {
+    fn open_and_print_pane(&mut self, parsed: &TypedLine, pane: &PrintedPane) -> Result<(), LineError> {
         let position_before = self.runner.run_position();
 
         // The JSON report has no pane on the full screen, so there is nothing to open.

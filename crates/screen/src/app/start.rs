@@ -68,12 +68,9 @@ impl<W: Playable> App<W> {
     /// Creates an application for a cluster that is open already.
     pub(crate) fn from_open_cluster(world: W, files: ScreenFilesOwner<W>, start: Start) -> Self {
         let mut app = Self::new_without_activity(world, files, start);
-        app.navigator.begin_free_play_or_task(&mut app.workspace, None);
-        refresh::update_activity_and_autosave(
-            &mut app.workspace,
-            &mut app.navigator.activity,
-            Some(Duration::ZERO),
-        );
+        let cx = &mut app.workspace;
+        app.navigator.begin_free_play_or_task(cx, None);
+        refresh::update_activity_and_autosave(cx, &mut app.navigator.activity, Some(Duration::ZERO));
         app
     }
 
@@ -121,10 +118,12 @@ impl<W: Playable> App<W> {
 
         let mut free_play = Box::<FreePlay>::default();
         free_play.first_steps = first_steps;
+        let mut navigator = Navigator::default();
+        navigator.activity = UserActivity::Free(free_play);
 
         Self {
             workspace: Workspace::new(session, view, files),
-            navigator: Navigator::new(UserActivity::Free(free_play)),
+            navigator,
             windows: WindowStates::default(),
             pending_keys: PendingKeys::default(),
             drag_start: None,
@@ -177,15 +176,9 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
         start.first_steps = false;
     }
 
-    let mut app = App::new_without_activity(
-        world,
-        files,
-        Start {
-            title,
-            notes,
-            ..start
-        },
-    );
+    start.title = title;
+    start.notes = notes;
+    let mut app = App::new_without_activity(world, files, start);
     app.workspace.autosave.saver.slots = history;
     app.workspace.reset_autosave(saved_version);
     app.navigator
@@ -242,12 +235,9 @@ pub fn new_observer_app<S: Store + 'static>(
 
 /// Treats the first cluster as the typed logs in `state`, even if its seed or its rules differ.
 pub fn treat_as_typed_logs<W: Playable>(app: &mut App<W>, state: State) {
-    app.navigator.begin_activity(
-        &mut app.workspace,
-        Opening::Logs(state, None),
-        None,
-        ActivityAfterOpen::Play,
-    );
+    let cx = &mut app.workspace;
+    app.navigator
+        .begin_activity(cx, Opening::Logs(state, None), None, ActivityAfterOpen::Play);
 }
 
 /// Executes the lines of a script that change the view.

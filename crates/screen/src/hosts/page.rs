@@ -290,6 +290,8 @@ impl<W: Playable> App<W> {
         let input = frame.pane_input;
         let slide = frame.slide.map(|slide| PageSlide::new(slide, &frame));
         let stage = self.stage(first_column);
+        let can_undo = self.navigator.has_undoable_action(&self.workspace);
+        let lists_commands = self.windows.is_help_listing_commands(&self.workspace);
 
         let mut picture = PageClusterDiagram::new(&input, frame.active_fault_labels(), stage.first);
         if slide.as_ref().is_some_and(|slide| slide.hides_counts) {
@@ -308,15 +310,12 @@ impl<W: Playable> App<W> {
             outcomes: PageStory::from_frame(&frame),
             verbs: match &input.view.course {
                 Some(panel) => course::build_course_buttons(&self.scene(), panel),
-                None => verbs::build_action_buttons(
-                    &self.scene(),
-                    self.navigator.has_undoable_action(&self.workspace),
-                ),
+                None => verbs::build_action_buttons(&self.scene(), can_undo),
             },
             slide,
-            search: frame.search.map(|search| {
-                dialog::PageSearch::new(search, self.windows.is_help_listing_commands(&self.workspace))
-            }),
+            search: frame
+                .search
+                .map(|search| dialog::PageSearch::new(search, lists_commands)),
         }
     }
 

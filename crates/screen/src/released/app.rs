@@ -55,8 +55,7 @@ impl<W: Playable> App<W> {
     #[deprecated = "use `open`"]
     pub fn begin_course(&mut self, chapter_and_step: Option<(usize, usize)>) -> Result<(), String> {
         let step_address = chapter_and_step.map(|(chapter, step)| format!("{chapter}.{step}"));
-        self.navigator
-            .open(&mut self.workspace, Opening::Course(step_address))
+        self.open(Opening::Course(step_address))
     }
 
     /// Begins a quiz with this number of questions. The default seed is the cluster's seed.
@@ -68,8 +67,7 @@ impl<W: Playable> App<W> {
     pub fn begin_quiz(&mut self, seed: Option<u64>, question_count: usize) -> Result<(), String> {
         let seed = seed.unwrap_or(self.scene().snapshot.seed);
         let plan = raft_play_files::quiz::Plan::first(seed);
-        self.navigator
-            .open(&mut self.workspace, Opening::Quiz(Some(plan), question_count))
+        self.open(Opening::Quiz(Some(plan), question_count))
     }
 
     /// Opens a cluster with these logs, and shows whether Raft can reach that state.
@@ -79,7 +77,6 @@ impl<W: Playable> App<W> {
     /// Returns a message for the user if a log is invalid even for a single server.
     #[deprecated = "use `open`"]
     pub fn begin_logs(&mut self, state: &State) -> Result<(), String> {
-        self.navigator
-            .open(&mut self.workspace, Opening::Logs(state.clone(), None))
+        self.open(Opening::Logs(state.clone(), None))
     }
 }

@@ -20,10 +20,7 @@ pub(crate) struct OverlayDetails {
 
 impl OverlayDetails {
     /// Returns the steps that a message would take on arrival, if this overlay explains a message.
-    pub(crate) fn arrival_preview_for_overlay(
-        &self,
-        overlay: Option<&Overlay>,
-    ) -> Option<&MessageArrivalPreview> {
+    pub(crate) fn arrival_preview(&self, overlay: Option<&Overlay>) -> Option<&MessageArrivalPreview> {
         match overlay {
             Some(Overlay::Because(_)) => self.arrival.as_ref(),
             _ => None,

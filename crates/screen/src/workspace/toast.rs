@@ -180,3 +180,12 @@ impl<W: Playable> Workspace<W> {
         }
     }
 }
+
+/// Joins two sentences with one period: `Opened.` and `Saved` give `Opened. Saved`. If `first` is
+/// empty, returns only `second`.
+pub(crate) fn join_sentences(first: &str, second: &str) -> String {
+    match first.trim_end_matches('.') {
+        "" => second.to_owned(),
+        first => format!("{first}. {second}"),
+    }
+}

@@ -17,19 +17,7 @@ use crate::store::host::Overwrite;
 use crate::store::markdown::compile_exported_lecture;
 use crate::workspace::Workspace;
 
-/// Adds a slide with this text at the shown moment. For `None`, deletes the latest slide.
-pub(crate) fn add_or_delete_slide<W: Playable>(
-    cx: &mut Workspace<W>,
-    activity: &mut UserActivity,
-    text: Option<&str>,
-) {
-    match text {
-        Some(text) => add_slide(cx, activity, text),
-        None => delete_latest_slide(cx),
-    }
-}
-
-fn delete_latest_slide<W: Playable>(cx: &mut Workspace<W>) {
+pub(crate) fn delete_latest_slide<W: Playable>(cx: &mut Workspace<W>) {
     match cx.session.delete_latest_bookmark() {
         Some(text) => cx.show_notice(format!("Deleted: {text}")),
         None => cx.show_error("There is no slide up to this moment"),
@@ -37,7 +25,7 @@ fn delete_latest_slide<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Pauses, and adds a slide with this text at the shown moment.
-fn add_slide<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity, text: &str) {
+pub(crate) fn add_slide<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity, text: &str) {
     cx.pause();
     cx.session.add_slide_bookmark(text);
 
@@ -90,12 +78,8 @@ fn convert_run_to_lecture<W: Playable>(
 
     let past = cx.capture_run_for_save().and_then(|run| run.past);
     let past = past.ok_or(UnsupportedError::LectureOfPrograms)?;
-    let exported = export_run_as_lesson(
-        &past,
-        cx.session.story().labels(),
-        name,
-        FirstSlideMoment::Bookmark,
-    )?;
+    let labels = cx.session.story().labels();
+    let exported = export_run_as_lesson(&past, labels, name, FirstSlideMoment::Bookmark)?;
 
     // A run that exceeds the limits of a lecture must fail here, and not in front of the class.
     compile_exported_lecture(&exported, name).map_err(FileError::Invalid)?;
@@ -109,21 +93,11 @@ pub(crate) fn save_cluster_or_lecture<W: Playable>(
     name: &str,
     overwrite: Overwrite,
 ) {
-    if is_saved_as_lecture(name) {
-        saving::wait_for_background_save(cx, Duration::MAX);
-        save_lecture_and_report(cx, activity, name, overwrite);
-    } else {
-        saving::save_cluster_as(cx, name, overwrite);
+    if !is_saved_as_lecture(name) {
+        return saving::save_cluster_as(cx, name, overwrite);
     }
-}
 
-/// Writes a Markdown lecture, and shows how to present it or why it was not written.
-fn save_lecture_and_report<W: Playable>(
-    cx: &mut Workspace<W>,
-    activity: &UserActivity,
-    name: &str,
-    overwrite: Overwrite,
-) {
+    saving::wait_for_background_save(cx, Duration::MAX);
     let save_result = save_lecture(cx, activity, name, overwrite);
     let saved_path = save_result.as_ref().ok().cloned();
     saving::report_save(cx, name, None, save_result);

@@ -86,14 +86,11 @@ pub(crate) fn block_until_past_recovered<W: Playable>(cx: &mut Workspace<W>, act
     while cx.recovery.is_some() {
         let is_cancelled = !work.goes_on(VirtualTime::default());
         if is_cancelled && work.has_timed_out() {
-            return cancel_recovery(
-                cx,
-                activity,
-                format!(
-                    "repeating it took longer than the limit of {} s. Without --repl and --do, there is no limit",
-                    WORK_TIMEOUT.as_secs()
-                ),
+            let reason = format!(
+                "repeating it took longer than the limit of {} s. Without --repl and --do, there is no limit",
+                WORK_TIMEOUT.as_secs()
             );
+            return cancel_recovery(cx, activity, reason);
         }
         if is_cancelled {
             return skip_recovery(cx, activity);
@@ -214,8 +211,7 @@ fn detach_from_save_and_task<W: Playable>(cx: &mut Workspace<W>, activity: &mut 
     }
 }
 
-/// Schedules a script to be replayed by [`catch_up`](Self::catch_up). After the replay, the
-/// screen warns if the run can differ from the recorded one.
+/// Schedules a script for [`catch_up`], which warns if the run differs from the recorded one.
 pub(crate) fn repeat_script<W: Playable>(cx: &mut Workspace<W>, script: Script) {
     let last_command_time = script.commands.last().map(|command| command.at);
     let Some(until) = script.until.or(last_command_time) else {
@@ -223,15 +219,13 @@ pub(crate) fn repeat_script<W: Playable>(cx: &mut Workspace<W>, script: Script) 
         return;
     };
 
-    repeat_later(
-        cx,
-        Repeat {
-            commands: script.commands.clone(),
-            until,
-            events: script.after.unwrap_or(u32::MAX),
-            back_to: None,
-        },
-    );
+    let run = Repeat {
+        commands: script.commands.clone(),
+        until,
+        events: script.after.unwrap_or(u32::MAX),
+        back_to: None,
+    };
+    repeat_later(cx, run);
     cx.pending_run_replay.script = Some(Box::new(script));
 }
 
@@ -253,12 +247,7 @@ fn warn_if_replay_differs<W: Playable>(cx: &mut Workspace<W>, script: &Script) {
     }
 }
 
-/// Replays a recorded run up to its last moment, and pauses there.
-///
-/// # Errors
-///
-/// Returns a message for the user if the run can't be replayed. Time is then paused where the
-/// run stopped.
+/// Replays a recorded run up to its last moment or its first error, and pauses there.
 pub(crate) fn replay<W: Playable>(cx: &mut Workspace<W>, recording: Recording<'_>) -> Result<(), String> {
     let Recording {
         commands,
@@ -273,8 +262,7 @@ pub(crate) fn replay<W: Playable>(cx: &mut Workspace<W>, recording: Recording<'_
     replay_result
 }
 
-/// Schedules a recorded run to be replayed by [`catch_up`](Self::catch_up), which can show its
-/// progress. If a run is scheduled already, the new commands are appended to it.
+/// Schedules a recorded run for [`catch_up`], after the commands that are scheduled already.
 pub(crate) fn repeat_later<W: Playable>(cx: &mut Workspace<W>, run: Repeat) {
     let scheduled_run = cx.pending_run_replay.run.take().unwrap_or_default();
     let mut commands = scheduled_run.commands;
@@ -282,15 +270,14 @@ pub(crate) fn repeat_later<W: Playable>(cx: &mut Workspace<W>, run: Repeat) {
     cx.pending_run_replay.run = Some(Repeat { commands, ..run });
 }
 
-/// Replays the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
-/// the screen shows why. Also continues to recover the past of an opened save.
+/// Continues to recover the past, and replays the scheduled run. Shows any error.
 pub(crate) fn catch_up<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
     let had_pending_work = cx.recovery.is_some() || cx.pending_run_replay.run.is_some();
     advance_recovery_and_replay(cx, activity);
 
     // A paused screen gets no tick, so the goals of a task would wait for the next key.
     if had_pending_work {
-        refresh::update_activity_and_autosave(cx, activity, Some(std::time::Duration::ZERO));
+        refresh::update_activity_and_autosave(cx, activity, Some(Duration::ZERO));
     }
 }
 
@@ -309,14 +296,12 @@ fn advance_recovery_and_replay<W: Playable>(cx: &mut Workspace<W>, activity: &mu
         return;
     };
 
-    let replay_result = replay(
-        cx,
-        Recording {
-            commands: &run.commands,
-            until: run.until,
-            events: run.events,
-        },
-    );
+    let recording = Recording {
+        commands: &run.commands,
+        until: run.until,
+        events: run.events,
+    };
+    let replay_result = replay(cx, recording);
     if let Err(message) = replay_result {
         cx.show_error(message);
     } else if let Some(time) = run.back_to {

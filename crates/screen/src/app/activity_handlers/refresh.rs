@@ -18,7 +18,6 @@ pub(crate) fn update_activity_and_autosave<W: Playable>(
     // Report a background save that has finished in the meantime, without blocking.
     saving::wait_for_background_save(cx, Duration::ZERO);
 
-    let activity = activity;
     activity.update(cx, elapsed);
     cx.autosave_if_due(elapsed.unwrap_or_default());
 }

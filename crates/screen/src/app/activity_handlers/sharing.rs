@@ -2,7 +2,6 @@
 
 use raft_play_files::__private::ExportKind;
 use raft_play_files::__private::slides::{SlideAddress, pack_lesson};
-use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::ShareError;
 
 use crate::activity::UserActivity;
@@ -10,6 +9,7 @@ use crate::activity::lecture::LectureActivity;
 use crate::app::handlers::exports;
 use crate::cluster::session::Playable;
 use crate::state::view::Host;
+use crate::store::markdown::OpenMarkdownLecture;
 use crate::workspace::Workspace;
 use crate::workspace::pending::AppRequest;
 
@@ -26,7 +26,11 @@ pub(crate) fn export_share_code<W: Playable>(
     activity: &UserActivity,
     file: Option<&str>,
 ) {
-    let code = match create_share_code(cx, activity) {
+    let encode_result = match activity.unchanged_markdown_lecture(&cx.session) {
+        Some(markdown) => encode_lecture(markdown, cx.view.host),
+        None => encode_run_or_state(cx),
+    };
+    let code = match encode_result {
         Ok(code) => code,
         Err(message) => return cx.show_error(message),
     };
@@ -38,21 +42,9 @@ pub(crate) fn export_share_code<W: Playable>(
     }
 }
 
-/// Encodes the open Markdown lecture, or else the run. If the run is too long, encodes only its
-/// state.
-fn create_share_code<W: Playable>(
-    cx: &mut Workspace<W>,
-    activity: &UserActivity,
-) -> Result<ShareCode, String> {
-    let pose = cx.prepare_plain_save();
-    if let Some(lecture_code) = encode_lecture_for_sharing(cx, activity) {
-        return Ok(ShareCode {
-            text: lecture_code?,
-            is_state_only: false,
-        });
-    }
-
-    let run_error = match encode_run_for_sharing(cx, pose) {
+/// Encodes the run. If it is too long, encodes only its state.
+fn encode_run_or_state<W: Playable>(cx: &mut Workspace<W>) -> Result<ShareCode, String> {
+    let run_error = match encode_run_for_sharing(cx) {
         Ok(text) => {
             return Ok(ShareCode {
                 text,
@@ -72,7 +64,8 @@ fn create_share_code<W: Playable>(
 }
 
 /// Encodes the whole run as a share code. Falls back to its commands, if they can be replayed.
-fn encode_run_for_sharing<W: Playable>(cx: &mut Workspace<W>, pose: Pose) -> Result<String, String> {
+fn encode_run_for_sharing<W: Playable>(cx: &mut Workspace<W>) -> Result<String, String> {
+    let pose = cx.prepare_plain_save();
     let run_code = cx.files.get_mut().share_run(cx.session.world_mut(), pose);
     if let Some(code) = run_code {
         return Ok(code);
@@ -101,12 +94,10 @@ fn write_share_code<W: Playable>(cx: &mut Workspace<W>, code: &ShareCode, file: 
 
 /// Asks the web page to copy a link with the code, and says what the link leaves out.
 fn share_code_on_page<W: Playable>(cx: &mut Workspace<W>, activity: &UserActivity, code: ShareCode) {
+    let markdown = activity.unchanged_markdown_lecture(&cx.session);
     if code.is_state_only {
         cx.show_notice("The run is too long for a link, so the link begins at this moment.");
-    } else if activity
-        .unchanged_markdown_lecture(&cx.session)
-        .is_some_and(|markdown| markdown.reads_pictures)
-    {
+    } else if markdown.is_some_and(|markdown| markdown.reads_pictures) {
         cx.show_notice("A link can't contain the files of pictures, so it shows their descriptions.");
     }
 
@@ -148,30 +139,21 @@ fn slide_to_share<W: Playable>(cx: &Workspace<W>, activity: &UserActivity) -> Op
     }
 }
 
-/// Returns the share code of the open lecture, or a message that says why it can't be shared.
-///
-/// Returns `None` if no unchanged Markdown lecture is open.
-fn encode_lecture_for_sharing<W: Playable>(
-    cx: &Workspace<W>,
-    activity: &UserActivity,
-) -> Option<Result<String, String>> {
-    let markdown = activity.unchanged_markdown_lecture(&cx.session)?;
+/// Returns the share code of a lecture, or a message that says why it can't be shared.
+fn encode_lecture(markdown: &OpenMarkdownLecture, host: Host) -> Result<ShareCode, String> {
     if let Some(line_number) = markdown.first_line_opening_file {
-        return Some(Err(format!(
+        return Err(format!(
             "Line {line_number} opens a file of yours, which a link can't contain. Share the files instead"
-        )));
+        ));
     }
 
-    let medium = if cx.view.host == Host::Page {
-        "link"
-    } else {
-        "share code"
-    };
-    let code = pack_lesson(&markdown.text).map_err(|error| match error {
-        ShareError::NoRoom(_) => {
-            format!("This lecture is too large for a {medium}. Share its file instead")
-        }
+    let medium = if host == Host::Page { "link" } else { "share code" };
+    let text = pack_lesson(&markdown.text).map_err(|error| match error {
+        ShareError::NoRoom(_) => format!("This lecture is too large for a {medium}. Share its file instead"),
         error => error.to_string(),
-    });
-    Some(code)
+    })?;
+    Ok(ShareCode {
+        text,
+        is_state_only: false,
+    })
 }

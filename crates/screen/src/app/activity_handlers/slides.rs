@@ -17,11 +17,10 @@ pub enum NoteJump {
 }
 
 /// Starts to watch the current note, if it is new. Must be called before the cluster can change.
-pub(crate) fn watch_current_note<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
+pub(crate) fn watch_current_note<W: Playable>(cx: &Workspace<W>, activity: &mut UserActivity) {
     // Until then, the timeline lacks the run that has led to the note.
     let is_opened = cx.recovery.is_none() && cx.pending_run_replay.run.is_none();
     if is_opened {
-        let activity = activity;
         activity.watch_current_note(cx);
     }
 }

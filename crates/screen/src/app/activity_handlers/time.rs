@@ -32,9 +32,11 @@ const MIN_VISIBLE_STEP: Duration = Duration::from_micros(100);
 /// continues where it was.
 const TICK_MAX: Duration = Duration::from_millis(100);
 
-/// Returns how long a host may wait for input before it must call [`tick`](Self::tick) and draw
-/// again. `None` means forever.
-pub(crate) fn rests_for<W: Playable>(cx: &Workspace<W>, activity: &UserActivity) -> Option<Duration> {
+/// Returns the time until the next tick is needed, or `None` if only input can change the screen.
+pub(crate) fn time_until_next_tick<W: Playable>(
+    cx: &Workspace<W>,
+    activity: &UserActivity,
+) -> Option<Duration> {
     let next_frame = if cx.session.is_live() {
         // A real cluster keeps running while the screen shows its past.
         Some(SLOW_FRAME)
@@ -203,8 +205,7 @@ fn announce_idle_cluster<W: Playable>(cx: &mut Workspace<W>) {
     }
 }
 
-/// Returns true if the filter shows the newest line of the story, or another line of the same
-/// time.
+/// Returns true if the filter shows the newest line of the story, or another line of the same time.
 fn is_newest_line_visible<W: Playable>(cx: &Workspace<W>) -> bool {
     let story = cx.session.story();
     let Some(last_visible_line) = story.shown_next(story.len(), Step::Back) else {
@@ -275,10 +276,8 @@ pub(crate) fn toggle_pause<W: Playable>(cx: &mut Workspace<W>, activity: &UserAc
     }
 
     // The cluster behind a text-only slide belongs to an earlier slide, so it must not run.
-    if activity
-        .shown_slide(&cx.view)
-        .is_some_and(ShownSlide::is_only_text)
-    {
+    let slide = activity.shown_slide(&cx.view);
+    if slide.is_some_and(ShownSlide::is_only_text) {
         let next_key = cx.toast_state.key_or_command_for("notes on");
         return cx.show_notice_with_keys(
             format!("This slide has only text. {next_key} goes on"),
@@ -313,7 +312,7 @@ pub(crate) fn resume_time<W: Playable>(cx: &mut Workspace<W>, pace: Pace) {
 
 /// Returns true if no event is left although a server is up. That happens only in a recording,
 /// because a simulated server always has a timer.
-pub(crate) fn is_at_end_of_recording<W: Playable>(cx: &Workspace<W>) -> bool {
+fn is_at_end_of_recording<W: Playable>(cx: &Workspace<W>) -> bool {
     let can_continue = cx.session.is_alive() || cx.session.is_manual();
     if can_continue || cx.session.violation().is_some() {
         return false;
@@ -342,19 +341,13 @@ pub(crate) fn go_to_next_line<W: Playable>(cx: &mut Workspace<W>, activity: &mut
 /// Sets the next slower or faster speed. At the end of the scale, tells the user.
 pub(crate) fn change_speed<W: Playable>(cx: &mut Workspace<W>, step: Step) {
     let cluster = cx.session.snapshot();
-    let (speed, limit_message) = match step {
-        Step::Back => (
-            speed::slower(current_speed(cx), cluster),
-            "This is the slowest speed.",
-        ),
-        Step::Forward => (
-            speed::faster(current_speed(cx), cluster),
-            "This is the fastest speed.",
-        ),
+    let (speed, limit) = match step {
+        Step::Back => (speed::slower(current_speed(cx), cluster), "slowest"),
+        Step::Forward => (speed::faster(current_speed(cx), cluster), "fastest"),
     };
 
     if speed == cx.view.speed {
-        cx.show_notice(limit_message);
+        cx.show_notice(format!("This is the {limit} speed."));
     }
     cx.view.speed = speed;
 }

@@ -61,11 +61,8 @@ pub(crate) fn check_task_permits_or_show_error<W: Playable>(
     };
 
     let earlier_command_count = cx.session.commands().len();
-    if let Err(refusal) = cx
-        .files
-        .get()
-        .check_commands_permitted(attempt, earlier_command_count)
-    {
+    let files = cx.files.get();
+    if let Err(refusal) = files.check_commands_permitted(attempt, earlier_command_count) {
         cx.show_file_error(&refusal);
         return false;
     }

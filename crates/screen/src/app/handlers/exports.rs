@@ -23,10 +23,8 @@ const DEFAULT_DIAGRAM_NANOS: u64 = 300_000_000;
 pub(crate) fn export_script<W: Playable>(cx: &mut Workspace<W>, file: &str) {
     let final_state = Fingerprint::of(cx.session.snapshot());
     let recording = cx.session.run_so_far();
-    let write_result = cx
-        .files
-        .get_mut()
-        .write_script(file, recording, Some(final_state));
+    let files = cx.files.get_mut();
+    let write_result = files.write_script(file, recording, Some(final_state));
 
     // If the cluster can't be saved automatically, the script counts as the save of the work.
     if write_result.is_ok() && !cx.files.get().can_save_last() {

@@ -27,17 +27,6 @@ pub(crate) fn find_question<W: Playable>(cx: &Workspace<W>, question_number: usi
     assignment.questions.get(index)
 }
 
-/// Returns what is wrong with the format of an answer that the user is typing, if anything.
-///
-/// It never reveals whether the answer is correct.
-pub(crate) fn find_answer_format_error<W: Playable>(
-    cx: &Workspace<W>,
-    question_number: usize,
-    answer: &str,
-) -> Option<String> {
-    find_question(cx, question_number)?.find_format_error(answer)
-}
-
 /// Writes the solution to the file that the task names, and says what it still lacks.
 pub(crate) fn export_solution<W: Playable>(cx: &mut Workspace<W>) {
     let Some(assignment) = &cx.view.assignment else {

@@ -98,14 +98,12 @@ pub(crate) fn change_selected_link<W: Playable>(cx: &mut Workspace<W>, verb: Lin
         LinkVerb::LessLoss => settings.loss_ppm = settings.loss_ppm.saturating_sub(LOSS_STEP_PPM),
     }
 
-    commands::execute_cluster_command(
-        cx,
-        Command::Link {
-            from: Some(from),
-            to: Some(to),
-            settings,
-        },
-    );
+    let command = Command::Link {
+        from: Some(from),
+        to: Some(to),
+        settings,
+    };
+    commands::execute_cluster_command(cx, command);
 }
 
 /// Cuts a link, or restores it if it is cut. Shows an error if that is impossible.

@@ -10,10 +10,6 @@ use crate::state::message_list::MessageList;
 use crate::state::view::Overlay;
 use crate::workspace::Workspace;
 
-pub(crate) fn new_message_list<W: Playable>(cx: &Workspace<W>) -> Overlay {
-    Overlay::Messages(MessageList::new(cx.session.snapshot()))
-}
-
 /// Drops, holds, releases, duplicates or delivers the selected message. In manual mode, a row
 /// can be another event, such as a timer, which only `Deliver` executes.
 pub(crate) fn apply_message_verb<W: Playable>(cx: &mut Workspace<W>, verb: MessageVerb) {
@@ -87,7 +83,7 @@ pub(crate) fn toggle_manual_mode<W: Playable>(cx: &mut Workspace<W>) {
             "Events happen by themselves again. {toggle_key} returns to manual mode"
         ));
     } else {
-        cx.view.overlay = Some(new_message_list(cx));
+        cx.view.overlay = Some(Overlay::Messages(MessageList::new(cx.session.snapshot())));
         cx.show_notice(format!(
             "Manual mode: you choose the next event. {toggle_key} ends it"
         ));

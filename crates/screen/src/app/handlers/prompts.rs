@@ -6,7 +6,7 @@ use raft_simulator::playground::Command;
 use super::{commands, links};
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
-use crate::state::prompt::{self};
+use crate::state::prompt;
 use crate::state::view::Overlay;
 use crate::workspace::Workspace;
 

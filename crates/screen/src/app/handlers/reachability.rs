@@ -72,10 +72,8 @@ fn format_state_remarks<W: Playable>(cx: &Workspace<W>, state: &State) -> String
 
     // Ask the cluster and not `state`, because an edit keeps the votes of a run.
     if let Ok(opened_state) = possible::plain_state(cx.session.snapshot()) {
-        remarks.extend(typed::describe_implied_votes(&apply_current_labels(
-            cx,
-            opened_state,
-        )));
+        let labelled_state = apply_current_labels(cx, opened_state);
+        remarks.extend(typed::describe_implied_votes(&labelled_state));
     }
 
     // The keys count servers from 1, even if their names count from 0.

@@ -1,4 +1,4 @@
-//! Lists the saves, and writes those that the user names. The screen stays responsive while a long one is written.
+//! Lists the saves, and writes those that the user names, in the background if they are long.
 
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -57,10 +57,8 @@ pub(crate) fn save_cluster_as<W: Playable>(cx: &mut Workspace<W>, name: &str, ov
 /// Saves the cluster without a background thread, and reports the result.
 fn save_on_current_thread<W: Playable>(cx: &mut Workspace<W>, name: &str, overwrite: Overwrite) {
     let pose = cx.prepare_save();
-    let save_result = cx
-        .files
-        .get_mut()
-        .write_named_save(cx.session.world_mut(), pose, name, overwrite);
+    let files = cx.files.get_mut();
+    let save_result = files.write_named_save(cx.session.world_mut(), pose, name, overwrite);
 
     if save_result.is_ok() {
         close_save_dialog(cx);
@@ -109,16 +107,13 @@ pub(crate) fn wait_for_background_save<W: Playable>(
     cx: &mut Workspace<W>,
     timeout: Duration,
 ) -> Option<SaveOutcome> {
-    let background_save = cx.background_save.as_ref()?;
+    let receiver = &cx.background_save.as_ref()?.result;
 
     // Poll until the result arrives, or until the timeout has passed on the host's clock.
     let start_time = cx.autosave.saver.now();
     let has_time_left = || cx.autosave.saver.now().saturating_sub(start_time) < timeout;
     let save_result = loop {
-        match background_save
-            .result
-            .recv_timeout(timeout.min(SAVE_POLL_INTERVAL))
-        {
+        match receiver.recv_timeout(timeout.min(SAVE_POLL_INTERVAL)) {
             Ok(save_result) => break save_result,
             Err(RecvTimeoutError::Timeout) if has_time_left() => {}
             Err(RecvTimeoutError::Timeout) => return None,
@@ -133,12 +128,8 @@ pub(crate) fn wait_for_background_save<W: Playable>(
         Ok(_) => SaveOutcome::Written,
         Err(_) => SaveOutcome::NotWritten,
     };
-    report_save(
-        cx,
-        &finished_save.name,
-        finished_save.work,
-        save_result.map_err(FileError::from),
-    );
+    let save_result = save_result.map_err(FileError::from);
+    report_save(cx, &finished_save.name, finished_save.work, save_result);
     Some(outcome)
 }
 
@@ -158,21 +149,16 @@ pub(crate) fn report_save<W: Playable>(
         Ok(path) => {
             if saved_work.is_some() {
                 cx.autosave.saver.settled_work = saved_work;
-                let named_save = cx
-                    .files
-                    .get()
-                    .find_user_save(name)
-                    .unwrap_or_else(|| UserNamedSave {
-                        name: name.to_owned(),
-                        stamp: None,
-                    });
+                let stored_save = cx.files.get().find_user_save(name);
+                let named_save = stored_save.unwrap_or_else(|| UserNamedSave {
+                    name: name.to_owned(),
+                    stamp: None,
+                });
                 cx.autosave.user_named_save = Some(named_save);
             }
             cx.show_notice(format!("Saved as {}", path.display()));
         }
-        Err(FileError::Exists(path)) => {
-            ask_to_overwrite(cx, name, &path);
-        }
+        Err(FileError::Exists(path)) => ask_to_overwrite(cx, name, &path),
         Err(error) => cx.show_file_error(&error),
     }
 }

@@ -162,9 +162,7 @@ pub(crate) fn go_to_adjacent_mark<W: Playable>(cx: &mut Workspace<W>, step: Step
 
     let has_arrived = match (find_adjacent_marked_line(cx, step), step) {
         (Some(line), _) => cx.session.go_to_line(line),
-        (None, Step::Back) if is_at_beginning => {
-            return cx.show_notice("This is the beginning");
-        }
+        (None, Step::Back) if is_at_beginning => return cx.show_notice("This is the beginning"),
         (None, Step::Back) => cx.session.go_home(),
         (None, Step::Forward) if is_in_past => cx.session.go_to_end(),
         (None, Step::Forward) => {

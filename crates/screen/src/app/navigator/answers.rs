@@ -39,7 +39,7 @@ impl Navigator {
     }
 
     /// True if the user has answered a question after the last command.
-    pub(crate) fn can_undo_answer<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(super) fn can_undo_answer<W: Playable>(&self, cx: &Workspace<W>) -> bool {
         let Some(replaced) = self.replaced_answers.last() else {
             return false;
         };
@@ -47,7 +47,7 @@ impl Navigator {
     }
 
     /// Restores the answer that the user has replaced most recently.
-    pub(crate) fn undo_answer<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(super) fn undo_answer<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         let Some(replaced) = self.replaced_answers.pop() else {
             return;
         };

@@ -10,11 +10,11 @@ use crate::state::opening::Opening;
 use crate::workspace::Workspace;
 
 impl Navigator {
-    /// Saves the cluster as `last` before the program exits, and returns the text to print then,
-    /// e.g. `To continue: raft-play --load last`.
-    ///
-    /// A cluster that the user has only watched does not replace earlier work in `last`.
-    pub(crate) fn leave<W: Playable>(&self, cx: &mut Workspace<W>) -> Result<String, String> {
+    /// Saves the work before the program exits, and returns the text to print then.
+    pub(crate) fn save_and_format_farewell<W: Playable>(
+        &self,
+        cx: &mut Workspace<W>,
+    ) -> Result<String, String> {
         cx.session.sync_files();
         let mut lines = cx.session.drain_complaints();
         let farewell = self.save_before_exit(cx)?;
@@ -32,7 +32,7 @@ impl Navigator {
 
         // The cluster of a lecture or the course is not the user's until the user changes it.
         if self.activity.is_scripted() && !has_work {
-            return Ok(self.farewell(cx));
+            return Ok(self.format_farewell(cx));
         }
 
         if quitting::has_autosave_history(cx) {
@@ -50,7 +50,7 @@ impl Navigator {
         }
 
         quitting::save_last(cx)?;
-        Ok(self.farewell(cx))
+        Ok(self.format_farewell(cx))
     }
 
     /// Returns the exit message after the final automatic save, e.g.
@@ -77,7 +77,7 @@ impl Navigator {
     }
 
     /// Returns the message to print after the program exits, e.g. `To continue: raft-play learn`.
-    pub(crate) fn farewell<W: Playable>(&self, cx: &Workspace<W>) -> String {
+    pub(crate) fn format_farewell<W: Playable>(&self, cx: &Workspace<W>) -> String {
         self.format_resume_hint()
             .unwrap_or_else(|| cx.files.get().farewell_message())
     }

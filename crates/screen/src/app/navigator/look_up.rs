@@ -20,7 +20,7 @@ pub(super) struct SearchResultReturnPath {
 }
 
 /// The state from before a search result was opened.
-pub(crate) struct BegunSearchVisit {
+pub(crate) struct SearchVisit {
     /// True if the screen was an earlier result, in which the user had changed nothing.
     was_unchanged_result: bool,
     previous_visit: Option<SearchResultVisitStage>,
@@ -59,7 +59,7 @@ impl Navigator {
 
     /// Prepares for a command that opens a search result. The caller executes that command, and
     /// then calls [`finish_search_visit`](Self::finish_search_visit).
-    pub(crate) fn begin_search_visit<W: Playable>(&mut self, cx: &mut Workspace<W>) -> BegunSearchVisit {
+    pub(crate) fn begin_search_visit<W: Playable>(&mut self, cx: &mut Workspace<W>) -> SearchVisit {
         let mut was_unchanged_result = self.is_unchanged_search_result(cx);
         if let UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course) =
             &mut self.activity
@@ -74,7 +74,7 @@ impl Navigator {
             undo_screens: std::mem::take(&mut self.undo_screens),
             slide_command_count: self.slide_command_count,
         };
-        BegunSearchVisit {
+        SearchVisit {
             was_unchanged_result,
             previous_visit,
             return_path,
@@ -83,32 +83,22 @@ impl Navigator {
 
     /// Makes `u` return from the opened result to where the first search began. On the way, it stops
     /// at each earlier result that the user has changed.
-    pub(crate) fn finish_search_visit<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        visit: BegunSearchVisit,
-    ) {
-        let BegunSearchVisit {
-            was_unchanged_result,
-            previous_visit,
-            return_path,
-        } = visit;
-
+    pub(crate) fn finish_search_visit<W: Playable>(&mut self, cx: &mut Workspace<W>, visit: SearchVisit) {
         let Some(previous_screen) = self.undo_screens.last_mut() else {
             // Nothing was opened.
-            self.search_visit = previous_visit;
-            self.undo_screens = return_path.undo_screens;
+            self.search_visit = visit.previous_visit;
+            self.undo_screens = visit.return_path.undo_screens;
             return;
         };
 
         self.search_visit = Some(SearchResultVisitStage::Shown);
-        if was_unchanged_result {
+        if visit.was_unchanged_result {
             // Undo skips the previous result.
-            self.undo_screens = return_path.undo_screens;
+            self.undo_screens = visit.return_path.undo_screens;
             self.keep_search_origin_lecture_on_hold(cx);
-        } else if previous_visit.is_some() {
+        } else if visit.previous_visit.is_some() {
             // Undo stops at the previous result, and can go further back from there.
-            previous_screen.return_path = Some(return_path);
+            previous_screen.return_path = Some(visit.return_path);
         }
 
         let shows_error = cx.view.toast.as_ref().is_some_and(|toast| toast.is_error);
@@ -123,11 +113,9 @@ impl Navigator {
             Some(previous_screen) if previous_screen.is_in_data_folder => "your data folder",
             Some(_) | None => "where you were",
         };
+        let undo_key = cx.toast_state.key_or_command_for("undo");
         cx.show_notice_with_keys(
-            format!(
-                "{} returns to {destination}",
-                cx.toast_state.key_or_command_for("undo")
-            ),
+            format!("{undo_key} returns to {destination}"),
             "Your browser's Back returns to where you were.",
         );
     }
@@ -136,7 +124,7 @@ impl Navigator {
     /// Returns e.g. `raft-play --load previous`, or `None` outside a search result.
     ///
     /// The result must be saved before this call, because saving it renames the other saves.
-    pub(crate) fn describe_return_to_search_origin<W: Playable>(&self, cx: &Workspace<W>) -> Option<String> {
+    pub(super) fn describe_return_to_search_origin<W: Playable>(&self, cx: &Workspace<W>) -> Option<String> {
         let is_search_result = self.search_visit.is_some();
         if !is_search_result {
             return None;
@@ -168,22 +156,17 @@ impl Navigator {
         if matches!(self.activity, UserActivity::Free(_)) {
             cx.view.presents = origin.is_presenting;
         }
-        self.hold_or_end_interrupted_lecture(
-            cx,
-            origin
-                .activity
-                .ongoing_lecture()
-                .map(LectureActivity::clone_for_resuming),
-        );
+        let lecture = origin.activity.ongoing_lecture();
+        self.hold_or_end_interrupted_lecture(cx, lecture.map(LectureActivity::clone_for_resuming));
     }
 
     /// True if the screen shows a search result, and the user has changed nothing in it.
-    pub(crate) fn is_unchanged_search_result<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(super) fn is_unchanged_search_result<W: Playable>(&self, cx: &Workspace<W>) -> bool {
         self.search_visit.is_some() && cx.session.user_action_count() == 0
     }
 
     /// True if the screen shows a search result, and the user has undone all their commands in it.
-    pub(crate) fn has_undone_changes_to_search_result<W: Playable>(&self, cx: &Workspace<W>) -> bool {
+    pub(super) fn has_undone_changes_to_search_result<W: Playable>(&self, cx: &Workspace<W>) -> bool {
         // At the prompt, the user opens a result by typing its command. So any scene or lecture
         // that has replaced another screen can be a result.
         let may_be_result_at_prompt = cx.toast_state.is_at_prompt

@@ -4,18 +4,10 @@ use super::Navigator;
 use crate::cluster::session::Playable;
 use crate::state::view::Pace;
 use crate::workspace::Workspace;
-
-/// Joins two sentences with one period: `Opened.` and `Saved` give `Opened. Saved`. If `first` is
-/// empty, returns only `second`.
-fn join_sentences(first: &str, second: &str) -> String {
-    match first.trim_end_matches('.') {
-        "" => second.to_owned(),
-        first => format!("{first}. {second}"),
-    }
-}
+use crate::workspace::toast::join_sentences;
 
 /// Shows a warning about the file that was just opened, in front of any current message.
-pub(crate) fn show_file_warning<W: Playable>(cx: &mut Workspace<W>, warning: String) {
+pub(super) fn show_file_warning<W: Playable>(cx: &mut Workspace<W>, warning: String) {
     if cx.toast_state.is_at_prompt {
         cx.toast_state.file_warnings.push(warning);
         return;
@@ -29,7 +21,7 @@ pub(crate) fn show_file_warning<W: Playable>(cx: &mut Workspace<W>, warning: Str
 }
 
 /// Confirms that a cluster was opened, and says how to go on, e.g. `Opened. Space starts it`.
-pub(crate) fn show_opened_notice<W: Playable>(cx: &mut Workspace<W>) {
+pub(super) fn show_opened_notice<W: Playable>(cx: &mut Workspace<W>) {
     let text = if cx.toast_state.is_at_prompt || cx.view.pace != Pace::Paused {
         "Opened"
     } else if cx.view.notes.steps.is_empty() {
@@ -45,7 +37,7 @@ impl Navigator {
     ///
     /// `previous_save_result` is `None` if the cluster had no work to save as `previous`.
     /// `loses_data_folder` is true if undo can't reach the cluster in the data folder any more.
-    pub(crate) fn report_closed_cluster<W: Playable>(
+    pub(super) fn report_closed_cluster<W: Playable>(
         &self,
         cx: &mut Workspace<W>,
         previous_save_result: Option<Result<(), String>>,
@@ -86,11 +78,9 @@ fn append_previous_save_notice<W: Playable>(cx: &mut Workspace<W>) {
     const NOTICE_FOR_BUTTONS: &str = "Your cluster is saved as “previous” in the list of scenes";
 
     // In the course, `u` undoes a move instead of returning.
+    let undo_key = cx.toast_state.key_or_command_for("undo");
     let undo_hint = if cx.view.course.is_none() {
-        format!(
-            ", and {} returns to it",
-            cx.toast_state.key_or_command_for("undo")
-        )
+        format!(", and {undo_key} returns to it")
     } else {
         String::new()
     };

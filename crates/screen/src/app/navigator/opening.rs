@@ -1,9 +1,10 @@
 //! Replaces the cluster on the screen, and begins its activity.
 //!
 //! The command line, a link and the palette only build an `Opening`. `ScreenFiles::find` resolves
-//! it to a cluster. `Navigator::open` then saves the user's work, changes the `UserActivity`, and reports
-//! the new address to the web page. An activity sees only the `Workspace`, never the `App`.
-//! A new kind of exercise needs one variant in each of the two enums.
+//! it to a cluster. `Navigator::open` then saves the user's work, changes the `UserActivity`, and
+//! reports the new address to the web page. A new kind of exercise needs a variant in both enums.
+
+use std::time::Duration;
 
 use raft_play_files::__private::plan_with_latest_generator;
 use raft_play_files::quiz::Plan;
@@ -71,12 +72,8 @@ fn default_title(opening: &Opening) -> Option<String> {
 }
 
 impl Navigator {
-    /// Saves the user's work, and then replaces what is on the screen with `opening`.
-    ///
-    /// # Errors
-    ///
-    /// Returns a message for the user if `opening` can't be opened, or if the work can't be saved.
-    /// The screen is then unchanged. Calling this again drops the work that can't be saved.
+    /// Saves the user's work, and then replaces what is on the screen with `opening`. On an error,
+    /// the screen is unchanged.
     pub(crate) fn open<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
@@ -237,20 +234,15 @@ impl Navigator {
             }
             ActivityAfterOpen::Course(course, (chapter, step), progress) => {
                 let kind = choose_course_kind(&opening);
-                let mut course_activity = Box::new(CourseActivity::start_at(
-                    cx,
-                    kind,
-                    *course,
-                    (chapter, step),
-                    progress,
-                ));
+                let mut course_activity =
+                    CourseActivity::start_at(cx, kind, *course, (chapter, step), progress);
                 if self.search_visit.is_some() {
                     course_activity.searched_chapter = Some(chapter);
                 }
                 self.activity = match kind {
-                    CourseActivityKind::Course => UserActivity::Course(course_activity),
-                    CourseActivityKind::Quiz(_) => UserActivity::Quiz(course_activity),
-                    CourseActivityKind::Story(_) => UserActivity::Story(course_activity),
+                    CourseActivityKind::Course => UserActivity::Course(Box::new(course_activity)),
+                    CourseActivityKind::Quiz(_) => UserActivity::Quiz(Box::new(course_activity)),
+                    CourseActivityKind::Story(_) => UserActivity::Story(Box::new(course_activity)),
                 };
             }
         }
@@ -262,12 +254,12 @@ impl Navigator {
             self.activity = UserActivity::Free(free_play);
             reachability::check_and_show_reachability(cx, &state);
             if let Some(question) = question {
-                self.answer_possibility_question(cx, question);
+                self.search_and_show_answer(cx, question, None);
             }
         }
 
         refresh::refresh_view_and_notes(cx, &mut self.activity);
-        refresh::update_activity_and_autosave(cx, &mut self.activity, Some(std::time::Duration::ZERO));
+        refresh::update_activity_and_autosave(cx, &mut self.activity, Some(Duration::ZERO));
     }
 
     /// Begins the homework task if the opened file has one, and free play otherwise.
@@ -297,12 +289,10 @@ impl Navigator {
             (UserActivity::Story(story), lecture) => story.lecture = lecture,
             (UserActivity::Task(_), Some(lecture)) => {
                 let command = lecture.format_resume_command();
+                let undo_key = cx.toast_state.key_or_command_for("undo");
                 cx.view.presents = false;
                 cx.show_notice_with_keys(
-                    format!(
-                        "The task ends the lecture. {} returns to it now. Later: {command}",
-                        cx.toast_state.key_or_command_for("undo")
-                    ),
+                    format!("The task ends the lecture. {undo_key} returns to it now. Later: {command}"),
                     "The task ends the lecture. Your browser's Back returns to it.",
                 );
                 cx.prolong_toast();

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use raft_consensus::types::{LogIndex, NodeId, Term, VirtualTime};
+use raft_consensus::types::{LogIndex, Term, VirtualTime};
 use raft_play_files::__private::{EditedServer, labelled, typed};
 use raft_play_files::possible;
 use raft_play_files::possible::{Answer, Question, State};
@@ -21,7 +21,7 @@ use crate::state::action::{LogEdit, Outcome};
 use crate::state::explanation::{Because, Cause};
 use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
-use crate::store::files::ClusterSource;
+use crate::store::files::{ClusterSource, ScreenFiles};
 use crate::store::open::ResolvedOpenRequest;
 use crate::workspace::Workspace;
 
@@ -123,27 +123,16 @@ impl Navigator {
 
     /// Edits the selected server at the cursor in the logs, or shows why that is impossible.
     pub(crate) fn edit_logs<W: Playable>(&mut self, cx: &mut Workspace<W>, edit: LogEdit) {
-        let cursor = cx.view.finger().flatten();
-        let selected = cx.view.selected(cx.session.snapshot());
-        let new_cursor = match self.try_edit_logs(cx, edit, selected, cursor) {
-            Ok(new_cursor) => new_cursor,
-            Err(error) => return cx.show_error(error),
-        };
-        cx.session.count_user_action();
-
-        // The edit has opened a new cluster, which has reset the selection and closed the cursor.
-        cx.view.selection = selected.map_or(Selection::Leader, Selection::Node);
-        cx.view.overlay = Some(Overlay::Point(new_cursor));
+        match self.try_edit_logs(cx, edit) {
+            Ok(()) => cx.session.count_user_action(),
+            Err(error) => cx.show_error(error),
+        }
     }
 
-    /// Edits one server, and opens a cluster with the result. Returns the new cursor.
-    fn try_edit_logs<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        edit: LogEdit,
-        server_id: Option<NodeId>,
-        cursor: Option<LogIndex>,
-    ) -> Result<Option<LogIndex>, String> {
+    /// Edits the selected server, and opens a cluster with the result.
+    fn try_edit_logs<W: Playable>(&mut self, cx: &mut Workspace<W>, edit: LogEdit) -> Result<(), String> {
+        let cursor = cx.view.finger().flatten();
+        let selected = cx.view.selected(cx.session.snapshot());
         self.activity.check_may_ask_possibility(&cx.view)?;
         let mut state = possible::plain_state(cx.session.snapshot()).map_err(
             |_| "Only logs without snapshots, changes of the members and broken rules can be edited",
@@ -151,7 +140,7 @@ impl Navigator {
         let server = state
             .servers
             .iter_mut()
-            .find(|server| Some(server.id) == server_id)
+            .find(|server| Some(server.id) == selected)
             .ok_or("There is no server.")?;
 
         let new_cursor = apply_log_edit(edit, cursor.map(LogIndex::number), server)?;
@@ -170,7 +159,11 @@ impl Navigator {
         let state: State = state_text.parse()?;
 
         self.reopen_with_edited_server(cx, &edited_server, state)?;
-        Ok(new_cursor.map(LogIndex::new))
+
+        // The edit has opened a new cluster, which has reset the selection and closed the cursor.
+        cx.view.selection = Selection::Node(edited_server.id);
+        cx.view.overlay = Some(Overlay::Point(new_cursor.map(LogIndex::new)));
+        Ok(())
     }
 
     /// Opens the cluster again with one server changed. `state` describes the result.
@@ -187,21 +180,16 @@ impl Navigator {
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
-        let navigation_kind = self
-            .activity
-            .is_editing_logs(&cx.session)
-            .then_some(NavigationKind::NextEdit);
+        let continues_edits = self.activity.is_editing_logs(&cx.session);
+        let navigation_kind = continues_edits.then_some(NavigationKind::NextEdit);
         let previous_notes = cx.view.notes.clone();
         let has_labels = cx.session.story().labels().is_some();
-        self.replace_cluster(
-            cx,
-            |files| {
-                let labels = has_labels.then(|| typed::table_labels_of(&state));
-                let cluster = files.open_cluster(ClusterSource::from_state(save, labels))?;
-                Ok(ResolvedOpenRequest::for_play(cluster, Opening::Logs(state, None)))
-            },
-            navigation_kind,
-        )?;
+        let resolve = |files: &mut dyn ScreenFiles<W>| {
+            let labels = has_labels.then(|| typed::table_labels_of(&state));
+            let cluster = files.open_cluster(ClusterSource::from_state(save, labels))?;
+            Ok(ResolvedOpenRequest::for_play(cluster, Opening::Logs(state, None)))
+        };
+        self.replace_cluster(cx, resolve, navigation_kind)?;
 
         // If the notes are the same, stay at the current one.
         if cx.view.notes.steps == previous_notes.steps {
@@ -229,17 +217,16 @@ impl Navigator {
             index: position.index.number(),
         });
 
-        match (outcome, entry) {
-            (Outcome::Leads, _) => self.answer_possibility_question(cx, Question::LeadsNext(node.id)),
-            (Outcome::Lost, Some(entry)) => self.answer_possibility_question(cx, Question::Lost(entry)),
-            (Outcome::Committed, Some(entry)) => {
-                self.answer_possibility_question(cx, Question::Committed(entry))
-            }
+        let question = match (outcome, entry) {
+            (Outcome::Leads, _) => Question::LeadsNext(node.id),
+            (Outcome::Lost, Some(entry)) => Question::Lost(entry),
+            (Outcome::Committed, Some(entry)) => Question::Committed(entry),
             (Outcome::Lost | Outcome::Committed, None) => {
                 cx.show_error("Select an entry with ← and → first");
-                cx.set_toast_text_for_buttons("Click an entry first".to_owned());
+                return cx.set_toast_text_for_buttons("Click an entry first".to_owned());
             }
-        }
+        };
+        self.search_and_show_answer(cx, question, None);
     }
 
     /// Answers a question that the palette could not parse, e.g. because it uses custom server
@@ -252,18 +239,9 @@ impl Navigator {
         }
     }
 
-    /// Answers a "Can this happen?" question about the current cluster.
-    pub(crate) fn answer_possibility_question<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        question: Question,
-    ) {
-        self.search_and_show_answer(cx, question, None);
-    }
-
     /// Searches for the answer, opens the run that demonstrates it, and shows the answer after the
     /// question. If there is a `remark`, it is shown in place of the question.
-    fn search_and_show_answer<W: Playable>(
+    pub(crate) fn search_and_show_answer<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
         question: Question,

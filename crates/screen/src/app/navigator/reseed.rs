@@ -16,7 +16,7 @@ use crate::store::open::ResolvedOpenRequest;
 use crate::workspace::Workspace;
 
 impl Navigator {
-    /// Restarts the run with plain Figure 2 if `is_subject_unmodified` is true, or with the whole algorithm.
+    /// Restarts the run with plain Figure 2 if `is_plain` is true, or with the whole algorithm.
     pub(crate) fn restart_as_figure_2_or_full_raft<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
@@ -32,26 +32,13 @@ impl Navigator {
         }
 
         let was_in_data_folder = self.is_in_data_folder;
-        let open_result = self.reopen_with_algorithm(cx, is_plain);
-        report_restart(
-            cx,
-            open_result,
-            &format!("as {algorithm_name}"),
-            was_in_data_folder,
-        );
-    }
-
-    /// Opens the initial state of the run again, with plain Figure 2 switched on or off.
-    fn reopen_with_algorithm<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        is_plain: bool,
-    ) -> Result<(), String> {
-        let mut initial_state = initial_state_of_run(cx)?;
-        let settings = &mut initial_state.image.settings;
-        settings.rules = with_plain_figure_2(settings.rules, is_plain);
-
-        self.open_initial_state(cx, initial_state, self.activity.has_typed_logs())
+        let open_result = initial_state_of_run(cx).and_then(|mut initial_state| {
+            let settings = &mut initial_state.image.settings;
+            settings.rules = with_plain_figure_2(settings.rules, is_plain);
+            self.open_initial_state(cx, initial_state, self.activity.has_typed_logs())
+        });
+        let change = format!("as {algorithm_name}");
+        report_restart(cx, open_result, &change, was_in_data_folder);
     }
 
     /// Restarts the run from its initial state, with another seed.
@@ -114,14 +101,12 @@ fn report_restart<W: Playable>(
     change: &str,
     was_in_data_folder: bool,
 ) {
+    let undo_key = cx.toast_state.key_or_command_for("undo");
     match open_result {
         // Keep the toast that says that the new run has no files, which matters more.
         Ok(()) if was_in_data_folder => {}
         Ok(()) => cx.show_notice_with_keys(
-            format!(
-                "The run begins again, {change}. {} returns",
-                cx.toast_state.key_or_command_for("undo")
-            ),
+            format!("The run begins again, {change}. {undo_key} returns"),
             format!("The run begins again, {change}."),
         ),
         Err(message) => cx.show_error(message),

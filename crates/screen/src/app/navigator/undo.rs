@@ -14,6 +14,7 @@ use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::view::Pace;
+use crate::store::files::ScreenFiles;
 use crate::workspace::Workspace;
 use crate::workspace::pending::PendingRunReplay;
 
@@ -38,7 +39,7 @@ impl Navigator {
     /// Ends the activity, remembers the screen for undo, and resets the state that belongs to it.
     ///
     /// `run` is `None` if the cluster can't be saved. Undo can't return to it then.
-    pub(crate) fn leave_screen<W: Playable>(
+    pub(super) fn leave_screen<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
         run: Option<SavedRun>,
@@ -211,11 +212,8 @@ impl Navigator {
         // Opening clears the redo stack, and can push to the undo stack. So set both aside.
         let undo_screens = std::mem::take(&mut self.undo_screens);
         let redo_screens = std::mem::take(&mut self.redo_screens);
-        let open_result = self.replace_cluster(
-            cx,
-            |files| files.open_cluster_and_choose_activity(opening),
-            Some(kind),
-        );
+        let resolve = |files: &mut dyn ScreenFiles<W>| files.open_cluster_and_choose_activity(opening);
+        let open_result = self.replace_cluster(cx, resolve, Some(kind));
         let replaced_screen = self.undo_screens.pop();
 
         // Put the stacks back. The redo stack is dropped once the user has left the edited logs.

@@ -7,15 +7,14 @@ use super::input::{ClosedPalette, FollowUp};
 use super::{WindowStates, why};
 use crate::app::handlers::homework;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::input::palette::{self, CommandFeedback, CommandScope};
 use crate::state::action::Action;
 use crate::state::assignment::Asked;
 use crate::state::intent::PaletteIntent;
-use crate::state::prompt::History;
 use crate::state::view::{Overlay, Palette, PaletteRow};
 use crate::workspace::Workspace;
+use crate::workspace::toast::join_sentences;
 
 /// Completes the line in the palette with the highlighted candidate.
 pub(crate) fn complete_palette_line<W: Playable>(cx: &mut Workspace<W>) {
@@ -24,11 +23,11 @@ pub(crate) fn complete_palette_line<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Calls `change` on the open palette, and returns its result. Returns `None` if no palette is
 /// open.
-pub(crate) fn with_palette<W: Playable, T>(
+pub(super) fn with_palette<W: Playable, T>(
     cx: &mut Workspace<W>,
     change: impl FnOnce(&mut Palette, &CommandScope<'_>) -> T,
 ) -> Option<T> {
-    // Take the palette out of the view meanwhile, because the scope borrows all of `self`.
+    // Take the palette out of the view meanwhile, because the scope borrows all of `cx`.
     match cx.view.overlay.take() {
         Some(Overlay::Palette(mut palette)) => {
             let result = change(&mut palette, &cx.command_scope());
@@ -45,7 +44,7 @@ pub(crate) fn with_palette<W: Playable, T>(
 
 impl WindowStates {
     /// Handles `Enter` in the palette: parses its line, closes it, and asks to execute the line.
-    pub(crate) fn submit_palette_line<W: Playable>(&self, cx: &mut Workspace<W>) -> Option<FollowUp> {
+    pub(super) fn submit_palette_line<W: Playable>(&self, cx: &mut Workspace<W>) -> Option<FollowUp> {
         let typed_line = with_palette(cx, palette::handle_enter).flatten()?;
         let Some(Overlay::Palette(palette)) = cx.view.overlay.take() else {
             return None;
@@ -55,10 +54,8 @@ impl WindowStates {
         if matches!(typed_line.intent, PaletteIntent::Action(Action::Export(_))) {
             self.restore_window_behind_palette(cx);
         }
-        Some(FollowUp::RunLine(
-            typed_line,
-            Box::new(ClosedPalette { palette, feedback }),
-        ))
+        let closed_palette = ClosedPalette { palette, feedback };
+        Some(FollowUp::RunLine(typed_line, Box::new(closed_palette)))
     }
 
     /// Shows the window that the palette has replaced, so that an export includes it.
@@ -147,9 +144,9 @@ fn append_feedback_to_toast<W: Playable>(cx: &mut Workspace<W>, feedback: Comman
     };
 
     if let Some(toast) = &mut cx.view.toast {
-        append_sentence(&mut toast.text, &sentence);
+        toast.text = join_sentences(&toast.text, &sentence);
         if let Some(text) = &mut toast.for_buttons {
-            append_sentence(text, &sentence);
+            *text = join_sentences(text, &sentence);
         }
     } else if cx.view.overlay.is_none() {
         cx.show_notice(sentence);
@@ -171,7 +168,8 @@ fn add_answer_hints<W: Playable>(cx: &Workspace<W>, palette: &mut Palette) {
     }
 
     if let Ok(Action::Answer(question_number, answer)) = palette::parse_action(line, &cx.command_scope())
-        && let Some(format_problem) = homework::find_answer_format_error(cx, question_number, &answer)
+        && let Some(question) = homework::find_question(cx, question_number)
+        && let Some(format_problem) = question.find_format_error(&answer)
         && let Some(first_row) = palette.candidates.first_mut()
     {
         first_row.explanation = format_problem;
@@ -198,28 +196,4 @@ fn list_answer_candidates(question_number: usize, question: &Asked) -> Vec<Palet
         }
     }
     rows
-}
-
-/// Appends a sentence to `text`, with exactly one full stop between them.
-fn append_sentence(text: &mut String, sentence: &str) {
-    let separator = if text.is_empty() { "" } else { ". " };
-    *text = format!("{}{separator}{sentence}", text.trim_end_matches('.'));
-}
-
-/// Handles `↑` or `↓` in the palette. The input history is above the list of candidates, so the
-/// keys walk through it while no candidate is selected.
-///
-/// Returns true if the step was within the list, which leaves the typed line unchanged.
-pub(super) fn step_palette_history_or_selection(
-    palette: &mut Palette,
-    history: &mut History,
-    step: Step,
-) -> bool {
-    if palette.selected.is_none() {
-        let has_recalled_line = history.walk(step, &mut palette.input);
-        if has_recalled_line {
-            return false;
-        }
-    }
-    palette::select(palette, step)
 }

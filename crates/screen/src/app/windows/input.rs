@@ -36,7 +36,7 @@ pub(crate) enum LineEdit<'a> {
 
 impl LineEdit<'_> {
     /// Applies this edit to the typed line.
-    pub(crate) fn apply_to(self, line: &mut Input) {
+    pub(super) fn apply_to(self, line: &mut Input) {
         match self {
             Self::Key(request) => {
                 line.handle(request);
@@ -46,7 +46,7 @@ impl LineEdit<'_> {
     }
 }
 
-/// What a window or the mouse asks `App` to do next. Neither can dispatch or reach the activity.
+/// What a window or the mouse asks the dispatcher to do next.
 #[must_use]
 pub(crate) enum FollowUp {
     /// Dispatches the action of a clicked key.

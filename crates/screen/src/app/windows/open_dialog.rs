@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::WindowStates;
-use super::input::{FollowUp, LineEdit, OverlayInput};
+use super::input::{FollowUp, OverlayInput};
 use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
@@ -22,12 +22,6 @@ pub(super) struct OpenDialogState {
 }
 
 impl OpenDialogState {
-    /// Edits the filter of the dialog, and shows the rows that match it.
-    fn edit_filter(&self, dialog: &mut OpenDialog, edit: LineEdit<'_>) {
-        edit.apply_to(&mut dialog.filter);
-        prompt::filter(dialog, &self.all_rows);
-    }
-
     /// Loads the preview of the selected row into the dialog. Each save is read only once.
     fn load_preview<W: Playable>(&mut self, dialog: &mut OpenDialog, files: &dyn ScreenFiles<W>) {
         dialog.preview = match dialog.rows.get(dialog.chosen) {
@@ -59,7 +53,7 @@ fn find_selected_opening(dialog: &OpenDialog) -> Option<Opening> {
 
 impl WindowStates {
     /// Lists the saves, and returns a dialog that shows them all.
-    pub(crate) fn autosave_and_build_open_dialog<W: Playable>(
+    pub(super) fn autosave_and_build_open_dialog<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
     ) -> OpenDialog {
@@ -94,7 +88,7 @@ impl WindowStates {
     }
 
     /// Moves the selection, edits the filter, or asks to open a save.
-    pub(crate) fn handle_open_dialog_input<W: Playable>(
+    pub(super) fn handle_open_dialog_input<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
         input: OverlayInput<'_>,
@@ -109,7 +103,8 @@ impl WindowStates {
                 self.refresh_preview(cx);
             }
             OverlayInput::EditLine(edit) => {
-                self.open_dialog.edit_filter(dialog, edit);
+                edit.apply_to(&mut dialog.filter);
+                prompt::filter(dialog, &self.open_dialog.all_rows);
                 let dialog = dialog.clone();
                 self.update_open_dialog_search(cx, &dialog);
                 self.refresh_preview(cx);
@@ -128,7 +123,7 @@ impl WindowStates {
     }
 
     /// Updates the preview of the selected save, if the list of saves is on the screen.
-    pub(crate) fn refresh_preview<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+    pub(super) fn refresh_preview<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if let Some(Overlay::Open(dialog)) = &mut cx.view.overlay {
             self.open_dialog.load_preview(dialog, cx.files.get());
         }

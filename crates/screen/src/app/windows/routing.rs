@@ -9,12 +9,14 @@ use super::{WindowStates, command_palette, why};
 use crate::app::handlers::{links, log_cursor, messages, prompts, travel};
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
-use crate::input::palette::{self};
+use crate::cluster::story::Step;
+use crate::input::palette;
 use crate::state::action::Question;
-use crate::state::prompt::{self};
+use crate::state::message_list::MessageList;
+use crate::state::prompt::{self, History};
 use crate::state::search::SearchSession;
 use crate::state::sliders::Slider;
-use crate::state::view::Overlay;
+use crate::state::view::{Overlay, Palette};
 use crate::workspace::Workspace;
 
 /// Returns an error if the input pastes too much text, or confirms several pasted lines in a prompt
@@ -61,22 +63,20 @@ impl WindowStates {
             return cx.show_error("There is only one server, so there is no link.");
         }
 
-        let selected = cx.view.selected(cx.session.snapshot());
+        let scope = cx.command_scope();
+        let selected = scope.selected;
         let overlay = match question {
-            Question::Palette(prefix) => Some(Overlay::Palette(palette::open_with_text(
-                prefix,
-                &cx.command_scope(),
-            ))),
+            Question::Palette(text) => Some(Overlay::Palette(palette::open_with_text(text, &scope))),
             Question::Propose => Some(Overlay::Propose(Input::default())),
             Question::Filter => {
                 let text = cx.session.story().filter().map_or("", Filter::text);
                 Some(Overlay::Filter(text.into()))
             }
             Question::Partition => selected
-                .map(|id| prompt::partition_draft(cx.session.snapshot(), id))
+                .map(|id| prompt::partition_draft(scope.cluster, id))
                 .map(Overlay::Partition),
             Question::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
-            Question::Messages => Some(messages::new_message_list(cx)),
+            Question::Messages => Some(Overlay::Messages(MessageList::new(scope.cluster))),
             Question::Links => links::new_link_table(cx),
             Question::Sliders => Some(Overlay::Sliders(Slider::default())),
             Question::Point => {
@@ -87,7 +87,12 @@ impl WindowStates {
         };
 
         let previous = std::mem::replace(&mut cx.view.overlay, overlay);
-        self.prepare_prompt(cx.view.mode(), previous);
+
+        // `:export` restores the window behind the palette, but a text prompt isn't worth exporting.
+        self.behind_palette = previous.filter(|overlay| overlay.input().is_none());
+        if let Some(history) = self.input_histories.get_mut(&cx.view.mode()) {
+            history.restart();
+        }
     }
 
     /// Handles input for the open overlay. Overlays ignore input that they don't need.
@@ -147,7 +152,7 @@ impl WindowStates {
 
         match (overlay, input) {
             (Overlay::Why(_) | Overlay::Because(_), OverlayInput::MoveSelection(step)) => {
-                self.explain_adjacent_step(cx, step)
+                self.explain_adjacent_step(cx, step);
             }
             (Overlay::Why(_) | Overlay::Because(_), OverlayInput::Confirm) => why::go_to_explained_step(cx),
 
@@ -156,8 +161,7 @@ impl WindowStates {
             }
 
             (Overlay::Palette(palette), OverlayInput::MoveSelection(step)) => {
-                let is_within_list =
-                    command_palette::step_palette_history_or_selection(palette, history, step);
+                let is_within_list = step_palette_history_or_selection(palette, history, step);
                 if !is_within_list {
                     command_palette::with_palette(cx, palette::refresh_candidates);
                 }
@@ -171,13 +175,9 @@ impl WindowStates {
             }
             (Overlay::Palette(_), OverlayInput::Confirm) => return self.submit_palette_line(cx),
 
-            (Overlay::Open(_), input) => {
-                return self.handle_open_dialog_input(cx, input);
-            }
+            (Overlay::Open(_), input) => return self.handle_open_dialog_input(cx, input),
 
-            (Overlay::Save(_), input) => {
-                return self.handle_save_dialog_input(cx, input);
-            }
+            (Overlay::Save(_), input) => return self.handle_save_dialog_input(cx, input),
 
             (Overlay::Propose(typed_line), OverlayInput::EditLine(edit)) => edit.apply_to(typed_line),
             (
@@ -209,7 +209,7 @@ impl WindowStates {
 
             (Overlay::Messages(list), OverlayInput::MoveSelection(step)) => list.step(cluster, step),
             (Overlay::Messages(_), OverlayInput::ClickServer(id)) => {
-                messages::toggle_message_server_filter(cx, id)
+                messages::toggle_message_server_filter(cx, id);
             }
             (Overlay::Messages(_), OverlayInput::ClickRow(row)) => messages::handle_message_click(cx, row),
 
@@ -231,4 +231,18 @@ impl WindowStates {
         }
         None
     }
+}
+
+/// Handles `↑` or `↓` in the palette. The input history is above the list of candidates, so the
+/// keys walk through it while no candidate is selected.
+///
+/// Returns true if the step was within the list, which leaves the typed line unchanged.
+fn step_palette_history_or_selection(palette: &mut Palette, history: &mut History, step: Step) -> bool {
+    if palette.selected.is_none() {
+        let has_recalled_line = history.walk(step, &mut palette.input);
+        if has_recalled_line {
+            return false;
+        }
+    }
+    palette::select(palette, step)
 }

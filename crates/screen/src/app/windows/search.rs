@@ -80,7 +80,7 @@ impl WindowStates {
 
     /// Handles input for the search. Continues with the input that the search's window must handle
     /// instead.
-    pub(crate) fn handle_search_input<'t, W: Playable>(
+    pub(super) fn handle_search_input<'t, W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
         input: OverlayInput<'t>,
@@ -137,7 +137,7 @@ impl WindowStates {
 
     /// Searches for the filter text of the open dialog, and lists the results after the matching
     /// saves. Ends the search if the text is empty or a path.
-    pub(crate) fn update_open_dialog_search<W: Playable>(
+    pub(super) fn update_open_dialog_search<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
         dialog: &OpenDialog,
@@ -189,11 +189,7 @@ impl WindowStates {
 
     /// True if the user has selected a save in the open dialog, or has typed the name of one that
     /// the list lacks.
-    fn should_open_save_on_confirm<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        selected_row: usize,
-    ) -> bool {
+    fn should_open_save_on_confirm<W: Playable>(&self, cx: &mut Workspace<W>, selected_row: usize) -> bool {
         let Some(Overlay::Open(dialog)) = &cx.view.overlay else {
             return false;
         };
@@ -229,10 +225,8 @@ impl WindowStates {
             }
             SearchResultAction::Types(prefix) => {
                 self.behind_palette = None;
-                cx.view.overlay = Some(Overlay::Palette(palette::open_with_text(
-                    &prefix,
-                    &cx.command_scope(),
-                )));
+                let palette = palette::open_with_text(&prefix, &cx.command_scope());
+                cx.view.overlay = Some(Overlay::Palette(palette));
                 None
             }
         }

@@ -42,13 +42,11 @@ impl WindowStates {
         };
 
         // If the filter hides that line, use the last visible one before it.
+        let colon = cx.toast_state.command_prefix();
         match cx.session.story().shown_next(line + 1, Step::Back) {
             Some(visible_line) => self.explain_single_event(cx, visible_line),
             None => cx.show_notice_with_keys(
-                format!(
-                    "The filter shows no events yet. {}filter off shows all",
-                    cx.toast_state.command_prefix()
-                ),
+                format!("The filter shows no events yet. {colon}filter off shows all"),
                 "The filter shows no events yet.",
             ),
         }
@@ -58,12 +56,9 @@ impl WindowStates {
     pub(crate) fn explain_story_row<W: Playable>(&mut self, cx: &mut Workspace<W>, row: usize) {
         // The chain must describe the current moment, not the preview of an earlier step.
         cx.session.end_moment_preview();
-        let explanation = RowExplanation::for_row(
-            cx.session.story(),
-            row,
-            passed_line_count(cx),
-            &cx.pane_input().outlook(),
-        );
+        let story = cx.session.story();
+        let explanation =
+            RowExplanation::for_row(story, row, passed_line_count(cx), &cx.pane_input().outlook());
 
         show_explanation_step(cx, explanation.deciding_line);
         self.explanation = Some(explanation);
@@ -95,7 +90,7 @@ impl WindowStates {
 
     /// Selects the next or the previous step of the open chain of causes. For a single event,
     /// explains the next or the previous event that the filter shows.
-    pub(crate) fn explain_adjacent_step<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
+    pub(super) fn explain_adjacent_step<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
         let Some(line) = cx.view.explained() else {
             return;
         };
@@ -157,15 +152,14 @@ fn find_line_to_explain<W: Playable>(cx: &Workspace<W>) -> Option<usize> {
 }
 
 /// Shows the explanation of a story line, and previews its moment in the picture.
-pub(crate) fn show_explanation_step<W: Playable>(cx: &mut Workspace<W>, line: usize) {
+pub(super) fn show_explanation_step<W: Playable>(cx: &mut Workspace<W>, line: usize) {
     cx.view.overlay = Some(Overlay::Why(line));
     cx.overlay_details.position_when_asked = Some(cx.session.position_and_branch_end());
 
     // The prompt has no picture.
     if !cx.toast_state.is_at_prompt {
-        let is_moment_stored = cx
-            .session
-            .begin_moment_preview(line, request::SHOWN_REQUEST_COUNT);
+        let session = &mut cx.session;
+        let is_moment_stored = session.begin_moment_preview(line, request::SHOWN_REQUEST_COUNT);
         if !is_moment_stored {
             cx.show_error("This moment is no longer stored, so the picture stays as it is");
         }
@@ -173,8 +167,7 @@ pub(crate) fn show_explanation_step<W: Playable>(cx: &mut Workspace<W>, line: us
     cx.refresh_view();
 }
 
-/// Returns a chain of causes that has `line` as a step, from a row that the line begins or
-/// decides.
+/// Returns a chain of causes that has `line` as a step, from a row that the line begins or decides.
 fn find_chain_with_line<W: Playable>(cx: &Workspace<W>, line: usize) -> Option<RowExplanation> {
     // A filtered Story lists single lines instead of rows.
     let story = cx.session.story();
@@ -212,7 +205,7 @@ pub(crate) fn explain_subject<W: Playable>(
 }
 
 /// Closes the explanation, and goes to the moment of the selected step, if it has steps.
-pub(crate) fn go_to_explained_step<W: Playable>(cx: &mut Workspace<W>) {
+pub(super) fn go_to_explained_step<W: Playable>(cx: &mut Workspace<W>) {
     let Some(Overlay::Why(line)) = cx.view.overlay else {
         return panes::close_overlay(cx);
     };
@@ -246,7 +239,7 @@ pub(crate) fn explain_selection<W: Playable>(cx: &mut Workspace<W>) {
 }
 
 /// Explains the selected server's entry at the cursor, or the server itself for `None`.
-pub(crate) fn explain_at_log_cursor<W: Playable>(cx: &mut Workspace<W>, cursor: Option<LogIndex>) {
+fn explain_at_log_cursor<W: Playable>(cx: &mut Workspace<W>, cursor: Option<LogIndex>) {
     let Some(node) = cx.view.selected(cx.session.snapshot()) else {
         return;
     };
