@@ -3,6 +3,7 @@
 //! Cargo only limits whole crates to their dependencies, so this test covers single modules. Test modules
 //! are skipped. `clippy.toml` forbids more, but it can't distinguish modules.
 
+mod app;
 mod document;
 mod released;
 mod source;

@@ -82,6 +82,34 @@ impl Source {
         headers.any(|word| word == name)
     }
 
+    /// Returns the functions in the inherent `impl` blocks of the type with this name.
+    pub fn methods_of(&self, name: &str) -> Vec<&str> {
+        let mut methods = Vec::new();
+        let mut depth = 0;
+        // The words of the top-level item, up to its opening brace.
+        let mut header = Vec::new();
+
+        for (at, word) in self.words.iter().enumerate() {
+            match (word.as_str(), depth) {
+                ("{", _) => depth += 1,
+                ("}", 1) | (";", 0) => {
+                    depth = 0;
+                    header.clear();
+                }
+                ("}", _) => depth -= 1,
+                (word, 0) => header.push(word),
+                ("fn", 1) => {
+                    let has = |word| header.contains(&word);
+                    if has("impl") && has(name) && !has("for") && !has("fn") {
+                        methods.push(self.word(at + 1));
+                    }
+                }
+                _ => {}
+            }
+        }
+        methods
+    }
+
     /// Returns the identifiers and the punctuation.
     pub fn words(&self) -> Vec<&str> {
         self.words.iter().map(String::as_str).collect()
