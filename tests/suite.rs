@@ -12,6 +12,10 @@ mod common {
     #[expect(dead_code, reason = "the tests of the simulator use the rest")]
     #[path = "../../crates/simulator/tests/common/lab.rs"]
     pub mod lab;
+    #[cfg(feature = "tui")]
+    #[expect(dead_code, reason = "the tests of the screen use the rest")]
+    #[path = "../../crates/screen/tests/common/learner.rs"]
+    pub mod learner;
     pub mod listing;
     #[cfg(feature = "cli")]
     pub mod program;
@@ -20,7 +24,7 @@ mod common {
     #[path = "../../crates/simulator/tests/common/random.rs"]
     pub mod random;
     #[cfg(feature = "tui")]
-    pub mod screen;
+    mod screen;
     #[cfg(feature = "tui")]
     pub mod stored;
     #[cfg(feature = "cli")]

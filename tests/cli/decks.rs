@@ -1,7 +1,7 @@
 //! `check` names each place where a deck loses text, or shows what its author has hidden.
 
+use crate::common::learner::Learner;
 use crate::common::program::{Ran, folder_with, piped, run};
-use crate::common::screen::Screen;
 
 fn check(deck: &str) -> Ran {
     let ran = run(folder_with(&[("deck.md", deck)]), "check deck.md");
@@ -307,11 +307,11 @@ fn quarto_file_is_a_lecture() {
 fn going_back_during_the_block_of_a_skipped_slide_returns_to_the_shown_one() {
     let deck = format!("one\n\n{NOTES}```raft\nelect 1\n```\n\ntwo\n");
     let folder = folder_with(&[("deck.md", deck)]);
-    let mut screen = Screen::new(folder.path(), 1);
+    let mut screen = Learner::with_seed(folder.path(), 1);
     screen.does(&format!("lecture {}", folder.path().join("deck.md").display()));
 
-    assert_eq!(screen.does("notes on").0.scene().view.notes.current, 3);
-    assert_eq!(screen.does("notes back").0.scene().view.notes.current, 0);
+    assert_eq!(screen.does("notes on").app.scene().view.notes.current, 3);
+    assert_eq!(screen.does("notes back").app.scene().view.notes.current, 0);
 }
 
 #[test]

@@ -7,7 +7,7 @@ use raft_play_screen::state::action::{Action, LogEdit, Question};
 use raft_simulator::fuzz::Random;
 
 use crate::common::actions::action;
-use crate::common::screen::Screen;
+use crate::common::learner::Learner;
 
 #[test]
 fn pasted_logs_keep_their_lines() {
@@ -17,7 +17,7 @@ fn pasted_logs_keep_their_lines() {
         "5 6 7\r5 8\r5 8\r",
         "\r\n\t1\t2\t3\r\nS1:\t5\t6\t7\r\n\r\nS2:\t5\t8\r\nS3:\t5\t8\r\n",
     ] {
-        let Screen(mut app) = Screen::new(folder.path(), 1);
+        let mut app = Learner::with_seed(folder.path(), 1).app;
         app.update(Action::Ask(Question::Palette("logs ")));
         app.update(Action::Paste(text.to_owned()));
         app.update(Action::Confirm);
@@ -37,22 +37,22 @@ fn an_edited_scene_is_saved_with_its_title_and_notes() {
         nodes: [(log: [(1, "x=7")]), (term: 1), (term: 1)])"#;
     fs::write(folder.path().join("own.ron"), scene).unwrap();
 
-    let mut screen = Screen::load(folder.path(), "own");
+    let mut screen = Learner::load(folder.path(), "own");
     screen
         .does("notes on; node 2; point")
-        .0
+        .app
         .update(Action::EditLogs(LogEdit::Append));
-    assert_eq!(screen.0.scene().view.notes.current, 1);
+    assert_eq!(screen.app.scene().view.notes.current, 1);
     screen.does("save edited");
 
-    let mut screen = Screen::load(folder.path(), "edited");
-    let input = screen.0.scene();
+    let mut screen = Learner::load(folder.path(), "edited");
+    let input = screen.app.scene();
     assert_eq!(
         (input.view.title.as_deref(), input.view.notes.steps.len()),
         (Some("Mine"), 2)
     );
     assert_eq!(input.snapshot.nodes[1].log, input.snapshot.nodes[0].log);
-    assert!(!screen.does("1100").0.scene().snapshot.nodes[0].is_up());
+    assert!(!screen.does("1100").app.scene().snapshot.nodes[0].is_up());
 }
 
 #[test]
@@ -62,7 +62,7 @@ fn an_edit_at_any_moment_changes_only_its_server() {
     for seed in 0..60 {
         let folder = tempfile::tempdir().unwrap();
         let mut random = Random::new(seed, 0);
-        let mut screen = Screen::new(folder.path(), seed);
+        let mut screen = Learner::with_seed(folder.path(), seed);
         screen.does("400");
         for turn in 0..5 {
             screen.does(&format!(
@@ -72,19 +72,19 @@ fn an_edit_at_any_moment_changes_only_its_server() {
             ));
         }
 
-        let before = screen.0.scene().snapshot.clone();
+        let before = screen.app.scene().snapshot.clone();
         let id = 1 + random.below(5);
         let edit = random.one_of(&[LogEdit::Append, LogEdit::Delete, LogEdit::Term(Step::Forward)]);
         screen
             .does(&format!("node {id}"))
-            .0
+            .app
             .update(Action::EditLogs(edit));
         if screen.error().starts_with("Only logs without") {
             continue;
         }
         edits += 1;
 
-        let after = screen.0.scene().snapshot;
+        let after = screen.app.scene().snapshot;
         assert_ne!(
             after.trace_hash,
             before.trace_hash,
@@ -110,7 +110,7 @@ fn an_edit_at_any_moment_changes_only_its_server() {
         // The cluster goes on from there.
         screen.does("300");
         let failures = screen
-            .0
+            .app
             .scene()
             .snapshot
             .nodes

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use crate::common::learner::Learner;
 use crate::common::program::{Ran, folder_with, piped};
-use crate::common::screen::Screen;
 
 /// Without a vote of S3, S1 can win term 2, although S2 has an entry of that term.
 const LOGS: &str = "1 t1 / 1 2:x=2 t2 down / 1 t2";
@@ -15,8 +15,8 @@ fn run_in(folder: &Path, arguments: &[&str]) -> Ran {
 }
 
 /// Returns the number of the server for which each server has voted.
-fn list_votes(screen: &Screen) -> Vec<Option<u64>> {
-    let nodes = &screen.0.scene().snapshot.nodes;
+fn list_votes(screen: &Learner) -> Vec<Option<u64>> {
+    let nodes = &screen.app.scene().snapshot.nodes;
     nodes
         .iter()
         .map(|node| node.vote.map(raft_consensus::types::NodeId::number))
@@ -52,19 +52,19 @@ fn implied_votes_survive_undo_saving_and_sharing() {
     let folder = tempfile::tempdir().unwrap();
     let start_votes = [None, Some(2), Some(2)];
 
-    let mut screen = Screen::new(folder.path(), 1);
+    let mut screen = Learner::with_seed(folder.path(), 1);
     screen.does(&format!("logs {LOGS}"));
     assert_eq!(list_votes(&screen), start_votes);
 
     screen.does("elect 1; 100; save monday");
     let code = screen.code();
-    let hash = screen.hash();
-    let mut loaded = Screen::load(folder.path(), "monday");
-    loaded.0.catch_up();
-    let mut shared = Screen::shared(folder.path(), &code);
+    let hash = screen.trace_hash();
+    let mut loaded = Learner::load(folder.path(), "monday");
+    loaded.app.catch_up();
+    let mut shared = Learner::shared(folder.path(), &code);
 
     for screen in [&mut screen, &mut loaded, &mut shared] {
-        assert_eq!(screen.hash(), hash);
+        assert_eq!(screen.trace_hash(), hash);
         screen.does("undo");
         assert_eq!(screen.error(), "");
         assert_eq!(list_votes(screen), start_votes);
@@ -74,7 +74,7 @@ fn implied_votes_survive_undo_saving_and_sharing() {
 #[test]
 fn another_seed_or_algorithm_keeps_the_implied_votes() {
     let folder = tempfile::tempdir().unwrap();
-    let mut screen = Screen::new(folder.path(), 1);
+    let mut screen = Learner::with_seed(folder.path(), 1);
 
     screen.does(&format!("logs {LOGS}; seed 3; wait 1s"));
     let ran = run_in(
@@ -82,7 +82,7 @@ fn another_seed_or_algorithm_keeps_the_implied_votes() {
         &["run", "--logs", LOGS, "--seed", "3", "--for", "1s"],
     );
     assert!(
-        ran.out.contains(&format!("{:032x}", screen.hash())),
+        ran.out.contains(&format!("{:032x}", screen.trace_hash())),
         "{}",
         ran.out
     );

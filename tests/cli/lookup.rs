@@ -4,8 +4,8 @@ use std::fs;
 
 use tempfile::TempDir;
 
+use crate::common::learner::Learner;
 use crate::common::program::{Ran, at_home, folder_with, piped};
-use crate::common::screen::Screen;
 
 const LOGS: &str = "S1: 1 1 2\nS2: 1 1\nS3: 1 3\n";
 const SAVE: &str = "(title: \"Mine\", nodes: 2)";
@@ -158,8 +158,8 @@ fn file_that_hides_another_wins_with_a_warning() {
 #[test]
 fn screen_shows_that_a_file_hides_a_scene() {
     let folder = folder_with(&[("election.ron", SAVE)]);
-    let screen = Screen::load(folder.path(), "election");
-    let toast = screen.0.scene().view.toast.clone().unwrap();
+    let screen = Learner::load(folder.path(), "election");
+    let toast = screen.app.scene().view.toast.clone().unwrap();
     assert!(toast.text.contains("election.ron hides"), "{}", toast.text);
 }
 

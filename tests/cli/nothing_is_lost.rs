@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use serde_json::json;
 use tempfile::{TempDir, tempdir};
 
+use crate::common::learner::Learner;
 use crate::common::program::{Ran, folder_with, piped, run};
-use crate::common::screen::Screen;
 
 /// Runs the prompt with the lines between `;`, and expects that none of them fails.
 #[track_caller]
@@ -129,12 +129,12 @@ fn a_damaged_log_is_not_shown_as_torn_or_empty() {
     type_lines(&folder, &["--data-dir", "d"], "save ./damaged.ron");
 
     let path = folder.path().join("damaged.ron");
-    let mut screen = Screen::load(folder.path(), path.to_str().unwrap());
-    let drawn = screen.does("node 2; tab disk").drawn();
+    let mut screen = Learner::load(folder.path(), path.to_str().unwrap());
+    let drawn = screen.does("node 2; tab disk").screen_at_size(120, 40);
     assert!(drawn.contains("damaged at byte"), "{drawn}");
     assert!(!drawn.contains("torn:") && !drawn.contains("is empty"), "{drawn}");
 
-    let drawn = screen.does("tab node").drawn();
+    let drawn = screen.does("tab node").screen_at_size(120, 40);
     assert!(drawn.contains("no term, vote or entry can be read"), "{drawn}");
     assert!(!drawn.contains("is empty"), "{drawn}");
 }

@@ -8,8 +8,8 @@ use raft_play_files::save::{BYTES_MAX, SavedRun, shipped_text};
 use raft_play_screen::state::action::{Action, Question};
 use raft_play_screen::state::view::Overlay;
 
+use crate::common::learner::Learner;
 use crate::common::program::{folder_with, piped, run};
-use crate::common::screen::Screen;
 
 fn text(folder: &Path, name: &str) -> String {
     fs::read_to_string(folder.join(format!("{name}.ron"))).unwrap()
@@ -19,7 +19,7 @@ fn text(folder: &Path, name: &str) -> String {
 fn top_after(lines: &str) -> String {
     let folder = tempfile::tempdir().unwrap();
     assert_eq!(
-        Screen::new(folder.path(), 3)
+        Learner::with_seed(folder.path(), 3)
             .does(lines)
             .does("save mine")
             .error(),
@@ -32,24 +32,24 @@ fn top_after(lines: &str) -> String {
 }
 
 /// Presses `s`, and returns the name in the prompt.
-fn offered(screen: &mut Screen) -> String {
-    screen.0.update(Action::Ask(Question::Save));
-    match &screen.0.scene().view.overlay {
+fn offered(screen: &mut Learner) -> String {
+    screen.app.update(Action::Ask(Question::Save));
+    match &screen.app.scene().view.overlay {
         Some(Overlay::Save(dialog)) => dialog.name.value().to_owned(),
         other => panic!("{other:?}"),
     }
 }
 
 /// Presses Enter, and returns true if the screen asks before it replaces a file.
-fn asks(screen: &mut Screen) -> bool {
-    screen.0.update(Action::Confirm);
-    screen.0.scene().view.overlay.is_some()
+fn asks(screen: &mut Learner) -> bool {
+    screen.app.update(Action::Confirm);
+    screen.app.scene().view.overlay.is_some()
 }
 
 #[test]
 fn list_starts_with_the_users_saves_newest_first() {
     let folder = tempfile::tempdir().unwrap();
-    let mut screen = Screen::new(folder.path(), 3);
+    let mut screen = Learner::with_seed(folder.path(), 3);
     screen.does("600; save a; crash 4,5; write x=1; save election; open figure-8; fire-timer 5; save z");
     fs::write(
         folder.path().join("split-vote.ron"),
@@ -65,7 +65,7 @@ fn list_starts_with_the_users_saves_newest_first() {
         file.unwrap().set_modified(time).unwrap();
     }
 
-    let rows = screen.0.saves();
+    let rows = screen.app.saves();
     let names: Vec<&str> = rows.iter().map(|row| row.name.as_str()).collect();
     assert_eq!(names[..4], ["election", "z", "a", "last"]);
     assert_eq!(rows[0].title, "5 servers: crash 4,5; write x=1");
@@ -84,12 +84,12 @@ fn list_starts_with_the_users_saves_newest_first() {
 #[test]
 fn saving_again_replaces_only_the_same_save() {
     let folder = tempfile::tempdir().unwrap();
-    let mut screen = Screen::new(folder.path(), 3);
+    let mut screen = Learner::with_seed(folder.path(), 3);
     assert_eq!(offered(screen.does("600; save mine; crash 2")), "mine");
     assert!(!asks(&mut screen));
     assert!(text(folder.path(), "mine").contains("crash 2"));
 
-    let mut other = Screen::load(folder.path(), "mine");
+    let mut other = Learner::load(folder.path(), "mine");
     assert_eq!(offered(other.does("crash 3")), "mine");
     assert!(!asks(&mut other));
 
@@ -98,13 +98,13 @@ fn saving_again_replaces_only_the_same_save() {
     assert!(text(folder.path(), "mine").contains("crash 3"));
 
     offered(&mut other);
-    other.0.update(Action::Paste("second".to_owned()));
+    other.app.update(Action::Paste("second".to_owned()));
     assert!(!asks(&mut other));
     assert_eq!(offered(&mut other), "second", "typing replaces the name");
 
-    other.0.update(Action::Back);
+    other.app.update(Action::Back);
     assert_eq!(offered(other.does("nodes 3")), "", "this is another cluster");
-    other.0.update(Action::Back);
+    other.app.update(Action::Back);
     assert_eq!(offered(other.does("undo")), "second");
 }
 
@@ -112,12 +112,12 @@ fn saving_again_replaces_only_the_same_save() {
 fn hand_edited_save_is_not_replaced_without_asking() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("scene.ron"), "// My notes\n(nodes: 3)").unwrap();
-    assert_eq!(offered(&mut Screen::load(folder.path(), "scene")), "");
+    assert_eq!(offered(&mut Learner::load(folder.path(), "scene")), "");
 
-    Screen::new(folder.path(), 3).does("600; crash 2; save mine");
+    Learner::with_seed(folder.path(), 3).does("600; crash 2; save mine");
     let edited = text(folder.path(), "mine").replace("Crash(2)", "Crash(1)");
     fs::write(folder.path().join("mine.ron"), edited).unwrap();
-    let mut screen = Screen::load(folder.path(), "mine");
+    let mut screen = Learner::load(folder.path(), "mine");
     assert_eq!(offered(&mut screen), "mine");
     assert!(asks(&mut screen), "its past was not recovered");
 }
@@ -201,7 +201,9 @@ fn saving_over_an_included_scene_suggests_another_name() {
         assert!(ran.error.contains("`my-election`") && !ran.error.contains("delete"));
     }
 
-    let drawn = Screen::new(folder.path(), 3).does("save election").drawn();
+    let drawn = Learner::with_seed(folder.path(), 3)
+        .does("save election")
+        .screen_at_size(120, 40);
     assert!(
         drawn.contains("This is an included scene. Try my-election"),
         "{drawn}"
@@ -234,7 +236,9 @@ fn question_about_overwriting_is_visible_in_a_deep_folder() {
     fs::create_dir(&folder).unwrap();
     fs::write(folder.join("mine.ron"), "(nodes: 3)").unwrap();
 
-    let drawn = Screen::new(&folder, 3).does("save mine").drawn();
+    let drawn = Learner::with_seed(&folder, 3)
+        .does("save mine")
+        .screen_at_size(120, 40);
     assert!(
         drawn.contains("mine.ron exists. Enter overwrites it · Esc keeps it"),
         "{drawn}"

@@ -6,8 +6,8 @@ use raft_play_screen::state::action::{Action, Question, Verb};
 use raft_play_screen::state::view::Overlay;
 use tempfile::TempDir;
 
+use crate::common::learner::Learner;
 use crate::common::program::{folder_with, run};
-use crate::common::screen::Screen;
 
 /// Returns a folder with a task that has these fields.
 fn with_task(fields: &str) -> TempDir {
@@ -31,7 +31,7 @@ fn graded(folder: &TempDir, lines: &[&str]) -> String {
 #[test]
 fn a_refusal_names_the_typed_command() {
     let folder = with_task(r#"permit: ["read", "read", "break"]"#);
-    let mut screen = Screen::load(folder.path(), "task");
+    let mut screen = Learner::load(folder.path(), "task");
     for (line, name) in [
         ("loss 10%", "loss"),
         ("loss 0%", "loss"),
@@ -46,14 +46,14 @@ fn a_refusal_names_the_typed_command() {
         assert_eq!(screen.does(line).error(), refusal);
         assert!(graded(&folder, &[line]).contains(&refusal), "{line}");
 
-        screen.0.update(Action::Ask(Question::Palette("")));
-        screen.0.update(Action::Paste(line.to_owned()));
-        screen.0.update(Action::Confirm);
-        let Some(Overlay::Palette(palette)) = &screen.0.scene().view.overlay else {
+        screen.app.update(Action::Ask(Question::Palette("")));
+        screen.app.update(Action::Paste(line.to_owned()));
+        screen.app.update(Action::Confirm);
+        let Some(Overlay::Palette(palette)) = &screen.app.scene().view.overlay else {
             panic!("{line} was not refused");
         };
         assert_eq!(palette.error, Some(refusal));
-        screen.0.update(Action::Back);
+        screen.app.update(Action::Back);
     }
 
     for (action, name) in [
@@ -62,7 +62,7 @@ fn a_refusal_names_the_typed_command() {
         (Action::ToggleWorkload, "`workload`"),
         (Action::ToggleManual, "`manual`"),
     ] {
-        screen.0.update(action);
+        screen.app.update(action);
         assert!(screen.error().contains(name), "{}", screen.error());
     }
 }
@@ -76,7 +76,7 @@ fn the_allowed_commands_are_listed_once() {
         (&all_crash, "crash"),
     ] {
         let folder = with_task(fields);
-        let mut screen = Screen::load(folder.path(), "task");
+        let mut screen = Learner::load(folder.path(), "task");
         let refusal = format!("This task does not allow `freeze`. It allows {list}");
         assert_eq!(screen.does("freeze 1").error(), refusal);
     }
@@ -94,10 +94,10 @@ fn a_line_is_refused_as_a_whole() {
             "counts as 3 commands, and the task allows only 2 more",
         ),
     ] {
-        let mut screen = Screen::load(folder.path(), "task");
-        let hash = screen.does(&before.join(";")).hash();
+        let mut screen = Learner::load(folder.path(), "task");
+        let hash = screen.does(&before.join(";")).trace_hash();
         assert!(screen.does(line).error().contains(refusal), "{}", screen.error());
-        assert_eq!(screen.hash(), hash, "{line}");
+        assert_eq!(screen.trace_hash(), hash, "{line}");
 
         let grade = graded(&folder, &[&before[..], &[line]].concat());
         assert!(grade.contains(refusal) && grade.contains("3 commands"), "{grade}");

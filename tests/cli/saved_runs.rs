@@ -9,9 +9,9 @@ use raft_play_files::save::{BYTES_MAX, SavedRun};
 use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::state::action::Action;
 
+use crate::common::learner::Learner;
 use crate::common::program::run;
 use crate::common::random::Random;
-use crate::common::screen::Screen;
 
 const ACTIONS: &[&str] = &[
     "3",
@@ -51,14 +51,14 @@ const ACTIONS: &[&str] = &[
 ];
 
 /// Returns everything that the user can see of the run.
-fn seen(screen: &Screen) -> String {
-    let input = screen.0.scene();
+fn seen(screen: &Learner) -> String {
+    let input = screen.app.scene();
     let story: Vec<&str> = input.story.iter().map(|line| line.long.as_str()).collect();
     let journey = input.journey;
     format!(
         "{:#?}",
         (
-            screen.hash(),
+            screen.trace_hash(),
             input.snapshot.now,
             &journey.branches,
             journey.branch,
@@ -69,8 +69,8 @@ fn seen(screen: &Screen) -> String {
     )
 }
 
-fn servers(screen: &Screen) -> String {
-    let cluster = screen.0.scene().snapshot;
+fn servers(screen: &Learner) -> String {
+    let cluster = screen.app.scene().snapshot;
     let nodes = cluster.nodes.iter().map(|node| {
         (
             node.condition,
@@ -104,7 +104,7 @@ fn random_sessions_survive_saving_and_sharing() {
     for seed in 0..40 {
         let folder = tempfile::tempdir().unwrap();
         let mut random = Random(seed);
-        let mut original = Screen::new(folder.path(), seed);
+        let mut original = Learner::with_seed(folder.path(), seed);
         let start = random.one_of(&["500", "500", "open figure-8", "open task lost-value"]);
         // Without any command, undo would return to the cluster before.
         let lines: Vec<&str> = [start, "heal"]
@@ -114,14 +114,14 @@ fn random_sessions_survive_saving_and_sharing() {
         println!("{seed}: {lines:?}");
         assert_eq!(original.does(&lines.join(";")).does("save mine").error(), "");
         let mut copies = vec![
-            Screen::load(folder.path(), "mine"),
-            Screen::shared(folder.path(), &original.code()),
+            Learner::load(folder.path(), "mine"),
+            Learner::shared(folder.path(), &original.code()),
         ];
         for copy in &copies {
             assert_eq!(copy.error(), "");
             assert_eq!(
-                copy.0.scene().view.notes.current,
-                original.0.scene().view.notes.current
+                copy.app.scene().view.notes.current,
+                original.app.scene().view.notes.current
             );
         }
         for next in ["pause", "undo", "branch main", "home"] {
@@ -138,24 +138,24 @@ fn random_sessions_survive_saving_and_sharing() {
 #[test]
 fn diverging_replay_falls_back_to_the_stored_state_with_a_warning() {
     let folder = tempfile::tempdir().unwrap();
-    let mut original = Screen::new(folder.path(), 42);
+    let mut original = Learner::with_seed(folder.path(), 42);
     original.does("600; propose x=1; 100; crash leader; partition 1|2,3,4,5; 900; save mine");
     let path = folder.path().join("mine.ron");
     edit(&path, "trace: 18", "trace: 99");
-    assert_eq!(seen(&Screen::load(folder.path(), "mine")), seen(&original));
+    assert_eq!(seen(&Learner::load(folder.path(), "mine")), seen(&original));
     let text = edit(&path, "            seed: 42", "seed: 43");
     let code = SavedRun::parse(&text, "").unwrap().code().unwrap();
     assert!(code.len() < 450, "{code}");
     let copies = vec![
-        Screen::load(folder.path(), "mine"),
-        Screen::shared(folder.path(), &code),
+        Learner::load(folder.path(), "mine"),
+        Learner::shared(folder.path(), &code),
     ];
     for mut copy in copies {
         assert!(copy.error().contains("without its past"), "{}", copy.error());
         assert_eq!(servers(&copy), servers(&original));
         copy.does("heal; 1000; propose x=2; 300");
-        assert!(servers(&copy).contains("x=2") && copy.0.scene().view.violation.is_none());
-        assert_eq!(seen(&Screen::shared(folder.path(), &copy.code())), seen(&copy));
+        assert!(servers(&copy).contains("x=2") && copy.app.scene().view.violation.is_none());
+        assert_eq!(seen(&Learner::shared(folder.path(), &copy.code())), seen(&copy));
     }
 }
 
@@ -166,10 +166,10 @@ fn edits_and_differences_in_other_branches_are_noticed() {
         ("Crash(2)", "Crash(3)", "another state"),
     ] {
         let folder = tempfile::tempdir().unwrap();
-        Screen::new(folder.path(), 1).does("500; crash 2; 100; undo; crash 1; save mine");
+        Learner::with_seed(folder.path(), 1).does("500; crash 2; 100; undo; crash 1; save mine");
         edit(&folder.path().join("mine.ron"), old, new);
         assert!(
-            Screen::load(folder.path(), "mine").error().contains(reason),
+            Learner::load(folder.path(), "mine").error().contains(reason),
             "{old}"
         );
     }
@@ -181,17 +181,17 @@ fn long_run_shows_its_state_before_its_past() {
     let folder = tempfile::tempdir().unwrap();
     assert_eq!(run(&folder, "run --for 30s --save half.ron").code, 0);
     assert_eq!(run(&folder, "run half --for 30s --save long.ron").code, 0);
-    let whole = Screen::load(folder.path(), "long");
-    let mut screen = Screen::new(folder.path(), 0);
-    screen.0.limit_work(
+    let whole = Learner::load(folder.path(), "long");
+    let mut screen = Learner::with_seed(folder.path(), 0);
+    screen.app.limit_work(
         Duration::from_secs(1),
         Clock(|| Duration::from_millis(LOOKS.fetch_add(50, Ordering::Relaxed))),
     );
-    assert_eq!(screen.does("open long").hash(), whole.hash());
-    assert!(screen.0.scene().story.is_empty());
+    assert_eq!(screen.does("open long").trace_hash(), whole.trace_hash());
+    assert!(screen.app.scene().story.is_empty());
     assert!(
         screen
-            .0
+            .app
             .scene()
             .view
             .toast
@@ -200,12 +200,12 @@ fn long_run_shows_its_state_before_its_past() {
             .text
             .contains("of 60.000 s")
     );
-    screen.0.leave().unwrap();
-    assert_eq!(seen(&Screen::load(folder.path(), "last")), seen(&whole));
-    (0..100).for_each(|_| screen.0.tick(Duration::ZERO));
+    screen.app.leave().unwrap();
+    assert_eq!(seen(&Learner::load(folder.path(), "last")), seen(&whole));
+    (0..100).for_each(|_| screen.app.tick(Duration::ZERO));
     assert_eq!(seen(&screen), seen(&whole));
-    assert!(screen.0.scene().story[0].at.nanos() < 1_000_000_000);
-    screen.does("open long").0.update(Action::Back);
+    assert!(screen.app.scene().story[0].at.nanos() < 1_000_000_000);
+    screen.does("open long").app.update(Action::Back);
     assert!(screen.error().contains("skipped"));
 }
 
@@ -213,7 +213,7 @@ fn long_run_shows_its_state_before_its_past() {
 fn unrepeatable_solution_is_not_failed_but_an_edited_one_is() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("solution.ron");
-    Screen::new(folder.path(), 0).does(&format!(
+    Learner::with_seed(folder.path(), 0).does(&format!(
         "open task two-down; 900; crash 1; 200; save mine; script {}",
         path.display()
     ));
@@ -232,9 +232,9 @@ fn unrepeatable_solution_is_not_failed_but_an_edited_one_is() {
 #[test]
 fn work_is_saved_without_quitting_and_other_windows_keep_it() {
     let folder = tempfile::tempdir().unwrap();
-    let hash_of = |name| Screen::load(folder.path(), name).hash();
-    let mut first = Screen::new(folder.path(), 1);
-    first.does("500; crash 1").0.tick(Duration::from_secs(1));
+    let hash_of = |name| Learner::load(folder.path(), name).trace_hash();
+    let mut first = Learner::with_seed(folder.path(), 1);
+    first.does("500; crash 1").app.tick(Duration::from_secs(1));
 
     // Another thread writes the save.
     let has_file = |_| {
@@ -242,21 +242,25 @@ fn work_is_saved_without_quitting_and_other_windows_keep_it() {
         folder.path().join("raft-play/last.ron").exists()
     };
     assert!((0..3_000).any(has_file));
-    assert_eq!(hash_of("last"), first.hash());
-    Screen::new(folder.path(), 2).does("quit").0.leave().unwrap();
-    assert_eq!(hash_of("last"), first.hash());
-    let mut second = Screen::new(folder.path(), 3);
-    second.does("crash 2; 3000; crash 3; 3000").0.leave().unwrap();
+    assert_eq!(hash_of("last"), first.trace_hash());
+    Learner::with_seed(folder.path(), 2)
+        .does("quit")
+        .app
+        .leave()
+        .unwrap();
+    assert_eq!(hash_of("last"), first.trace_hash());
+    let mut second = Learner::with_seed(folder.path(), 3);
+    second.does("crash 2; 3000; crash 3; 3000").app.leave().unwrap();
     assert_eq!(
         (hash_of("last"), hash_of("previous")),
-        (second.hash(), first.hash())
+        (second.trace_hash(), first.trace_hash())
     );
 }
 
 #[test]
 fn rejects_output_files_with_the_extension_of_another_format() {
     let folder = tempfile::tempdir().unwrap();
-    let mut screen = Screen::new(folder.path(), 1);
+    let mut screen = Learner::with_seed(folder.path(), 1);
     assert_eq!(run(&folder, "run --history h.ron").code, 0);
     for (command, file, format) in [
         (":export", "a.png", ".svg"),
@@ -310,11 +314,11 @@ fn wrong_but_usable_extension_gets_only_a_warning() {
     }
 
     let path = folder.path().join("b.html");
-    let mut screen = Screen::new(folder.path(), 1);
+    let mut screen = Learner::with_seed(folder.path(), 1);
     screen.does(&format!("500; lamport {}", path.display()));
     assert!(
         screen
-            .0
+            .app
             .scene()
             .view
             .toast
@@ -331,12 +335,12 @@ fn wrong_but_usable_extension_gets_only_a_warning() {
 fn a_save_keeps_its_past_if_its_release_has_missed_a_violation() {
     let folder = tempfile::tempdir().unwrap();
     let save = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases/missed-violation.ron");
-    let mut screen = Screen::load(folder.path(), save);
+    let mut screen = Learner::load(folder.path(), save);
     assert_eq!(screen.error(), "");
-    assert_eq!(screen.0.scene().snapshot.now.nanos(), 100_000_000);
+    assert_eq!(screen.app.scene().snapshot.now.nanos(), 100_000_000);
 
     screen.does("go 0");
-    assert_eq!((screen.error(), screen.0.scene().snapshot.now.nanos()), ("", 0));
+    assert_eq!((screen.error(), screen.app.scene().snapshot.now.nanos()), ("", 0));
 }
 
 #[test]
@@ -349,16 +353,16 @@ fn unreadable_files_and_inputs_are_never_replaced() {
     for path in &paths {
         fs::write(path, newer).unwrap();
     }
-    let mut screen = Screen::load(folder.path(), "last");
+    let mut screen = Learner::load(folder.path(), "last");
     assert!(screen.error().contains("version 99"));
     let farewell = screen
         .does("open task two-down; crash 1; nodes 3; crash 2")
-        .0
+        .app
         .leave()
         .unwrap();
     assert_eq!(
-        Screen::load(folder.path(), farewell.rsplit(' ').next().unwrap()).hash(),
-        screen.hash()
+        Learner::load(folder.path(), farewell.rsplit(' ').next().unwrap()).trace_hash(),
+        screen.trace_hash()
     );
     assert_eq!(run(&folder, "run --for 0s --save raft-play/last.ron").code, 1);
 
@@ -389,11 +393,13 @@ fn replaced_file_keeps_its_mode() {
 #[test]
 fn user_saves_do_not_change_included_lectures() {
     let folder = tempfile::tempdir().unwrap();
-    let expected = Screen::new(folder.path(), 1).does("lecture 15-minutes").hash();
+    let expected = Learner::with_seed(folder.path(), 1)
+        .does("lecture 15-minutes")
+        .trace_hash();
     assert_eq!(
-        Screen::new(folder.path(), 1)
+        Learner::with_seed(folder.path(), 1)
             .does("500; save election; lecture 15-minutes")
-            .hash(),
+            .trace_hash(),
         expected
     );
 }
@@ -413,7 +419,7 @@ fn a_few_damaged_digits_in_the_past_cause_no_panic() {
 fn assert_damaged_digits_cause_no_panic(step: usize) {
     let folder = tempfile::tempdir().unwrap();
     let mut random = Random(1);
-    Screen::with_nodes(folder.path(), 2, 1)
+    Learner::with_nodes(folder.path(), 2, 1)
         .does("300; crash 2; bookmark a; 100; undo; crash 1; 50; undo; save mine");
     let text = fs::read_to_string(folder.path().join("mine.ron")).unwrap();
     assert_eq!(SavedRun::parse(&text, "").unwrap().text(BYTES_MAX).unwrap(), text);
@@ -426,7 +432,7 @@ fn assert_damaged_digits_cause_no_panic(step: usize) {
         let mut damaged = text.clone();
         damaged.replace_range(place..=place, random.one_of(&["0", "1", "2", "9"]));
         fs::write(folder.path().join("damaged.ron"), damaged).unwrap();
-        let mut screen = Screen::load(folder.path(), "damaged");
+        let mut screen = Learner::load(folder.path(), "damaged");
         assert!(!screen.does("undo; end; branch main; go a").code().is_empty());
     }
 }
@@ -434,20 +440,20 @@ fn assert_damaged_digits_cause_no_panic(step: usize) {
 #[test]
 fn one_undo_takes_back_one_line_after_reopening() {
     let folder = tempfile::tempdir().unwrap();
-    let mut original = Screen::new(folder.path(), 3);
+    let mut original = Learner::with_seed(folder.path(), 3);
     // Time stands still between the lines, so only the save can tell where they end.
     original.does("600; crash 1,2; freeze 3,4; undo; crash 3; crash 4; loss 10%; heal all; save mine");
     let code = original.code();
-    original.0.leave().unwrap();
+    original.app.leave().unwrap();
 
-    let down = |screen: &mut Screen, lines: &str| {
-        let nodes = screen.does(lines).0.scene().snapshot.nodes.iter();
+    let down = |screen: &mut Learner, lines: &str| {
+        let nodes = screen.does(lines).app.scene().snapshot.nodes.iter();
         nodes.filter(|node| !node.is_up()).count()
     };
     for name in [Some("last"), Some("mine"), None] {
         let mut copy = match name {
-            Some(name) => Screen::load(folder.path(), name),
-            None => Screen::shared(folder.path(), &code),
+            Some(name) => Learner::load(folder.path(), name),
+            None => Learner::shared(folder.path(), &code),
         };
         let lines = [
             "pause; undo",
@@ -468,7 +474,7 @@ fn one_undo_takes_back_one_line_after_reopening() {
 
     let text = edit(&folder.path().join("mine.ron"), "(0, 1),", "(0, 9),");
     assert!(text.contains("version: 6,"));
-    let error = Screen::load(folder.path(), "mine").error().to_owned();
+    let error = Learner::load(folder.path(), "mine").error().to_owned();
     assert!(error.contains("`joined` has (0, 9)"), "{error}");
 }
 
@@ -483,7 +489,7 @@ fn a_save_gets_the_lowest_version_that_can_express_it() {
         let scene = format!("(nodes: 3, notes: [(text: \"A\", until: {until:?})])");
         std::fs::write(folder.path().join("scene.ron"), scene).unwrap();
         let copy = folder.path().join("copy.ron");
-        Screen::load(folder.path(), "scene").does(&format!("{line}; save {}", copy.display()));
+        Learner::load(folder.path(), "scene").does(&format!("{line}; save {}", copy.display()));
 
         let text = std::fs::read_to_string(&copy).unwrap();
         let first = text.lines().find(|line| line.contains("version:"));

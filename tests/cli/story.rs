@@ -11,8 +11,8 @@ use ratatui::backend::TestBackend;
 use serde_json::Value;
 
 use crate::common::actions::action;
+use crate::common::learner::Learner;
 use crate::common::program::{piped, run};
-use crate::common::screen::Screen;
 
 /// Returns the output of `run --story`, which must succeed.
 fn run_story(folder: &Path, arguments: &str) -> String {
@@ -83,7 +83,7 @@ fn only_user_commands_are_attributed_to_you() {
     );
     let diagram = fs::read_to_string(folder.path().join("a.svg")).unwrap();
 
-    let mut screen = Screen::load(folder.path(), "own");
+    let mut screen = Learner::load(folder.path(), "own");
     screen.does("1000; restart 1; home; end");
     for text in [printed, diagram, drawn(&screen)] {
         for row in ["Script: crash S1", "A client writes x=1", "You restart S1"] {
@@ -92,9 +92,9 @@ fn only_user_commands_are_attributed_to_you() {
     }
 }
 
-fn drawn(screen: &Screen) -> String {
+fn drawn(screen: &Learner) -> String {
     let mut terminal = Terminal::new(TestBackend::new(240, 120)).unwrap();
-    terminal.draw(|frame| screen.0.draw(&[], frame)).unwrap();
+    terminal.draw(|frame| screen.app.draw(&[], frame)).unwrap();
     terminal.backend().to_string()
 }
 
@@ -135,7 +135,7 @@ fn assert_views_agree(seeds: Range<u64>) {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name).display().to_string();
         let mut random = Random::new(seed, 0);
-        let mut screen = Screen::new(folder.path(), seed);
+        let mut screen = Learner::with_seed(folder.path(), seed);
 
         // The run is a second branch, so that it can be compared.
         screen.does("10; home; elect 1; 300");
@@ -146,7 +146,7 @@ fn assert_views_agree(seeds: Range<u64>) {
                 random.below(400)
             ));
         }
-        let end = screen.does("1").0.scene().snapshot.now;
+        let end = screen.does("1").app.scene().snapshot.now;
         screen.does(&format!(
             "script {}; lamport {} 0..{end}",
             path("own.ron"),
@@ -161,7 +161,7 @@ fn assert_views_agree(seeds: Range<u64>) {
         assert_eq!(
             expected.len(),
             screen
-                .0
+                .app
                 .scene()
                 .story
                 .iter()
@@ -171,7 +171,7 @@ fn assert_views_agree(seeds: Range<u64>) {
 
         let story = drawn(screen.does("zoom story; run"));
         let comparison = drawn(screen.does("compare main"));
-        let page = serde_json::to_value(screen.0.facts(None)).unwrap();
+        let page = serde_json::to_value(screen.app.facts(None)).unwrap();
         let below_title = |text: &str| text.split_once("Story").unwrap().1.to_owned();
         for view in [
             below_title(&story),

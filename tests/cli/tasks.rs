@@ -10,8 +10,8 @@ use raft_play_files::save::SavedRun;
 use raft_play_screen::state::action::{Action, Question};
 use raft_play_screen::state::view::Overlay;
 
+use crate::common::learner::Learner;
 use crate::common::program::{folder_with, piped, run};
-use crate::common::screen::Screen;
 
 const STRICT: &str =
     r#"(title: "T", start: (nodes: 3), permit: ["elect"], most: 2, time: 5, goals: ["S1 leads"])"#;
@@ -82,7 +82,7 @@ fn goals_and_solutions_can_name_the_servers_of_the_start() {
 fn the_screen_and_the_saves_of_a_task_keep_its_labels() {
     let folder = folder_with(&[("task.ron", NAMED)]);
     let [work, solved] = ["work.ron", "solved.ron"].map(|name| folder.path().join(name));
-    Screen::load(folder.path(), "task")
+    Learner::load(folder.path(), "task")
         .does("crash Cy")
         .does(&format!("save {}", work.display()));
 
@@ -90,7 +90,7 @@ fn the_screen_and_the_saves_of_a_task_keep_its_labels() {
     let saved = SavedRun::parse(&text, "work").unwrap();
     assert_eq!(labels_in(&saved).map(|labels| labels.unwritten), Some(9));
 
-    Screen::load(folder.path(), "work.ron")
+    Learner::load(folder.path(), "work.ron")
         .does("crash Ann")
         .does(&format!("script {}", solved.display()));
     let solved = fs::read_to_string(solved).unwrap();
@@ -187,7 +187,7 @@ fn grade_says_how_plain_lines_become_a_solution() {
 #[test]
 fn a_refusal_recommends_only_what_the_task_allows() {
     let folder = folder_with(&[("task.ron", STRICT)]);
-    let mut screen = Screen::load(folder.path(), "task");
+    let mut screen = Learner::load(folder.path(), "task");
     for (line, refusal) in [
         ("start 2", "This task does not allow `restart`. It allows elect"),
         (
@@ -199,14 +199,14 @@ fn a_refusal_recommends_only_what_the_task_allows() {
             "A task can't become a lecture. Leave out `.md` to save your work, or type :hand-in",
         ),
     ] {
-        screen.0.update(Action::Ask(Question::Palette("")));
-        screen.0.update(Action::Paste(line.to_owned()));
-        screen.0.update(Action::Confirm);
-        let Some(Overlay::Palette(palette)) = &screen.0.scene().view.overlay else {
+        screen.app.update(Action::Ask(Question::Palette("")));
+        screen.app.update(Action::Paste(line.to_owned()));
+        screen.app.update(Action::Confirm);
+        let Some(Overlay::Palette(palette)) = &screen.app.scene().view.overlay else {
             panic!("{line} was not refused");
         };
         assert_eq!(palette.error.as_deref(), Some(refusal));
-        screen.0.update(Action::Back);
+        screen.app.update(Action::Back);
     }
 }
 

@@ -2,8 +2,8 @@
 
 use tempfile::tempdir;
 
+use crate::common::learner::Learner;
 use crate::common::program::{Ran, folder_with, piped, run};
-use crate::common::screen::Screen;
 
 const PROMPT: [&str; 5] = ["--repl", "--nodes", "3", "--seed", "1"];
 
@@ -40,16 +40,16 @@ fn spaces_around_the_equals_sign_do_not_change_a_typed_write() {
 fn screen_corrects_a_write_in_the_palette_and_in_the_dialog() {
     use raft_play_screen::input::key::{KeyCode, KeyPress};
 
-    let play = |write: &dyn Fn(&mut Screen)| {
+    let play = |write: &dyn Fn(&mut Learner)| {
         let folder = tempdir().unwrap();
-        let mut screen = Screen::with_nodes(folder.path(), 3, 1);
+        let mut screen = Learner::with_nodes(folder.path(), 3, 1);
         write(screen.does("wait 500ms"));
-        screen.does("wait 200ms").hash()
+        screen.does("wait 200ms").trace_hash()
     };
-    let type_in_dialog = |screen: &mut Screen, text: &str| {
+    let type_in_dialog = |screen: &mut Learner, text: &str| {
         screen.does("type-proposal");
         for code in text.chars().map(KeyCode::Char).chain([KeyCode::Enter]) {
-            screen.0.press_key(KeyPress::plain(code));
+            screen.app.press_key(KeyPress::plain(code));
         }
     };
 

@@ -1,28 +1,24 @@
-//! The screen without a terminal, with its saves in a folder.
+//! What the tests of the program add to the screen's driver: a student's start, and scripts.
 
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_play::machine::KeyValue;
 use raft_play::playground::HostKind;
 use raft_play_files::__private::with_own_speaker_notes_file;
 use raft_play_files::save::Shelf;
 use raft_play_screen::__private::blank_desk;
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::clock::Clock;
-use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::store::simulated::Desk;
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
 
-pub struct Screen(pub App<NarratedWorld<KeyValue>>);
+use super::learner::Learner;
 
-impl Screen {
-    pub fn new(folder: &Path, seed: u64) -> Self {
+impl Learner {
+    pub fn with_seed(folder: &Path, seed: u64) -> Self {
         Self::showing(folder, Opening::New(None, Some(seed)))
     }
 
@@ -32,14 +28,14 @@ impl Screen {
     }
 
     pub fn load(folder: &Path, name: &str) -> Self {
-        let mut screen = Self::new(folder, 0);
-        screen.0.update(Action::open(name));
+        let mut screen = Self::with_seed(folder, 0);
+        screen.app.update(Action::open(name));
         screen
     }
 
     pub fn shared(folder: &Path, code: &str) -> Self {
         let mut screen = Self::showing(folder, Opening::Code(code.to_owned()));
-        screen.0.catch_up();
+        screen.app.catch_up();
         screen
     }
 
@@ -62,46 +58,27 @@ impl Screen {
 
         let mut app = App::showing(opening, (desk, Some(history)), None, start).unwrap();
         app.save_automatically(Clock::STOPPED);
-        Self(app)
+        Self { app }
     }
 
     /// Runs commands of the palette, with `;` between them. A number lets that many milliseconds pass.
     pub fn does(&mut self, lines: &str) -> &mut Self {
         for line in lines.split(';').map(str::trim) {
             let Ok(mut left) = line.parse::<u64>() else {
-                self.0.update(Action::Words(line.to_owned()));
+                self.send_command(line);
                 continue;
             };
-            self.0.update(Action::Run);
+            self.app.update(Action::Run);
             while left > 0 {
-                self.0.tick(Duration::from_millis(left.min(100)));
+                self.app.tick(Duration::from_millis(left.min(100)));
                 left = left.saturating_sub(100);
             }
-            self.0.update(Action::Pause);
+            self.app.update(Action::Pause);
         }
         self
     }
 
-    /// Returns the error on the screen, or an empty text.
-    pub fn error(&self) -> &str {
-        let toast = self.0.scene().view.toast.as_ref();
-        toast
-            .filter(|toast| toast.is_error)
-            .map_or("", |toast| &toast.text)
-    }
-
-    /// Returns what a terminal of 120×40 shows.
-    pub fn drawn(&self) -> String {
-        let mut terminal = Terminal::new(TestBackend::new(120, 40)).unwrap();
-        terminal.draw(|frame| self.0.draw(&[], frame)).unwrap();
-        terminal.backend().to_string()
-    }
-
-    pub fn hash(&self) -> u128 {
-        self.0.scene().snapshot.trace_hash
-    }
-
     pub fn code(&mut self) -> String {
-        self.does("share").0.shared().unwrap().to_owned()
+        self.does("share").app.shared().unwrap().to_owned()
     }
 }

@@ -15,8 +15,8 @@ use raft_play::server::Cluster;
 use raft_play_screen::state::opening::Opening;
 use serde_json::{Value, json};
 
+use crate::common::learner::Learner;
 use crate::common::program::{empty_folder, isolated_program};
-use crate::common::screen::Screen;
 use crate::common::stored::{RELEASED, files, stored, unpacked};
 use crate::common::tools::{lacks_python, python};
 
@@ -73,7 +73,7 @@ fn assert_shows(found: &Value, expected: &Value, field: &str) {
     }
 }
 
-fn shown(screen: &mut Screen, folder: &Path) -> Value {
+fn shown(screen: &mut Learner, folder: &Path) -> Value {
     drop(fs::remove_file(folder.join("shown.ron")));
     assert_eq!(screen.does("save shown").error(), "");
     report(folder, &["run", "shown", "--for", "0s"])
@@ -92,7 +92,7 @@ fn write_files(folder: &Path, expected: &Value) {
 }
 
 /// Checks that the same rules are still off.
-fn assert_broken(screen: &mut Screen, folder: &Path, expected: &Value) {
+fn assert_broken(screen: &mut Learner, folder: &Path, expected: &Value) {
     if let Some(rules) = expected.get("broken") {
         shown(screen, folder);
         let saved = fs::read_to_string(folder.join("shown.ron")).unwrap();
@@ -101,7 +101,7 @@ fn assert_broken(screen: &mut Screen, folder: &Path, expected: &Value) {
 }
 
 /// Checks that these texts are in the file if the screen saves the run again.
-fn assert_keeps(screen: &mut Screen, folder: &Path, expected: &Value) {
+fn assert_keeps(screen: &mut Learner, folder: &Path, expected: &Value) {
     for text in each(&expected["keeps"]).filter_map(Value::as_str) {
         shown(screen, folder);
         let saved = fs::read_to_string(folder.join("shown.ron")).unwrap();
@@ -113,7 +113,7 @@ fn assert_keeps(screen: &mut Screen, folder: &Path, expected: &Value) {
 ///
 /// The steps were recorded before the program that wrote the sample ended. Those of
 /// `e7408841/state/killed` and `e7408841/saves/run-save` were recorded after opening the sample.
-fn assert_past(screen: &mut Screen, folder: &Path, expected: &Value) {
+fn assert_past(screen: &mut Learner, folder: &Path, expected: &Value) {
     for step in each(&expected["past"]) {
         assert_eq!(screen.does(&texts(&step["do"]).join(";")).error(), "");
         assert_shows(&shown(screen, folder), &step["shows"], "");
@@ -137,7 +137,7 @@ fn saves_and_scenes_open_with_their_messages() {
         }
         // The released Figure 7 has terms that Raft can't reach. It opens with a warning.
         let folder = tempfile::tempdir().unwrap();
-        let mut screen = Screen::load(folder.path(), &file);
+        let mut screen = Learner::load(folder.path(), &file);
         let error = screen.error().to_owned();
         let is_impossible = file.contains("scenes") && file.ends_with("figure-7.ron");
         assert!(
@@ -151,10 +151,10 @@ fn saves_and_scenes_open_with_their_messages() {
 
         // Only the program's own way to open a save restores its pace and its redo.
         if let Some(is_running) = expected["running"].as_bool() {
-            screen = Screen::new(folder.path(), 1);
-            screen.0.open(Opening::Name(file.clone())).unwrap();
-            screen.0.catch_up();
-            assert_eq!(screen.0.runs(), is_running, "{file}");
+            screen = Learner::with_seed(folder.path(), 1);
+            screen.app.open(Opening::Name(file.clone())).unwrap();
+            screen.app.catch_up();
+            assert_eq!(screen.app.runs(), is_running, "{file}");
         }
         assert_broken(&mut screen, folder.path(), &expected);
         assert_keeps(&mut screen, folder.path(), &expected);
@@ -215,7 +215,7 @@ fn scripts_lead_to_the_same_violations() {
 fn share_codes_open_the_same_run_or_warn() {
     for (file, mut expected) in stored("share-codes", "txt").chain(stored("page-links", "txt")) {
         let folder = tempfile::tempdir().unwrap();
-        let mut screen = Screen::shared(
+        let mut screen = Learner::shared(
             folder.path(),
             fs::read_to_string(&file).unwrap().split('&').next().unwrap(),
         );
@@ -309,9 +309,9 @@ fn tasks_and_lectures_open() {
         .iter()
         .filter(|file| file.extension().unwrap() == "ron")
     {
-        let screen = Screen::load(folder.path(), file.to_str().unwrap());
+        let screen = Learner::load(folder.path(), file.to_str().unwrap());
         assert!(
-            screen.error().is_empty() && screen.0.scene().view.title.is_some(),
+            screen.error().is_empty() && screen.app.scene().view.title.is_some(),
             "{file:?}: {}",
             screen.error()
         );
@@ -324,20 +324,20 @@ fn tasks_and_lectures_open() {
 fn automatic_saves_continue_with_their_answers() {
     for (file, expected) in stored("state", "tar.gz") {
         let folder = unpacked(&file);
-        let mut screen = Screen::load(folder.path(), expected["load"].as_str().unwrap());
+        let mut screen = Learner::load(folder.path(), expected["load"].as_str().unwrap());
         assert_eq!(screen.error(), "");
         assert_shows(&shown(&mut screen, folder.path()), &expected["shows"], "");
         let saved = fs::read_to_string(folder.path().join("shown.ron")).unwrap();
         assert!(saved.contains(expected["answer"].as_str().unwrap_or_default()));
         assert_past(&mut screen, folder.path(), &expected);
         for other in each(&expected["others"]) {
-            let mut screen = Screen::load(folder.path(), other["load"].as_str().unwrap());
+            let mut screen = Learner::load(folder.path(), other["load"].as_str().unwrap());
             assert_shows(&shown(&mut screen, folder.path()), &other["shows"], "");
         }
 
         let folder = unpacked(&file);
-        let mut screen = Screen::new(folder.path(), 1);
-        screen.does("600; propose x=new; 100").0.leave().unwrap();
+        let mut screen = Learner::with_seed(folder.path(), 1);
+        screen.does("600; propose x=new; 100").app.leave().unwrap();
         let files = fs::read_dir(folder.path().join("raft-play")).unwrap();
         let kept: String = files
             .map(|save| fs::read_to_string(save.unwrap().path()).unwrap())
@@ -561,7 +561,7 @@ fn store(release: &Path) {
         let folder = tempfile::tempdir().unwrap();
         let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
         fs::write(folder.path().join("own.ron"), "(nodes: 2, notes: [\"Two\"])").unwrap();
-        let mut screen = Screen::new(folder.path(), 42);
+        let mut screen = Learner::with_seed(folder.path(), 42);
         let shows = shown(screen.does(lines), folder.path());
         let later = report(&folder, &["run", "shown", "--for", "8ms"]);
         put(

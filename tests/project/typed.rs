@@ -7,7 +7,7 @@ use raft_play_screen::input::key::{KeyCode, KeyPress};
 use raft_play_screen::input::palette;
 use raft_play_screen::state::view::{Overlay, View};
 
-use crate::common::screen::Screen;
+use crate::common::learner::Learner;
 use crate::common::stored::{RELEASED, files};
 
 /// S5 leads, and its messages with a write are on their way.
@@ -71,22 +71,22 @@ fn example(name: &str, usage: &str, message: u64) -> (String, String) {
         .into()
 }
 
-fn types(screen: &mut Screen, line: &str) {
+fn types(screen: &mut Learner, line: &str) {
     let keys = format!(":{line}");
     for code in keys.chars().map(KeyCode::Char).chain([KeyCode::Enter]) {
-        screen.0.press_key(KeyPress::plain(code));
+        screen.app.press_key(KeyPress::plain(code));
     }
 }
 
-fn started(folder: &Path, before: &str) -> Screen {
-    let mut screen = Screen::new(folder, 42);
+fn started(folder: &Path, before: &str) -> Learner {
+    let mut screen = Learner::with_seed(folder, 42);
     screen.does(format!("{START};{before}").trim_end_matches(';'));
     screen
 }
 
 /// Describes everything that a command can change.
-fn state(screen: &Screen, folder: &Path) -> String {
-    let input = screen.0.scene();
+fn state(screen: &Learner, folder: &Path) -> String {
+    let input = screen.app.scene();
     // The palette explains `reset` and `move`, which mean something else in other programs.
     let toast = input.view.toast.clone();
     let view = View {
@@ -94,7 +94,7 @@ fn state(screen: &Screen, folder: &Path) -> String {
         toast: toast.filter(|toast| !toast.text.starts_with("That ")),
         ..input.view.clone()
     };
-    let state = (screen.hash(), input.journey, view, screen.0.has_request());
+    let state = (screen.trace_hash(), input.journey, view, screen.app.has_request());
     let name = folder.file_name().unwrap().to_str().unwrap();
     format!("{state:?}").replace(name, "")
 }
@@ -103,7 +103,7 @@ fn state(screen: &Screen, folder: &Path) -> String {
 #[ignore = "slow; ./check runs it"]
 fn each_palette_command_and_alias_works_when_typed() {
     let folder = tempfile::tempdir().unwrap();
-    let message = started(folder.path(), "").0.scene().snapshot.messages[0].id.0;
+    let message = started(folder.path(), "").app.scene().snapshot.messages[0].id.0;
 
     let mut wrong = Vec::new();
     for [usage, _, _, aliases] in palette::reference().flat_map(|(_, rows)| rows) {
@@ -114,7 +114,7 @@ fn each_palette_command_and_alias_works_when_typed() {
         }
 
         let (before, arguments) = example(name, &usage, message);
-        let after = |word: &str, enter: fn(&mut Screen, &str)| {
+        let after = |word: &str, enter: fn(&mut Learner, &str)| {
             let folder = tempfile::tempdir().unwrap();
             let mut screen = started(folder.path(), &before);
             let line = format!("{word} {arguments}").replace("FOLDER", folder.path().to_str().unwrap());
@@ -164,7 +164,7 @@ fn the_new_commands_of_each_release_can_be_typed() {
             let folder = tempfile::tempdir().unwrap();
             let mut typed = started(folder.path(), before);
             types(&mut typed, &in_folder(line, folder.path()));
-            let error = match &typed.0.scene().view.overlay {
+            let error = match &typed.app.scene().view.overlay {
                 Some(Overlay::Palette(palette)) => palette.error.clone().unwrap_or_default(),
                 _ => typed.error().to_owned(),
             };
@@ -172,7 +172,11 @@ fn the_new_commands_of_each_release_can_be_typed() {
             let folder = tempfile::tempdir().unwrap();
             let mut called = started(folder.path(), before);
             called.does(&in_folder(line, folder.path()));
-            assert_eq!((typed.hash(), &*error), (called.hash(), called.error()), "{line}");
+            assert_eq!(
+                (typed.trace_hash(), &*error),
+                (called.trace_hash(), called.error()),
+                "{line}"
+            );
         }
     }
 }
@@ -189,14 +193,14 @@ fn one_undo_takes_back_one_line() {
     ] {
         let mut hashes = Vec::new();
         for line in lines {
-            hashes.push(screen.hash());
+            hashes.push(screen.trace_hash());
             types(&mut screen, line);
         }
 
-        let end = screen.hash();
-        assert_eq!(screen.does("undo; redo").hash(), end);
+        let end = screen.trace_hash();
+        assert_eq!(screen.does("undo; redo").trace_hash(), end);
         for hash in hashes.into_iter().rev() {
-            assert_eq!(screen.does("undo").hash(), hash);
+            assert_eq!(screen.does("undo").trace_hash(), hash);
         }
     }
 }
@@ -204,7 +208,7 @@ fn one_undo_takes_back_one_line() {
 #[test]
 fn rewind_goes_back_by_a_time() {
     let folder = tempfile::tempdir().unwrap();
-    let mut screen = Screen::new(folder.path(), 42);
+    let mut screen = Learner::with_seed(folder.path(), 42);
     screen.does("wait 3s");
 
     for (line, millis) in [
@@ -216,7 +220,7 @@ fn rewind_goes_back_by_a_time() {
     ] {
         types(&mut screen, line);
         assert_eq!(
-            screen.0.scene().snapshot.now.nanos(),
+            screen.app.scene().snapshot.now.nanos(),
             millis * 1_000_000,
             "{line}"
         );

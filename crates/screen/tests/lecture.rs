@@ -4,7 +4,6 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
-use std::time::Duration;
 
 use raft_play_files::__private::slides::rehearse_scene_for_findings;
 use raft_play_files::lecture::{SpeakerNotes, shipped_names};
@@ -12,17 +11,15 @@ use raft_play_files::lesson::{Condition, Watch};
 use raft_play_files::save::{self, Save};
 use raft_play_screen::__private::blank_desk;
 use raft_play_screen::app::{App, NextTurn, Start};
-use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::Speed;
-use raft_play_screen::input::key::{KeyCode, KeyPress};
-use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::library::{Overwrite, Refusal};
 use raft_play_screen::store::simulated::Store;
 use raft_play_syntax::__private::quote_for_shell;
-use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
+
+use crate::learner::Learner;
 
 /// The title of a scene, and the condition that must hold at its end. A scene that is not listed
 /// must end without a violation, unless it breaks a rule.
@@ -67,6 +64,7 @@ const END_CONDITIONS: &[(&str, &str)] = &[
 ];
 
 /// A store that loads the included scenes, and collects the speaker notes.
+#[derive(Clone, Default)]
 struct SceneStore(Rc<RefCell<Vec<SpeakerNotes>>>);
 
 impl Store for SceneStore {
@@ -109,10 +107,10 @@ impl Store for SceneStore {
     }
 }
 
-/// A running lecture, and the speaker notes that it has produced so far.
-struct Presentation {
-    app: App<NarratedWorld<KeyValue>>,
-    notes: Rc<RefCell<Vec<SpeakerNotes>>>,
+impl SceneStore {
+    fn latest_speaker_notes(&self) -> SpeakerNotes {
+        self.0.borrow().last().cloned().expect("the lecture has begun")
+    }
 }
 
 /// The position in a lecture, and the state of its cluster.
@@ -126,101 +124,60 @@ struct LectureState {
     trace_hash: u128,
 }
 
-impl Presentation {
-    fn start(lecture: &str) -> Self {
-        Self::start_at(lecture, (1, 1)).unwrap_or_else(|error| panic!("{error}"))
-    }
+fn start_lecture(lecture: &str) -> (Learner, SceneStore) {
+    start_lecture_at(lecture, (1, 1)).unwrap_or_else(|error| panic!("{error}"))
+}
 
-    /// Starts the lecture at `from`: the number of a scene and the number of a note, both from 1.
-    fn start_at(lecture: &str, from: (usize, usize)) -> Result<Self, String> {
-        let notes = Rc::default();
-        let desk = blank_desk(SceneStore(Rc::clone(&notes)), HostKind::Inline);
-        let start = Start {
-            // Faster than in a real lecture. The run must not depend on the speed.
-            speed: Some(Speed::Times {
-                numerator: 2,
-                denominator: 1,
-            }),
-            ..Start::default()
-        };
-        let opening = Opening::Lecture(lecture.to_owned(), from);
-        let app = App::showing(opening, (desk, None), None, start).map_err(|error| error.to_string())?;
-        Ok(Self { app, notes })
-    }
+/// Starts the lecture at `from`: the number of a scene and the number of a note, both from 1.
+fn start_lecture_at(lecture: &str, from: (usize, usize)) -> Result<(Learner, SceneStore), String> {
+    let store = SceneStore::default();
+    let desk = blank_desk(store.clone(), HostKind::Inline);
+    let start = Start {
+        // Faster than in a real lecture. The run must not depend on the speed.
+        speed: Some(Speed::Times {
+            numerator: 2,
+            denominator: 1,
+        }),
+        ..Start::default()
+    };
+    let opening = Opening::Lecture(lecture.to_owned(), from);
+    let app = App::showing(opening, (desk, None), None, start).map_err(|error| error.to_string())?;
+    Ok((Learner { app }, store))
+}
 
-    /// Presses `key`, and asserts that it causes no error.
-    fn press(&mut self, key: KeyCode) -> &mut Self {
-        self.app.press_key(KeyPress::plain(key));
-        self.assert_no_error();
-        self
+fn lecture_state(lecturer: &Learner, store: &SceneStore) -> LectureState {
+    let notes = store.latest_speaker_notes();
+    LectureState {
+        scene_number: notes.place.0,
+        note_number: notes.note.0,
+        text: notes.shown,
+        time: lecturer.app.scene().snapshot.now.to_string(),
+        trace_hash: lecturer.trace_hash(),
     }
+}
 
-    /// Waits until the current note has finished playing.
-    fn watch_note(&mut self) -> &mut Self {
-        for _ in 0..10_000 {
-            if !self.app.is_playing_note() {
-                break;
-            }
-            self.app.tick(Duration::from_millis(33));
-        }
-        assert!(!self.app.is_playing_note(), "still playing: {:?}", self.state());
-        self.assert_no_error();
-        self
-    }
+/// Asserts that the cluster meets the current scene's condition in `END_CONDITIONS`.
+fn assert_scene_end_condition(lecturer: &Learner, store: &SceneStore) {
+    let scene = store.latest_speaker_notes().scene;
+    let cluster = lecturer.app.scene().snapshot;
+    let end = match END_CONDITIONS.iter().find(|(title, _)| *title == scene) {
+        Some((_, end)) => *end,
+        None if cluster.settings.rules.broken().next().is_some() => return,
+        None => "no violation",
+    };
 
-    fn assert_no_error(&self) {
-        let toast = self.app.scene().view.toast.as_ref();
-        assert!(
-            !toast.is_some_and(|toast| toast.is_error),
-            "{toast:?} at {:?}",
-            self.state()
-        );
-    }
-
-    /// Returns the latest speaker notes.
-    fn speaker_notes(&self) -> SpeakerNotes {
-        self.notes
-            .borrow()
-            .last()
-            .cloned()
-            .expect("the lecture has begun")
-    }
-
-    fn state(&self) -> LectureState {
-        let notes = self.speaker_notes();
-        let cluster = self.app.scene().snapshot;
-        LectureState {
-            scene_number: notes.place.0,
-            note_number: notes.note.0,
-            text: notes.shown,
-            time: cluster.now.to_string(),
-            trace_hash: cluster.trace_hash,
-        }
-    }
-
-    /// Asserts that the cluster meets the current scene's condition in `END_CONDITIONS`.
-    fn assert_scene_end_condition(&self) {
-        let scene = self.speaker_notes().scene;
-        let cluster = self.app.scene().snapshot;
-        let end = match END_CONDITIONS.iter().find(|(title, _)| *title == scene) {
-            Some((_, end)) => *end,
-            None if cluster.settings.rules.broken().next().is_some() => return,
-            None => "no violation",
-        };
-
-        let condition: Condition = end.parse().unwrap_or_else(|error| panic!("{error}"));
-        let leaders: Vec<_> = cluster
-            .leaders()
-            .iter()
-            .map(|node| (node.id, node.term))
-            .collect();
-        assert!(
-            Watch::new(condition).is_met(cluster, &[]),
-            "{scene} does not end with `{end}`: leaders {leaders:?}, broken {:?}, at {}",
-            cluster.broken,
-            cluster.now
-        );
-    }
+    let condition: Condition = end.parse().unwrap_or_else(|error| panic!("{error}"));
+    let leaders: Vec<_> = cluster
+        .leaders()
+        .iter()
+        .map(|node| (node.id, node.term))
+        .collect();
+    assert!(
+        Watch::new(condition).is_met(cluster, &[]),
+        "{scene} does not end with `{end}`: leaders {leaders:?}, broken {:?}, at {}",
+        cluster.broken,
+        cluster.now
+    );
 }
 
 /// Plays a lecture using only `PgDn`, and returns its state at each note. Asserts that each press
@@ -228,26 +185,26 @@ impl Presentation {
 ///
 /// An impatient lecturer doesn't wait for a note to finish playing, but presses the key again.
 fn play_lecture(lecture: &str, is_patient: bool) -> Vec<LectureState> {
-    let mut presentation = Presentation::start(lecture);
-    let mut states = vec![presentation.state()];
+    let (mut lecturer, store) = start_lecture(lecture);
+    let mut states = vec![lecture_state(&lecturer, &store)];
     for _ in 0..500 {
-        let before = presentation.speaker_notes();
-        let announced_turn = presentation.app.next_turn();
+        let before = store.latest_speaker_notes();
+        let announced_turn = lecturer.app.next_turn();
 
-        presentation.press(KeyCode::PageDown);
-        if presentation.app.is_playing_note() {
-            assert_eq!(presentation.app.next_turn(), Some(NextTurn::Skip));
-            let notes = &presentation.app.scene().view.notes;
+        lecturer.press_without_error("PgDn");
+        if lecturer.app.is_playing_note() {
+            assert_eq!(lecturer.app.next_turn(), Some(NextTurn::Skip));
+            let notes = &lecturer.app.scene().view.notes;
             let shown = (notes.current + 1, notes.steps.len());
             assert_eq!(shown, before.note, "the note stays while it is played");
             if is_patient {
-                presentation.watch_note();
+                lecturer.watch_note();
             } else {
-                presentation.press(KeyCode::PageDown);
+                lecturer.press_without_error("PgDn");
             }
         }
 
-        let after = presentation.speaker_notes();
+        let after = store.latest_speaker_notes();
         let actual_turn = if after.place != before.place {
             NextTurn::Scene
         } else if after.note != before.note {
@@ -257,7 +214,7 @@ fn play_lecture(lecture: &str, is_patient: bool) -> Vec<LectureState> {
         } else {
             NextTurn::End
         };
-        let state = presentation.state();
+        let state = lecture_state(&lecturer, &store);
         let is_unchanged = states.last() == Some(&state);
         // The last note can let time run without changing its text.
         let has_only_played = actual_turn == NextTurn::End && !is_unchanged;
@@ -276,10 +233,10 @@ fn play_lecture(lecture: &str, is_patient: bool) -> Vec<LectureState> {
         }
 
         states.push(state);
-        if presentation.speaker_notes().next.starts_with("next scene")
-            || presentation.speaker_notes().next == "the lecture ends here"
+        if store.latest_speaker_notes().next.starts_with("next scene")
+            || store.latest_speaker_notes().next == "the lecture ends here"
         {
-            presentation.assert_scene_end_condition();
+            assert_scene_end_condition(&lecturer, &store);
         }
     }
     panic!("the lecture has no end");
@@ -287,9 +244,9 @@ fn play_lecture(lecture: &str, is_patient: bool) -> Vec<LectureState> {
 
 #[test]
 fn the_speaker_sees_that_the_next_slide_is_optional() {
-    let presentation = Presentation::start_at("raft-basics", (13, 2)).unwrap();
+    let (_, store) = start_lecture_at("raft-basics", (13, 2)).unwrap();
 
-    let next = presentation.speaker_notes().next;
+    let next = store.latest_speaker_notes().next;
     assert!(next.contains("Choosing the timeout"), "{next}");
     assert!(next.lines().last().unwrap().contains("Optional"), "{next}");
 }
@@ -366,68 +323,62 @@ fn every_presentable_scene_needs_only_a_clicker() {
 /// After the lecturer has improvised, `PgDn` and `PgUp` continue as planned.
 #[test]
 fn questions_from_the_audience_do_not_disturb_the_lecture() {
-    let mut presentation = Presentation::start("election");
+    let (mut lecturer, store) = start_lecture("election");
     let plan = play_lecture("election", true);
-    presentation.press(KeyCode::PageDown).watch_note();
-    assert_eq!(presentation.state(), plan[1]);
-    presentation.press(KeyCode::Char('c')).press(KeyCode::Char(' '));
-    presentation.app.tick(Duration::from_millis(33));
-    presentation.press(KeyCode::PageDown).watch_note();
-    assert_eq!(presentation.state(), plan[2], "the state is as planned");
-    presentation.press(KeyCode::PageDown).watch_note();
-    assert_eq!(presentation.state(), plan[3]);
-    presentation.press(KeyCode::PageUp);
-    assert_eq!(presentation.state(), plan[2]);
-    presentation.press(KeyCode::PageUp).press(KeyCode::PageUp);
-    assert_eq!(presentation.state(), plan[0]);
-    presentation.press(KeyCode::PageUp);
-    assert_eq!(presentation.state(), plan[0]);
+    lecturer.press_without_error("PgDn").watch_note();
+    assert_eq!(lecture_state(&lecturer, &store), plan[1]);
+    lecturer.press_without_error("c").press_without_error("Space");
+    lecturer.advance_frame();
+    lecturer.press_without_error("PgDn").watch_note();
+    assert_eq!(
+        lecture_state(&lecturer, &store),
+        plan[2],
+        "the state is as planned"
+    );
+    lecturer.press_without_error("PgDn").watch_note();
+    assert_eq!(lecture_state(&lecturer, &store), plan[3]);
+    lecturer.press_without_error("PgUp");
+    assert_eq!(lecture_state(&lecturer, &store), plan[2]);
+    lecturer.press_without_error("PgUp").press_without_error("PgUp");
+    assert_eq!(lecture_state(&lecturer, &store), plan[0]);
+    lecturer.press_without_error("PgUp");
+    assert_eq!(lecture_state(&lecturer, &store), plan[0]);
 }
 
 #[test]
 fn hidden_commit_indices_return_when_the_lecturer_improvises() {
-    let mut presentation = Presentation::start("minority-leader");
-    assert!(presentation.app.scene().view.notes.hide_answer());
+    let (mut lecturer, _) = start_lecture("minority-leader");
+    assert!(lecturer.app.scene().view.notes.hide_answer());
 
-    presentation
-        .press(KeyCode::Char('c'))
-        .app
-        .tick(Duration::from_millis(33));
-    assert!(!presentation.app.scene().view.notes.hide_answer());
+    lecturer.press_without_error("c").advance_frame();
+    assert!(!lecturer.app.scene().view.notes.hide_answer());
 }
 
 /// Clickers have a key that sends `b`, and none that closes a window.
 #[test]
 fn a_clicker_continues_from_any_window() {
     let plan = play_lecture("election", true);
-    for key in ['b', '?', ':', 'o', 'p', 'N', 'm', 'L'] {
-        let mut presentation = Presentation::start("election");
-        presentation.press(KeyCode::Char(key));
-        assert!(
-            presentation.app.scene().view.overlay.is_some(),
-            "{key} opens nothing"
-        );
-        presentation.press(KeyCode::PageDown).watch_note();
-        assert_eq!(presentation.state(), plan[1], "after {key}");
+    for key in ["b", "?", ":", "o", "p", "N", "m", "L"] {
+        let (mut lecturer, store) = start_lecture("election");
+        lecturer.press_without_error(key);
+        assert!(lecturer.app.scene().view.overlay.is_some(), "{key} opens nothing");
+        lecturer.press_without_error("PgDn").watch_note();
+        assert_eq!(lecture_state(&lecturer, &store), plan[1], "after {key}");
     }
 }
 
 #[test]
 fn the_lecture_command_starts_another_lecture() {
-    let mut presentation = Presentation::start("election");
-    presentation
-        .app
-        .update(Action::Words("lecture figure-8,split-vote".to_owned()));
-    let notes = presentation.speaker_notes();
+    let (mut lecturer, store) = start_lecture("election");
+    lecturer.send_command("lecture figure-8,split-vote");
+    let notes = store.latest_speaker_notes();
     assert_eq!((notes.scene.as_str(), notes.place), ("Figure 8", (1, 2)));
-    presentation
-        .app
-        .update(Action::Words("lecture figure-9".to_owned()));
-    let toast = presentation.app.scene().view.toast.as_ref();
+    lecturer.send_command("lecture figure-9");
+    let toast = lecturer.app.scene().view.toast.as_ref();
     assert!(toast.is_some_and(|toast| toast.is_error), "{toast:?}");
-    presentation.press(KeyCode::PageDown);
+    lecturer.press_without_error("PgDn");
     assert_eq!(
-        presentation.speaker_notes().scene,
+        store.latest_speaker_notes().scene,
         "Figure 8",
         "the old lecture goes on"
     );
@@ -437,15 +388,15 @@ fn the_lecture_command_starts_another_lecture() {
 #[test]
 fn a_lecture_can_be_continued_at_any_note() {
     const LECTURE: &str = "election,figure-8";
-    let mut presentation = Presentation::start(LECTURE);
+    let (mut lecturer, store) = start_lecture(LECTURE);
     assert!(
-        presentation.app.farewell().contains("--load last"),
+        lecturer.app.farewell().contains("--load last"),
         "it is still at its beginning"
     );
     let mut notes = BTreeSet::from([(1, 1)]);
     for _ in 0..40 {
-        presentation.press(KeyCode::PageDown).watch_note();
-        let speaker = presentation.speaker_notes();
+        lecturer.press_without_error("PgDn").watch_note();
+        let speaker = store.latest_speaker_notes();
         let from = (speaker.place.0, speaker.note.0);
         if !notes.insert(from) {
             continue;
@@ -457,23 +408,23 @@ fn a_lecture_can_be_continued_at_any_note() {
             from.1
         );
         assert!(
-            presentation.app.farewell().ends_with(&command),
+            lecturer.app.farewell().ends_with(&command),
             "{}",
-            presentation.app.farewell()
+            lecturer.app.farewell()
         );
-        let resumed = Presentation::start_at(LECTURE, from).unwrap_or_else(|error| panic!("{error}"));
+        let (mut resumed, resumed_store) = start_lecture_at(LECTURE, from).unwrap();
+        let resumed_state = lecture_state(&resumed, &resumed_store);
         // If the note had already been played, the resumed lecture plays it again.
-        let mut replayed = Presentation::start_at(LECTURE, from).unwrap_or_else(|error| panic!("{error}"));
-        replayed.press(KeyCode::PageDown).watch_note();
-        let states = [resumed.state(), replayed.state()];
+        resumed.press_without_error("PgDn").watch_note();
+        let states = [resumed_state, lecture_state(&resumed, &resumed_store)];
         assert!(
-            states.contains(&presentation.state()),
+            states.contains(&lecture_state(&lecturer, &store)),
             "{:?} {states:?}",
-            presentation.state()
+            lecture_state(&lecturer, &store)
         );
     }
     assert!(notes.len() > 8, "{notes:?}");
-    let errors = [(3, 1), (1, 9)].map(|from| Presentation::start_at(LECTURE, from).err());
+    let errors = [(3, 1), (1, 9)].map(|from| start_lecture_at(LECTURE, from).err());
     assert!(
         errors[0]
             .as_ref()

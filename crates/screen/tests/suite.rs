@@ -9,6 +9,7 @@ mod drill;
 #[cfg(feature = "terminal")]
 mod keeping;
 #[cfg(feature = "terminal")]
+#[path = "common/learner.rs"]
 mod learner;
 #[cfg(feature = "terminal")]
 mod lecture;

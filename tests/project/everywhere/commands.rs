@@ -11,8 +11,8 @@ use raft_play_screen::__private::Repl;
 use raft_play_screen::__private::lesson::read_file;
 use raft_play_screen::input::palette;
 
+use crate::common::learner::Learner;
 use crate::common::program::{piped, run};
-use crate::common::screen::Screen;
 
 /// Returns what must happen before a command is possible. S5 leads then, and a write is on its way to S2.
 fn preparation(verb: &str) -> &'static str {
@@ -160,7 +160,7 @@ const PLACES: [(&str, Place); 5] = [
 fn try_everywhere(verb: &str, line: &str) {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("start.ron");
-    let mut screen = Screen::new(folder.path(), 42);
+    let mut screen = Learner::with_seed(folder.path(), 42);
     screen.does(&format!(
         "wait 407ms; {}; save {}",
         preparation(verb),
@@ -184,7 +184,7 @@ fn try_everywhere(verb: &str, line: &str) {
     let mut world = case.after(commands);
     screen.does(line);
     assert_eq!(
-        (screen.error(), screen.hash()),
+        (screen.error(), screen.trace_hash()),
         ("", world.trace_hash()),
         "`{line}` on the screen"
     );
@@ -262,7 +262,7 @@ fn each_command_of_the_screen_has_an_answer_at_the_prompt() {
         }
         let folder = tempfile::tempdir().unwrap();
         let line = example_of(&usage).replace("FOLDER", folder.path().to_str().unwrap());
-        let mut screen = Screen::new(folder.path(), 42);
+        let mut screen = Learner::with_seed(folder.path(), 42);
         if ["grade", "answer", "student"]
             .iter()
             .any(|name| line.starts_with(name))
@@ -271,14 +271,14 @@ fn each_command_of_the_screen_has_an_answer_at_the_prompt() {
         }
         screen.does("wait 400ms; x=1; undo; x=2");
 
-        let mut repl = Repl::new(&mut screen.0, false, |_, _| String::new());
+        let mut repl = Repl::new(&mut screen.app, false, |_, _| String::new());
         repl.begin(&[]);
         let reply = repl.answer(&line);
 
         assert_eq!((reply.mistake, reply.warnings), (None, Vec::new()), "{line}");
         assert_eq!(reply.printout.is_empty(), usage == "quit", "{line}");
         assert!(
-            !screen.0.runs() && screen.0.scene().view.overlay.is_none(),
+            !screen.app.runs() && screen.app.scene().view.overlay.is_none(),
             "{line}"
         );
     }

@@ -11,7 +11,7 @@ use raft_play_files::save::script::Script;
 use raft_play_screen::__private::lesson::read_file;
 use raft_play_screen::state::action::Action;
 
-use crate::common::screen::Screen;
+use crate::common::learner::Learner;
 
 /// No server leads, and only S3 has x=4.
 const OPEN: &str = r#"[
@@ -102,14 +102,14 @@ impl Case {
     }
 }
 
-fn now(screen: &Screen) -> VirtualTime {
+fn now(screen: &Learner) -> VirtualTime {
     assert_eq!(screen.error(), "");
-    screen.0.scene().snapshot.now
+    screen.app.scene().snapshot.now
 }
 
-fn opened(folder: &Path, scene: &str) -> Screen {
+fn opened(folder: &Path, scene: &str) -> Learner {
     fs::write(folder.join("case.ron"), scene).unwrap();
-    Screen::load(folder, folder.join("case.ron").to_str().unwrap())
+    Learner::load(folder, folder.join("case.ron").to_str().unwrap())
 }
 
 fn on_the_screen(case: &Case, folder: &Path) -> VirtualTime {
@@ -120,11 +120,11 @@ fn on_the_screen(case: &Case, folder: &Path) -> VirtualTime {
 fn in_a_note(case: &Case, folder: &Path) -> VirtualTime {
     let notes = format!("notes: [(text: \"A\", until: {:?}), \"B\"]", case.condition);
     let mut screen = opened(folder, &case.scene(&notes));
-    screen.does(&case.commands.join(";")).0.update(Action::Run);
+    screen.does(&case.commands.join(";")).app.update(Action::Run);
 
     for _ in 0..100 {
-        if screen.0.scene().view.notes.current == 0 {
-            screen.0.tick(Duration::from_millis(33));
+        if screen.app.scene().view.notes.current == 0 {
+            screen.app.tick(Duration::from_millis(33));
         }
     }
     now(&screen)
@@ -145,9 +145,9 @@ fn in_a_lecture(case: &Case, folder: &Path) -> VirtualTime {
     ));
 
     for _ in 0..100 {
-        screen.0.tick(Duration::from_millis(33));
+        screen.app.tick(Duration::from_millis(33));
     }
-    if screen.0.is_playing_note() {
+    if screen.app.is_playing_note() {
         screen.does("notes on");
     }
     now(&screen)
@@ -244,12 +244,12 @@ fn a_note_can_wait_for_a_server_by_its_custom_name() {
 
     let mut screen = opened(folder.path(), &scene("Cy"));
     screen.does("elect Bob; 100");
-    assert_eq!((screen.error(), screen.0.scene().view.notes.current), ("", 1));
+    assert_eq!((screen.error(), screen.app.scene().view.notes.current), ("", 1));
 
     // `S1` is the second server here, as in a command.
     let numbered = "(nodes: \"S0: 1 / S1: 1 / S2: 1\", notes: [(text: \"A\", until: \"S1 leads\"), \"B\"])";
     let mut screen = opened(folder.path(), numbered);
-    assert_eq!(screen.does("elect S1; 100").0.scene().view.notes.current, 1);
+    assert_eq!(screen.does("elect S1; 100").app.scene().view.notes.current, 1);
 
     let error = opened(folder.path(), &scene("Dan")).error().to_owned();
     assert!(

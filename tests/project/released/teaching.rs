@@ -10,8 +10,8 @@ use raft_play_screen::state::opening::Opening;
 use serde_json::Value;
 
 use super::{assert_shows, each, raft_play, report, texts};
+use crate::common::learner::Learner;
 use crate::common::program::{empty_folder, piped};
-use crate::common::screen::Screen;
 use crate::common::stored::{stored, unpacked};
 
 /// Returns the text of a page, with one space in place of its tags.
@@ -77,10 +77,10 @@ fn the_course_continues_at_its_step() {
         serde_json::from_str(include_str!("../../released/moved.json")).unwrap();
     for (file, expected) in stored("course", "tar.gz") {
         let folder = unpacked(&file);
-        let mut screen = Screen::new(folder.path(), 0);
+        let mut screen = Learner::with_seed(folder.path(), 0);
         #[expect(deprecated, reason = "the released way must keep working")]
-        screen.0.begin_course(None).unwrap();
-        let panel = screen.0.scene().view.course.clone().unwrap();
+        screen.app.begin_course(None).unwrap();
+        let panel = screen.app.scene().view.course.clone().unwrap();
         if let Some(title) = expected.get("title") {
             assert_eq!(panel.title, *title);
         }
@@ -126,11 +126,11 @@ fn numbers_of(slide: &Value) -> (usize, usize) {
 fn lectures_keep_their_slides() {
     let assert_slide = |opening, slide: &Value| {
         let folder = tempfile::tempdir().unwrap();
-        let mut screen = Screen::new(folder.path(), 1);
-        screen.0.open(opening).unwrap();
-        screen.0.catch_up();
+        let mut screen = Learner::with_seed(folder.path(), 1);
+        screen.app.open(opening).unwrap();
+        screen.app.catch_up();
 
-        let notes = &screen.0.scene().view.notes;
+        let notes = &screen.app.scene().view.notes;
         let text = notes.steps[notes.current].shown(false);
         assert!(text.contains(slide["text"].as_str().unwrap()), "{text}");
         assert_shows(&super::shown(&mut screen, folder.path()), &slide["shows"], "");
@@ -155,15 +155,15 @@ fn slide_numbers_of_included_lectures_open_the_same_slides() {
         // Opening a lecture plays all its slides, so one screen visits every number.
         let lecture = expected["lecture"].as_str().unwrap().to_owned();
         let folder = tempfile::tempdir().unwrap();
-        let mut screen = Screen::new(folder.path(), 1);
-        screen.0.open(Opening::Lecture(lecture, (1, 1))).unwrap();
+        let mut screen = Learner::with_seed(folder.path(), 1);
+        screen.app.open(Opening::Lecture(lecture, (1, 1))).unwrap();
 
         for slide in expected["slides"].as_array().unwrap() {
             let link = format!("&from={}", slide["from"].as_str().unwrap());
-            show_place(&mut screen.0, SlideAddress::in_link(&link).unwrap()).unwrap();
-            screen.0.catch_up();
+            show_place(&mut screen.app, SlideAddress::in_link(&link).unwrap()).unwrap();
+            screen.app.catch_up();
 
-            let notes = &screen.0.scene().view.notes;
+            let notes = &screen.app.scene().view.notes;
             let text = notes.steps[notes.current].shown(notes.is_answered);
             println!("{link}: {text:?}");
             assert_has_words(text, slide["text"].as_str().unwrap());
@@ -183,9 +183,9 @@ fn assert_has_words(text: &str, words: &str) {
 }
 
 /// Checks the words that the audience sees on a slide, and its cluster.
-fn assert_audience_sees(screen: &mut Screen, folder: &Path, slide: &Value, hidden: &[&str]) {
-    screen.0.catch_up();
-    let drawn = screen.drawn();
+fn assert_audience_sees(screen: &mut Learner, folder: &Path, slide: &Value, hidden: &[&str]) {
+    screen.app.catch_up();
+    let drawn = screen.screen_at_size(120, 40);
 
     assert_has_words(&drawn, slide["text"].as_str().unwrap());
     for word in hidden {
@@ -216,16 +216,16 @@ fn slides_keep_their_words_and_hide_their_notes() {
         let link = fs::read_to_string(Path::new(&file).with_extension("txt")).unwrap();
         for slide in each(&expected["slides"]) {
             let folder = tempfile::tempdir().unwrap();
-            let mut screen = Screen::new(folder.path(), 1);
+            let mut screen = Learner::with_seed(folder.path(), 1);
             screen
-                .0
+                .app
                 .open(Opening::Lecture(file.clone(), numbers_of(slide)))
                 .unwrap();
             assert_audience_sees(&mut screen, folder.path(), slide, &hidden);
 
             let link = format!("{}&from={}", link.trim(), slide["from"].as_str().unwrap());
-            let mut screen = Screen::shared(folder.path(), &link);
-            show_place(&mut screen.0, SlideAddress::in_link(&link).unwrap()).unwrap();
+            let mut screen = Learner::shared(folder.path(), &link);
+            show_place(&mut screen.app, SlideAddress::in_link(&link).unwrap()).unwrap();
             assert_audience_sees(&mut screen, folder.path(), slide, &hidden);
         }
     }

@@ -1,4 +1,5 @@
-//! The test driver: a simulated user at an 80×24 terminal, with files in a temporary folder.
+//! The driver of the integration tests, both of this crate and of the program: a simulated user at an
+//! 80×24 terminal, with files in a temporary folder.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -80,6 +81,14 @@ impl Learner {
         self
     }
 
+    /// Presses a key, and asserts that it causes no error.
+    #[track_caller]
+    pub(crate) fn press_without_error(&mut self, key: &str) -> &mut Self {
+        self.press(key);
+        assert_eq!(self.error(), "", "after `{key}` in\n{}", self.screen());
+        self
+    }
+
     /// Presses several keys, whose names are separated by spaces, e.g. `p Enter n`.
     pub(crate) fn press_keys(&mut self, keys: &str) -> &mut Self {
         for key in keys.split_whitespace() {
@@ -111,6 +120,19 @@ impl Learner {
         while self.app.runs() {
             self.advance_frame();
         }
+    }
+
+    /// Waits until the lecture has played its current note, and asserts that it has caused no error.
+    #[track_caller]
+    pub(crate) fn watch_note(&mut self) {
+        for _ in 0..10_000 {
+            if !self.app.is_playing_note() {
+                break;
+            }
+            self.advance_frame();
+        }
+        assert!(!self.app.is_playing_note(), "still playing:\n{}", self.screen());
+        assert_eq!(self.error(), "", "in\n{}", self.screen());
     }
 
     /// Waits until the course has played its current step.
@@ -162,6 +184,14 @@ impl Learner {
     pub(crate) fn toast(&self) -> String {
         let toast = self.app.scene().view.toast.clone();
         toast.map(|toast| toast.text).unwrap_or_default()
+    }
+
+    /// Returns the error on the screen, or an empty string if there is none.
+    pub(crate) fn error(&self) -> &str {
+        match &self.app.scene().view.toast {
+            Some(toast) if toast.is_error => &toast.text,
+            Some(_) | None => "",
+        }
     }
 
     /// Returns the panel of the course, which must be open.
