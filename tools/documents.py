@@ -18,7 +18,14 @@ SCENE_TABLE = Path("crates/files/src/save/scenes.rs")
 # A row of that table, e.g. `"election", "Elections", "An election.";`.
 SCENE_ROW = re.compile(r'^ +"([^"]+)", "', re.MULTILINE)
 # The pages and settings that are not chapters of the book.
-OTHER_DOCUMENTS = ["CONTRIBUTING.md", "docs/ARCHITECTURE.md", "docs/WIRE.md", "docs/book.css", "docs/book.toml"]
+OTHER_DOCUMENTS = [
+    "CONTRIBUTING.md",
+    "docs/ARCHITECTURE.md",
+    "docs/CHANGING.md",
+    "docs/WIRE.md",
+    "docs/book.css",
+    "docs/book.toml",
+]
 LINK = re.compile(r"\[([^\]]*)\]\(([^)#:]+)(?:#[^)]*)?\)")
 FROM_SOURCE = re.compile(r"<!-- from source -->\n.*?<!-- end -->\n", re.DOTALL)
 LICENSE = re.compile(r"licen[cs]e|copying|copyright|notice|unlicense", re.IGNORECASE)

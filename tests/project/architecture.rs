@@ -610,6 +610,7 @@ fn every_crate_has_architecture_rules() {
     let crates = list_visible(folder);
     let names = crates
         .iter()
+        .filter(|path| path.is_dir())
         .map(|path| format!("crates/{}", path.file_name().unwrap().display()));
     let unknown: Vec<_> = names
         .filter(|name| CRATES.iter().all(|row| row.folder != name))

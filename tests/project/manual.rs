@@ -17,7 +17,15 @@ use crate::common::program::{ROOT, empty_folder, run};
 const CONTENTS: &str = include_str!("../../docs/SUMMARY.md");
 
 /// The pages for contributors, which the book leaves out, and its contents. Paths are relative to `docs`.
-const OUTSIDE_THE_BOOK: [&str; 4] = ["../CONTRIBUTING.md", "ARCHITECTURE.md", "SUMMARY.md", "WIRE.md"];
+const OUTSIDE_THE_BOOK: [&str; 7] = [
+    "../CONTRIBUTING.md",
+    "../crates/README.md",
+    "../tests/README.md",
+    "ARCHITECTURE.md",
+    "CHANGING.md",
+    "SUMMARY.md",
+    "WIRE.md",
+];
 
 /// Returns the path of each page in the repository, e.g. `docs/GUIDE.md`. They come from the book's
 /// contents, because users keep their own Markdown files in these folders.

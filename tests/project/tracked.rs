@@ -40,7 +40,8 @@ fn assert_table_lists(table: &str, patterns: &[&str], listed_paths: impl Iterato
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn each_tracked_page_is_in_the_contents_of_the_book() {
-    assert_table_lists("docs/SUMMARY.md", &["*.md", "docs/**/*.md"], page_names());
+    let patterns = ["*.md", "docs/**/*.md", "crates/*.md", "tests/*.md"];
+    assert_table_lists("docs/SUMMARY.md", &patterns, page_names());
 }
 
 #[test]

@@ -11,7 +11,7 @@ import { fileURLToPath } from "node:url";
 
 import { open } from "./browser.mjs";
 
-const PICTURE = new URL("../../assets/page.png", import.meta.url);
+const PICTURE = new URL("../../assets/manual/page.png", import.meta.url);
 const CHECKSUM = new URL("picture.sha256", import.meta.url);
 
 async function checksum(stage) {
@@ -34,6 +34,6 @@ test("the picture in the manual shows today's page", async () => {
         await person.page.screenshot({ path: fileURLToPath(PICTURE), animations: "disabled" });
         await writeFile(CHECKSUM, await checksum(stage));
     }
-    assert.equal(await readFile(CHECKSUM, "utf8"), await checksum(stage), "assets/page.png is out of date. Run tools/manual");
+    assert.equal(await readFile(CHECKSUM, "utf8"), await checksum(stage), "assets/manual/page.png is out of date. Run tools/manual");
     await person.leaves();
 });

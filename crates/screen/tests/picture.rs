@@ -1,4 +1,4 @@
-//! Draws the pictures of the manual, and checks that those in `assets` are current.
+//! Draws the pictures of the manual, and checks that those in `assets/manual` are current.
 //!
 //! `tools/manual` writes them.
 
@@ -18,11 +18,11 @@ const FOREGROUND: &str = "#e0e0e0";
 const SMALL: (u16, u16) = (80, 24);
 const WIDE: (u16, u16) = (100, 30);
 
-/// Asserts that `assets/{name}.svg` equals `drawn`. If `RAFT_PLAY_MANUAL` is set, writes the file
+/// Asserts that `assets/manual/{name}.svg` equals `drawn`. If `RAFT_PLAY_MANUAL` is set, writes the file
 /// first.
 #[track_caller]
 fn assert_asset_is_current(name: &str, drawn: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../assets/{name}.svg"));
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../assets/manual/{name}.svg"));
     if std::env::var_os("RAFT_PLAY_MANUAL").is_some() {
         std::fs::write(&path, drawn).unwrap();
     }
@@ -30,7 +30,7 @@ fn assert_asset_is_current(name: &str, drawn: &str) {
     let stored = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
         drawn == stored,
-        "assets/{name}.svg is not what the program draws. Run tools/manual, and look at it."
+        "assets/manual/{name}.svg is not what the program draws. Run tools/manual, and look at it."
     );
 }
 

@@ -1,4 +1,4 @@
-//! The functions and types that `docs/ARCHITECTURE.md` names exist, and are in the files that it links.
+//! The functions and types that the pages for contributors name exist, and are in the files that they link.
 //!
 //! The tests of the manual check its other links and paths.
 
@@ -7,7 +7,10 @@ use std::path::Path;
 use super::source::{Source, is_workspace_crate};
 use super::{CRATES, Crate, assert_none};
 
-const DOCUMENT: &str = include_str!("../../../docs/ARCHITECTURE.md");
+const DOCUMENTS: [&str; 2] = [
+    include_str!("../../../docs/ARCHITECTURE.md"),
+    include_str!("../../../docs/CHANGING.md"),
+];
 
 /// A Rust path in backticks, such as `App::update`.
 struct Mention<'a> {
@@ -51,9 +54,10 @@ fn is_in_linked_file(segments: &[&str], link: &str) -> bool {
     };
 
     let source = Source::of(&file, &text);
+    let is_module = |name| file.ends_with(format!("{name}.rs"));
     match *segments {
-        [name] => source.defines(name) || file.ends_with(format!("{name}.rs")),
-        [owner, name] => source.implements(owner) && source.defines(name),
+        [name] => source.defines(name) || is_module(name),
+        [owner, name] => (source.implements(owner) || is_module(owner)) && source.defines(name),
         _ => false,
     }
 }
@@ -92,8 +96,9 @@ fn find_wrong_names(text: &str) -> Vec<String> {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn the_names_in_the_architecture_document_exist() {
-    assert!(mentions_in(DOCUMENT).len() > 50, "the document has another form");
-    assert_none(&find_wrong_names(DOCUMENT));
+    let text = DOCUMENTS.concat();
+    assert!(mentions_in(&text).len() > 50, "the documents have another form");
+    assert_none(&find_wrong_names(&text));
 }
 
 #[test]

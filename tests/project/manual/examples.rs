@@ -94,10 +94,10 @@ fn follow(name: &str) {
     let mut reader = Reader::new(Path::new(ROOT));
     assert_current(&path, &followed(&page, &mut reader));
 
-    // A picture in `assets` is the one that a command of the page has drawn under the same name.
+    // A picture in `assets/manual` is the one that a command of the page has drawn under the same name.
     for file in fs::read_dir(reader.folder()).unwrap() {
         let drawn = file.unwrap().path();
-        let shown = format!("assets/{}", drawn.file_name().unwrap().display());
+        let shown = format!("assets/manual/{}", drawn.file_name().unwrap().display());
         if page.contains(&format!("{shown})")) {
             assert_current(&Path::new(ROOT).join(shown), &fs::read_to_string(drawn).unwrap());
         }

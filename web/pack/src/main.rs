@@ -59,7 +59,7 @@ fn build_page() -> Result<(), Box<dyn Error>> {
 
     eprintln!("     Packing the page");
     let mut files = pack_page(&compiled_folder, &web_folder.join("page"))?;
-    files.insert(PREVIEW.to_owned(), fs::read(root.join("assets/page.png"))?);
+    files.insert(PREVIEW.to_owned(), fs::read(root.join("assets/manual/page.png"))?);
 
     // The program of an earlier build has another name, and would stay.
     let output_folder = web_folder.join("dist");
