@@ -21,7 +21,7 @@ fn export_svg(keyboard: &mut Keyboard) -> String {
 
     let app = &keyboard.app;
     let svg = screenshot::render_to_svg(SIZE, app.workspace.view.theme, |canvas| {
-        app.draw(&app.keys(), canvas)
+        app.draw(&app.keys(), canvas);
     });
     assert_eq!(keyboard.store.read_file("picture.svg").as_ref(), Some(&svg));
     svg
