@@ -1,7 +1,9 @@
 //! Saving, opening and quitting.
 
+use crate::app::repl::Repl;
 use crate::app::tests::*;
 use crate::app::windows::input::OverlayInput;
+use crate::workspace::autosave::LeaveReason;
 
 #[test]
 fn overwriting_a_save_asks_for_confirmation_once() {
@@ -131,4 +133,15 @@ fn quit_and_suspend_keys_become_requests_to_the_host() {
         "from anywhere"
     );
     assert_eq!(keyboard.app.save_last(), Ok("last".into()));
+}
+
+/// Otherwise the next `quit` would drop work that the warning did not cover.
+#[test]
+fn new_work_at_the_prompt_withdraws_the_warning_about_unsaved_work() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    let mut repl = Repl::new(&mut keyboard.app, true, |_, _| String::new());
+    repl.app().workspace.autosave.refused_leave = Some(LeaveReason::Quitting);
+
+    assert_eq!(repl.answer("note A leader").mistake, None);
+    assert_eq!(repl.app().workspace.autosave.refused_leave, None);
 }
