@@ -13,7 +13,7 @@ pub mod lesson {
 use raft_play_files::recording::Observation;
 
 pub use crate::app::handout::{handout, lecture_on};
-pub use crate::app::host_functions::{
+pub use crate::app::host_calls::{
     NoteJump, format_search_notice, lay_out_by_host, open_result, results_for, show_note, show_place,
     slide_html, take_export, takes_text, visit,
 };

@@ -12,7 +12,7 @@ use raft_simulator::playground::Command;
 
 use super::activity_handlers::{lecture, recovery, refresh, sharing, slides, time};
 use super::handlers::{
-    commands, exports, homework, links, log_cursor, messages, panes, prompts, quitting, travel,
+    commands, dialogs, exports, homework, links, log_cursor, messages, panes, quitting, travel,
 };
 use super::windows::input::{FollowUp, LineEdit, OverlayInput};
 use super::windows::{command_palette, why};
@@ -239,9 +239,9 @@ impl<W: Playable> App<W> {
             Action::Paste(text) => {
                 return self.pass_input_to_window(OverlayInput::EditLine(LineEdit::Paste(&text)));
             }
-            Action::MoveIntoGroup(id) => prompts::move_server_into_partition_group(cx, id),
-            Action::NewGroup => prompts::add_partition_group(cx),
-            Action::LinkTo(id) => prompts::confirm_link_prompt(cx, id),
+            Action::MoveIntoGroup(id) => dialogs::move_server_into_partition_group(cx, id),
+            Action::NewGroup => dialogs::add_partition_group(cx),
+            Action::LinkTo(id) => dialogs::confirm_link_prompt(cx, id),
             Action::Press(place) => return self.handle_mouse_press(place),
             Action::Drag(place) => self.handle_mouse_drag(place),
             Action::Release(place) => self.handle_mouse_release(place),

@@ -32,7 +32,7 @@ use raft_play_system::signals::Signal;
 
 use self::stall::StallDetector;
 use super::terminal::{self, Missing, Mouse, Screen};
-use crate::app::host_functions::takes_text;
+use crate::app::host_calls::takes_text;
 use crate::app::{App, AppRequest};
 use crate::cluster::clock::Clock;
 use crate::cluster::progress::{Progress, WORK_TIMEOUT, Watcher};

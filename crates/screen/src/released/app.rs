@@ -6,7 +6,7 @@ use raft_play_files::possible::State;
 use super::adapter::LibraryAdapter;
 use super::library::Library;
 use super::owner::ScreenFilesOwner;
-use crate::app::host_functions::{take_export, visit};
+use crate::app::host_calls::{take_export, visit};
 use crate::app::{App, Start};
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;

@@ -15,7 +15,7 @@ use crate::cluster::story::Step;
 /// The meaning of a key, a click or a typed line.
 #[derive(Clone, Debug)]
 pub(crate) enum PaletteIntent {
-    /// An action that a key can have, too.
+    /// One of the released actions.
     Action(Action),
     /// Executes commands at the same moment. A task allows all of them, or none.
     Each(Vec<Command>),

@@ -1,4 +1,4 @@
-//! The prompts for a proposal, a partition, a link and the filter of the Story.
+//! The small dialogs for a proposal, a partition, a link and the filter of the Story.
 
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::Command;

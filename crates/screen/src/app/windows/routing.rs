@@ -6,7 +6,7 @@ use tui_input::Input;
 
 use super::input::{FollowUp, LineEdit, OverlayInput};
 use super::{WindowStates, command_palette, why};
-use crate::app::handlers::{links, log_cursor, messages, prompts, travel};
+use crate::app::handlers::{dialogs, links, log_cursor, messages, travel};
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -186,26 +186,26 @@ impl WindowStates {
             ) => {
                 let has_recalled_line = history.walk(step, typed_line);
                 if has_recalled_line {
-                    prompts::apply_typed_filter(cx);
+                    dialogs::apply_typed_filter(cx);
                 }
             }
             (Overlay::Propose(typed_line), OverlayInput::Confirm) => {
                 let text = typed_line.value().to_owned();
-                prompts::confirm_proposal(cx, text);
+                dialogs::confirm_proposal(cx, text);
             }
 
             (Overlay::Filter(typed_line), OverlayInput::EditLine(edit)) => {
                 edit.apply_to(typed_line);
-                prompts::apply_typed_filter(cx);
+                dialogs::apply_typed_filter(cx);
             }
             (Overlay::Filter(_), OverlayInput::Confirm) => cx.view.overlay = None,
 
-            (Overlay::Partition(_), OverlayInput::Confirm) => prompts::confirm_partition(cx),
+            (Overlay::Partition(_), OverlayInput::Confirm) => dialogs::confirm_partition(cx),
             (Overlay::Partition(_), OverlayInput::ClickServer(id)) => {
-                prompts::move_server_into_partition_group(cx, id);
+                dialogs::move_server_into_partition_group(cx, id);
             }
 
-            (Overlay::Link { .. }, OverlayInput::ClickServer(id)) => prompts::confirm_link_prompt(cx, id),
+            (Overlay::Link { .. }, OverlayInput::ClickServer(id)) => dialogs::confirm_link_prompt(cx, id),
 
             (Overlay::Messages(list), OverlayInput::MoveSelection(step)) => list.step(cluster, step),
             (Overlay::Messages(_), OverlayInput::ClickServer(id)) => {
