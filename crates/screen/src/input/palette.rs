@@ -32,7 +32,7 @@ use self::scope::commands_for_machine;
 use super::keymap;
 use crate::cluster::story::Step;
 #[expect(deprecated, reason = "released paths stay")]
-pub use crate::released::palette::{Context, complete, enter, open, parse, refresh};
+pub use crate::released::palette::{Context, Entered, complete, enter, open, parse, refresh};
 use crate::state::action::{Action, Question};
 use crate::state::intent::{PaletteIntent, TypedLine};
 use crate::state::prompt::{LINE_BREAK_MARK, SEVERAL_LINES_ERROR};
@@ -186,15 +186,6 @@ pub(crate) fn complete_typed_line(palette: &mut Palette, scope: &CommandScope<'_
         palette.input = Input::new(strip_placeholders(&row.words).to_owned());
         refresh_candidates(palette, scope);
     }
-}
-
-/// What Enter does.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Entered {
-    /// Runs this action.
-    Run(Action),
-    /// Nothing yet: the line is incomplete or wrong.
-    Stay,
 }
 
 /// Handles Enter: returns the selected candidate to run, or else the typed line, but never a guess.

@@ -7,7 +7,7 @@ use raft_simulator::playground::ClusterView;
 
 use crate::cluster::position::Journey;
 use crate::describe::command_prefix::CommandPrefix;
-use crate::input::palette::{self, CommandScope, Entered};
+use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette};
@@ -71,6 +71,16 @@ pub fn refresh(palette: &mut Palette, context: &Context<'_>) {
 #[deprecated = "give `Action::Complete` to `App::update`"]
 pub fn complete(palette: &mut Palette, context: &Context<'_>) {
     palette::complete_typed_line(palette, &context.into());
+}
+
+/// What Enter does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[deprecated = "give `Action::Confirm` to `App::update`"]
+pub enum Entered {
+    /// Runs this action.
+    Run(Action),
+    /// Nothing yet: the line is incomplete or wrong.
+    Stay,
 }
 
 /// Runs the selected candidate, or else the typed line. Never runs a guess.
