@@ -597,6 +597,11 @@ impl Crate {
     }
 }
 
+fn screen_crate() -> &'static Crate {
+    let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
+    screen.expect("the screen has its row")
+}
+
 /// Fails if there are findings, and prints each on its own line.
 #[track_caller]
 fn assert_none(findings: &[String]) {
@@ -721,8 +726,7 @@ fn modules_use_no_forbidden_names() {
 #[ignore = "slow; ./check runs it"]
 fn screen_modules_import_only_lower_layers() {
     let place = |module: &str| SCREEN.iter().position(|folder| *folder == module);
-    let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
-    let screen = screen.expect("the screen has its row");
+    let screen = screen_crate();
     let mut findings = Vec::new();
     for source in screen.sources() {
         let name = screen.name(source);
@@ -757,8 +761,7 @@ fn screen_modules_import_only_lower_layers() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn panes_and_levels_read_no_trace_events() {
-    let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
-    let screen = screen.expect("the screen has its row");
+    let screen = screen_crate();
 
     let mut findings = Vec::new();
     for source in screen.sources() {
@@ -788,8 +791,7 @@ fn panes_do_not_ask_for_the_course() {
         is_course_panel || path == ["draw"] || path == ["hosts", "page"]
     };
 
-    let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
-    let screen = screen.expect("the screen has its row");
+    let screen = screen_crate();
     let mut findings = Vec::new();
     for source in screen.sources() {
         let draws = ["draw", "export", "hosts::page"].map(|module| is_within(&source.module_path(), module));

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::source::Source;
-use super::{CRATES, assert_none, is_within};
+use super::{assert_none, is_within, screen_crate};
 
 /// Each part, lowest first, with the other parts that it may use. The remaining modules of `app` make up
 /// `App` itself and its callers, and may use all parts.
@@ -27,11 +27,6 @@ const PARTS: [(&str, &[&str]); 6] = [
 
 /// For each module, the modules that it uses.
 type ModuleGraph = BTreeMap<String, BTreeSet<String>>;
-
-fn screen_sources() -> &'static [Source] {
-    let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
-    screen.expect("the screen has its row").sources()
-}
 
 /// Returns the node of the graph that contains a path in `app`, e.g. `keys` or `handlers::travel`.
 ///
@@ -108,7 +103,7 @@ fn find_modules_in_cycles(graph: &ModuleGraph) -> Vec<String> {
 fn each_part_of_the_app_uses_only_its_lower_parts() {
     let mut findings = Vec::new();
     for (part, may_use) in PARTS {
-        let sources = screen_sources().iter();
+        let sources = screen_crate().sources().iter();
         let sources: Vec<_> = sources
             .filter(|source| is_within(&source.module_path(), part))
             .collect();
@@ -139,7 +134,7 @@ fn each_part_of_the_app_uses_only_its_lower_parts() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn the_modules_of_the_app_form_no_cycle() {
-    let graph = build_module_graph(screen_sources());
+    let graph = build_module_graph(screen_crate().sources());
     assert!(graph["keys"].contains("dispatch"), "a call was missed");
     assert!(
         graph["dispatch"].contains("handlers::travel"),
@@ -151,7 +146,8 @@ fn the_modules_of_the_app_form_no_cycle() {
 
 /// Returns the number of a type's methods in each file that has some.
 fn count_methods_by_file(type_name: &str) -> Vec<usize> {
-    let counts = screen_sources()
+    let counts = screen_crate()
+        .sources()
         .iter()
         .map(|source| source.methods_of(type_name).len());
     counts.filter(|count| *count > 0).collect()
