@@ -1,4 +1,4 @@
-//! What the tests of the program add to the screen's driver: a student's start, and scripts.
+//! Extends the screen's test driver with a student's start options, and with scripts.
 
 use std::path::Path;
 use std::sync::Arc;

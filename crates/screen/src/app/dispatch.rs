@@ -64,7 +64,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Calls the handler of an intent, unless the state machine or the kind of cluster rules it out.
-    /// An intent that needs the past of an opened save is dropped while that is still being recovered.
+    /// An intent that needs the past of an opened save is dropped during the recovery.
     pub(super) fn dispatch(&mut self, intent: PaletteIntent) {
         let cx = &mut self.workspace;
         if let Some(refusal) = guards::find_refusal(cx, &intent) {

@@ -25,7 +25,7 @@ use crate::state::view::Overlay;
 #[derive(Default)]
 pub(crate) struct WindowStates {
     open_dialog: OpenDialogState,
-    /// True while the save dialog suggests the name of the earlier save, and the user has not edited it.
+    /// True while the save dialog suggests the earlier save's name, and the user hasn't edited it.
     is_name_offered: bool,
     /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen step.
     explanation: Option<RowExplanation>,

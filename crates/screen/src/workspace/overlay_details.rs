@@ -1,4 +1,4 @@
-//! What handlers must record about a window that they open. [`Overlay`] has no room for it,
+//! Details of the open window that handlers must set. [`Overlay`] has no room for them,
 //! because that type is released and can't grow.
 
 use raft_simulator::playground::{BranchId, Moment};

@@ -186,7 +186,7 @@ impl Learner {
         toast.map(|toast| toast.text).unwrap_or_default()
     }
 
-    /// Returns the error on the screen, or an empty string if there is none.
+    /// Returns the error on the screen. The string is empty if no error is shown.
     pub(crate) fn error(&self) -> &str {
         match &self.app.scene().view.toast {
             Some(toast) if toast.is_error => &toast.text,

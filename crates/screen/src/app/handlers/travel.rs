@@ -154,7 +154,7 @@ pub(crate) fn find_next_visible_story_line<W: Playable>(cx: &Workspace<W>) -> Op
     cx.session.story().shown_next(next_line, Step::Forward)
 }
 
-/// Goes to the previous or the next mark on the timeline. If there is none, goes to the
+/// Goes to the previous or the next mark on the timeline. Without such a mark, goes to the
 /// beginning or the end of the run.
 pub(crate) fn go_to_adjacent_mark<W: Playable>(cx: &mut Workspace<W>, step: Step) {
     let is_at_beginning = cx.session.here().is_none();

@@ -93,7 +93,7 @@ impl Navigator {
     }
 }
 
-/// Returns the user's answer to a question, or an empty string if there is none.
+/// Returns the user's answer to a question, or an empty string if it is unanswered.
 fn current_answer<W: Playable>(cx: &Workspace<W>, question_number: usize) -> String {
     match homework::find_question(cx, question_number) {
         Some(question) => question.answer.clone(),

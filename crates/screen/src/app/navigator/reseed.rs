@@ -54,8 +54,8 @@ impl Navigator {
         report_restart(cx, open_result, &format!("with seed {seed}"), was_in_data_folder);
     }
 
-    /// Opens the initial state of the run again, with another seed. `scene` names the included
-    /// scene that the run began with, if any.
+    /// Opens the initial state of the run again, with another seed. If the run began with an
+    /// included scene, `scene` is its name.
     fn reopen_with_seed<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,

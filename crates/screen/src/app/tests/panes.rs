@@ -1,4 +1,4 @@
-//! What the panes show, and how they share the screen.
+//! The contents of the panes, and their layout.
 
 mod clients;
 mod deciding;

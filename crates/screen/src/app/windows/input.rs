@@ -46,7 +46,7 @@ impl LineEdit<'_> {
     }
 }
 
-/// What a window or the mouse asks the dispatcher to do next.
+/// A request from a window or the mouse to the dispatcher.
 #[must_use]
 pub(crate) enum FollowUp {
     /// Dispatches the action of a clicked key.

@@ -123,7 +123,7 @@ impl WindowStates {
         ControlFlow::Break(None)
     }
 
-    /// Edits the text of the help's search, and searches again. Begins a search if there is none.
+    /// Edits the text of the help's search, and searches again. The first edit begins the search.
     fn edit_help_search<W: Playable>(&mut self, cx: &mut Workspace<W>, edit: LineEdit<'_>) {
         let mut previous_search = self.search.take().unwrap_or_default();
         edit.apply_to(&mut previous_search.input);
