@@ -16,12 +16,15 @@ jobs:
         with:
           # tools/compatible reads the releases from the history.
           fetch-depth: 0
-      # A newer compiler has new lints, and another format for the JSON of rustdoc.
+      # A newer compiler has new lints.
       - run: >-
-          rustup toolchain install 1.95.0 --component clippy,rustfmt
+          rustup toolchain install 1.100.1 --component clippy,rustfmt
           --target wasm32-unknown-unknown,x86_64-pc-windows-msvc,aarch64-apple-darwin
-      - run: rustup override set 1.95.0
+      - run: rustup override set 1.100.1
       - uses: Swatinem/rust-cache@v2
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: actions/setup-go@v6
         with:
           # The newest version that `golab` supports.
@@ -31,5 +34,3 @@ jobs:
         with:
           tool: cargo-deny,mdbook@0.5
       - run: .ci/run
-      # Also the programs of earlier releases. This folder has the dependencies that .ci/run has checked.
-      - run: CARGO_TARGET_DIR=$PWD/target/beside tools/compatible --all

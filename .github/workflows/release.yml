@@ -1,4 +1,4 @@
-# Makes a release for each tag such as v0.1.10. A system that fails does not hold back the others.
+# Makes a release for each tag such as v0.2.0. A system that fails does not hold back the others.
 name: Release
 
 on:

@@ -295,9 +295,9 @@ fn time_travel_gives_the_same_runs_with_and_without_dumps() {
     let ends = jumps(&with);
     assert!(used.exists(), "no program was restored");
     std::fs::remove_file(&used).expect("it exists");
-    assert!(ends == jumps(&without));
+    assert_eq!(ends, jumps(&without));
     assert!(!used.exists());
-    assert!(ends[0] == branch(&mut long_run(&with), "1"));
+    assert_eq!(ends[0], branch(&mut long_run(&with), "1"));
 }
 
 #[test]

@@ -131,7 +131,7 @@ fn only_the_oldest_overwritten_values_give_way_to_slow_readers() {
         stream.read_to_string(&mut answer).unwrap();
         let (head, body) = answer.split_once("\r\n\r\n").unwrap();
         assert!(head.contains(&format!("content-length: {LENGTH}")), "{head}");
-        assert!(body == letter.to_string().repeat(body.len()));
+        assert_eq!(body, letter.to_string().repeat(body.len()));
         body.len() == LENGTH
     };
 
@@ -191,5 +191,8 @@ fn page_serves_a_hall_also_after_too_many_visitors() {
         .unwrap()
         .into_body()
         .into_reader();
-    assert!(std::io::read_to_string(flate2::read::GzDecoder::new(packed)).unwrap() == page);
+    assert_eq!(
+        std::io::read_to_string(flate2::read::GzDecoder::new(packed)).unwrap(),
+        page
+    );
 }

@@ -231,7 +231,10 @@ fn backup_and_recovered_folder_found_new_clusters() {
             site.json("live", "/members")["cluster"]
         );
         site.add(joiner, &site.join(name));
-        assert!(site.ask(joiner, "GET /kv/x", "") == (200, old.clone(), large.clone()));
+        assert_eq!(
+            site.ask(joiner, "GET /kv/x", ""),
+            (200, old.clone(), large.clone())
+        );
         // The old cluster may have had another value at index 1000.
         let wait = |after| site.ask(joiner, &format!("GET /kv/x?wait=0&after={after}"), "").0;
         assert_eq!(

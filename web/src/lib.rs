@@ -254,10 +254,10 @@ impl Lab {
             app.take_navigation();
         }
 
-        let terminal = Terminal::new(TestBackend::new(options.columns, options.rows));
+        let Ok(terminal) = Terminal::new(TestBackend::new(options.columns, options.rows));
         let mut lab = Self {
             app,
-            terminal: terminal.map_err(|error| error.to_string())?,
+            terminal,
             painter: PagePainter::default(),
             help: keymap::help(),
             theme: options.theme,

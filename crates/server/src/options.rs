@@ -15,7 +15,7 @@ use crate::wire::{self, Versions};
 
 /// Bounds of the timers. With shorter ones, a server would do nothing else.
 const SHORTEST_TIMER: Duration = Duration::from_millis(1);
-const LONGEST_TIMER: Duration = Duration::from_secs(365 * 24 * 3600);
+const LONGEST_TIMER: Duration = Duration::from_hours(365 * 24);
 
 const MEMORY_MIN: u64 = 1 << 20;
 

@@ -38,7 +38,7 @@ fn find_parent(process: Pid) -> Option<Pid> {
     const REMOVE_DEAD_PROCESSES: bool = false;
 
     let child = sysinfo::Pid::from_u32(process.as_raw().try_into().ok()?);
-    let mut system = System::new();
+    let mut system = System::new().ok()?;
     system.refresh_processes_specifics(
         ProcessesToUpdate::Some(&[child]),
         REMOVE_DEAD_PROCESSES,

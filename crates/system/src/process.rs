@@ -102,7 +102,7 @@ pub fn memory_of(process_id: u32) -> Option<u64> {
     let pid = Pid::from_u32(process_id);
     let only_memory = ProcessRefreshKind::nothing().without_tasks().with_memory();
 
-    let mut system = System::new();
+    let mut system = System::new().ok()?;
     system.refresh_processes_specifics(
         ProcessesToUpdate::Some(&[pid]),
         REMOVE_DEAD_PROCESSES,

@@ -24,7 +24,7 @@ fn mentions_in(text: &str) -> Vec<Mention<'_>> {
     let mut mentions = Vec::new();
     for prose in text.split("```").step_by(2) {
         let pieces: Vec<&str> = prose.split('`').skip(1).collect();
-        for pair in pieces.chunks_exact(2) {
+        for pair in pieces.as_chunks::<2>().0 {
             let code = pair[0];
             let following_text = pair[1];
             let link = following_text

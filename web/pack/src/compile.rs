@@ -24,6 +24,8 @@ pub(crate) fn compile_modules(root: &Path, profile: &str) -> Result<PathBuf, Box
     let output = command_for_tool("CARGO", "cargo")
         .current_dir(root)
         .args(["build", "--locked", "--profile", profile, "--target", TARGET])
+        // The `cargo run` of this program has checked the version, unless web/build has told it not to.
+        .arg("--ignore-rust-version")
         .args(["--package", "raft-play-web", "--package", "raft-play-unpack"])
         .arg("--message-format=json-render-diagnostics")
         .args(build_std_option)

@@ -137,8 +137,9 @@ impl Spreadsheet {
 fn detect_delimiter(text: &str) -> u8 {
     let header_line = text.trim_start().lines().next().unwrap_or_default();
     let count_in_header = |delimiter: &u8| header_line.matches(char::from(*delimiter)).count();
-    [b'\t', b';', b',']
-        .into_iter()
+    b"\t;,"
+        .iter()
+        .copied()
         .max_by_key(count_in_header)
         .unwrap_or(b',')
 }

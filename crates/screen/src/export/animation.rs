@@ -104,7 +104,7 @@ pub(crate) fn record_animation_with_slide<W: Playable>(
     format: Format,
 ) -> Result<String, String> {
     session.replay(&[], shot.from, 0)?;
-    let mut recorder = FrameRecorder::new(shot, slide, format)?;
+    let mut recorder = FrameRecorder::new(shot, slide, format);
     let mut view = view_for_recording(&shot.view);
     view.violation = session.violation();
     recorder.draw_and_append_picture(&session, &mut view, LINE_FRAMES)?;
@@ -188,11 +188,11 @@ enum AnimationOutput {
 }
 
 impl<'a> FrameRecorder<'a> {
-    fn new(shot: &Shot, slide: Option<&'a ShownSlide>, format: Format) -> Result<Self, String> {
+    fn new(shot: &Shot, slide: Option<&'a ShownSlide>, format: Format) -> Self {
         let width = shot.size.width;
         // The key bar is cut off later, and at least one row must remain.
         let height = shot.size.height.max(2);
-        let terminal = Terminal::new(TestBackend::new(width, height)).map_err(|error| error.to_string())?;
+        let Ok(terminal) = Terminal::new(TestBackend::new(width, height));
 
         let (background, foreground) = default_colours_for_theme(shot.view.theme);
         let output = match format {
@@ -205,13 +205,13 @@ impl<'a> FrameRecorder<'a> {
             "a shorter part, a higher speed, or only the steps"
         };
 
-        Ok(Self {
+        Self {
             slide,
             terminal,
             recorded_frames: 0,
             shortening_advice,
             output,
-        })
+        }
     }
 
     /// Draws the session's current moment, and appends the picture for `frame_count` frames.
@@ -238,10 +238,10 @@ impl<'a> FrameRecorder<'a> {
             slide: self.slide,
             ..FrameInput::from_session(session, view)
         };
-        let drawn = self.terminal.draw(|canvas| draw_frame(&frame, &[], &[], canvas));
+        let Ok(drawn) = self.terminal.draw(|canvas| draw_frame(&frame, &[], &[], canvas));
 
         // A recording has no keys, so the key bar in the last row is left out.
-        let mut picture = drawn.map_err(|error| error.to_string())?.buffer.clone();
+        let mut picture = drawn.buffer.clone();
         picture.resize(Rect {
             height: picture.area.height - 1,
             ..picture.area

@@ -320,7 +320,7 @@ fn a_lecture_puts_no_markup_and_no_address_into_a_page() {
 
             // Splitting at quotes gives pairs: text that ends in an attribute name, and its value.
             let parts: Vec<&str> = tag.split('"').collect();
-            for pair in parts.chunks_exact(2) {
+            for pair in parts.as_chunks::<2>().0 {
                 let attribute = pair[0].rsplit(' ').next().unwrap();
                 assert!(!attribute.starts_with("on"), "{tag}");
                 assert!(

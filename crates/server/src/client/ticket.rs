@@ -10,6 +10,7 @@ use raft_consensus::ChangeRefusal;
 use raft_consensus::types::{LogIndex, NodeId, SessionId};
 
 use crate::client::error::AskError;
+use crate::client::waiting::{block_on, block_with_timeout};
 use crate::node::ClientAnswer;
 
 /// The future answer to a request. Await it, or block with [`wait`](Self::wait). Dropping it does
@@ -22,7 +23,7 @@ use crate::node::ClientAnswer;
 #[derive(Debug)]
 #[must_use = "the request can fail, and only the ticket reports it"]
 pub struct Ticket<T> {
-    receiver: oneshot::Receiver<ClientAnswer>,
+    receiver: oneshot::AsyncReceiver<ClientAnswer>,
     /// Extracts the result from the answer. Returns `None` for a failure, or an answer of another kind.
     read: fn(&ClientAnswer) -> Option<T>,
 }
@@ -65,7 +66,10 @@ impl<T> Ticket<T> {
         receiver: oneshot::Receiver<ClientAnswer>,
         read: fn(&ClientAnswer) -> Option<T>,
     ) -> Self {
-        Self { receiver, read }
+        Self {
+            receiver: receiver.into_future(),
+            read,
+        }
     }
 
     /// Blocks until the answer arrives.
@@ -75,8 +79,7 @@ impl<T> Ticket<T> {
     /// Returns an error if the request failed or the server has stopped. See [`AskError`] for what
     /// to do.
     pub fn wait(self) -> Result<T, AskError> {
-        let reply = self.receiver.recv().map_err(|_| AskError::Stopped)?;
-        to_result(reply, self.read)
+        block_on(self)
     }
 
     /// Blocks until the answer arrives, for up to `timeout`. After that, returns the ticket in `Err`, so that
@@ -85,12 +88,8 @@ impl<T> Ticket<T> {
     /// # Errors
     ///
     /// The inner error is the same as for [`wait`](Self::wait).
-    pub fn wait_timeout(self, timeout: Duration) -> Result<Result<T, AskError>, Self> {
-        match self.receiver.recv_timeout(timeout) {
-            Ok(reply) => Ok(to_result(reply, self.read)),
-            Err(oneshot::RecvTimeoutError::Disconnected) => Ok(Err(AskError::Stopped)),
-            Err(oneshot::RecvTimeoutError::Timeout) => Err(self),
-        }
+    pub fn wait_timeout(mut self, timeout: Duration) -> Result<Result<T, AskError>, Self> {
+        block_with_timeout(timeout, &mut self).ok_or(self)
     }
 }
 
@@ -178,7 +177,6 @@ mod tests {
     use raft_consensus::TransferRefusal;
 
     use super::*;
-    use crate::client::waiting::block_on;
     use crate::machine::SessionRefusal;
 
     /// Checks each way to wait for a ticket. Without an answer, the server drops the request.
@@ -202,6 +200,19 @@ mod tests {
             expected
         );
         assert_eq!(block_on(ticket()).unwrap_err(), expected);
+    }
+
+    /// A runtime's timeout polls a ticket, and leaves it to its owner.
+    #[test]
+    fn a_polled_ticket_can_still_block() {
+        let (sender, receiver) = oneshot::channel();
+        let mut ticket = Ticket::new(receiver, as_transfer_started);
+        let first_poll = Pin::new(&mut ticket).poll(&mut Context::from_waker(std::task::Waker::noop()));
+        assert!(first_poll.is_pending());
+
+        let ticket = ticket.wait_timeout(Duration::from_millis(1)).unwrap_err();
+        sender.send(ClientAnswer::TransferStarted).unwrap();
+        assert_eq!(ticket.wait(), Ok(()));
     }
 
     #[test]

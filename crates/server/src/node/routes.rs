@@ -19,7 +19,7 @@ use raft_consensus::types::{
 use serde::{Deserialize, Serialize};
 
 /// Greatest stored age. Older routes count as this old, so that ages stay small.
-const MAX_AGE: Duration = Duration::from_secs(24 * 3600);
+const MAX_AGE: Duration = Duration::from_hours(24);
 
 /// Maximum number of routes to others in a table.
 pub const ROUTES_MOST: usize = 256;

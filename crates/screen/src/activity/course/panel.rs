@@ -106,15 +106,14 @@ fn build_step_panel(
     set_heading_and_part_number(activity, &mut panel);
 
     // The text, and the effect of `Enter`.
-    let enter_label;
-    if has_deviated {
+    let enter_label = if has_deviated {
         let notice = "You are trying something of your own. You can return at any time.";
         panel.paragraphs = vec![ParagraphKind::Hint.paragraph(notice)];
-        enter_label = Some("Return to the step");
+        Some("Return to the step")
     } else {
         panel.paragraphs = build_step_paragraphs(activity);
-        enter_label = enter_button_label(activity);
-    }
+        enter_button_label(activity)
+    };
     if activity.shows_hint {
         panel
             .paragraphs

@@ -145,7 +145,7 @@ fn unfinished_task_survives_quitting_and_other_clusters() {
     let mut other = home.start_screen(Opening::New(Some(3), Some(1)), None);
     run_for_seconds(&mut other, 1);
     other.save_last().unwrap();
-    assert!(home.load_save("last").scene().snapshot.nodes.len() == 3);
+    assert_eq!(home.load_save("last").scene().snapshot.nodes.len(), 3);
     assert_task_continues(&mut home.load_save("unfinished-two-down"), saved_hash);
 
     // Another attempt does not replace the first one. Continuing it does.

@@ -81,11 +81,9 @@ impl SegmentHeader {
             last.index.number(),
             tail.len() as u64,
         ];
-        for (slot, number) in bytes[FIELDS_OFFSET..CHECKSUM_OFFSET]
-            .chunks_exact_mut(size_of::<u64>())
-            .zip(fields)
-        {
-            slot.copy_from_slice(&number.to_le_bytes());
+        let (slots, _) = bytes[FIELDS_OFFSET..CHECKSUM_OFFSET].as_chunks_mut();
+        for (slot, number) in slots.iter_mut().zip(fields) {
+            *slot = number.to_le_bytes();
         }
 
         let fixed_checksum = crc32c::crc32c(&bytes[..CHECKSUM_OFFSET]);

@@ -127,7 +127,7 @@ fn time_pauses_when_a_note_advances_automatically() {
     };
     keyboard.press("Space").wait(20_000);
     assert_eq!(view(&keyboard), (1, Pace::Paused));
-    assert!(keyboard.app.scene().snapshot.leaders().len() == 1);
+    assert_eq!(keyboard.app.scene().snapshot.leaders().len(), 1);
     keyboard.press("Space");
     assert_eq!(view(&keyboard), (1, Pace::Running));
 }

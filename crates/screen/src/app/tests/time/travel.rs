@@ -435,7 +435,7 @@ fn stopping_a_comparison_leaves_the_session_unchanged() {
         keyboard.toast()
     );
     assert_eq!(asked.get(), 1, "what is stopped does not ask again");
-    assert!(state(&keyboard) == before);
+    assert_eq!(state(&keyboard), before);
     keyboard.app.watch(Watcher::default());
     keyboard.type_command("compare b1");
     assert_eq!(shown_comparison(&keyboard).at(), before.1);
