@@ -6,6 +6,7 @@ mod interfaces;
 mod own_store;
 mod prompts;
 mod teaching;
+mod typed_fields;
 
 use std::fs;
 use std::path::Path;
@@ -220,7 +221,9 @@ fn share_codes_open_the_same_run_or_warn() {
             fs::read_to_string(&file).unwrap().split('&').next().unwrap(),
         );
         let is_first = file.contains("47f7401");
-        assert_eq!(screen.error().is_empty(), !is_first, "{}", screen.error());
+        // The task in that code has logs that Raft can't reach.
+        let has_warning = is_first || file.ends_with("task-with-answers.txt");
+        assert_eq!(!screen.error().is_empty(), has_warning, "{}", screen.error());
         if is_first {
             // Its codes contain no state, and its servers did not repeat forwarded requests.
             expected["shows"]
@@ -488,7 +491,8 @@ fn saves_open_by_composed_and_decomposed_names() {
 fn clusters_restart_twice_from_released_library_folders() {
     for (file, expected) in stored("library-dirs", "tar.gz") {
         // These have state machines of their own, in the modules of the same names.
-        if file.ends_with("answers.tar.gz") || file.ends_with("handle.tar.gz") {
+        let own_machines = ["answers.tar.gz", "handle.tar.gz", "typed-fields.tar.gz"];
+        if own_machines.iter().any(|name| file.ends_with(name)) {
             continue;
         }
 

@@ -105,10 +105,7 @@ fn follow(name: &str) {
 }
 
 /// The commands in the previous release's manual whose output differs on purpose. Their exit codes stay.
-const REWORDED: &[&str] = &[
-    // A follower catches up when its entries arrive.
-    "raft-play run --nodes 3 --do 'loss 10%' --do 'write x=1' --do status --story",
-];
+const REWORDED: &[&str] = &[];
 
 #[test]
 #[ignore = "it needs the history of the repository; tools/long-tests runs it"]

@@ -209,7 +209,11 @@ fn slides_keep_their_words_and_hide_their_notes() {
         };
 
         let (code, checked) = raft_play(empty_folder(), &["check", &file]);
-        assert!(code == 0 && !checked.contains("remark"), "{checked}");
+        assert_eq!(code, 0, "{checked}");
+        assert!(
+            expected["has_remarks"] == true || !checked.contains("remark"),
+            "{checked}"
+        );
         assert_shows(&report(empty_folder(), &["run", &file]), &expected["ends"], "");
 
         let hidden = texts(&expected["hidden"]);
@@ -223,10 +227,41 @@ fn slides_keep_their_words_and_hide_their_notes() {
                 .unwrap();
             assert_audience_sees(&mut screen, folder.path(), slide, &hidden);
 
-            let link = format!("{}&from={}", link.trim(), slide["from"].as_str().unwrap());
-            let mut screen = Learner::shared(folder.path(), &link);
-            show_place(&mut screen.app, SlideAddress::in_link(&link).unwrap()).unwrap();
+            let mut screen = open_link_at(folder.path(), &link, &slide["from"]);
             assert_audience_sees(&mut screen, folder.path(), slide, &hidden);
+        }
+
+        for number in each(&expected["skipped"]) {
+            let folder = tempfile::tempdir().unwrap();
+            assert_eq!(open_link_at(folder.path(), &link, number).error(), "");
+        }
+    }
+}
+
+/// Opens the link of a lecture at the slide with this number.
+fn open_link_at(folder: &Path, link: &str, number: &Value) -> Learner {
+    let link = format!("{}&from={}", link.trim(), number.as_str().unwrap());
+    let mut screen = Learner::shared(folder, &link);
+    show_place(&mut screen.app, SlideAddress::in_link(&link).unwrap()).unwrap();
+    screen
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn codes_of_lectures_keep_their_slides_when_shared_again() {
+    for (file, expected) in stored("lecture-codes", "txt") {
+        let folder = tempfile::tempdir().unwrap();
+        let stored_link = fs::read_to_string(file).unwrap();
+        let new_link = format!(
+            "#share={}",
+            Learner::shared(folder.path(), stored_link.trim()).code()
+        );
+
+        for link in [stored_link, new_link] {
+            for slide in each(&expected["slides"]) {
+                let mut screen = open_link_at(folder.path(), &link, &slide["from"]);
+                assert_audience_sees(&mut screen, folder.path(), slide, &[]);
+            }
         }
     }
 }
