@@ -118,7 +118,6 @@ mod project {
     mod fuzz_bodies;
     #[cfg(feature = "tui")]
     mod manual;
-    mod public_paths;
     #[cfg(feature = "tui")]
     mod readme;
     #[cfg(feature = "tui")]

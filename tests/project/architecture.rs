@@ -5,7 +5,6 @@
 
 mod app;
 mod document;
-mod released;
 mod source;
 
 use std::collections::BTreeMap;
@@ -13,7 +12,6 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use crate::common::listing::list_visible;
-use released::RELEASED;
 use source::{Source, is_workspace_crate, sources_under};
 
 /// A crate, and the rules for its modules.
@@ -580,7 +578,7 @@ impl Crate {
         static SOURCES: LazyLock<BTreeMap<&str, Vec<Source>>> = LazyLock::new(|| {
             let root = Path::new(env!("CARGO_MANIFEST_DIR"));
             let scan = |row: &Crate| (row.folder, sources_under(&root.join(row.folder).join("src")));
-            CRATES.iter().chain([&released::WEB]).map(scan).collect()
+            CRATES.iter().map(scan).collect()
         });
         &SOURCES[self.folder]
     }
@@ -659,7 +657,7 @@ fn modules_import_only_what_their_layer_allows() {
             for used in source
                 .used_modules()
                 .into_iter()
-                .filter(|used| !RELEASED.contains(&used[0].as_str()))
+                .filter(|used| !["released", "renamed"].contains(&used[0].as_str()))
             {
                 let is_same_layer = is_within(&used, layer.module);
                 let is_allowed = layer.may_use.iter().any(|allowed| is_within(&used, allowed));
