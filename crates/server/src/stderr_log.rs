@@ -3,16 +3,9 @@
 //! Without this, an application that never asks for its server's health would learn of failing snapshots
 //! only from a full disk.
 
-use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::io::{self, Write};
 use std::panic::catch_unwind;
-use std::sync::PoisonError;
-
-/// Names of the types that were already warned about. The set is global, because a client has no server that
-/// could own it.
-#[expect(clippy::disallowed_types, reason = "all threads of the process share it")]
-static WARNED_TYPES: std::sync::Mutex<BTreeSet<&'static str>> = std::sync::Mutex::new(BTreeSet::new());
 
 /// Writes one line, unless the application collects the events of `tracing`.
 pub(crate) fn print_unless_traced(message: impl Display) {
@@ -28,24 +21,6 @@ pub(crate) fn print_unless_traced(message: impl Display) {
         drop(catch_unwind(|| eprint!("{line}")));
     } else {
         drop(io::stderr().write_all(line.as_bytes()));
-    }
-}
-
-/// Logs a warning, with `tracing` or on standard error.
-pub(crate) fn warn(warning: impl Display) {
-    #[cfg(feature = "tracing")]
-    tracing::warn!("{warning}");
-    print_unless_traced(warning);
-}
-
-/// Logs a warning about a type of the application, once in the life of the process.
-pub(crate) fn warn_once_about_type(type_name: &'static str, warning: impl Display) {
-    let is_new = WARNED_TYPES
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
-        .insert(type_name);
-    if is_new {
-        warn(warning);
     }
 }
 

@@ -1,5 +1,6 @@
 //! A `Typed` state machine never loses a write silently, whatever its types are and however they change.
 
+mod attributes;
 mod batches;
 mod changes;
 mod copies;

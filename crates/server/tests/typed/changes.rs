@@ -40,28 +40,12 @@ struct Cached {
     cache: u8,
 }
 
+/// Serde writes this struct as a map.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-struct Statistics {
-    #[serde(skip_deserializing)]
-    hits: u8,
-}
-
-/// Serde writes this struct as a map, so all its fields share one fingerprint. The skipped field `hits`
-/// excuses that fingerprint, and only the texts can reveal another change.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-struct BesideSkippedFields<V> {
+struct BesideUnreadField<V> {
     #[serde(flatten)]
-    statistics: Statistics,
     cached: Cached,
     value: V,
-}
-
-fn beside_skipped_fields<V>(value: V) -> BesideSkippedFields<V> {
-    BesideSkippedFields {
-        statistics: Statistics { hits: 5 },
-        cached: Cached { cache: 5 },
-        value,
-    }
 }
 
 fn is_accepted<V: Value>(value: &V) -> bool {
@@ -75,8 +59,11 @@ fn assert_change_is_refused<V: Value>(original: &'static str, copy: &'static str
     let verdicts = || {
         [
             is_accepted(&value),
-            is_accepted(&(value.clone(), Cached { cache: 5 })),
-            is_accepted(&beside_skipped_fields(value.clone())),
+            is_accepted(&(value.clone(), Cached { cache: 0 })),
+            is_accepted(&BesideUnreadField {
+                cached: Cached { cache: 0 },
+                value: value.clone(),
+            }),
         ]
     };
 
@@ -92,7 +79,6 @@ fn refuses_a_changed_number() {
     assert_change_is_refused::<u8>("12", "21");
 }
 
-/// A field that the type reads and then resets must not pass as a skipped field.
 #[test]
 fn refuses_a_value_that_comes_back_as_its_default() {
     assert_change_is_refused::<u8>("5", "0");
@@ -116,6 +102,8 @@ fn refuses_a_changed_list() {
     assert_change_is_refused::<Vec<u8>>("[1,1,2]", "[1,2,2]");
     assert_change_is_refused::<Vec<u8>>("[1,1]", "[2,2]");
     assert_change_is_refused::<Vec<u8>>("[1,2]", "[1]");
+    assert_change_is_refused::<Vec<u8>>("[1,2]", "[2,1]");
+    assert_change_is_refused::<(Vec<u8>, Vec<u8>)>("([1],[2])", "([1,2],[])");
 }
 
 #[test]
@@ -124,6 +112,7 @@ fn refuses_a_changed_map() {
 
     assert_change_is_refused::<Map>(r#"{"A":1}"#, r#"{"a":1}"#);
     assert_change_is_refused::<Map>(r#"{"a":1,"b":2}"#, r#"{"a":1}"#);
+    assert_change_is_refused::<Map>(r#"{"a":1,"b":2}"#, r#"{"a":2,"b":1}"#);
 
     // The key has the name of a skipped field.
     assert_change_is_refused::<Map>(r#"{"cache":1}"#, r#"{"cache":2}"#);
@@ -169,51 +158,25 @@ enum Either<A, B> {
 }
 
 #[test]
-fn refuses_another_untagged_variant_although_its_content_may_differ() {
+fn refuses_another_untagged_variant_with_the_same_content() {
     fn assert_only_first_is_accepted<V: Value>(content: V) {
         assert!(is_accepted(&Either::<V, V>::First(content.clone())));
         assert!(!is_accepted(&Either::<V, V>::Second(content)));
     }
 
     assert_only_first_is_accepted(Cow::<'static, str>::Borrowed("a"));
-    assert_only_first_is_accepted(Cached { cache: 5 });
+    assert_only_first_is_accepted(Cached { cache: 0 });
 }
 
 #[test]
-fn reordered_collection_excuses_no_change_beside_it() {
-    /// Differences are ordered by the names of their fields.
-    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-    struct Between {
-        a_list: Vec<u8>,
-        b_number: u8,
-        c_list: Vec<u8>,
-    }
+#[expect(clippy::disallowed_types, reason = "users have them in their states")]
+fn refuses_values_that_move_within_a_hash_table() {
+    use std::collections::{HashMap, HashSet};
 
-    let original = "(a_list:[1,2],b_number:1,c_list:[1,2])";
-    for copy in [
-        "(a_list:[2,1],b_number:2,c_list:[1,2])",
-        "(a_list:[1,2],b_number:2,c_list:[2,1])",
-    ] {
-        assert_change_is_refused::<Between>(original, copy);
-    }
-
-    COPY.set("(a_list:[2,1],b_number:1,c_list:[2,1])");
-    assert!(is_accepted(&Misread(ron::from_str::<Between>(original).unwrap())));
-}
-
-#[test]
-fn skipped_field_inside_a_field_excuses_no_change_outside() {
-    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-    struct Outer {
-        inner: BesideSkippedFields<u8>,
-    }
-
-    let inner = beside_skipped_fields(0);
-    let outer = Outer { inner };
-
-    // Both numbers have the same text.
-    assert!(is_accepted(&(outer.clone(), Either::<u8, i64>::First(5))));
-    assert!(!is_accepted(&(outer, Either::<u8, i64>::Second(5))));
+    assert_change_is_refused::<HashMap<u8, u8>>("{1:3,2:4}", "{1:4,2:3}");
+    assert_change_is_refused::<HashSet<Vec<u8>>>("[[1,2]]", "[[2,1]]");
+    assert_change_is_refused::<Vec<HashSet<u8>>>("[[1],[2]]", "[[2],[1]]");
+    assert_change_is_refused::<HashMap<u8, Point>>("{1:(x:1,y:0),2:(x:2,y:0)}", "{1:(x:2,y:0),2:(x:1,y:0)}");
 }
 
 /// The server stores whatever it can read from a snapshot, and then discards the log.

@@ -174,7 +174,10 @@ enum Overlapping {
 fn a_value_that_would_be_read_as_a_shorter_one_is_refused() {
     round_trip(&Overlapping::Short { first: 1 }).unwrap();
     let refusal = round_trip(&Overlapping::Long { first: 1, second: 2 }).unwrap_err();
-    assert!(refusal.contains("Overlapping` loses fields"), "{refusal}");
+    assert!(
+        refusal.contains("Overlapping` would come back as another variant, in the field `second`"),
+        "{refusal}"
+    );
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -287,48 +290,9 @@ fn reads_a_text_with_many_escapes_quickly() {
 }
 
 #[test]
-fn another_order_and_a_derived_field_are_no_change() {
-    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-    struct Cached {
-        #[serde(skip_deserializing)]
-        cache: Option<Node>,
-        others: Others,
-        number: f64,
-        #[serde(serialize_with = "join", deserialize_with = "split")]
-        words: HashSet<String>,
-    }
-
-    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-    struct Others {
-        #[serde(flatten)]
-        all: HashMap<String, u8>,
-    }
-
-    fn join<S: serde::Serializer>(words: &HashSet<String>, serializer: S) -> Result<S::Ok, S::Error> {
-        words
-            .iter()
-            .cloned()
-            .collect::<Vec<_>>()
-            .join(",")
-            .serialize(serializer)
-    }
-
-    fn split<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<HashSet<String>, D::Error> {
-        Ok(String::deserialize(deserializer)?
-            .split(',')
-            .map(str::to_owned)
-            .collect())
-    }
-
-    let all = (0..20).map(|key| (key.to_string(), key)).collect();
-    let cached = Cached {
-        cache: Some(Node { next: None }),
-        others: Others { all },
-        number: -f64::NAN,
-        words: (0..20).map(|word| word.to_string()).collect(),
-    };
-    let command = Typed::<Cell<Cached>>::encode(&cached).unwrap();
-    assert_eq!(Typed::<Cell<Cached>>::substitute_for(&command), None);
+fn a_nan_comes_back_as_a_nan() {
+    let command = Typed::<Cell<f64>>::encode(&-f64::NAN).unwrap();
+    assert!(Typed::<Cell<f64>>::decode(&command).unwrap().is_nan());
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

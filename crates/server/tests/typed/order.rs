@@ -14,7 +14,7 @@ use std::time::Duration;
 use proptest::prelude::*;
 use raft_server::machine::Typed;
 use raft_server::{Machine, Server};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::encoding::round_trip;
 use super::handle_of;
@@ -84,7 +84,6 @@ prop_compose! {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
-    /// A server's own check ignores order, so only `==` can see a difference.
     #[test]
     fn nested_collections_come_back_equal_and_keep_their_bytes(value in nested()) {
         let snapshot = round_trip(&value).unwrap();
@@ -144,4 +143,82 @@ fn a_slice_of_sets_keeps_its_order_after_a_snapshot_and_a_restart() {
     cluster.shutdown();
 
     assert_eq!(read_rooms(&start().servers()[0]), rooms);
+}
+
+/// A user's collections, which keep the order of insertion.
+mod ordered {
+    use serde::{Deserialize, Serialize, Serializer};
+
+    #[derive(Clone, Debug, PartialEq, Deserialize)]
+    #[serde(transparent)]
+    pub struct HashSet<T>(pub Vec<T>);
+
+    impl<'a, T> IntoIterator for &'a HashSet<T> {
+        type Item = &'a T;
+        type IntoIter = std::slice::Iter<'a, T>;
+
+        fn into_iter(self) -> Self::IntoIter {
+            self.0.iter()
+        }
+    }
+
+    impl<T: Serialize> Serialize for HashSet<T> {
+        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+            serializer.collect_seq(self)
+        }
+    }
+
+    impl<T> HashSet<T> {
+        #[expect(dead_code, reason = "Clippy asks for it beside `IntoIterator`")]
+        fn iter(&self) -> std::slice::Iter<'_, T> {
+            self.0.iter()
+        }
+    }
+}
+
+#[test]
+fn a_type_with_the_name_of_a_hash_table_keeps_its_order() {
+    let queue = ordered::HashSet(["zoe", "ann"].map(String::from).into());
+    assert_eq!(round_trip(&queue).unwrap(), br#"Some(["zoe","ann"])"#);
+}
+
+#[test]
+fn a_hash_table_that_is_written_through_its_iterator_is_sorted() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct Pairs(#[serde(serialize_with = "write_pairs", deserialize_with = "read_pairs")] HashMap<u8, u8>);
+
+    fn write_pairs<S: Serializer>(map: &HashMap<u8, u8>, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(map.iter().map(|(key, value)| [*key, *value]))
+    }
+
+    fn read_pairs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<HashMap<u8, u8>, D::Error> {
+        Ok(Vec::deserialize(deserializer)?.into_iter().collect())
+    }
+
+    let snapshot = round_trip(&Pairs((1..7).map(|key| (key, 0)).collect())).unwrap();
+    assert_eq!(snapshot, b"Some(([(1,0),(2,0),(3,0),(4,0),(5,0),(6,0)]))");
+}
+
+#[test]
+fn a_map_that_would_come_back_in_another_order_is_refused() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct Ranking {
+        #[serde(serialize_with = "write_map", deserialize_with = "read_map")]
+        places: Vec<(u8, u8)>,
+    }
+
+    fn write_map<S: Serializer>(pairs: &[(u8, u8)], serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(pairs.iter().copied())
+    }
+
+    fn read_map<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<(u8, u8)>, D::Error> {
+        Ok(BTreeMap::deserialize(deserializer)?.into_iter().collect())
+    }
+
+    let places = vec![(2, 0), (1, 0)];
+    let refusal = round_trip(&Ranking { places }).unwrap_err();
+    assert!(
+        refusal.contains("another order, in the field `places`"),
+        "{refusal}"
+    );
 }

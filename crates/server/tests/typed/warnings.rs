@@ -2,7 +2,6 @@
 //!
 //! Each test runs its scenario in a child process, and reads the standard error of that process.
 
-use std::borrow::Cow;
 use std::process::Command;
 use std::time::Duration;
 
@@ -94,49 +93,5 @@ fn prints_why_a_server_has_stopped() {
     check_printed_lines(scenario, |lines| {
         assert!(lines[0].starts_with("raft-server: S1 has stopped"), "{lines:?}");
         assert!(lines[0].contains("no such user") && lines[0].contains("skipping"));
-    });
-}
-
-#[derive(Debug, Default, Serialize, Deserialize)]
-struct Bookings {
-    #[serde(flatten)]
-    statistics: Statistics,
-}
-
-#[derive(Debug, Default, Serialize, Deserialize)]
-struct Statistics {
-    #[serde(skip_deserializing)]
-    requests: u64,
-}
-
-impl Machine for Bookings {
-    type Command = Cow<'static, str>;
-    type Answer = Cow<'static, str>;
-
-    fn apply(&mut self, _: Self::Command) -> Self::Answer {
-        self.statistics.requests += 1;
-        "booked".into()
-    }
-}
-
-#[test]
-fn warns_once_about_an_unread_field_and_never_about_a_cow() {
-    let scenario = || {
-        let cluster = Cluster::local(1, Typed::<Bookings>::default).unwrap();
-        let server = cluster.wait_for_leader();
-        for _ in 0..2 {
-            let answer = handle_of::<Bookings>(server).execute("ann".into()).wait();
-            assert_eq!(answer.unwrap(), "booked");
-
-            let applied = server.status().unwrap().applied;
-            take_snapshots_until(server, || server.status().unwrap().snapshot >= applied);
-        }
-    };
-    check_printed_lines(scenario, |lines| {
-        assert_eq!(lines.len(), 1, "{lines:?}");
-        assert!(
-            lines[0].contains("Bookings` writes the field `requests`"),
-            "{lines:?}"
-        );
     });
 }

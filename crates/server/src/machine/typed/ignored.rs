@@ -12,16 +12,14 @@ use serde::de::{
     Visitor,
 };
 
-/// The names of the fields that a type has ignored.
+/// The names of the fields that a type has ignored. Serde does not report those inside `tag`, `untagged` and
+/// `flatten`.
 #[derive(Default)]
 pub(super) struct IgnoredFields {
     /// The ignored fields that had a value. For serde, `None` is the same as a missing field.
     pub(super) lost: BTreeSet<String>,
-    /// All ignored fields, and the fields inside them.
+    /// All ignored fields.
     pub(super) all: BTreeSet<String>,
-    /// True if a value was read before its type was known, as for `tag`, `untagged` and `flatten`. Fields that
-    /// are ignored inside such a value are not in the sets.
-    pub(super) has_untyped_values: bool,
 }
 
 /// Deserializes a value, and also returns the fields that its type has ignored.
@@ -102,7 +100,7 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for IgnoredFieldAdapter<'_, 'd
     type Error = X::Error;
 
     forward_visitor! {
-        deserialize_identifier() deserialize_bool() deserialize_char()
+        deserialize_any() deserialize_identifier() deserialize_bool() deserialize_char()
         deserialize_i8() deserialize_i16() deserialize_i32() deserialize_i64() deserialize_i128()
         deserialize_u8() deserialize_u16() deserialize_u32() deserialize_u64() deserialize_u128()
         deserialize_f32() deserialize_f64()
@@ -116,12 +114,6 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for IgnoredFieldAdapter<'_, 'd
         deserialize_enum(name: FieldName, variants: FieldNames)
     }
 
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
-        self.notes.ignored.borrow_mut().has_untyped_values = true;
-        self.inner
-            .deserialize_any(IgnoredFieldAdapter::new(visitor, self.notes))
-    }
-
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
         // Each nested value comes here again, so these notes are only about this value itself.
         let value_notes = IgnoredFieldNotes::default();
@@ -129,20 +121,15 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for IgnoredFieldAdapter<'_, 'd
             .inner
             .deserialize_ignored_any(IgnoredFieldAdapter::new(visitor, &value_notes))?;
 
-        // The last text before this value is the name of its field. Inside an ignored struct, the names of
-        // fields are ignored values, too. So this value's own text is kept: it may name the next value.
-        let own_text = value_notes.last_text.take();
-        let name = self.notes.last_text.replace(own_text).into_owned();
+        // The last text before this value is the name of its field.
+        let name = self.notes.last_text.take().into_owned();
 
         // An ignored `None` loses nothing.
         let mut ignored = self.notes.ignored.borrow_mut();
         if !value_notes.has_none.get() {
             ignored.lost.insert(name.clone());
         }
-        if !name.is_empty() {
-            ignored.all.insert(name);
-        }
-        ignored.all.extend(value_notes.into_ignored_fields().all);
+        ignored.all.insert(name);
         Ok(value)
     }
 }

@@ -1,196 +1,155 @@
-//! Checks that an encoded value comes back equal, before a server stores it.
+//! The rule for all that a server stores: the servers' own reader must turn the text into an equal value.
 //!
-//! The check decodes a copy, and compares [fingerprints](super::fingerprint). A value that is known to
-//! change is refused. If serde can't tell a change from the intention of a type, the value is accepted with
-//! a [`RoundTripWarning`].
+//! Commands, answers and snapshots follow the same rule. The check decodes a copy, and compares
+//! [hashes](super::fingerprint). The texts are compared only to explain a refusal.
 
 use std::any::type_name;
-use std::collections::BTreeSet;
-use std::fmt;
 
+use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::difference::{RoundTripDifferenceKind, find_differences, make_replaced_values_undecodable};
-use super::encoding::{RoundTripError, describe_field, parse_ron, to_ron_text, to_write_error};
-use super::fingerprint::ValueFingerprint;
-use super::writer::take_fingerprint;
-use crate::stderr_log;
+use super::difference::{TextDifference, find_difference, find_field_at, range_within};
+use super::encoding::{parse_ron, reject_unknown_fields, to_ron_text};
+use super::error::{RoundTripError, ValueChange, to_write_error};
+use super::fingerprint::{ValueFingerprint, ValueHash, VariantHash};
+use super::scratch::EncodingScratch;
+use super::unsorted::UnsortedRonText;
+use super::writer::{FactRecorder, write_and_record};
 
-/// A difference between a value and its copy that its type may intend.
-#[derive(Debug)]
-pub(super) struct RoundTripWarning {
-    type_name: &'static str,
-    kind: RoundTripWarningKind,
-}
+/// No ordinary type can be decoded from this value.
+const UNDECODABLE: &str = "[[()]]";
 
-#[derive(Debug)]
-enum RoundTripWarningKind {
-    /// The type does not read this field. It is inside `tag`, `untagged` or `flatten`, where serde does not
-    /// report skipped fields.
-    UnreadField(String),
-    /// The characters of this field come back in another order.
-    ReorderedField(String),
-    /// An enum with its own `Deserialize` chooses another variant for the same text.
-    OtherVariant,
-}
+/// Encodes a command or an answer. Fails unless it comes back equal.
+pub(super) fn encode_for_storage<V: Serialize + DeserializeOwned>(
+    value: &V,
+) -> Result<Bytes, RoundTripError> {
+    EncodingScratch::with(|scratch| {
+        let hash = record_facts(value, Some(&mut scratch.text))?;
+        scratch.text.sort();
 
-impl RoundTripWarning {
-    pub(super) fn warn_once(&self) {
-        stderr_log::warn_once_about_type(self.type_name, self);
-    }
-}
-
-impl fmt::Display for RoundTripWarning {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let type_name = self.type_name;
-        match &self.kind {
-            RoundTripWarningKind::UnreadField(field) => write!(
-                formatter,
-                "`{type_name}` writes the field `{field}`, but does not read it. That is right for a cache \
-                 with `skip_deserializing`, and `skip` ends this warning. Any other field is lost"
-            ),
-            RoundTripWarningKind::ReorderedField(field) => write!(
-                formatter,
-                "`{type_name}` comes back in another order{}. That is right for a set or a map. Otherwise, \
-                 check its `Serialize` and `Deserialize`",
-                describe_field(field)
-            ),
-            RoundTripWarningKind::OtherVariant => write!(
-                formatter,
-                "`{type_name}` comes back as another variant with the same encoding. That is right if both \
-                 mean the same. Otherwise, check its `Serialize` and `Deserialize`"
-            ),
-        }
-    }
-}
-
-/// Decodes `text`, and compares the copy with the `original` value.
-pub(super) fn check_round_trip<V: Serialize + DeserializeOwned>(
-    text: &str,
-    original: &ValueFingerprint,
-) -> Result<Option<RoundTripWarning>, RoundTripError> {
-    let type_name = type_name::<V>();
-    let (copy, ignored) = parse_ron::<V>(text).map_err(|error| RoundTripError::OneWay(type_name, error))?;
-    let copy_fingerprint = take_fingerprint(&copy).map_err(to_write_error::<V>)?;
-
-    // A type can write a field that it ignores on purpose, for example with `skip_deserializing`.
-    let mut excused_fields = ignored.all;
-    let mut warning_kind = None;
-    if original.differs_from(&copy_fingerprint, &excused_fields) {
-        let copy_text = to_ron_text(&copy)?;
-        // The next step decodes further copies, and a state can be large.
-        drop(copy);
-        warning_kind =
-            excuse_intended_differences::<V>(text, &copy_text, &copy_fingerprint, &mut excused_fields);
-
-        // Any difference that is still not excused is an error.
-        if let Some(field) = original.find_lost_field(&copy_fingerprint, &excused_fields) {
-            return Err(RoundTripError::Lossy(type_name, field));
-        }
-        if let Some(field) = original.find_changed_field(&copy_fingerprint, &excused_fields) {
-            return Err(RoundTripError::Changed(type_name, field));
-        }
-    }
-
-    // A `Cow` always comes back owned, which does not change its value.
-    let is_cow = type_name.starts_with("alloc::borrow::Cow<");
-    if !original.has_same_variant(&copy_fingerprint) && !is_cow {
-        // Serde has tried the variants of an `untagged` enum, and an earlier one has matched.
-        if ignored.has_untyped_values {
-            return Err(RoundTripError::OtherVariant(type_name));
-        }
-        warning_kind = Some(RoundTripWarningKind::OtherVariant);
-    }
-
-    Ok(warning_kind.map(|kind| RoundTripWarning { type_name, kind }))
-}
-
-/// Adds the fields whose differences the type may intend to `excused_fields`. Returns a warning about the
-/// first difference, or `None` if it can't be excused.
-fn excuse_intended_differences<V: Serialize + DeserializeOwned>(
-    text: &str,
-    copy_text: &str,
-    copy_fingerprint: &ValueFingerprint,
-    excused_fields: &mut BTreeSet<String>,
-) -> Option<RoundTripWarningKind> {
-    // With `skip_serializing_if`, only the copy may have written a skipped field.
-    let (_, ignored_in_copy) = parse_ron::<V>(copy_text).ok()?;
-    excused_fields.extend(ignored_in_copy.all);
-
-    let differences = find_differences(text, copy_text, excused_fields)?;
-    let first_difference = differences.first()?;
-
-    // All `differing_fields` are excused if the probe below succeeds. The probe itself may differ from the
-    // copy only in the `reordered_fields`.
-    let mut differing_fields = excused_fields.clone();
-    let mut reordered_fields = excused_fields.clone();
-    for difference in &differences {
-        difference.add_affected_fields(&mut differing_fields);
-        if difference.kind == RoundTripDifferenceKind::Reordered {
-            difference.add_affected_fields(&mut reordered_fields);
-        }
-    }
-
-    // If nonsense in the replaced fields gives the same copy, the type never reads them.
-    let (probe, _) = parse_ron::<V>(&make_replaced_values_undecodable(text, &differences)).ok()?;
-    let probe_fingerprint = take_fingerprint(&probe).ok()?;
-    if probe_fingerprint.differs_from(copy_fingerprint, &reordered_fields) {
-        return None;
-    }
-
-    *excused_fields = differing_fields;
-    let label = first_difference.path.label.to_owned();
-    Some(match first_difference.kind {
-        RoundTripDifferenceKind::Replaced => RoundTripWarningKind::UnreadField(label),
-        RoundTripDifferenceKind::Reordered => RoundTripWarningKind::ReorderedField(label),
+        // Only an error needs the fingerprint, and the value is still here to take it.
+        let take_fingerprint = || record_facts(value, None);
+        let text = scratch.text.as_str().map_err(to_write_error::<V>)?;
+        check_round_trip::<V>(text, hash, VariantHash::of(value), take_fingerprint)?;
+        Ok(scratch.take_bytes())
     })
 }
 
-#[cfg(test)]
-mod tests {
-    use serde::Deserialize;
+/// A state that is written, and that can be checked after the state itself has changed.
+pub(super) struct UncheckedState {
+    text: UnsortedRonText,
+    fingerprint: ValueFingerprint,
+    variant: VariantHash,
+}
 
-    use super::super::encoding::encode_for_storage;
-    use super::*;
-
-    /// Comes back reversed, and as `Read`.
-    #[derive(Clone, Serialize, Deserialize)]
-    #[serde(from = "String", into = "String")]
-    enum Word {
-        Written(String),
-        Read(String),
+impl UncheckedState {
+    pub(super) fn write<V: Serialize>(state: &V) -> Result<Self, RoundTripError> {
+        let mut text = UnsortedRonText::new();
+        Ok(Self {
+            fingerprint: record_facts(state, Some(&mut text))?,
+            text,
+            variant: VariantHash::of(state),
+        })
     }
 
-    impl From<String> for Word {
-        fn from(text: String) -> Self {
-            Self::Read(text.chars().rev().collect())
-        }
+    /// Returns the text. Fails unless it comes back as the state, whose type is `V`.
+    pub(super) fn check<V: Serialize + DeserializeOwned>(self) -> Result<String, RoundTripError> {
+        let text = self.text.into_sorted();
+        check_round_trip::<V>(
+            &text,
+            self.fingerprint.hash,
+            self.variant,
+            || Ok(self.fingerprint),
+        )?;
+        Ok(text)
+    }
+}
+
+#[inline]
+fn record_facts<V: Serialize, R: FactRecorder + Default>(
+    value: &V,
+    output: Option<&mut UnsortedRonText>,
+) -> Result<R, RoundTripError> {
+    write_and_record(value, R::default(), output).map_err(to_write_error::<V>)
+}
+
+/// Decodes `text` as a server would, and compares the copy with the original's `hash` and `variant`.
+#[inline]
+fn check_round_trip<V: Serialize + DeserializeOwned>(
+    text: &str,
+    hash: ValueHash,
+    variant: VariantHash,
+    take_fingerprint: impl FnOnce() -> Result<ValueFingerprint, RoundTripError>,
+) -> Result<(), RoundTripError> {
+    let (copy, ignored) = parse_ron::<V>(text).map_err(|error| RoundTripError::OneWay {
+        type_name: type_name::<V>(),
+        field: find_field_at(text, error.offset).map(str::to_owned),
+        cause: error.cause,
+    })?;
+
+    let is_same_variant = VariantHash::of(&copy) == variant;
+    if !is_same_variant || record_facts::<V, ValueHash>(&copy, None)? != hash {
+        return Err(explain_change(
+            text,
+            &take_fingerprint()?,
+            &copy,
+            is_same_variant,
+        )?);
     }
 
-    impl From<Word> for String {
-        fn from(word: Word) -> Self {
-            let (Word::Written(text) | Word::Read(text)) = word;
-            text
-        }
-    }
+    reject_unknown_fields(&copy, ignored)
+}
 
-    /// The value is accepted, so only the warning can reveal a mistake in its type.
-    #[test]
-    fn warns_about_another_order_and_another_variant() {
-        let warning_about = |word: Word| {
-            let (_, warning) = encode_for_storage(&word).unwrap();
-            warning.map(|warning| warning.kind)
-        };
+/// Returns the error that says where and how the `copy` differs from the value with this `text`.
+#[cold]
+fn explain_change<V: Serialize + DeserializeOwned>(
+    text: &str,
+    original: &ValueFingerprint,
+    copy: &V,
+    is_same_variant: bool,
+) -> Result<RoundTripError, RoundTripError> {
+    let copy_text = to_ron_text(copy)?;
+    let copy_fingerprint: ValueFingerprint = record_facts(copy, None)?;
+    let difference = find_difference(text, &copy_text);
 
-        assert!(warning_about(Word::Read("a".to_owned())).is_none());
-        assert!(matches!(
-            warning_about(Word::Read("ab".to_owned())),
-            Some(RoundTripWarningKind::ReorderedField(_))
-        ));
-        assert!(matches!(
-            warning_about(Word::Written("a".to_owned())),
-            Some(RoundTripWarningKind::OtherVariant)
-        ));
-    }
+    let change = match &difference {
+        _ if !is_same_variant => ValueChange::OtherVariant,
+        Some(difference) if difference.is_reordered => ValueChange::Reordered,
+        Some(difference) if is_unread::<V>(text, difference, copy_fingerprint.hash) => ValueChange::Unread,
+        Some(_) => ValueChange::Replaced,
+        // Equal texts come from different types. Other texts have the same entries in another order.
+        None if text == copy_text => ValueChange::OtherVariant,
+        None => ValueChange::Reordered,
+    };
+
+    // A fingerprint does not know the fields inside `flatten`, and a text does not show types.
+    let field = match difference.and_then(|difference| difference.field) {
+        Some(field) => Some(field),
+        None => original.find_changed_field(&copy_fingerprint),
+    };
+    Ok(RoundTripError::Changed {
+        type_name: type_name::<V>(),
+        field: field.map(str::to_owned),
+        change,
+    })
+}
+
+/// True if the type never reads the value that differs. Inside `tag`, `untagged` and `flatten`, serde does
+/// not report that. So this tests whether nonsense in its place gives the same copy.
+fn is_unread<V: Serialize + DeserializeOwned>(
+    text: &str,
+    difference: &TextDifference<'_>,
+    copy_hash: ValueHash,
+) -> bool {
+    let (Some(_), Some(value)) = (difference.field, difference.original) else {
+        return false;
+    };
+
+    let mut probe = text.to_owned();
+    probe.replace_range(range_within(text, value), UNDECODABLE);
+    let Ok((probed, _)) = parse_ron::<V>(&probe) else {
+        return false;
+    };
+    record_facts(&probed, None).is_ok_and(|hash: ValueHash| hash == copy_hash)
 }

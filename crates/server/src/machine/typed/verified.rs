@@ -7,11 +7,8 @@ use std::panic::{AssertUnwindSafe, UnwindSafe};
 use std::sync::{Arc, LazyLock};
 
 use super::Machine;
-use super::encoding::{RoundTripError, to_write_error};
-use super::fingerprint::ValueFingerprint;
-use super::round_trip::check_round_trip;
-use super::unsorted::UnsortedRonText;
-use super::writer::write_text_and_fingerprint;
+use super::error::RoundTripError;
+use super::round_trip::UncheckedState;
 
 /// A state that is verified on its first read. Reading fails if it would come back changed.
 ///
@@ -28,19 +25,19 @@ type PendingVerification = Box<dyn FnOnce() -> Verification + Send + UnwindSafe>
 
 impl LazilyVerifiedSnapshot {
     /// Copies a state, or writes it if it has no copy. Later changes of the state do not affect the result.
-    pub(super) fn capture<T: Machine>(state: &T, may_warn: bool) -> Result<Self, RoundTripError> {
+    pub(super) fn capture<T: Machine>(state: &T) -> Result<Self, RoundTripError> {
         let pending: PendingVerification = if let Some(copy) = state.copy_for_snapshot() {
             // A panic drops the copy, so no code sees it afterwards.
             let copy = AssertUnwindSafe(copy);
             Box::new(move || {
-                let (text, fingerprint) = write_state::<T>(&copy)?;
+                let written = UncheckedState::write::<T>(&copy)?;
                 // While the copy exists, each command may have to clone what it changes.
                 drop(copy);
-                sort_and_verify::<T>(text, &fingerprint, may_warn)
+                written.check::<T>()
             })
         } else {
-            let (text, fingerprint) = write_state(state)?;
-            Box::new(move || sort_and_verify::<T>(text, &fingerprint, may_warn))
+            let written = UncheckedState::write(state)?;
+            Box::new(move || written.check::<T>())
         };
 
         Ok(Self {
@@ -54,23 +51,6 @@ impl LazilyVerifiedSnapshot {
         let verification = LazyLock::force(&self.result).as_deref();
         verification.map_err(|mismatch| io::Error::other(mismatch.to_string()))
     }
-}
-
-fn write_state<T: Machine>(state: &T) -> Result<(UnsortedRonText, ValueFingerprint), RoundTripError> {
-    write_text_and_fingerprint(state).map_err(to_write_error::<T>)
-}
-
-fn sort_and_verify<T: Machine>(
-    text: UnsortedRonText,
-    fingerprint: &ValueFingerprint,
-    may_warn: bool,
-) -> Verification {
-    let text = text.into_sorted();
-    let warning = check_round_trip::<T>(&text, fingerprint)?;
-    if may_warn && let Some(warning) = warning {
-        warning.warn_once();
-    }
-    Ok(text)
 }
 
 impl Read for LazilyVerifiedSnapshot {
