@@ -21,7 +21,6 @@ use crate::node::{StartError, recovered_state, snapshot};
 use crate::options::ServerOptions;
 use crate::reporting::journal::unix_time;
 use crate::server::ServerError;
-use crate::stderr_log;
 use crate::storage::real::RealDisk;
 use crate::storage::wal::{Wal, WalError};
 
@@ -29,15 +28,15 @@ use crate::storage::wal::{Wal, WalError};
 const INDEX_GAP: u64 = 1 << 32;
 
 /// The number of terms that a recovery with an alarm skips. The contradicting servers have held elections
-/// since this one stopped. With an entry of a later term, one of them would win against it.
+/// since this one stopped. Entries of their terms must not have the same positions as the new ones (§5.3).
 const ALARM_TERM_GAP: u64 = 1_000_000;
 
-const KEPT_MAJORITY_RISK: &str = "the other members are a majority of the old voters. They can elect a leader \
-    that overwrites the entries that only this server has. Keep fewer of them, and add new servers later";
+const KEPT_MAJORITY_REFUSAL: &str = "the other members are a majority of the old voters. They could elect a \
+    leader without this server, and lose writes that it has acknowledged. Continue alone, and then add servers \
+    with empty folders";
 
-const KEPT_HISTORY_RISK: &str = "the others may have the history that this recovery discards. If one has it in a \
-    snapshot, it raises an alarm, and no longer takes part. To be safe, continue alone, and let the others join with \
-    empty folders";
+const KEPT_AFTER_ALARM_REFUSAL: &str = "this server has an alarm, so the other members may have a history that \
+    contradicts its own. Continue alone, and then add servers with empty folders";
 
 /// A stopped server that can continue without the majority of its old cluster.
 ///
@@ -123,22 +122,23 @@ impl Recovery {
     /// Appends a configuration to the log, without asking any other server. When the server starts
     /// again, it needs only the majority of these voters.
     ///
-    /// Call it on one server only. If other servers are left, the configuration can contain them.
-    /// They then take over the log of this server. If this server is the only member, a cluster ID that
-    /// a leader has drawn is replaced by a new one. For a copy of a running cluster, use
+    /// Call it on one server only. If this server is the only member, a cluster ID that a leader has drawn is
+    /// replaced by a new one. For a copy of a running cluster, use
     /// [`found_new_cluster`](Self::found_new_cluster).
     ///
-    /// **Don't keep a majority of the old voters**, not even as learners. They still have the old
-    /// configuration, so they can elect a leader without this server. That leader would overwrite the new
-    /// configuration, and every entry that only this server has. Without an alarm, the call only warns of that.
-    ///
-    /// **After an alarm, continue alone, and let the others join with empty folders.** A kept server can't
-    /// discard the contradicting entries if they are in its snapshot. The call warns if it keeps another server.
+    /// The configuration can keep a minority of the old voters, which then take over the log of this server.
+    /// It is always possible to continue alone, and then to add servers with empty folders.
     ///
     /// # Errors
     ///
-    /// Returns an error if this server is not a voter of the configuration, or if the disk fails. A server
-    /// with an alarm also refuses to keep a majority of the old voters. The alarm then stays.
+    /// Returns an error if the disk fails. Also returns one, and changes nothing, in these cases:
+    ///
+    /// - This server is not a voter of the configuration, or the configuration is joint.
+    /// - The other members, voters or learners, are a majority of the old voters. They still have the old
+    ///   configuration, so they could elect a leader that overwrites the entries of this server. The voters
+    ///   before the last change of the members count too, unless that change is in the snapshot.
+    /// - This server has an alarm, and the configuration has any other member. That member may be unable to
+    ///   discard the contradicting entries.
     pub fn continue_with(mut self, configuration: Configuration) -> Result<(), ServerError> {
         self.check_new_members(&configuration)?;
 
@@ -160,7 +160,7 @@ impl Recovery {
         self.write_as_leader(term, None, append)
     }
 
-    /// Fails if this server can't continue with `members`. Warns if they could overwrite or contradict its entries.
+    /// Fails if this server can't continue with `members`, or if they could overwrite or contradict its entries.
     fn check_new_members(&self, members: &Configuration) -> Result<(), ServerError> {
         let refuse = |reason| {
             let source = BeginError::Configuration {
@@ -174,21 +174,47 @@ impl Recovery {
             return refuse("the server must be a voter, and the configuration must not be joint");
         }
 
-        // In a joint configuration, the others may have only one of the two sets of voters in their logs.
-        let is_kept_other = |voter: &&NodeId| **voter != self.id && members.is_member(**voter);
-        let is_majority_kept =
-            |voters: &BTreeSet<NodeId>| voters.iter().filter(is_kept_other).count() >= majority_of(voters);
-        let keeps_majority = self.configuration().electorates().any(is_majority_kept);
-        let keeps_others = members.members().len() > 1;
-
-        let risk = match (self.alarm.is_some(), keeps_majority) {
-            (true, true) => return refuse(KEPT_MAJORITY_RISK),
-            (false, true) => KEPT_MAJORITY_RISK,
-            (true, false) if keeps_others => KEPT_HISTORY_RISK,
-            (_, false) => return Ok(()),
-        };
-        stderr_log::warn(format_args!("{} continues with {members}, but {risk}", self.id));
+        let mut others = members.members();
+        others.remove(&self.id);
+        if self.alarm.is_some() && !others.is_empty() {
+            return refuse(KEPT_AFTER_ALARM_REFUSAL);
+        }
+        if self.could_elect_own_leader(&others) {
+            return refuse(KEPT_MAJORITY_REFUSAL);
+        }
         Ok(())
+    }
+
+    /// True if `servers` are a majority in a configuration that they may still use.
+    fn could_elect_own_leader(&self, servers: &BTreeSet<NodeId>) -> bool {
+        let is_majority =
+            |voters: &BTreeSet<NodeId>| voters.intersection(servers).count() >= majority_of(voters);
+
+        // After a joint configuration, they may have gone on to either of its two sets of voters.
+        if self.configuration().electorates().any(is_majority) {
+            return true;
+        }
+
+        // They may also lack the last changes. Go back to a configuration that is certainly committed, because
+        // no server without it can win an election (§5.4.1).
+        let log = &self.content.log;
+        let snapshot = self.content.snapshot.as_ref();
+        let committed = snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index);
+        let changes = log.configurations().iter().rev();
+        for (index, _) in changes.take_while(|(index, _)| *index > committed) {
+            let previous = log.configuration_at(index.previous());
+            if previous.electorates().all(is_majority) {
+                return true;
+            }
+
+            // A leader changes only a committed configuration, and only after its no-op. The entry of an
+            // earlier recovery is the first of its term, and proves nothing.
+            let is_from_leader = log.term_at(index.previous()) == log.term_at(*index);
+            if is_from_leader {
+                break;
+            }
+        }
+        false
     }
 
     /// Makes the server the only member of a new cluster with the same state, and returns the ID of

@@ -13,7 +13,6 @@ use raft_server::{
 use super::PATIENCE;
 use super::identity::{founders, patiently};
 use super::lost_folder::{Three, read, write};
-use crate::typed::warnings::check_printed_lines;
 
 fn copy_folder(from: &Path, to: &Path) {
     fs::create_dir(to).unwrap();
@@ -160,45 +159,37 @@ fn an_alarm_ends_the_calls_of_a_handle() {
 }
 
 #[test]
-fn a_recovery_refuses_to_keep_a_majority_that_would_overwrite_its_data() {
+fn a_recovery_after_an_alarm_refuses_to_keep_any_other_server() {
     let three = Three::new(0);
     let [alarmed, second, third] = raise_alarm_about_x(&three).map(|server| server.id());
     let open_recovery = || Recovery::open(&three.options(alarmed), &three.folder(alarmed)).unwrap();
     let last = open_recovery().last();
 
-    let all_as_voters = Configuration::of_voters([alarmed, second, third]);
-    let mut others_as_learners = Configuration::of_voters([alarmed]);
-    others_as_learners.learners.extend([second, third]);
-    for members in [all_as_voters, others_as_learners] {
+    let with_learners = |learners: &[NodeId]| Configuration {
+        learners: learners.iter().copied().collect(),
+        ..Configuration::of_voters([alarmed])
+    };
+    for members in [
+        Configuration::of_voters([alarmed, second, third]),
+        Configuration::of_voters([alarmed, second]),
+        with_learners(&[second, third]),
+        with_learners(&[third]),
+    ] {
         let error = open_recovery().continue_with(members).unwrap_err();
         let ServerError::Begin { source, .. } = &error else {
             panic!("{error}");
         };
         assert!(matches!(source, BeginError::Configuration { .. }), "{error}");
+        assert!(error.to_string().contains("Continue alone"), "{error}");
 
         assert_eq!(open_recovery().last(), last);
         let refusal = three.refusal(alarmed, Begin::Continue);
         assert!(refusal.contains("has contradicted"), "{refusal}");
     }
-}
 
-/// The kept server has entries of a term that the recovered one has never heard of.
-#[test]
-fn a_recovery_that_keeps_a_minority_keeps_its_data() {
-    let three = Three::new(0);
-    let [alarmed, kept, third] = raise_alarm_about_x(&three);
-    let [alarmed_id, kept_id] = [alarmed.id(), kept.id()];
-    drop(alarmed);
-
-    let term = kept.status().unwrap().term;
-    transfer_leadership_beyond(term.next(), &[kept, third]);
-
-    let recovery = Recovery::open(&three.options(alarmed_id), &three.folder(alarmed_id)).unwrap();
-    let members = Configuration::of_voters([alarmed_id, kept_id]);
-    recovery.continue_with(members).unwrap();
-
-    let servers = [kept_id, alarmed_id].map(|id| three.start(id, Begin::Continue));
-    assert_eq!(servers.each_ref().map(read), ["new", "new"]);
+    let alone = Configuration::of_voters([alarmed]);
+    open_recovery().continue_with(alone).unwrap();
+    assert_eq!(read(&three.start(alarmed, Begin::Continue)), "new");
 }
 
 /// Takes a snapshot of all that a server has applied.
@@ -228,50 +219,4 @@ fn a_server_that_has_compacted_its_log_raises_the_alarm_too() {
 
     let read = alarmed.read("x").wait();
     assert!(matches!(read, Err(AskError::NotLeader { .. })), "{read:?}");
-}
-
-#[test]
-fn a_recovery_warns_of_a_kept_server_whose_advice_then_keeps_the_recovered_data() {
-    let scenario = || {
-        let three = Three::new(0);
-        let [alarmed, kept, third] = raise_alarm_about_x(&three);
-        write(&kept, "x=newest");
-        take_whole_snapshot(&kept);
-        let [alarmed, kept, _] = [alarmed, kept, third].map(|server| server.id());
-        let recover = |voters: &[NodeId]| {
-            let recovery = Recovery::open(&three.options(alarmed), &three.folder(alarmed)).unwrap();
-            recovery
-                .continue_with(Configuration::of_voters(voters.iter().copied()))
-                .unwrap();
-        };
-
-        recover(&[alarmed, kept]);
-        let servers = [alarmed, kept].map(|id| three.start(id, Begin::Continue));
-        let has_alarm = |_: &Status| servers[1].health().contradicting_leader.is_some();
-        servers[1].watch().wait_for(has_alarm, PATIENCE).unwrap();
-        drop(servers);
-
-        let advice = three.refusal(kept, Begin::Continue);
-        assert!(advice.contains(&format!("choose {alarmed} again")), "{advice}");
-        recover(&[alarmed]);
-        assert_eq!(read(&three.start(alarmed, Begin::Continue)), "new");
-    };
-    check_printed_lines(scenario, |lines| {
-        let warnings = lines.iter().filter(|line| line.contains("continues with"));
-        let warnings: Vec<_> = warnings.collect();
-        assert_eq!(warnings.len(), 1, "{lines:?}");
-        assert!(warnings[0].contains("continue alone"), "{lines:?}");
-    });
-}
-
-#[test]
-fn a_recovery_without_an_alarm_may_keep_all_members() {
-    let three = Three::new(0);
-    let ids = three.found().map(|server| server.id());
-
-    let recovery = Recovery::open(&three.options(ids[0]), &three.folder(ids[0])).unwrap();
-    recovery.continue_with(Configuration::of_voters(ids)).unwrap();
-
-    let servers = ids.map(|id| three.start(id, Begin::Continue));
-    assert_eq!(read(&servers[0]), "old");
 }

@@ -281,6 +281,67 @@ fn continuing_refuses_an_invalid_configuration_and_changes_nothing() {
     }
 }
 
+#[track_caller]
+fn assert_refuses_to_keep(folder: &Folder, members: Configuration) {
+    let log = Model::of(&folder.log());
+
+    let refusal = folder.recovery().continue_with(members).unwrap_err().to_string();
+
+    assert!(refusal.contains("Continue alone, and then add"), "{refusal}");
+    assert_eq!(Model::of(&folder.log()), log);
+}
+
+/// They could elect a leader without the recovered server, and lose the writes that it has acknowledged.
+#[test]
+fn continuing_refuses_to_keep_a_majority_of_the_old_voters() {
+    let folder = Folder::with_empty_log(founders(5), ClusterId::default());
+    folder.append([command("x=1")]);
+
+    let three_learners = [1, 3, 4].into_iter().fold(voters([2]), with_learner);
+    assert_refuses_to_keep(&folder, three_learners);
+    assert_refuses_to_keep(&folder, with_learner(voters([2, 3, 4]), 5));
+    assert_refuses_to_keep(&folder, voters([1, 2, 3, 4, 5]));
+
+    folder.recovery().continue_with(voters([2, 3, 4])).unwrap();
+}
+
+/// The last configuration may be uncommitted, and the others may not have it.
+#[test]
+fn continuing_refuses_to_keep_a_majority_of_the_previous_voters() {
+    let folder = Folder::with_drawn_id();
+    folder.append([Payload::Configuration(voters([1, 2, 3, 4]).into())]);
+    assert_refuses_to_keep(&folder, voters([1, 2, 3]));
+
+    // A leader changes the configuration again only after the last change is committed.
+    folder.append([Payload::Configuration(
+        with_learner(voters([1, 2, 3, 4]), 5).into(),
+    )]);
+    folder.recovery().continue_with(voters([1, 2, 3])).unwrap();
+}
+
+#[test]
+fn continuing_refuses_to_keep_a_majority_of_either_half_of_a_joint_configuration() {
+    let folder = Folder::with_drawn_id();
+    let joint = Configuration {
+        outgoing: Some(voters([1, 2, 3]).voters),
+        ..voters([2, 4, 5])
+    };
+    folder.append([Payload::Configuration(joint.into())]);
+
+    assert_refuses_to_keep(&folder, voters([1, 2, 3]));
+    assert_refuses_to_keep(&folder, voters([2, 4, 5]));
+}
+
+/// The others have not seen the configurations of the earlier recoveries.
+#[test]
+fn continuing_again_still_refuses_to_keep_a_majority_of_the_old_voters() {
+    let folder = Folder::of_founder(ClusterId::new(7));
+    for _ in 0..3 {
+        CONTINUE_ALONE(folder.recovery()).unwrap();
+        assert_refuses_to_keep(&folder, voters([1, 2, 3]));
+    }
+}
+
 /// Otherwise the next server that joins would get the ID of a lost server, or of a member.
 #[test]
 fn continuing_keeps_the_highest_server_id_of_both_configurations() {
