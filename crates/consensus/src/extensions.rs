@@ -46,6 +46,23 @@ impl Raft {
         }
     }
 
+    /// Returns the index to acknowledge for a request that ends at the committed entry `through`.
+    ///
+    /// That is the commit index, because a leader has all committed entries (§5.4). But a real server's leader
+    /// lacks some if another voter has lost data. It would ignore an index beyond its log, and never send the
+    /// entries that reveal the contradiction. With a longer log, it would count copies that don't exist.
+    ///
+    /// So a real server goes beyond `through` only if this leader has created the last committed entry.
+    pub(super) fn last_shared_committed_index(&self, through: LogIndex) -> LogIndex {
+        let commit = self.state.volatile.commit;
+        let is_from_this_leader = self.state.persistent.log.term_at(commit) == Some(self.term());
+        if self.safeguards.is_none() || is_from_this_leader {
+            commit
+        } else {
+            through
+        }
+    }
+
     /// Returns the configuration that decides elections and commits. It differs from the one in
     /// force only if a rule about majorities is disabled.
     pub(super) fn deciding_configuration(&self) -> Cow<'_, Configuration> {

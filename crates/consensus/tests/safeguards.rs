@@ -47,6 +47,19 @@ fn leader_that_contradicts_committed_entry_is_reported_once() {
     }
 }
 
+/// The leader may lack the later entries. It must send its own ones, so that the follower can compare them.
+#[test]
+fn follower_acknowledges_no_committed_entries_that_a_new_leader_has_not_shown() {
+    for request in [append((1, 1), &[], 0), piece((1, 1), 7, 0..24)] {
+        let mut follower = of(2, 3).start().with_safeguards();
+        follower.receive(1, 1, append((0, 0), &[1, 1, 1], 3));
+
+        let sent = follower.receive(3, 2, request);
+
+        assert_eq!(messages(&sent), [matched(1)]);
+    }
+}
+
 /// Returns the leader that a follower reports after `message`. It has compacted entries of the terms 1, 2, 2.
 fn report_after_compaction(message: Message) -> Option<NodeId> {
     let mut follower = of(2, 3).start().with_safeguards();

@@ -78,6 +78,7 @@ impl Raft {
     /// - Forwarded requests get another second for each MiB that is on its way to the leader.
     /// - A follower answers heartbeats without waiting for its disk.
     /// - A leader pauses a snapshot that a follower does not store.
+    /// - A follower acknowledges committed entries of earlier terms only as far as a request has checked them.
     pub fn enable_safeguards(&mut self) {
         self.safeguards.get_or_insert_default();
     }

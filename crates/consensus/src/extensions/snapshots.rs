@@ -434,7 +434,8 @@ impl Raft {
             commit,
         });
         self.take_incoming_snapshot();
-        self.acknowledge(from, commit, request.round);
+        let shared = self.last_shared_committed_index(request.last.index);
+        self.acknowledge(from, shared, request.round);
     }
 
     /// True if a snapshot that ends at `last` contradicts a committed entry: the entry at the same

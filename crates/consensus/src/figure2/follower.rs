@@ -74,7 +74,8 @@ impl Raft {
         let commit = self.state.volatile.commit;
         if through <= commit {
             // The leader has all committed entries of this server, so they can be acknowledged.
-            return self.acknowledge(leader, commit, request.round);
+            let shared = self.last_shared_committed_index(through);
+            return self.acknowledge(leader, shared, request.round);
         }
 
         // Step 2. Committed entries need no check, and a snapshot may have replaced them.

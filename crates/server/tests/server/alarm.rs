@@ -21,12 +21,12 @@ fn copy_folder(from: &Path, to: &Path) {
     }
 }
 
-/// Lets two servers hand the leadership to each other, until they have committed an entry after `term`.
+/// Lets two servers hand the leadership to each other, until they have a term after `term`.
 fn transfer_leadership_beyond(term: Term, servers: &[Server; 2]) {
     loop {
         // A read through the log commits an entry.
         patiently(|| servers[0].read_by(ReadWay::Log, "").wait());
-        if servers[0].status().unwrap().term > term.next() {
+        if servers[0].status().unwrap().term > term {
             return;
         }
         for server in servers {
@@ -62,7 +62,8 @@ fn raise_alarm(
     fs::remove_dir_all(three.folder(copied)).unwrap();
     fs::rename(old_copy, three.folder(copied)).unwrap();
 
-    // The others must reach the term of the first server, which ignores leaders of earlier ones.
+    // The others must pass the term of the first server, which ignores leaders of earlier ones. Usually their
+    // first leader does. Its heartbeats then name only an entry that all three servers have.
     three.isolate(Some(complete.id()));
     let others = [behind, copied].map(start);
     transfer_leadership_beyond(complete.status().unwrap().term, &others);
