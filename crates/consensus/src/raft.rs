@@ -136,6 +136,8 @@ impl Raft {
 
         match input {
             Input::Receive(inbound) => self.on_message(inbound.into_inner(), observer),
+            Input::ElectionTimeout if self.is_timeout_outdated(self.batch.election) => {}
+            Input::HeartbeatTimeout if self.is_timeout_outdated(self.batch.heartbeat) => {}
             Input::ElectionTimeout => self.on_election_timeout(observer),
             Input::HeartbeatTimeout => self.on_heartbeat_timeout(observer),
             Input::Request { id, request } => self.on_client_request(id, request, observer),

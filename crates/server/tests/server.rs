@@ -5,6 +5,7 @@ mod client;
 mod identity;
 mod lost_folder;
 pub(crate) mod recovery;
+mod timers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;

@@ -79,6 +79,7 @@ impl Raft {
     /// - A follower answers heartbeats without waiting for its disk.
     /// - A leader pauses a snapshot that a follower does not store.
     /// - A follower acknowledges committed entries of earlier terms only as far as a request has checked them.
+    /// - A timeout is ignored if an earlier input since the last [`flush`](Self::flush) has changed its timer.
     pub fn enable_safeguards(&mut self) {
         self.safeguards.get_or_insert_default();
     }

@@ -102,6 +102,10 @@ impl ServerTimers {
         deadlines.fold(self.gossip, Instant::min)
     }
 
+    pub(crate) fn has_election_expired(&self) -> bool {
+        self.election.is_some_and(|deadline| deadline <= Instant::now())
+    }
+
     /// Returns a timer that has expired, and stops it. The gossip timer starts again.
     pub(crate) fn take_expired(&mut self) -> Option<ExpiredTimer> {
         let now = Instant::now();

@@ -168,7 +168,7 @@ fn start_election(mailbox: &Mailbox, term: Term) {
 }
 
 /// Makes an envelope sendable. It depends on no write.
-fn to_outbound(envelope: Envelope) -> Outbound<Envelope> {
+pub fn to_outbound(envelope: Envelope) -> Outbound<Envelope> {
     let sender = envelope.from;
     let incarnation = Incarnation::new(1);
     let no_write = WriteSequence::default();

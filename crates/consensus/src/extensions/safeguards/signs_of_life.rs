@@ -10,6 +10,14 @@ use crate::state::Role;
 use crate::types::{AppendEntriesResponse, LocalTime, LogIndex, Message, NodeId, Round};
 
 impl Raft {
+    /// True if a timeout must be ignored, because the current batch has restarted or stopped its timer.
+    ///
+    /// The host learns of that change only at the next flush. If it was busy for long, its old timer has expired
+    /// while the leader's heartbeats were waiting.
+    pub(crate) fn is_timeout_outdated(&self, change_in_batch: Option<TimerChange>) -> bool {
+        self.safeguards.is_some() && change_in_batch.is_some()
+    }
+
     /// Answers a new round of heartbeats at once, if the acknowledgement up to `through` must wait for the
     /// disk. Otherwise a leader would consider followers with slow disks lost, and step down.
     pub(crate) fn acknowledge_durable_prefix(&mut self, leader: NodeId, through: LogIndex, round: Round) {
