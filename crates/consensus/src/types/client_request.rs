@@ -198,6 +198,15 @@ pub enum ProposalRefusal {
     },
     /// The server that the client called was removed from the cluster.
     NotAMember,
+    /// The follower that the client called can't serve a read, because its disk has no room for the leader's
+    /// entries or snapshot. Only the host of a real server gives this reason.
+    DiskFull,
+    /// The follower that the client called has not received the entries that a read must see. Only the host of a
+    /// real server gives this reason.
+    Behind {
+        /// The current leader.
+        leader: NodeId,
+    },
 }
 
 /// Why a configuration change was refused.

@@ -67,6 +67,19 @@ pub enum AskError {
     /// The server has stopped, or is stopping. Earlier requests may still take effect.
     #[error("the server has stopped")]
     Stopped,
+    /// This follower can't answer a read, because its disk has no room for the leader's entries or snapshot. No
+    /// effect. Try again at another server.
+    #[error(
+        "this server's disk is full, so it can't keep up with the cluster; ask another server, and free space here"
+    )]
+    DiskFull,
+    /// This follower has not received the entries that a read must see, for example because it is restoring a
+    /// snapshot. No effect. Try again later, or at the leader.
+    #[error("this server is behind the leader {leader}; try again later, or ask {leader}")]
+    Behind {
+        /// The leader.
+        leader: NodeId,
+    },
 }
 
 fn not_leader_message(leader: Option<NodeId>) -> String {
@@ -96,6 +109,8 @@ impl AskError {
             | Self::Overloaded { .. }
             | Self::Overwritten
             | Self::Stopped
+            | Self::DiskFull
+            | Self::Behind { .. }
             | Self::ChangeRefused(
                 ChangeRefusal::NotLeader { .. }
                 | ChangeRefusal::Transferring { .. }
@@ -129,6 +144,8 @@ impl AskError {
             ClientAnswer::Refused(ProposalRefusal::TooLong { bytes, limit }) => {
                 Err(Self::TooLong { bytes, limit })
             }
+            ClientAnswer::Refused(ProposalRefusal::DiskFull) => Err(Self::DiskFull),
+            ClientAnswer::Refused(ProposalRefusal::Behind { leader }) => Err(Self::Behind { leader }),
             ClientAnswer::ChangeRefused(refusal) => Err(Self::ChangeRefused(refusal)),
             ClientAnswer::TransferRefused(refusal) => Err(Self::TransferRefused(refusal)),
             ClientAnswer::SessionRefused { reason, .. } => Err(Self::Session(reason)),

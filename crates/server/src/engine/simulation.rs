@@ -26,12 +26,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fastrand::Rng;
-use raft_consensus::Role;
 use raft_consensus::types::{ClientRequest, Envelope, MembershipChange, NodeId, Term};
+use raft_consensus::{ReadWay, Role};
 
 use self::caller::{CommandTimestampSample, SimulatedSessionClient};
 use self::clients::SimulatedClients;
 use self::host::{InjectedHostFault, SimulatedHost, SimulatedHostProperties};
+use crate::AskError;
 use crate::node::{ClientAnswer, NodeInput};
 
 /// The election timeout. All times are in ticks of a millisecond.
@@ -505,6 +506,56 @@ fn a_leader_pauses_a_snapshot_that_a_follower_cannot_store_and_warns_once() {
         "{warnings:?}"
     );
     simulation.catch_up().unwrap();
+}
+
+/// Returns the error of a read at a follower that has a fault, while the others commit.
+fn refusal_of_read_at_follower(cause_fault: impl FnOnce(&mut EngineSimulation, NodeId)) -> String {
+    let mut simulation = EngineSimulation::new(1);
+    simulation.catch_up().unwrap();
+    let leader = simulation.leader().unwrap();
+    let follower = *simulation.hosts.keys().find(|id| **id != leader).unwrap();
+    cause_fault(&mut simulation, follower);
+    simulation.run_for(6 * ELECTION_TIMEOUT).unwrap();
+
+    let id = simulation.clients.next_id();
+    let way = ReadWay::Index;
+    let query = "count".into();
+    simulation
+        .host(follower)
+        .submit(NodeInput::Read { id, way, query });
+    simulation.run_for(6 * ELECTION_TIMEOUT).unwrap();
+
+    let answer = simulation.clients.untracked_answer(id).unwrap();
+    let error = AskError::answer_to_result(answer.clone()).unwrap_err();
+    assert!(error.is_temporary() && error.had_no_effect(), "{error}");
+    error.to_string()
+}
+
+#[test]
+fn a_follower_with_a_full_disk_names_it_when_it_refuses_a_read() {
+    let refusal = refusal_of_read_at_follower(|simulation, follower| {
+        simulation.host(follower).inject(InjectedHostFault::FullDisk);
+    });
+    assert!(refusal.contains("disk is full"), "{refusal}");
+}
+
+#[test]
+fn a_follower_with_a_full_disk_names_it_when_the_leader_is_gone_too() {
+    let refusal = refusal_of_read_at_follower(|simulation, follower| {
+        simulation.host(follower).inject(InjectedHostFault::FullDisk);
+        simulation.run_for(6 * ELECTION_TIMEOUT).unwrap();
+        let leader = simulation.leader().unwrap();
+        simulation.host(leader).inject(InjectedHostFault::Down);
+    });
+    assert!(refusal.contains("disk is full"), "{refusal}");
+}
+
+#[test]
+fn a_follower_that_lags_says_so_when_it_refuses_a_read() {
+    let refusal = refusal_of_read_at_follower(|simulation, follower| {
+        simulation.host(follower).inject(InjectedHostFault::HangingDisk);
+    });
+    assert!(refusal.contains("is behind"), "{refusal}");
 }
 
 #[test]

@@ -66,6 +66,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                 return;
             }
             ProposalOutcome::Unknown => ClientAnswer::Unknown,
+            ProposalOutcome::Refused(ProposalRefusal::NotLeader { .. })
+                if self.read_queries.contains_key(&answer.id) && self.is_full_follower() =>
+            {
+                ClientAnswer::Refused(ProposalRefusal::DiskFull)
+            }
             ProposalOutcome::Refused(reason) => ClientAnswer::Refused(reason),
             ProposalOutcome::ChangeRefused(reason) => ClientAnswer::ChangeRefused(reason),
             ProposalOutcome::Joined(node) => ClientAnswer::Joined(node),
@@ -212,7 +217,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         effects: &mut Effects<S>,
         observer: &mut impl Observer,
     ) {
-        let refusal = self.raft.reason_not_to_serve();
+        let refusal = self.refusal_for_stalled_reads();
         let proposals = self.proposals.take_after(commit).into_iter().map(|(_, id)| id);
         let lowest_key_after_commit = (commit.next(), ProposalId::new(0));
         let reads = self.reads_awaiting_apply.split_off(&lowest_key_after_commit);
@@ -230,6 +235,27 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         let timed_out_count = effects.answers.len() - answer_count_before;
         self.raft.note_ended_waits(timed_out_count, observer);
+    }
+
+    /// Returns why this server refuses the reads whose entries have not arrived.
+    fn refusal_for_stalled_reads(&self) -> ProposalRefusal {
+        let refusal = self.raft.reason_not_to_serve();
+        let is_real_follower = self.is_hosted && !self.raft.is_leader();
+        match refusal {
+            ProposalRefusal::NotLeader { .. } if self.is_full_follower() => ProposalRefusal::DiskFull,
+            ProposalRefusal::NotLeader { leader: Some(leader) } if is_real_follower => {
+                ProposalRefusal::Behind { leader }
+            }
+            _ => refusal,
+        }
+    }
+
+    /// True if this server would serve reads as a follower, but its disk keeps it from following.
+    fn is_full_follower(&self) -> bool {
+        self.is_hosted
+            && self.settings.raft.reroute
+            && !self.raft.is_leader()
+            && self.lacks_disk_room_to_follow()
     }
 
     /// Replaces "no effect" by "unknown" for requests that two leaders may have accepted. The other

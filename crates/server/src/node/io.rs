@@ -223,7 +223,9 @@ pub enum ClientAnswer {
 /// hashes of traces, so the result must never change.
 impl Hash for ClientAnswer {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        use ProposalRefusal::{NotAMember, NotLeader, TooLong, TooMuchUncommitted, Transferring};
+        use ProposalRefusal::{
+            Behind, DiskFull, NotAMember, NotLeader, TooLong, TooMuchUncommitted, Transferring,
+        };
         match self {
             Self::Done { index, answer } => (0_u64, index, answer).hash(state),
             Self::SessionOpened(session) => (1_u64, session).hash(state),
@@ -240,6 +242,7 @@ impl Hash for ClientAnswer {
             Self::TransferRefused(_) => 12_u64.hash(state),
             Self::Overwritten { index } => (13_u64, index).hash(state),
             Self::Unknown => 14_u64.hash(state),
+            Self::Refused(DiskFull | Behind { .. }) => 15_u64.hash(state),
         }
     }
 }

@@ -68,7 +68,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// True if not even a command of one byte fits on the disk.
-    fn is_disk_full(&self) -> bool {
+    pub(super) fn is_disk_full(&self) -> bool {
         !self.has_disk_room(1)
     }
 

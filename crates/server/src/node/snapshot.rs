@@ -484,6 +484,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             }
             Ok(_) => {}
             Err(error) => {
+                self.volume.lacks_room_for_snapshot |= error.kind() == ErrorKind::StorageFull;
                 effects.snapshot_failure = Some(error.to_string());
                 self.raft.absorb(now, Input::SnapshotLost(last), observer);
             }

@@ -17,6 +17,8 @@ pub(super) struct VolumeState {
     measured_through: LogIndex,
     /// True if the last snapshot did not fit.
     pub(super) lacks_room_for_snapshot: bool,
+    /// The last index of the log when entries from a leader last did not fit.
+    pub(super) dropped_entries_after: Option<LogIndex>,
     /// When to free the log again, if the volume stays short.
     retry: Backoff,
 }
@@ -27,6 +29,7 @@ impl Default for VolumeState {
             space: DiskSpace::UNKNOWN,
             measured_through: LogIndex::GENESIS,
             lacks_room_for_snapshot: false,
+            dropped_entries_after: None,
             retry: Backoff::default(),
         }
     }
@@ -109,6 +112,16 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         // The commands may take the snapshot's space only if no snapshot will use it.
         self.fits_after_new_entries(bytes, free_bytes) && !self.is_snapshot_coming()
+    }
+
+    /// True if the disk has no room for the entries or the snapshot that this server needs from a leader.
+    pub(super) fn lacks_disk_room_to_follow(&self) -> bool {
+        self.is_disk_full() || self.volume.lacks_room_for_snapshot || self.has_dropped_next_entries()
+    }
+
+    /// True if entries from a leader did not fit, and the log has not changed since.
+    pub(super) fn has_dropped_next_entries(&self) -> bool {
+        self.volume.dropped_entries_after == Some(self.state().persistent.log.last_index())
     }
 
     /// True if snapshots fail, and the log will soon have taken all but the room for the next one.

@@ -198,6 +198,10 @@ fn write_proposal_refusal(writer: &mut FrameWriter, refusal: &ProposalRefusal) {
             writer.number(*limit);
         }
         ProposalRefusal::NotAMember => writer.byte(OutcomeCode::NotAMember.byte()),
+        // A server gives these reasons only to its own clients, so the format has no codes for them.
+        ProposalRefusal::DiskFull | ProposalRefusal::Behind { .. } => {
+            write_proposal_refusal(writer, &ProposalRefusal::NotLeader { leader: None });
+        }
     }
 }
 

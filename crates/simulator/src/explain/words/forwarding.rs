@@ -125,6 +125,8 @@ pub(crate) fn format_refusal_reason(names: &ServerNames, reason: ProposalRefusal
         }
         ProposalRefusal::TooMuchUncommitted { .. } => "too many uncommitted entries".to_owned(),
         ProposalRefusal::TooLong { limit, .. } => format!("the maximum length of a command is {limit} bytes"),
+        ProposalRefusal::DiskFull => "its disk is full".to_owned(),
+        ProposalRefusal::Behind { leader } => format!("it is behind {}", names.of(leader)),
     }
 }
 

@@ -43,6 +43,10 @@ pub(crate) fn describe_proposal_refused(
             describe_uncommitted_limit_refusal(server, weight, limit)
         }
         ProposalRefusal::TooLong { bytes, limit } => describe_oversized_command_refusal(server, bytes, limit),
+        // Only reads get these reasons.
+        ProposalRefusal::DiskFull | ProposalRefusal::Behind { .. } => {
+            super::reads::describe_read_refused(server, reason)
+        }
     }
 }
 
