@@ -107,17 +107,27 @@ impl Raft {
 
     /// True if a follower that answers is still making progress with the current snapshot.
     fn is_snapshot_progressing(&self, now: LocalTime) -> bool {
-        let Role::Leader(leader) = &self.state.role else {
-            return false;
-        };
-        let mut peers = leader.peers.values();
-        peers.any(|peer| self.is_receiving_snapshot_in_time(peer, now))
+        self.most_snapshot_bytes_received(now).is_some()
     }
 
-    /// True if this follower is receiving or restoring the snapshot, answers, and is within its time limit.
-    fn is_receiving_snapshot_in_time(&self, peer: &Progress, now: LocalTime) -> bool {
+    /// Returns how much of the current snapshot the furthest follower has, of those that answer and make
+    /// progress. Returns `None` if there is no such follower. This is not public API.
+    #[doc(hidden)]
+    pub fn most_snapshot_bytes_received(&self, now: LocalTime) -> Option<u64> {
+        let Role::Leader(leader) = &self.state.role else {
+            return None;
+        };
+        let peers = leader.peers.values();
+        peers
+            .filter_map(|peer| self.snapshot_bytes_received_in_time(peer, now))
+            .max()
+    }
+
+    /// Returns how much of the snapshot a follower has, if it is receiving or restoring it, answers, and is
+    /// within its time limit.
+    fn snapshot_bytes_received_in_time(&self, peer: &Progress, now: LocalTime) -> Option<u64> {
         let ReplicationState::Snapshot(sending) = peer.flow else {
-            return false;
+            return None;
         };
         let timeout = self.settings.election_timeout;
         let snapshot = self.state.persistent.snapshot.as_ref();
@@ -131,7 +141,7 @@ impl Raft {
             time_without_progress < timeout * PROGRESS_LIMIT
         };
         let is_answering = now.since(peer.heard) < timeout;
-        is_answering && is_within_limit
+        (is_answering && is_within_limit).then_some(sending.received)
     }
 
     /// Returns the last index that the current snapshot covers, or 0 if there is no snapshot.

@@ -162,7 +162,20 @@ fn short_disk_keeps_only_entries_that_follower_needs() {
         let mut leader = leader_with(Compaction::of(None, None, 5));
         leader.receive(3, 1, in_round(1, matched(stored)));
 
+        leader.raft.__private_keep_for_followers(1_000);
         leader.raft.__private_note_short_disk(true);
         assert_eq!(kept_after_snapshot(&mut leader), kept);
     }
+}
+
+#[test]
+fn drops_entries_behind_snapshot_once_follower_has_enough_of_them() {
+    let mut leader = leader_with_lagging_follower(1_000);
+    leader.snapshot();
+    leader.receive(3, 1, in_round(1, matched(7)));
+    let now = leader.now();
+
+    assert_eq!(leader.raft.drop_unneeded_entries(now, 4 * WEIGHT), 0);
+    assert_eq!(leader.raft.drop_unneeded_entries(now, 3 * WEIGHT), 3 * WEIGHT);
+    assert_eq!(leader.log_terms().len(), 2);
 }

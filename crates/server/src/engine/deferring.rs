@@ -135,8 +135,11 @@ impl<D: Disk> SharedWal<D> {
             last_sync = Some(wal.begin(&write)?);
             self.deferred_bytes
                 .fetch_sub(write.append.weight(), Ordering::Relaxed);
-            if replaces_files(&write) {
+            if write.snapshot.is_some() {
                 wal.roll_segment_if_full_or_disk_low(self.volume.measure())?;
+            } else if write.compact.is_some() {
+                // The node drops entries without a snapshot only if it needs their space now.
+                wal.roll_segment()?;
             }
         }
         Ok(last_sync)

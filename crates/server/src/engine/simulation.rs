@@ -16,13 +16,17 @@
 //! - The cluster's time keeps pace while there is a leader, and never goes back.
 //! - At any restart, a server can be upgraded as the manual says, or rolled back.
 //! - A command is refused, or arrives as it was sent. Within a session, it takes effect once.
+//!
+//! [`catching_up`] has further runs, with a large state and a slow link.
 
 mod caller;
+mod catching_up;
 mod clients;
 mod host;
 mod machine;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -30,6 +34,7 @@ use raft_consensus::types::{ClientRequest, Envelope, MembershipChange, NodeId, T
 use raft_consensus::{ReadWay, Role};
 
 use self::caller::{CommandTimestampSample, SimulatedSessionClient};
+use self::catching_up::SlowLink;
 use self::clients::SimulatedClients;
 use self::host::{InjectedHostFault, SimulatedHost, SimulatedHostProperties};
 use crate::AskError;
@@ -74,6 +79,8 @@ enum SimulationViolation {
     WrongResult(u64),
     #[error("{0} needs more than two restores")]
     Restores(NodeId),
+    #[error("{0} needs {1} restores, although it is faster than the writers")]
+    RepeatedRestores(NodeId, u64),
     #[error("the healthy servers {0:?} do not serve")]
     NoProgress(Vec<NodeId>),
     #[error("{0} takes no further snapshot")]
@@ -107,6 +114,7 @@ struct EngineSimulation {
     has_cache: bool,
     /// Clients do not write while one of these servers reports a short disk, as the manual asks.
     watched_disks: BTreeSet<NodeId>,
+    slow_link: Option<SlowLink>,
 }
 
 impl EngineSimulation {
@@ -115,6 +123,7 @@ impl EngineSimulation {
         let count = if random.u8(..4) == 0 { 5 } else { 3 };
         let has_cache = random.u8(..4) > 0;
         machine::EXECUTIONS.take();
+        machine::STATE_BYTES.set(machine::USUAL_STATE_BYTES);
 
         let ids = (1..=count).map(NodeId::new);
         let hosts = ids.map(|id| {
@@ -144,6 +153,7 @@ impl EngineSimulation {
             first_sample_of_term: None,
             has_cache,
             watched_disks: BTreeSet::new(),
+            slow_link: None,
         }
     }
 
@@ -155,7 +165,8 @@ impl EngineSimulation {
         }
 
         let server = self.random_server();
-        let is_write = self.random.u8(..4) > 0 && self.short_disks().is_empty();
+        let is_write =
+            self.random.u8(..4) > 0 && self.short_disks().is_empty() && self.has_idle_writer(server);
         self.host(server).activate_version();
         let session_client = self.session_clients.entry(server).or_default();
         let in_session = if is_write {
@@ -168,7 +179,13 @@ impl EngineSimulation {
 
         for host in self.hosts.values_mut() {
             let (sent, answers) = host.tick(self.now)?;
-            self.network.entry(self.now + 2).or_default().extend(sent);
+            for envelope in sent {
+                let departure = match &mut self.slow_link {
+                    Some(link) => link.schedule_departure(&envelope, self.now),
+                    None => self.now,
+                };
+                self.network.entry(departure + 2).or_default().push(envelope);
+            }
             self.clients.check_answers(answers, self.now)?;
         }
         self.check_session_clients()
@@ -458,10 +475,13 @@ impl EngineSimulation {
     }
 }
 
-fn run_seeds(seeds: std::ops::RangeInclusive<u64>) {
+fn run_seeds(
+    seeds: RangeInclusive<u64>,
+    run: impl Fn(&mut EngineSimulation) -> Result<(), SimulationViolation>,
+) {
     let failure_of = |seed| {
         let mut simulation = EngineSimulation::new(seed);
-        let violation = simulation.run().err()?;
+        let violation = run(&mut simulation).err()?;
         let hosts: Vec<String> = simulation.hosts.values().map(SimulatedHost::to_string).collect();
         Some(format!(
             "seed {seed}, at {} ms: {violation}\n{}",
@@ -476,13 +496,13 @@ fn run_seeds(seeds: std::ops::RangeInclusive<u64>) {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn a_healthy_majority_serves_in_twenty_runs() {
-    run_seeds(1..=20);
+    run_seeds(1..=20, EngineSimulation::run);
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn two_full_servers_do_not_keep_the_leadership_between_them() {
-    run_seeds(918..=918);
+    run_seeds(918..=918, EngineSimulation::run);
 }
 
 #[test]
@@ -561,5 +581,5 @@ fn a_follower_that_lags_says_so_when_it_refuses_a_read() {
 #[test]
 #[ignore = "takes minutes"]
 fn a_healthy_majority_serves_in_many_runs() {
-    run_seeds(1..=2_000);
+    run_seeds(1..=2_000, EngineSimulation::run);
 }

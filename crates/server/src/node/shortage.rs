@@ -36,7 +36,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Returns why the server can't take writes, or `None` if it can.
     pub(crate) fn shortage(&self, now: LocalTime) -> Option<Shortage> {
         // A full disk or a stalled majority also fills the memory, so name these causes first.
-        if self.volume.is_short() || self.is_log_stuck() || self.has_dropped_next_entries() {
+        if self.is_volume_short() || self.is_log_stuck() || self.has_dropped_next_entries() {
             Some(Shortage::Disk)
         } else if self.raft.__private_lacks_storing_majority(now) {
             Some(Shortage::Majority)

@@ -62,6 +62,8 @@ pub(super) struct SnapshotInProgress {
     /// The client sessions at that entry.
     sessions: SessionTable,
     stage: SnapshotStage,
+    /// The bytes that its job has written so far.
+    written_bytes: Arc<AtomicU64>,
 }
 
 /// Progress of a snapshot.
@@ -84,6 +86,7 @@ impl SnapshotInProgress {
             index,
             sessions,
             stage: SnapshotStage::Taking(task),
+            written_bytes: Arc::default(),
         }
     }
 }
@@ -95,6 +98,7 @@ pub struct SnapshotJob {
     sessions: SessionTable,
     machine: MachineSnapshot,
     writer: Box<dyn SnapshotWriter>,
+    written_bytes: Arc<AtomicU64>,
 }
 
 /// Result of a [`SnapshotJob`].
@@ -132,7 +136,10 @@ impl SnapshotJob {
             match self.machine.reader.read(&mut part) {
                 Ok(0) => return self.writer.finish(),
                 Ok(count) if is_cancelled(count) => return Err(io::Error::other("the server is stopping")),
-                Ok(count) => self.writer.write(&part[..count])?,
+                Ok(count) => {
+                    self.writer.write(&part[..count])?;
+                    self.written_bytes.fetch_add(count as u64, Ordering::Relaxed);
+                }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return Err(error),
             }
@@ -310,7 +317,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         let index = in_progress.index;
         let sessions = std::mem::take(&mut in_progress.sessions);
-        let job = result.and_then(|()| self.create_snapshot_write_job(index, sessions));
+        let written_bytes = Arc::clone(&in_progress.written_bytes);
+        let job = result.and_then(|()| self.create_snapshot_write_job(index, sessions, written_bytes));
         match job {
             Ok(job) => Some(job),
             Err(error) => {
@@ -328,6 +336,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         &mut self,
         index: LogIndex,
         sessions: SessionTable,
+        written_bytes: Arc<AtomicU64>,
     ) -> Result<SnapshotJob, SnapshotError> {
         let machine = self.finished_machine_snapshot(index)?;
         // The reader has its own copy of the data.
@@ -343,7 +352,14 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             sessions,
             machine,
             writer,
+            written_bytes,
         })
+    }
+
+    /// Returns the bytes that the snapshot in progress has on the disk.
+    pub(super) fn written_snapshot_bytes(&self) -> u64 {
+        let in_progress = self.snapshot_in_progress.as_ref();
+        in_progress.map_or(0, |snapshot| snapshot.written_bytes.load(Ordering::Relaxed))
     }
 
     /// Gives up the current snapshot, reports the error, and schedules a retry.
@@ -368,19 +384,22 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return;
         }
 
-        let is_disk_short = self.volume.is_short() || self.is_snapshot_room_running_out();
-        self.raft.__private_note_short_disk(is_disk_short);
         let is_storage_full = |error: &io::Error| error.kind() == ErrorKind::StorageFull;
         self.volume.lacks_room_for_snapshot = result.as_ref().is_err_and(is_storage_full);
 
         match result {
             Ok(data) => {
                 self.snapshot_in_progress = None;
-                self.raft
-                    .__private_keep_for_followers(self.max_bytes_kept_for_followers());
                 self.snapshot_retry = Backoff::default();
+                self.limit_retention_to_disk(data.len());
+
+                let old_snapshot_bytes = self.snapshot_bytes();
+                let old_log_weight = self.state().persistent.log.weight();
                 let input = Input::SnapshotTaken { index, data };
                 self.raft.absorb(now, input, observer);
+
+                let dropped_weight = old_log_weight.saturating_sub(self.state().persistent.log.weight());
+                self.record_release(old_snapshot_bytes + dropped_weight, now);
             }
             Err(error) => self.abort_snapshot(&error, effects),
         }
@@ -520,6 +539,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             index,
             sessions,
             stage,
+            ..
         }) = self.snapshot_in_progress.take()
         else {
             return;

@@ -8,6 +8,9 @@ use super::{Backoff, Node};
 use crate::machine::StateMachine;
 use crate::storage::space::DiskSpace;
 
+/// The number of election timeouts within which released files are usually deleted.
+const RELEASE_TIMEOUTS: u32 = 2;
+
 /// The last known state of the log's volume.
 #[derive(Debug)]
 pub(super) struct VolumeState {
@@ -15,6 +18,16 @@ pub(super) struct VolumeState {
     pub(super) space: DiskSpace,
     /// The last entry that `space` certainly includes. Later writes may still wait for the sync thread.
     measured_through: LogIndex,
+    /// The free bytes at the last measurement, plus those that the log and the snapshots took.
+    usable_bytes: u64,
+    /// The bytes of a replaced snapshot and of dropped entries, as far as `space` still counts them as taken.
+    /// Other threads delete their files.
+    releasing_bytes: u64,
+    /// When to stop counting on those bytes. A file stays if it also has entries that are needed.
+    releasing_until: LocalTime,
+    /// The bytes per election timeout that writers may add while a follower [catches up](super::catching_up).
+    /// `None` if there is no limit.
+    pub(super) write_pace: Option<u64>,
     /// True if the last snapshot did not fit.
     pub(super) lacks_room_for_snapshot: bool,
     /// The last index of the log when entries from a leader last did not fit.
@@ -28,6 +41,10 @@ impl Default for VolumeState {
         Self {
             space: DiskSpace::UNKNOWN,
             measured_through: LogIndex::GENESIS,
+            usable_bytes: u64::MAX,
+            releasing_bytes: 0,
+            releasing_until: LocalTime::default(),
+            write_pace: None,
             lacks_room_for_snapshot: false,
             dropped_entries_after: None,
             retry: Backoff::default(),
@@ -35,18 +52,72 @@ impl Default for VolumeState {
     }
 }
 
-impl VolumeState {
-    /// True if the volume is nearly full, or the last snapshot did not fit.
-    pub(super) fn is_short(&self) -> bool {
-        self.lacks_room_for_snapshot || !self.space.has_room_for(0)
-    }
-}
-
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Records the host's latest measurement of the volume.
-    pub(crate) fn set_space(&mut self, space: DiskSpace) {
-        self.volume.space = space;
-        self.volume.measured_through = self.state().volatile.durability.through;
+    pub(crate) fn set_space(&mut self, space: DiskSpace, now: LocalTime) {
+        let durable = self.state().volatile.durability.through;
+        let log = &self.state().persistent.log;
+        let log_bytes = log.weight_between(log.base().index, durable);
+        let stored_bytes = log_bytes + self.snapshot_bytes() + self.written_snapshot_bytes();
+        let visible_bytes = space.free.saturating_add(stored_bytes);
+
+        // Released files that still exist are missing from that sum. It recovers as they are deleted.
+        let volume = &mut self.volume;
+        let missing_bytes = volume.usable_bytes.saturating_sub(visible_bytes);
+        volume.releasing_bytes = if now < volume.releasing_until {
+            volume.releasing_bytes.min(missing_bytes)
+        } else {
+            0
+        };
+        volume.usable_bytes = visible_bytes + volume.releasing_bytes;
+        volume.space = space;
+        volume.measured_through = durable;
+
+        self.volume.write_pace = self.choose_write_pace(now);
+    }
+
+    /// Records that files with about `bytes` of snapshots and entries will soon be deleted.
+    pub(super) fn record_release(&mut self, bytes: u64, now: LocalTime) {
+        self.volume.releasing_bytes = bytes;
+        self.volume.releasing_until = now.after(self.settings.raft.election_timeout * RELEASE_TIMEOUTS);
+    }
+
+    /// Returns the space without the released files, and without the snapshot that is being written.
+    ///
+    /// A snapshot takes its space only for a while: afterwards, either it or what it replaces is deleted.
+    fn lasting_space(&self) -> DiskSpace {
+        let DiskSpace { size, free } = self.volume.space;
+        let passing_bytes = self.volume.releasing_bytes + self.written_snapshot_bytes();
+        DiskSpace {
+            size,
+            free: free.saturating_add(passing_bytes),
+        }
+    }
+
+    /// True if the volume is nearly full, or the last snapshot did not fit.
+    pub(super) fn is_volume_short(&self) -> bool {
+        self.volume.lacks_room_for_snapshot || !self.lasting_space().has_room_for(0)
+    }
+
+    /// Returns the weight of the largest log that fits beside the reserve and two snapshots of this size.
+    pub(super) fn log_capacity(&self, snapshot_bytes: u64) -> u64 {
+        let other_bytes = self.volume.space.reserve() + 2 * snapshot_bytes;
+        self.volume.usable_bytes.saturating_sub(other_bytes)
+    }
+
+    /// Returns the weight of the entries that still fit before the
+    /// [room for a snapshot runs out](Self::is_snapshot_room_running_out).
+    pub(super) fn room_until_snapshot_is_overdue(&self) -> u64 {
+        let space = self.lasting_space();
+        let entry_bytes = self.weight_of_applied_entries();
+        let next_snapshot_bytes = self.snapshot_bytes().max(entry_bytes);
+        let longest_command = self.settings.raft.limits.command_bytes;
+        let needed_bytes = space.reserve() + next_snapshot_bytes + longest_command;
+        let spare_bytes = space.free.saturating_sub(needed_bytes);
+
+        // Entries beyond the size of the last snapshot count twice, because the next one may grow by as much.
+        let single_bytes = spare_bytes.min(next_snapshot_bytes - entry_bytes);
+        single_bytes + (spare_bytes - single_bytes) / 2
     }
 
     /// True if the next snapshot must come soon, because the room for it is running out.
@@ -55,7 +126,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// entries since the old snapshot.
     pub(super) fn is_snapshot_room_running_out(&self) -> bool {
         let longest_command = self.settings.raft.limits.command_bytes;
-        let fits = |snapshot_bytes: u64| self.volume.space.has_room_for(snapshot_bytes + longest_command);
+        let space = self.lasting_space();
+        let fits = |snapshot_bytes: u64| space.has_room_for(snapshot_bytes + longest_command);
 
         // Try the weight of the whole log first. It is an upper bound that needs no search.
         let log_weight = self.state().persistent.log.weight();
@@ -69,7 +141,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Writers stop when the volume is short, and an operator's deletions weigh almost nothing. So a rule
     /// that waits for further entries would never free it.
     pub(super) fn compact_if_disk_is_short(&mut self, now: LocalTime) {
-        if !self.volume.is_short() {
+        if !self.is_volume_short() {
             self.volume.retry = Backoff::default();
             return;
         }
@@ -129,12 +201,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.snapshot_retry.has_failed() && self.can_compact() && self.is_snapshot_room_running_out()
     }
 
-    /// Returns what the next snapshot needs beyond the room that commands leave anyway.
+    /// Returns what the next snapshot still needs beyond the room that commands leave anyway.
     ///
     /// Its size is unknown. But if it is larger than both the last one and the entries since, and does not
     /// fit, then the state takes more than a third of the disk.
     fn room_for_snapshot_of(&self, entry_bytes: u64) -> u64 {
-        self.snapshot_bytes().max(entry_bytes) + self.volume.space.reserve() / 2
+        let whole_bytes = self.snapshot_bytes().max(entry_bytes);
+        whole_bytes.saturating_sub(self.written_snapshot_bytes()) + self.volume.space.reserve() / 2
     }
 
     /// Returns the weight of the entries that follow the current snapshot, in bytes.

@@ -497,7 +497,11 @@ impl<D: Disk> Wal<D> {
         if !self.is_segment_full() && space.has_room_for(self.options.segment_bytes) {
             return Ok(());
         }
+        self.roll_segment()
+    }
 
+    /// Starts a new segment, which frees the files that are no longer needed.
+    pub(crate) fn roll_segment(&mut self) -> Result<(), WalError> {
         let result = self.start_next_segment();
         self.has_failed = result.is_err();
         result

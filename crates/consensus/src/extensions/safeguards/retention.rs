@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::progress::ReplicationState;
 use crate::raft::Raft;
 use crate::state::Role;
-use crate::types::{LogIndex, Round};
+use crate::types::{LocalTime, LogIndex, Round};
 
 /// Maximum weight of the entries that stay in the log behind a snapshot, in bytes.
 const RETAINED_WEIGHT_MAX: u64 = 32 << 20;
@@ -24,13 +24,38 @@ impl Raft {
 
     /// Sets whether disk space is short. This is not public API.
     ///
-    /// If it is, only a few entries stay behind a snapshot, and only for a follower that needs them. A single
-    /// entry can keep a whole log file from being deleted.
+    /// If it is, entries stay behind a snapshot only for a follower that needs them. A single entry can keep a
+    /// whole log file from being deleted.
     #[doc(hidden)]
     pub fn __private_note_short_disk(&mut self, is_short: bool) {
         if let Some(safeguards) = &mut self.safeguards {
             safeguards.is_disk_short = is_short;
         }
+    }
+
+    /// Removes the entries behind the snapshot that no follower needs any more, if they weigh at least
+    /// `min_weight` bytes. Returns the weight of the removed entries. This is not public API.
+    #[doc(hidden)]
+    pub fn drop_unneeded_entries(&mut self, now: LocalTime, min_weight: u64) -> u64 {
+        self.batch.now = now;
+        let Some(snapshot) = &self.state.persistent.snapshot else {
+            return 0;
+        };
+        let last = snapshot.last.index;
+        let needed_base = self.base_needed_by_followers(last);
+        let base = needed_base.map_or(last, |base| base.min(last));
+
+        let log = &self.state.persistent.log;
+        let weight = log.weight_between(log.base().index, base);
+        if weight == 0 || weight < min_weight {
+            return 0;
+        }
+
+        let base = log
+            .position_at(base)
+            .expect("the log reaches the snapshot's last entry");
+        self.compact_log(base, Arc::clone(&snapshot.configuration));
+        weight
     }
 
     fn is_disk_short(&self) -> bool {
@@ -82,11 +107,7 @@ impl Raft {
     ///
     /// Without these entries, a follower would need the next snapshot as soon as it has this one.
     fn base_needed_by_followers(&self, last: LogIndex) -> Option<LogIndex> {
-        let weight_limit = if self.is_disk_short() {
-            RETAINED_WEIGHT_MAX
-        } else {
-            self.kept_weight()
-        };
+        let weight_limit = self.kept_weight();
         if weight_limit == 0 {
             return None;
         }

@@ -143,6 +143,13 @@ impl SimulatedClients {
         self.untracked_answers.get(&id)
     }
 
+    /// Returns the number of writes that began after `since`, and have no answer yet.
+    pub(super) fn count_open_writes(&self, since: u64) -> usize {
+        let newest_first = self.open.values().rev();
+        let recent = newest_first.take_while(|operation| operation.since > since);
+        recent.filter(|operation| operation.is_write).count()
+    }
+
     /// True if a read at `server` that began after `since` has succeeded in good time.
     pub(super) fn has_read(&self, server: NodeId, since: u64) -> bool {
         self.successes.get(&(server, false)) > Some(&since)

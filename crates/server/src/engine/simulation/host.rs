@@ -13,7 +13,7 @@ use raft_consensus::durable::{Inbound, Pending, Store};
 use raft_consensus::types::{
     Address, ClientRequest, Configuration, Envelope, Incarnation, LocalTime, LogIndex, NodeId, ProposalId,
 };
-use raft_consensus::{Compaction, NoopObserver, Role, State, TimerChange};
+use raft_consensus::{Compaction, Limits, NoopObserver, Role, State, TimerChange};
 
 use super::machine::{IS_UPGRADED, UpgradableCounter};
 use super::{ELECTION_TIMEOUT, SimulationViolation};
@@ -22,8 +22,9 @@ use crate::engine::deferring::DeferringWal;
 use crate::engine::transfer::LeaderSuccessor;
 use crate::node::cache::{EntryCache, bytes_in_memory};
 use crate::node::shortage::Shortage;
-use crate::node::snapshot::{PieceJob, PieceKeeper, SnapshotJob};
+use crate::node::snapshot::{PieceJob, PieceKeeper, SnapshotJob, SnapshotWritten};
 use crate::node::{Applying, ClientAnswer, Effects, Node, NodeInput, Worked, first_nodes};
+use crate::options::DEFAULT_WAL;
 use crate::storage::simulated::SimulatedDisk;
 use crate::storage::space::{DiskSpace, DiskSpaceProbe};
 use crate::storage::wal::WalOptions;
@@ -70,6 +71,7 @@ pub(super) struct SimulatedHost {
     incarnation: Incarnation,
     /// The disk at the last crash.
     disk: SimulatedDisk,
+    volume_bytes: u64,
     free_bytes: Arc<AtomicU64>,
     restores: u64,
     snapshot_failures: Vec<String>,
@@ -127,11 +129,29 @@ impl SimulatedHost {
             is_upgraded: false,
             incarnation: Incarnation::default(),
             disk: SimulatedDisk::new(),
+            volume_bytes: VOLUME_BYTES,
             free_bytes: Arc::new(AtomicU64::new(VOLUME_BYTES)),
             restores: 0,
             snapshot_failures: Vec::new(),
             process: None,
         }
+    }
+
+    /// Gives a server that has not started yet the default limits and the disk that the manual recommends for
+    /// `state_bytes`. The sizes of a real server are divided by `scale`.
+    pub(super) fn scale_real_server(&mut self, state_bytes: u64, scale: u64, restore_time: u64) {
+        self.properties.has_cache = true;
+        self.properties.restore_time = restore_time;
+        self.volume_bytes = 3 * state_bytes + (256 << 20) / scale;
+        self.disk.set_capacity(Some(self.volume_bytes));
+        self.options.wal.segment_bytes = DEFAULT_WAL.segment_bytes / scale;
+
+        let limits = &mut self.options.limits;
+        limits.command_bytes = Limits::default().command_bytes / scale;
+        // A real server with a large state waits for as many bytes of entries as its snapshot has.
+        limits.compaction.weight = Some(state_bytes.max((64 << 20) / scale));
+        // Only one chunk is in flight, so small ones would leave the link idle.
+        limits.chunk_bytes = 2 << 10;
     }
 
     pub(super) fn state(&self) -> Option<&State> {
@@ -186,7 +206,7 @@ impl SimulatedHost {
             self.is_upgraded = self.random.bool();
         } else if fault == InjectedHostFault::FullDisk {
             let left = VOLUME_BYTES / 32 + self.random.u64(..4 << 10);
-            self.with_disk(|disk| disk.set_capacity(Some(disk.used() + left)));
+            self.fill_disk(left);
         }
     }
 
@@ -194,6 +214,11 @@ impl SimulatedHost {
     pub(super) fn tighten_disk(&mut self) {
         let room = 1 << self.random.u8(13..18);
         self.with_disk(|disk| disk.set_capacity(Some(VOLUME_BYTES / 8 + room)));
+    }
+
+    /// Lets other files take all but `free_bytes` of the disk.
+    pub(super) fn fill_disk(&mut self, free_bytes: u64) {
+        self.with_disk(|disk| disk.set_capacity(Some(disk.used() + free_bytes)));
     }
 
     /// Ends the faults, but leaves the disk as small as it is.
@@ -227,11 +252,8 @@ impl SimulatedHost {
             return Ok((Vec::new(), Vec::new()));
         }
 
-        let free = self.with_disk(|disk| {
-            disk.capacity()
-                .unwrap_or(VOLUME_BYTES)
-                .saturating_sub(disk.used())
-        });
+        let size = self.volume_bytes;
+        let free = self.with_disk(|disk| disk.capacity().unwrap_or(size).saturating_sub(disk.used()));
         self.free_bytes.store(free, Ordering::Relaxed);
 
         self.activate_version();
@@ -242,10 +264,7 @@ impl SimulatedHost {
             .take()
             .map_or_else(|| self.start(now), Ok)
             .map_err(stopped)?;
-        process.node.set_space(DiskSpace {
-            size: VOLUME_BYTES,
-            free,
-        });
+        process.node.set_space(DiskSpace { size, free }, local_time(now));
         self.step(&mut process, now).map_err(stopped)?;
         if process.node.take_contradicting_leader().is_some() {
             return Err(SimulationViolation::FalseAlarm(id));
@@ -273,8 +292,9 @@ impl SimulatedHost {
             .options
             .node_settings(self.founders.clone(), self.incarnation);
         let free_bytes = Arc::clone(&self.free_bytes);
+        let size = self.volume_bytes;
         let volume = DiskSpaceProbe::new(move || DiskSpace {
-            size: VOLUME_BYTES,
+            size,
             free: free_bytes.load(Ordering::Relaxed),
         });
 
@@ -386,14 +406,35 @@ impl SimulatedHost {
         if runs_snapshot_job && let Some(job) = process.snapshot_jobs.pop_front() {
             let result = match job {
                 SimulatedSnapshotJob::Snapshot(job) => {
-                    let written = job.run(|| self.has_fault(InjectedHostFault::FailingSnapshots));
-                    Some(NodeInput::SnapshotWritten(written))
+                    Some(NodeInput::SnapshotWritten(self.write_snapshot(job, process, now)))
                 }
                 SimulatedSnapshotJob::Piece(job) => process.keeper.keep(job).map(NodeInput::SnapshotReceived),
             };
             process.inputs.extend(result);
         }
         Ok(())
+    }
+
+    /// Runs a job, and lets the node measure its volume with both snapshots on it.
+    ///
+    /// A real server has the new file by now. The simulated disk gets it only with the next write to the log.
+    fn write_snapshot(&self, job: SnapshotJob, process: &mut SimulatedProcess, now: u64) -> SnapshotWritten {
+        let mut snapshot_bytes = 0;
+        let written = job.run_counting(|part_bytes| {
+            let has_failed = self.has_fault(InjectedHostFault::FailingSnapshots);
+            if !has_failed {
+                snapshot_bytes += part_bytes as u64;
+            }
+            has_failed
+        });
+
+        let size = self.volume_bytes;
+        let free = self
+            .free_bytes
+            .load(Ordering::Relaxed)
+            .saturating_sub(snapshot_bytes);
+        process.node.set_space(DiskSpace { size, free }, local_time(now));
+        written
     }
 
     /// Does the work of the apply thread. The node gets the result later.

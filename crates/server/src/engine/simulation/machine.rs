@@ -9,12 +9,13 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::{Context, Machine, Typed};
 
 const COMMAND_PADDING: usize = 64;
-const STATE_PADDING: usize = 1000;
+pub(super) const USUAL_STATE_BYTES: usize = 1000;
 
 thread_local! {
     /// The version of the server that is being simulated. All servers have one type, so it can't be a
     /// parameter.
     pub(super) static IS_UPGRADED: Cell<bool> = const { Cell::new(false) };
+    pub(super) static STATE_BYTES: Cell<usize> = const { Cell::new(USUAL_STATE_BYTES) };
     pub(super) static EXECUTIONS: RefCell<Vec<CommandExecution>> = const { RefCell::new(Vec::new()) };
 }
 
@@ -105,7 +106,7 @@ impl Machine for UpgradableCounter {
         context: &Context<Self>,
     ) -> u64 {
         let count = self.0.0 + 1;
-        self.0 = CounterFields(count, None, "s".repeat(STATE_PADDING));
+        self.0 = CounterFields(count, None, "s".repeat(STATE_BYTES.get()));
 
         let execution = CommandExecution {
             count,
