@@ -30,10 +30,17 @@ pub(super) struct VolumeState {
     pub(super) write_pace: Option<u64>,
     /// True if the last snapshot did not fit.
     pub(super) lacks_room_for_snapshot: bool,
-    /// The last index of the log when entries from a leader last did not fit.
-    pub(super) dropped_entries_after: Option<LogIndex>,
+    dropped_entries: Option<DroppedEntries>,
     /// When to free the log again, if the volume stays short.
     retry: Backoff,
+}
+
+/// The last entries from a leader that did not fit.
+#[derive(Clone, Copy, Debug)]
+struct DroppedEntries {
+    /// The last index of the log at that time.
+    last_index: LogIndex,
+    weight: u64,
 }
 
 impl Default for VolumeState {
@@ -46,7 +53,7 @@ impl Default for VolumeState {
             releasing_until: LocalTime::default(),
             write_pace: None,
             lacks_room_for_snapshot: false,
-            dropped_entries_after: None,
+            dropped_entries: None,
             retry: Backoff::default(),
         }
     }
@@ -191,9 +198,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.is_disk_full() || self.volume.lacks_room_for_snapshot || self.has_dropped_next_entries()
     }
 
-    /// True if entries from a leader did not fit, and the log has not changed since.
+    /// True if entries from a leader did not fit, the log has not changed since, and they still would not fit.
     pub(super) fn has_dropped_next_entries(&self) -> bool {
-        self.volume.dropped_entries_after == Some(self.state().persistent.log.last_index())
+        self.volume.dropped_entries.is_some_and(|dropped| {
+            dropped.last_index == self.state().persistent.log.last_index()
+                && !self.fits_after_new_entries(dropped.weight, self.volume.space.room_for_entries())
+        })
     }
 
     /// True if snapshots fail, and the log will soon have taken all but the room for the next one.
@@ -243,6 +253,16 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         };
         !request.entries.is_empty()
             && !self.fits_after_new_entries(request.entries.weight(), self.volume.space.room_for_entries())
+    }
+
+    /// Records a message that was [too large to store](Self::is_too_large_to_store).
+    pub(super) fn record_dropped_entries(&mut self, message: &Message) {
+        if let Message::AppendEntries(request) = message {
+            self.volume.dropped_entries = Some(DroppedEntries {
+                last_index: self.state().persistent.log.last_index(),
+                weight: request.entries.weight(),
+            });
+        }
     }
 
     /// True if `bytes` fit into `free_bytes`, together with the entries appended since those were measured.
