@@ -363,3 +363,33 @@ fn answer_announces_the_close_exactly_if_it_leaves_a_body_unread() {
         assert_eq!(head.contains("connection: close"), closes, "{request}: {head}");
     }
 }
+
+#[test]
+fn each_400_that_closes_its_connection_says_so() {
+    let server = Single::with(&[]);
+    let chunked = "PUT /kv/x HTTP/1.1\r\ntransfer-encoding: chunked\r\n\r\n";
+    let mut silent_closes = Vec::new();
+    for request in [
+        &format!("{chunked}zz\r\n"),
+        &format!("{chunked}1\r\nx\r\nzz\r\n"),
+        &format!("{chunked}1\r\nxyz\r\n"),
+        &format!("{chunked}1\r\nx\r\n"),
+        "PUT /kv/x HTTP/1.1\r\ncontent-length: 2\r\n\r\n1",
+        "PUT /kv/x?unknown HTTP/1.1\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n",
+        "PUT /kv/x HTTP/1.1\r\ncontent-length: many\r\n\r\n",
+        "GET /kv/x HTTP/1.1\r\nno colon\r\n\r\n",
+        "GET /kv?limit=0 HTTP/1.1\r\nconnection: close\r\n\r\n",
+        "GET /kv?limit=0 HTTP/1.0\r\n\r\n",
+        "PUT /kv/x HTTP/1.0\r\nconnection: keep-alive\r\ncontent-length: 2\r\n\r\n1",
+    ] {
+        let stream = sent(&server, request);
+        stream.shutdown(std::net::Shutdown::Write).unwrap();
+        let answer = std::io::read_to_string(stream).unwrap();
+
+        assert!(answer.contains(" 400 Bad Request"), "{request}: {answer}");
+        if !answer.contains("\r\nconnection: close\r\n") || answer.contains("keep-alive") {
+            silent_closes.push(request.to_owned());
+        }
+    }
+    assert!(silent_closes.is_empty(), "{silent_closes:#?}");
+}

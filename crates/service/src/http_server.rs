@@ -15,7 +15,7 @@ use hyper::body::{Body, Incoming};
 use hyper::header::{CONNECTION, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper::{Request, Response};
+use hyper::{Request, Response, Version};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use raft_play_system::process::allow_open_files;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -153,10 +153,14 @@ pub async fn serve<A, F, B>(
                         request.extensions_mut().insert(request_socket.clone());
                     }
 
+                    let version = request.version();
+                    let is_last_request = version == Version::HTTP_10 && !asks_to_keep_alive(&request);
                     let response = handler(request, is_local);
                     async move {
                         let Ok(mut response) = response.await;
-                        if !rest.try_finish().await {
+                        if is_last_request || !rest.try_finish().await {
+                            // Hyper would add `keep-alive` if it had to convert the response to HTTP/1.0.
+                            *response.version_mut() = version;
                             response
                                 .headers_mut()
                                 .insert(CONNECTION, HeaderValue::from_static("close"));
@@ -185,6 +189,13 @@ pub async fn serve<A, F, B>(
             drop(slot);
         });
     }
+}
+
+/// True for a request with `Connection: keep-alive`. Without that, HTTP/1.0 closes the connection.
+fn asks_to_keep_alive<B>(request: &Request<B>) -> bool {
+    let headers = request.headers().get_all(CONNECTION).iter();
+    let mut options = headers.flat_map(|header| header.as_bytes().split(|byte| *byte == b','));
+    options.any(|option| option.trim_ascii().eq_ignore_ascii_case(b"keep-alive"))
 }
 
 /// True if the client runs on this computer. If a local client connects to the computer's network address,

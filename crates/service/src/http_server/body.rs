@@ -21,13 +21,20 @@ const DISCARD_TIME_MAX: Duration = Duration::from_millis(500);
 /// hyper's body. If it is dropped before its end, the rest goes back to the server.
 pub struct RequestBody {
     /// `None` after the end.
-    unread: Option<(Incoming, Sender<Incoming>)>,
+    unread: Option<(Incoming, Sender<UnreadBody>)>,
+}
+
+/// What is left of a body that a handler has not read to its end.
+enum UnreadBody {
+    Rest(Incoming),
+    /// The body is malformed or truncated, so hyper can't find the next request.
+    Broken,
 }
 
 /// Receives what the handler has left of a body.
 pub(super) struct BodyRest {
     /// `None` if the request has no body.
-    receiver: Option<Receiver<Incoming>>,
+    receiver: Option<Receiver<UnreadBody>>,
     /// True if the client sends the body only when it is asked to. Reading would ask for it.
     awaits_permission: bool,
 }
@@ -52,10 +59,10 @@ impl BodyRest {
     pub(super) async fn try_finish(self) -> bool {
         match self.receiver.map(|mut receiver| receiver.try_recv()) {
             None | Some(Err(TryRecvError::Closed)) => true,
-            // The handler still has the body.
-            Some(Err(TryRecvError::Empty)) => false,
-            Some(Ok(_)) if self.awaits_permission => false,
-            Some(Ok(rest)) => {
+            // `Empty` means that the handler still has the body.
+            Some(Err(TryRecvError::Empty) | Ok(UnreadBody::Broken)) => false,
+            Some(Ok(UnreadBody::Rest(_))) if self.awaits_permission => false,
+            Some(Ok(UnreadBody::Rest(rest))) => {
                 // This is rare. Without the box, its timer would enlarge the future of every request.
                 let discarding = Box::pin(tokio::time::timeout(DISCARD_TIME_MAX, discard_if_short(rest)));
                 discarding.await.unwrap_or(false)
@@ -90,7 +97,12 @@ impl Body for RequestBody {
         };
 
         let frame = ready!(Pin::new(&mut *incoming).poll_frame(context));
-        if frame.is_none() || incoming.is_end_stream() {
+        if let Some(Err(_)) = frame {
+            // After an error, hyper's body looks like one that has ended.
+            if let Some((_, sender)) = self.unread.take() {
+                drop(sender.send(UnreadBody::Broken));
+            }
+        } else if frame.is_none() || incoming.is_end_stream() {
             self.unread = None;
         }
         Poll::Ready(frame)
@@ -109,7 +121,7 @@ impl Body for RequestBody {
 impl Drop for RequestBody {
     fn drop(&mut self) {
         if let Some((rest, sender)) = self.unread.take() {
-            drop(sender.send(rest));
+            drop(sender.send(UnreadBody::Rest(rest)));
         }
     }
 }
