@@ -46,7 +46,8 @@ impl Program {
         // Tests run at the same time, so they can't share the default ports.
         let is_usual = arguments.contains(&"--join") && !arguments.contains(&"--listen");
         let free = ["--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"];
-        let mut process = Command::new(program)
+        let mut command = Command::new(program);
+        command
             // Nothing listens there, so all tests fail if servers use the proxy.
             .envs(["http_proxy", "https_proxy", "ALL_PROXY"].map(|name| (name, "http://127.0.0.1:0")))
             .env_remove("no_proxy")
@@ -54,7 +55,12 @@ impl Program {
             .envs(environment.iter().copied())
             .args(arguments)
             .args(if is_usual { &free[..] } else { &[] })
-            .args(["--log", "error"])
+            .args(["--log", "error"]);
+        Self::spawn(&mut command)
+    }
+
+    fn spawn(command: &mut Command) -> Self {
+        let mut process = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()

@@ -26,6 +26,11 @@ fn issue(folder: &Path, name: &str, issuer: &str, extension: &str, days: u32) {
         folder,
         &format!("req {NEW_KEY} -subj /CN={name} -keyout {name}.key -out request"),
     );
+    sign_last_request(folder, name, issuer, days);
+}
+
+/// Creates `NAME.pem`, for the subject and the key of the last [`issue`].
+fn sign_last_request(folder: &Path, name: &str, issuer: &str, days: u32) {
     run_openssl(
         folder,
         &format!(
@@ -35,21 +40,21 @@ fn issue(folder: &Path, name: &str, issuer: &str, extension: &str, days: u32) {
     );
 }
 
-/// Runs a server whose certificate has an intermediate one. Returns its metric in days, and its log.
-fn run_with_certificates(server_days: u32, intermediate_days: u32) -> (f64, String) {
+/// Runs a server whose certificate has an intermediate one. `server.pem` has a version of that for each of
+/// `intermediate_days`. Returns the server's metric in days, and its log.
+fn run_with_certificates(server_days: u32, intermediate_days: &[u32]) -> (f64, String) {
     let home = tempfile::tempdir().unwrap();
     let folder = home.path();
     run_openssl(
         folder,
         &format!("req -x509 {NEW_KEY} -subj /CN=root -keyout authority.key -out authority.pem"),
     );
-    issue(
-        folder,
-        "middle",
-        "authority",
-        "basicConstraints=CA:TRUE",
-        intermediate_days,
-    );
+    issue(folder, "middle", "authority", "basicConstraints=CA:TRUE", 1);
+    let mut intermediates = Vec::new();
+    for &days in intermediate_days {
+        sign_last_request(folder, "middle", "authority", days);
+        intermediates.extend(fs::read(folder.join("middle.pem")).unwrap());
+    }
     issue(
         folder,
         "server",
@@ -57,19 +62,16 @@ fn run_with_certificates(server_days: u32, intermediate_days: u32) -> (f64, Stri
         "subjectAltName=IP:127.0.0.1",
         server_days,
     );
-    let chain = ["server.pem", "middle.pem"].map(|name| fs::read(folder.join(name)).unwrap());
+    let chain = [fs::read(folder.join("server.pem")).unwrap(), intermediates];
     fs::write(folder.join("server.pem"), chain.concat()).unwrap();
 
     let options = "serve --found --id 1 --data-dir data --tls . --listen 127.0.0.1:0 --http 127.0.0.1:0";
-    let mut process = Command::new(program())
-        .args(options.split(' '))
-        .current_dir(folder)
-        .stdout(Stdio::piped())
-        .stderr(fs::File::create(folder.join("log")).unwrap())
-        .spawn()
-        .unwrap();
-    let output = BufReader::new(process.stdout.take().unwrap());
-    let mut server = Program { process, output };
+    let mut server = Program::spawn(
+        Command::new(program())
+            .args(options.split(' '))
+            .current_dir(folder)
+            .stderr(fs::File::create(folder.join("log")).unwrap()),
+    );
     let url = url_of(&mut server);
     patiently("GET", &format!("{url}/ready"), &[], "");
 
@@ -88,7 +90,7 @@ fn server_warns_once_from_thirty_days_before_a_certificate_of_its_chain_expires(
         (90, 30, Some("expires within 30 days")),
         (31, 90, None),
     ] {
-        let (days, log) = run_with_certificates(server_days, intermediate_days);
+        let (days, log) = run_with_certificates(server_days, &[intermediate_days]);
 
         assert!(
             (days - f64::from(server_days.min(intermediate_days))).abs() < 0.01,
@@ -100,6 +102,24 @@ fn server_warns_once_from_thirty_days_before_a_certificate_of_its_chain_expires(
             "{log}"
         );
         assert!(log.contains(warning.unwrap_or_default()), "{log}");
+    }
+}
+
+#[test]
+fn the_renewal_of_an_intermediate_certificate_counts_in_any_order() {
+    for (server_days, intermediate_days, expected_days) in [
+        (500, &[10, 400][..], 400.0),
+        (500, &[400, 10], 400.0),
+        (90, &[10, 400], 90.0),
+        (500, &[50, 400, 10], 400.0),
+    ] {
+        let (days, log) = run_with_certificates(server_days, intermediate_days);
+
+        assert!(
+            (days - expected_days).abs() < 0.01,
+            "{intermediate_days:?}: {days}"
+        );
+        assert!(!log.contains("certificate expires"), "{log}");
     }
 }
 

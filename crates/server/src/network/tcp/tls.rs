@@ -1,5 +1,6 @@
 //! Links with mutual TLS.
 
+use std::collections::BTreeSet;
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use rustls::version::TLS13;
 use rustls::{CertificateError, ClientConfig, Connection, RootCertStore, ServerConfig, StreamOwned};
 
 use super::stream::StreamLayer;
+use crate::reporting::journal::unix_time;
 
 /// Encrypts the links. Both servers prove with a certificate that they belong to the cluster.
 ///
@@ -38,7 +40,7 @@ use super::stream::StreamLayer;
 pub struct MutualTls {
     client: Arc<ClientConfig>,
     server: Arc<ServerConfig>,
-    /// When the first certificate of this server's chain expires, as the time since 1970.
+    /// When this server's chain of certificates expires, as the time since 1970.
     expiry: Option<Duration>,
 }
 
@@ -116,23 +118,42 @@ impl MutualTls {
     }
 }
 
-/// Returns the earliest end of the certificates in a chain, as the time since 1970. The verifier ignores that of
-/// the authority.
+/// Returns when a chain expires, as the time since 1970. The verifier ignores the dates of the authority.
+///
+/// The chain can have several paths to the authority, for example an intermediate certificate and its
+/// renewal. It expires when no path is left.
 fn find_expiry(verifier: &dyn ClientCertVerifier, chain: &[CertificateDer<'_>]) -> Option<Duration> {
-    // The verifier parses the dates, and its error has the end of the first certificate that has expired. So ask
-    // it about the far future, and then about each end that it names, until the whole chain is valid.
     let (own, intermediates) = chain.split_first()?;
-    let mut expiry = None;
-    loop {
-        let time = UnixTime::since_unix_epoch(expiry.unwrap_or(Duration::MAX));
-        match verifier.verify_client_cert(own, intermediates, time) {
-            Err(rustls::Error::InvalidCertificate(CertificateError::ExpiredContext {
-                not_after, ..
-            })) if not_after < time => {
-                expiry = Some(Duration::from_secs(not_after.as_secs()));
-            }
-            Ok(_) | Err(_) => return expiry,
+    let is_valid_at = |time| {
+        let time = UnixTime::since_unix_epoch(time);
+        verifier.verify_client_cert(own, intermediates, time).is_ok()
+    };
+
+    // The chain can only become invalid at the end of one of its certificates.
+    let ends = chain
+        .iter()
+        .filter_map(|certificate| read_end(verifier, certificate));
+    let expiries: BTreeSet<Duration> = ends
+        .filter(|&end| is_valid_at(end) && !is_valid_at(end + Duration::from_secs(1)))
+        .collect();
+
+    // There are several if a renewal begins only after its predecessor has ended.
+    let now = Duration::from_nanos(unix_time());
+    let expiry = expiries.range(now..).next().or(expiries.last());
+
+    // A chain of another authority is never valid here, but the other servers may accept it.
+    expiry.copied().or_else(|| read_end(verifier, own))
+}
+
+/// Returns the last second in which a single certificate is valid, as the time since 1970.
+fn read_end(verifier: &dyn ClientCertVerifier, certificate: &CertificateDer<'_>) -> Option<Duration> {
+    // The verifier checks the dates first, and its error has the end. So ask it about the far future.
+    let far_future = UnixTime::since_unix_epoch(Duration::MAX);
+    match verifier.verify_client_cert(certificate, &[], far_future) {
+        Err(rustls::Error::InvalidCertificate(CertificateError::ExpiredContext { not_after, .. })) => {
+            Some(Duration::from_secs(not_after.as_secs()))
         }
+        Ok(_) | Err(_) => None,
     }
 }
 
