@@ -95,7 +95,9 @@ pub use machine::{Context, Machine, Typed};
 pub use network::links::LinkError;
 #[cfg(feature = "tls")]
 pub use network::tcp::{MutualTls, TlsStream};
-pub use network::tcp::{PlainTcp, StreamLayer, TcpLinks, TcpTransport};
+pub use network::tcp::{PlainTcp, StreamLayer, TcpLinks, TcpTransport, TrustedNetwork, UnprotectedLinkError};
+#[doc(hidden)]
+pub use network::tcp::{check_link_address, is_loopback};
 pub use network::transport::{ByteLinks, LocalNetwork, Transport};
 pub use node::shortage::Shortage;
 #[doc(inline)]

@@ -13,7 +13,9 @@ use crate::identity::begin::{Begin, BeginError};
 use crate::identity::founding;
 use crate::machine::StateMachine;
 use crate::network::hosts::{is_on_this_computer, loopback_for_wildcard};
-use crate::network::tcp::TcpLinks;
+#[cfg(feature = "tls")]
+use crate::network::tcp::MutualTls;
+use crate::network::tcp::{PlainTcp, StreamLayer, TcpLinks, TrustedNetwork, check_link_address};
 use crate::node::first_nodes;
 use crate::options::{DEFAULT_WAL, ServerOptions};
 use crate::server::{Server, ServerError};
@@ -43,18 +45,22 @@ const SYSTEM_FILES: [&str; 4] = [
 /// cluster.found()?;
 ///
 /// // At every start of the second server:
-/// let server = cluster.start(2, KeyValue::default())?;
+/// let server = cluster.trusting_network().start(2, KeyValue::default())?;
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 ///
-/// The links are neither encrypted nor authenticated: anyone who can reach a server's port can control the
-/// cluster. For TLS or for other options, pass the same folder to [`Server::start`], with
-/// [`Begin::Continue`].
+/// A server with addresses beyond loopback starts only after a choice: `with_tls`, which needs the feature
+/// `tls`, or [`trusting_network`](Self::trusting_network). The folders don't store this choice.
+///
+/// For other options, pass the same folder to [`Server::start`], with [`Begin::Continue`].
 #[derive(Clone, Debug)]
 pub struct TcpCluster {
     addresses: Vec<String>,
     directory: PathBuf,
     listen: Option<String>,
+    trusts_network: bool,
+    #[cfg(feature = "tls")]
+    tls: Option<MutualTls>,
 }
 
 /// Reason why a [`TcpCluster`] could not be founded, or could not add or start a server.
@@ -99,6 +105,15 @@ pub enum TcpClusterError {
          use, and pass this one to `listening_on`"
     )]
     Wildcard(String),
+    /// An address is beyond loopback, but the links have neither TLS nor a trusted network.
+    #[error(
+        "`{0}` is not a loopback address, and unauthenticated links would let other computers read and change \
+         the data. Call `with_tls` to use TLS, or `trusting_network` to declare a trusted network"
+    )]
+    UnprotectedLink(String),
+    /// The certificate of the server has expired, lacks its host, or is from another authority.
+    #[error("other servers would refuse this certificate: {0}. Give `with_tls` a valid one for this server")]
+    Certificate(#[source] io::Error),
 }
 
 impl TcpCluster {
@@ -113,6 +128,9 @@ impl TcpCluster {
             addresses: addresses.into_iter().map(Into::into).collect(),
             directory: directory.into(),
             listen: None,
+            trusts_network: false,
+            #[cfg(feature = "tls")]
+            tls: None,
         }
     }
 
@@ -121,6 +139,25 @@ impl TcpCluster {
     #[must_use]
     pub fn listening_on(mut self, address: impl Into<String>) -> Self {
         self.listen = Some(address.into());
+        self
+    }
+
+    /// Encrypts and authenticates the links of the server in this process. Its certificate must contain the
+    /// host of its address in the list.
+    ///
+    /// All servers of a cluster must use TLS, or none. [`found`](Self::found) needs no certificate.
+    #[cfg(feature = "tls")]
+    #[must_use]
+    pub fn with_tls(mut self, tls: MutualTls) -> Self {
+        self.tls = Some(tls);
+        self
+    }
+
+    /// Allows links to other computers without TLS. Any program that reaches a server's port can then read
+    /// and change the data, so use it only in a private network. It has no effect together with TLS.
+    #[must_use]
+    pub fn trusting_network(mut self) -> Self {
+        self.trusts_network = true;
         self
     }
 
@@ -185,9 +222,30 @@ impl TcpCluster {
     ///
     /// # Errors
     ///
-    /// Returns an error if the folder is missing, damaged or in use, or if the address can't be used.
+    /// Returns an error if the folder is missing, damaged or in use, or if the address can't be used. An
+    /// address beyond loopback is an error, unless the cluster uses TLS or trusts its network.
     pub fn start(&self, server: u64, machine: impl StateMachine) -> Result<Server, TcpClusterError> {
         let options = self.build_server_options(NodeId::new(server))?;
+
+        #[cfg(feature = "tls")]
+        if let Some(tls) = &self.tls {
+            tls.check(&options.address)
+                .map_err(TcpClusterError::Certificate)?;
+            return self.start_with_layer(&options, machine, tls.clone());
+        }
+        if self.trusts_network {
+            self.start_with_layer(&options, machine, TrustedNetwork)
+        } else {
+            self.start_with_layer(&options, machine, PlainTcp)
+        }
+    }
+
+    fn start_with_layer(
+        &self,
+        options: &ServerOptions,
+        machine: impl StateMachine,
+        layer: impl StreamLayer,
+    ) -> Result<Server, TcpClusterError> {
         let folder = self.folder_of(options.id);
         // Opening would create the folder, and then it could not be founded.
         if is_folder_empty(&folder)? {
@@ -195,12 +253,14 @@ impl TcpCluster {
         }
 
         let list_entry = self.listed_servers().find(|(id, _)| *id == options.id);
-        let (_, listed) = list_entry.ok_or(TcpClusterError::NoSuchServer(server))?;
+        let (_, listed) = list_entry.ok_or(TcpClusterError::NoSuchServer(options.id.number()))?;
         let address = self.listen.as_ref().unwrap_or(listed);
-        let links =
-            TcpLinks::bind(address).map_err(|error| TcpClusterError::Listen(address.into(), error))?;
+        check_link_address(&layer, address)
+            .map_err(|error| TcpClusterError::UnprotectedLink(error.address))?;
+        let links = TcpLinks::with_layer(address, layer)
+            .map_err(|error| TcpClusterError::Listen(address.into(), error))?;
 
-        let started = Server::start(&options, Begin::Continue, &folder, machine, |mailbox| {
+        let started = Server::start(options, Begin::Continue, &folder, machine, |mailbox| {
             links.open(mailbox)
         });
         match started {
@@ -208,6 +268,7 @@ impl TcpCluster {
                 source: BeginError::Empty(_),
                 ..
             }) => Err(TcpClusterError::NoData(folder)),
+            Err(ServerError::UnprotectedLink(error)) => Err(TcpClusterError::UnprotectedLink(error.address)),
             started => Ok(started?),
         }
     }

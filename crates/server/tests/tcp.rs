@@ -1,5 +1,6 @@
 //! Servers that are connected by TCP, as in separate processes.
 
+mod beyond_loopback;
 mod dead_links;
 
 use std::io::{Read, Write};

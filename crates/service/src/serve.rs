@@ -18,7 +18,7 @@ use std::{io, thread};
 
 use raft_consensus::types::Address;
 use raft_server::__private::is_wildcard;
-use raft_server::MutualTls;
+use raft_server::{MutualTls, PlainTcp, check_link_address};
 
 pub use self::error::{AddressError, ServeError, ServerRunError, SetupError};
 use self::stored::StoredOptions;
@@ -79,8 +79,15 @@ pub fn check_options_and_load_secrets(stored: &StoredOptions) -> Result<Credenti
     }
 
     // Other computers may only reach a port that is protected, or that the user has opened on purpose.
-    if !is_loopback(listen)? && !stored.trust_network && stored.tls.is_none() {
-        return Err(SetupError::OpenLinks(listen.to_owned()));
+    listen
+        .to_socket_addrs()
+        .map_err(|source| unknown_host_error(listen, source))?;
+    if stored.is_loopback_only() {
+        // The server would refuse these, too, but only after it has joined its cluster.
+        let peers = stored.peers.values().map(String::as_str);
+        for address in [listen, stored.announced_address()].into_iter().chain(peers) {
+            check_link_address(&PlainTcp, address).map_err(|error| SetupError::OpenLinks(error.address))?;
+        }
     }
     if is_wildcard(listen) && stored.address.is_none() {
         return Err(SetupError::NoOwnAddress(listen.to_owned()));
@@ -120,12 +127,14 @@ fn file_error(path: &Path, source: io::Error) -> SetupError {
 
 /// Returns true if only programs on this computer can reach the address.
 fn is_loopback(address: &str) -> Result<bool, SetupError> {
-    let unknown_host = |source| SetupError::UnknownHost {
+    raft_server::is_loopback(address).map_err(|source| unknown_host_error(address, source))
+}
+
+fn unknown_host_error(address: &str, source: io::Error) -> SetupError {
+    SetupError::UnknownHost {
         address: address.to_owned(),
         source,
-    };
-    let mut hosts = address.to_socket_addrs().map_err(unknown_host)?;
-    Ok(hosts.all(|host: SocketAddr| host.ip().is_loopback()))
+    }
 }
 
 fn read_tls(folder: &Path) -> Result<MutualTls, SetupError> {

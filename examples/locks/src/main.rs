@@ -2,7 +2,8 @@
 //!
 //! Run `cargo run -- found` once. Then run `cargo run -- 1`, and the same with 2 and 3 in two other
 //! terminals. `curl -X PUT 'localhost:8001/db?owner=ann&seconds=30'` takes a lock. The variables `PEERS` and
-//! `HTTP` choose other addresses.
+//! `HTTP` choose other addresses. Peers on other computers also need `TRUST_NETWORK=1`, because this example has
+//! no certificates.
 
 mod locks;
 
@@ -73,7 +74,10 @@ async fn report_leadership(locks: &Handle<Locks>) -> Result<(), TypedError> {
 
 async fn run() -> Result<(), Box<dyn Error>> {
     let peers = env::var("PEERS").unwrap_or("127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103".to_owned());
-    let cluster = TcpCluster::new(peers.split(','), "data");
+    let mut cluster = TcpCluster::new(peers.split(','), "data");
+    if env::var("TRUST_NETWORK").is_ok_and(|value| value == "1") {
+        cluster = cluster.trusting_network();
+    }
     let id: u64 = match env::args().nth(1).unwrap_or_default().as_str() {
         "found" => return Ok(cluster.found()?),
         id => id.parse().or(Err("type `found`, or the number of a server"))?,

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use raft_consensus::types::{Address, ClusterId, NodeId};
 
 use crate::engine::mailbox::{LinkId, Mailbox};
+use crate::network::tcp::UnprotectedLinkError;
 use crate::node::Sent;
 use crate::wire::{Encoder, Hello, Limits};
 
@@ -46,6 +47,12 @@ pub trait Transport: Send + 'static {
 
     /// Called when the server is idle. Implementations can drop cached frames.
     fn rest(&mut self) {}
+
+    /// Called at the start with the server's own address, and with each that it knows of another server. An
+    /// error refuses the start. A transport that wraps a [`TcpTransport`](crate::TcpTransport) passes it on.
+    fn check_address(&self, _: &Address) -> Result<(), UnprotectedLinkError> {
+        Ok(())
+    }
 
     /// Returns when this server's certificate expires, as the time since 1970. This is not public API.
     #[doc(hidden)]

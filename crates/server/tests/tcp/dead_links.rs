@@ -66,7 +66,7 @@ fn a_new_link_replaces_only_the_older_link_of_the_same_server() {
 }
 
 /// Its handshake ends when the first byte arrives.
-struct FirstByteHandshake;
+pub(super) struct FirstByteHandshake;
 
 impl StreamLayer for FirstByteHandshake {
     type Stream = TcpStream;

@@ -128,6 +128,83 @@ fn a_new_volume_counts_as_empty() {
 }
 
 #[test]
+fn a_server_listens_beyond_loopback_only_after_a_choice() {
+    let [address] = free_addresses();
+    let wildcard = address.replace("127.0.0.1", "0.0.0.0");
+    let home = tempfile::tempdir().unwrap();
+    let listed = TcpCluster::new([&wildcard], home.path().join("listed"));
+    let listening = TcpCluster::new([&address], home.path().join("listening")).listening_on(&wildcard);
+
+    for cluster in [listening, listed] {
+        cluster.found().unwrap();
+        let error = start(&cluster, 1).unwrap_err().to_string();
+        for word in [
+            &wildcard,
+            "TLS",
+            "with_tls",
+            "trusted network",
+            "trusting_network",
+        ] {
+            assert!(error.contains(word), "{error}");
+        }
+        start(&cluster.trusting_network(), 1).unwrap();
+    }
+}
+
+/// The server is the only member, so it has no reason to dial.
+#[test]
+fn a_server_announces_an_address_beyond_loopback_only_after_a_choice() {
+    let home = tempfile::tempdir().unwrap();
+    let cluster = TcpCluster::new(["192.0.2.1:7100"], home.path()).listening_on("127.0.0.1:0");
+    cluster.found().unwrap();
+
+    let refused = start(&cluster, 1);
+    assert!(matches!(refused, Err(TcpClusterError::UnprotectedLink(address)) if address == "192.0.2.1:7100"));
+    start(&cluster.trusting_network(), 1).unwrap();
+}
+
+#[cfg(feature = "tls")]
+#[test]
+fn servers_with_tls_listen_beyond_loopback_and_refuse_plain_links() {
+    use std::io::{Read, Write};
+
+    let read_tls = |certificate: &[u8], key: &[u8]| {
+        raft_server::MutualTls::new(include_bytes!("../tls/authority.pem"), certificate, key).unwrap()
+    };
+    let member = read_tls(
+        include_bytes!("../tls/server.pem"),
+        include_bytes!("../tls/server.key"),
+    );
+    let stranger = read_tls(
+        include_bytes!("../tls/stranger.pem"),
+        include_bytes!("../tls/stranger.key"),
+    );
+    let home = tempfile::tempdir().unwrap();
+    let addresses = free_addresses::<2>();
+    let cluster = TcpCluster::new(&addresses, home.path());
+    cluster.found().unwrap();
+
+    let refused = start(&cluster.clone().with_tls(stranger), 1);
+    assert!(matches!(refused, Err(TcpClusterError::Certificate(_))));
+
+    let cluster = cluster.with_tls(member);
+    let wildcard = addresses[0].replace("127.0.0.1", "0.0.0.0");
+    let first = start(&cluster.clone().listening_on(wildcard), 1).unwrap();
+    let _second = start(&cluster.trusting_network(), 2).unwrap();
+    assert_eq!(count(&first), 1);
+
+    for address in addresses {
+        const TLS_ALERT: u8 = 21;
+
+        let mut link = std::net::TcpStream::connect(address).unwrap();
+        link.write_all(b"no handshake").unwrap();
+        let mut answer = [0];
+        link.read_exact(&mut answer).unwrap();
+        assert_eq!(answer, [TLS_ALERT]);
+    }
+}
+
+#[test]
 fn a_wildcard_is_never_spread_as_an_address() {
     let home = tempfile::tempdir().unwrap();
     for wildcard in ["0.0.0.0:7100", "[::]:7100"] {
@@ -138,7 +215,8 @@ fn a_wildcard_is_never_spread_as_an_address() {
 
     // On one computer, it has a meaning.
     let [first, second, other] = free_addresses();
-    let cluster = TcpCluster::new([first.replace("127.0.0.1", "0.0.0.0"), second], home.path());
+    let cluster =
+        TcpCluster::new([first.replace("127.0.0.1", "0.0.0.0"), second], home.path()).trusting_network();
     cluster.found().unwrap();
     let servers = [1, 2].map(|id| start(&cluster, id).unwrap());
     assert_eq!(count(&servers[1]), 1);

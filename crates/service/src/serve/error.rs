@@ -46,8 +46,8 @@ pub enum SetupError {
     #[error("--private-reads needs --token-file")]
     PrivateWithoutToken,
     #[error(
-        "--listen {0} accepts links from other computers; add --tls to encrypt them, or --trust-network if \
-         you trust everybody in this network"
+        "{0} is not a loopback address, so the links can involve other computers; add --tls to encrypt them, \
+         or --trust-network if you trust everybody in this network"
     )]
     OpenLinks(String),
     #[error(
@@ -99,6 +99,11 @@ pub enum SetupError {
     ClusterIsEncrypted,
     #[error("the links of this cluster are not encrypted, so leave out --tls")]
     ClusterIsPlain,
+    #[error(
+        "the servers of this cluster link only within their computer, so they would not send to {0}. Give this \
+         server a loopback address with --listen, or restart them with --trust-network"
+    )]
+    ClusterIsLoopbackOnly(String),
     #[error("other computers can't reach this server at {0}; add --listen with its address in the network")]
     OnlyLocal(String),
     #[error(
@@ -183,8 +188,10 @@ fn port_advice(option: &str, error: &io::Error) -> String {
 /// Explains why a server does not start, in terms of the command line. The library's advice is for
 /// programmers.
 fn explain_start_error(error: &ServerError) -> String {
-    let ServerError::Begin { directory, source } = error else {
-        return error.to_string();
+    let (directory, source) = match error {
+        ServerError::Begin { directory, source } => (directory, source),
+        ServerError::UnprotectedLink(link) => return SetupError::OpenLinks(link.address.clone()).to_string(),
+        _ => return error.to_string(),
     };
     let reason = match source {
         BeginError::Empty(node) => format!(

@@ -12,7 +12,7 @@ use raft_consensus::types::{Address, NodeId};
 use raft_play_files::save;
 use raft_play_system::__private::format_command;
 use raft_server::__private::is_same_socket;
-use raft_server::StreamLayer;
+use raft_server::{PlainTcp, StreamLayer, check_link_address};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -36,6 +36,10 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 /// with a default.
 #[derive(Deserialize)]
 #[serde(rename = "Cluster")]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is a fact that the member reports"
+)]
 pub struct ClusterInfoResponse {
     #[serde(rename = "cluster")]
     number: u64,
@@ -52,6 +56,9 @@ pub struct ClusterInfoResponse {
     /// True if the cluster was started with `--trust-network`.
     #[serde(default)]
     trusts_network: bool,
+    /// True if the member that answered dials only loopback addresses.
+    #[serde(default)]
+    loopback_only: bool,
     #[serde(default)]
     store_limit_mib: Option<u64>,
     #[serde(default)]
@@ -280,6 +287,11 @@ impl ClusterInfoResponse {
                 return Err(SetupError::ClusterIsPlain.into());
             }
             (None, false) | (Some(_), true) => {}
+        }
+
+        let own_address = draft.announced_address();
+        if self.loopback_only && check_link_address(&PlainTcp, own_address).is_err() {
+            return Err(SetupError::ClusterIsLoopbackOnly(own_address.to_owned()).into());
         }
 
         // Both ports must be free.

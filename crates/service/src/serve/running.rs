@@ -10,7 +10,10 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::types::{Address, Configuration, LogIndex};
 use raft_play_system::__private::{format_command, quote_for_shell};
-use raft_server::{AskError, Begin, BeginError, Server, ServerError, ServerOptions, StreamLayer, TcpLinks};
+use raft_server::{
+    AskError, Begin, BeginError, PlainTcp, Server, ServerError, ServerOptions, StreamLayer, TcpLinks,
+    TrustedNetwork,
+};
 use tokio::sync::{mpsc, watch};
 
 use super::leaderless::advise_leaderless_server;
@@ -59,10 +62,12 @@ pub fn run(
     };
 
     match tls {
+        None if stored.trust_network => {
+            let links = listen_with_http(&listen, TrustedNetwork, http_requests).map_err(cannot_listen)?;
+            run_with_links(links, inputs, one_time, directory, must_stop, out)
+        }
         None => {
-            let mut links = TcpLinks::bind(&listen).map_err(cannot_listen)?;
-            // Observers and new servers know only this port.
-            links.pass_on_http(move |connection| drop(http_requests.send(connection)));
+            let links = listen_with_http(&listen, PlainTcp, http_requests).map_err(cannot_listen)?;
             run_with_links(links, inputs, one_time, directory, must_stop, out)
         }
         Some(tls) => {
@@ -70,6 +75,18 @@ pub fn run(
             run_with_links(links, inputs, one_time, directory, must_stop, out)
         }
     }
+}
+
+/// Opens a port for unencrypted links. It also takes HTTP requests, because observers and new servers know
+/// only this port.
+fn listen_with_http<L: StreamLayer<Stream = TcpStream>>(
+    address: &str,
+    layer: L,
+    http_requests: mpsc::UnboundedSender<TcpStream>,
+) -> std::io::Result<TcpLinks<L>> {
+    let mut links = TcpLinks::with_layer(address, layer)?;
+    links.pass_on_http(move |connection| drop(http_requests.send(connection)));
+    Ok(links)
 }
 
 /// What [`run_with_links`] needs besides the links.
@@ -137,6 +154,7 @@ fn run_with_links<L: StreamLayer>(
     };
     let policy = ServicePolicy {
         are_reads_private: stored.private_reads,
+        is_loopback_only: stored.is_loopback_only(),
         store_mib: stored.store_limit,
         election_timeout_ms: stored.election_timeout_ms,
     };

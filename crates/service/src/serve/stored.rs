@@ -105,6 +105,11 @@ impl StoredOptions {
             .unwrap_or_default()
     }
 
+    /// True if the user has chosen neither TLS nor a trusted network, so the links stay on this computer.
+    pub(crate) fn is_loopback_only(&self) -> bool {
+        self.tls.is_none() && !self.trust_network
+    }
+
     /// Converts these options to those of the Raft server.
     pub(crate) fn server_options(&self) -> Result<ServerOptions, SetupError> {
         const MILLION: u64 = 1_000_000;

@@ -54,6 +54,8 @@ const READY_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ServicePolicy {
     pub(crate) are_reads_private: bool,
+    /// True if the server dials only loopback addresses.
+    pub(crate) is_loopback_only: bool,
     pub(crate) store_mib: Option<u64>,
     pub(crate) election_timeout_ms: Option<u64>,
 }

@@ -1,7 +1,7 @@
 //! Links to other servers.
 
 use std::io::{self, BufWriter, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
@@ -11,6 +11,7 @@ use bytes::Bytes;
 use crossbeam_channel::{Receiver, Sender, unbounded};
 use raft_consensus::types::{Address, ClusterId};
 
+use super::protection::resolve_link_address;
 use super::socket::{IO_TIMEOUT, set_link_options};
 use super::stream::StreamLayer;
 use crate::engine::mailbox::Mailbox;
@@ -181,7 +182,9 @@ impl<L: StreamLayer> LinkWriter<L> {
         } else if Instant::now() < self.next_attempt {
             return Ok(());
         } else {
-            let stream = self.layer.connect(connect(&self.address)?, &self.address)?;
+            // Gossip can bring an address that the start of the server has not checked.
+            let hosts = resolve_link_address(&*self.layer, self.address.text())?;
+            let stream = self.layer.connect(connect(&hosts)?, &self.address)?;
             self.connected_at = Instant::now();
             let connection = self.connection.insert(BufWriter::new(stream));
             connection.write_all(&self.hello.encode())?;
@@ -232,11 +235,11 @@ fn describe_failure(error: &io::Error) -> String {
     }
 }
 
-/// Connects to the first of the address's hosts that accepts.
-fn connect(address: &Address) -> io::Result<TcpStream> {
+/// Connects to the first host that accepts.
+fn connect(hosts: &[SocketAddr]) -> io::Result<TcpStream> {
     let mut last_error = None;
-    for host in address.text().to_socket_addrs()? {
-        match TcpStream::connect_timeout(&host, CONNECT_TIMEOUT) {
+    for host in hosts {
+        match TcpStream::connect_timeout(host, CONNECT_TIMEOUT) {
             Ok(socket) => {
                 set_link_options(&socket);
                 socket.set_read_timeout(Some(IO_TIMEOUT))?;
@@ -341,8 +344,7 @@ mod tests {
     #[ignore = "slow; ./check runs it"]
     fn a_connection_on_which_nothing_is_acknowledged_ends() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let address = Address::new(&listener.local_addr().unwrap().to_string()).unwrap();
-        let mut socket = connect(&address).unwrap();
+        let mut socket = connect(&[listener.local_addr().unwrap()]).unwrap();
         // The other end never reads, so its memory is full soon.
         let _silent = listener.accept().unwrap();
         socket.set_nonblocking(true).unwrap();

@@ -7,7 +7,8 @@ use std::time::Duration;
 use raft_consensus::types::Address;
 
 /// Turns TCP connections into the streams that carry the links. Implement it to encrypt and
-/// authenticate them, for example with TLS.
+/// authenticate them, for example with TLS. Its links stay on loopback addresses, unless you also implement
+/// [`allows_other_computers`](Self::allows_other_computers).
 ///
 /// The calls block, and run on a thread of the connection. The sockets have time limits, so an
 /// operation on them fails with [`io::ErrorKind::WouldBlock`] or [`io::ErrorKind::TimedOut`] if the
@@ -33,6 +34,12 @@ pub trait StreamLayer: Send + Sync + 'static {
     /// Returns the TCP connection that a stream wraps.
     fn socket(stream: &Self::Stream) -> &TcpStream;
 
+    /// True if the links may use addresses beyond loopback. Return true only if the layer authenticates the
+    /// other server, or if you trust every computer in the network.
+    fn allows_other_computers(&self) -> bool {
+        false
+    }
+
     /// Returns when this server's certificate expires, as the time since 1970. This is not public API.
     #[doc(hidden)]
     fn __private_certificate_expiry(&self) -> Option<Duration> {
@@ -40,7 +47,7 @@ pub trait StreamLayer: Send + Sync + 'static {
     }
 }
 
-/// Plain TCP, neither encrypted nor authenticated.
+/// Plain TCP between servers on one computer. It refuses all addresses beyond loopback.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PlainTcp;
 
@@ -57,5 +64,32 @@ impl StreamLayer for PlainTcp {
 
     fn socket(stream: &TcpStream) -> &TcpStream {
         stream
+    }
+}
+
+/// Plain TCP in a network whose computers you all trust, such as a VPN.
+///
+/// The links are neither encrypted nor authenticated. Any program that reaches a server's port can read and
+/// change the data.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct TrustedNetwork;
+
+impl StreamLayer for TrustedNetwork {
+    type Stream = TcpStream;
+
+    fn connect(&self, socket: TcpStream, _: &Address) -> io::Result<TcpStream> {
+        Ok(socket)
+    }
+
+    fn accept(&self, socket: TcpStream) -> io::Result<TcpStream> {
+        Ok(socket)
+    }
+
+    fn socket(stream: &TcpStream) -> &TcpStream {
+        stream
+    }
+
+    fn allows_other_computers(&self) -> bool {
+        true
     }
 }

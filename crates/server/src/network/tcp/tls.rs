@@ -268,6 +268,10 @@ impl StreamLayer for MutualTls {
         }
     }
 
+    fn allows_other_computers(&self) -> bool {
+        true
+    }
+
     fn __private_certificate_expiry(&self) -> Option<Duration> {
         self.expiry
     }
