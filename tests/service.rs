@@ -1,5 +1,6 @@
 //! The key-value service, as users start it. Each server is a separate process.
 
+mod access;
 mod alarm;
 mod certificates;
 mod cluster;
@@ -411,10 +412,14 @@ fn a_server_that_can_not_work_does_not_become_a_member() {
 
     let join = ["serve", "--join", &url, "--data-dir", &path("d2")];
     let far = ["--tls", &good, "--address", "10.0.0.9:7101"];
+    let token = ["--token-file", &right];
     let tries: [(&[&str], &str); 5] = [
-        (&[], "are encrypted. Add --tls"),
-        (&["--tls", &stranger], "would refuse this certificate"),
-        (&far, "not valid for name"),
+        (&token, "are encrypted. Add --tls"),
+        (
+            &["--tls", &stranger, "--token-file", &right],
+            "would refuse this certificate",
+        ),
+        (&[&far[..], &token].concat(), "not valid for name"),
         (&["--tls", &good], "--token-file FILE"),
         (
             &["--tls", &good, "--token-file", &wrong],
@@ -430,7 +435,8 @@ fn a_server_that_can_not_work_does_not_become_a_member() {
             "{options:?}: {error}"
         );
     }
-    let members = patiently("GET", &format!("{url}/status"), &[], "").2;
+    let authorized = [("Authorization", "Bearer the secret of the cluster")];
+    let members = patiently("GET", &format!("{url}/status"), &authorized, "").2;
     assert!(members.contains("\"learners\":[]"), "{members}");
 
     let right = ["--tls", &good, "--token-file", &right];

@@ -83,10 +83,10 @@ pub struct ServeArgs {
     /// Address for HTTP requests [default: 127.0.0.1, port 8100 + id]
     #[arg(long, value_name = "HOST:PORT")]
     http: Option<String>,
-    /// File with a secret. Requests that change something must contain it
+    /// File with a secret. All requests must contain it, except /health and /ready
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
-    /// Demand the secret for reads, too. Only /health and /ready stay open
+    /// With false, only requests that change something need the secret [default: true]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", conflicts_with = "demo")]
     private_reads: Option<bool>,
     /// Refuse writes that make the store larger than this [default: 2048]
@@ -159,12 +159,18 @@ pub(super) fn run_server(args: &ServeArgs, out: &mut impl Write) -> Result<ExitC
         stop_when_stdin_closes(Arc::clone(&should_stop))?;
     }
 
-    let secret = args.token_file.as_deref().map(read_token).transpose()?;
-    // Only a new server needs an answer from the cluster, so an error is not yet fatal here.
+    // Only a new server needs an answer from the cluster, so most errors are not yet fatal here.
     let cluster = match &args.join {
-        Some(member) => ClusterInfoResponse::fetch(member, secret.as_deref(), &should_stop).map(Some),
+        Some(member) => {
+            let secret = read_secret_for_join(args, member)?;
+            ClusterInfoResponse::fetch(member, secret.as_deref(), &should_stop).map(Some)
+        }
         None => Ok(None),
     };
+    if let Err(error @ ServerRunError::SecretMissing { .. }) = cluster {
+        // Without a token, this server would give away data that its cluster protects.
+        return Err(error.into());
+    }
     let Some(data_dir) = choose_data_dir(args, &cluster)? else {
         // If the cluster did not answer, report that as the reason.
         cluster?;
@@ -186,14 +192,13 @@ pub(super) fn run_server(args: &ServeArgs, out: &mut impl Write) -> Result<ExitC
         )?);
     }
 
-    let is_cluster_unreachable = cluster.is_err();
+    let contact_failure = cluster.as_ref().err().map(|error| match error {
+        ServerRunError::JoinRefused { reason, .. } => format!("refuses the request ({reason})"),
+        _ => "does not answer".to_owned(),
+    });
     let stored = load_or_create_options(args, &data_dir, cluster, &should_stop)?;
-    if is_cluster_unreachable && let Some(member) = &args.join {
-        writeln!(
-            out,
-            "{member} does not answer, so {} continues without it",
-            stored.id
-        )?;
+    if let (Some(member), Some(failure)) = (&args.join, contact_failure) {
+        writeln!(out, "{member} {failure}, so {} continues without it", stored.id)?;
     }
 
     let one_time = running::OneTimeOptions {
@@ -201,6 +206,20 @@ pub(super) fn run_server(args: &ServeArgs, out: &mut impl Write) -> Result<ExitC
         temporary: args.temporary,
     };
     Ok(running::run(&stored, one_time, &data_dir, &should_stop, out)?)
+}
+
+/// Returns the secret for requests to `member`. A server that has joined before remembers its token file.
+fn read_secret_for_join(args: &ServeArgs, member: &str) -> Result<Option<String>, CliError> {
+    let mut token_file = args.token_file.clone();
+    if token_file.is_none()
+        && let Some(folder) = args
+            .data_dir
+            .clone()
+            .or_else(|| join::find_stopped_server_folder(member))
+    {
+        token_file = StoredOptions::read(&folder)?.and_then(|stored| stored.token_file);
+    }
+    Ok(token_file.as_deref().map(read_token).transpose()?)
 }
 
 /// Sets `should_stop` at the first stop signal. A temporary server also stops on a hang-up, which
@@ -372,7 +391,7 @@ fn join_as_new_server(
 /// default addresses.
 fn apply_command_line(args: &ServeArgs, mut stored: StoredOptions) -> io::Result<StoredOptions> {
     stored.trust_network |= args.trust_network;
-    stored.private_reads = args.private_reads.unwrap_or(stored.private_reads);
+    stored.private_reads = args.private_reads.or(stored.private_reads);
     stored.store_limit = args.store_limit.or(stored.store_limit);
     stored.election_timeout_ms = args.election_timeout.or(stored.election_timeout_ms);
     apply_address_options(args, &mut stored);

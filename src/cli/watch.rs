@@ -47,7 +47,7 @@ pub struct WatchArgs {
     /// Record everything in this file. raft-play --load shows it again
     #[arg(long, value_name = "FILE.ron")]
     record: Option<PathBuf>,
-    /// File with the secret of the cluster, for changes
+    /// File with the secret of the cluster, if its servers have one
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
     #[command(flatten)]
@@ -59,7 +59,11 @@ pub(super) fn watch_cluster(args: &WatchArgs) -> Result<ExitCode, CliError> {
     // Check this first, because nothing has to be cleaned up yet.
     if let Some(missing) = terminal::missing() {
         let status_url = base_url(&args.servers[0]) + "/status";
-        let headless = format_command("curl", &[&status_url]);
+        let mut arguments = vec![status_url.as_str()];
+        if args.token_file.is_some() {
+            arguments.extend(["-H", "Authorization: Bearer SECRET"]);
+        }
+        let headless = format_command("curl", &arguments);
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
 
@@ -146,8 +150,12 @@ fn format_exit_message(args: &WatchArgs) -> String {
         return format!("The cluster runs on. To see the recording: {command}");
     }
 
+    let token_file = args.token_file.as_deref().map(Path::to_string_lossy);
     let mut arguments = vec!["watch"];
     arguments.extend(args.servers.iter().map(String::as_str));
+    if let Some(token_file) = &token_file {
+        arguments.extend(["--token-file", token_file]);
+    }
     let command = format_command("raft-play", &arguments);
     format!("The cluster runs on. To see it again: {command}")
 }

@@ -15,7 +15,7 @@ use raft_consensus::types::{Incarnation, NodeId, Payload, VirtualTime};
 use raft_play_files::recording::{Observation, Observed, Recorder, Report};
 use raft_play_screen::cluster::observed::LiveCluster;
 use raft_play_service::__private::http_client::{
-    agent_with_secret, describe_request_error, parse_error_reason,
+    agent, agent_with_secret, describe_request_error, parse_error_reason,
 };
 use raft_play_service::__private::network::own_address_towards_peer;
 use raft_play_service::__private::serve::read_token;
@@ -216,12 +216,21 @@ fn poll_server(
     let agent = agent_with_secret(POLL_TIMEOUT, secret);
     let mut url = urls[0].clone();
     let mut cursor = ReportCursor::default();
+    let mut has_answered = false;
     loop {
         if let Some(latest_urls) = url_updates.try_iter().last() {
             urls = latest_urls;
         }
 
-        let result = poll_once(&agent, id, &url, cursor);
+        // Servers report the addresses of their links. If those use TLS, the network is not trusted, and
+        // must not see the secret in a plain request.
+        let result = if secret.is_some() && !has_answered {
+            check_answers_http(&url).and_then(|()| poll_once(&agent, id, &url, cursor))
+        } else {
+            poll_once(&agent, id, &url, cursor)
+        };
+        has_answered = result.is_ok();
+
         let pause = if let Ok(PollResponse { report, .. }) = &result {
             cursor = ReportCursor {
                 next_step: report.journal.next,
@@ -242,6 +251,12 @@ fn poll_server(
         }
         thread::sleep(pause);
     }
+}
+
+/// Fails unless `url` answers an HTTP request that has no secret.
+fn check_answers_http(url: &str) -> Result<(), String> {
+    let response = agent(POLL_TIMEOUT).get(format!("{url}/health")).call();
+    response.map(drop).map_err(|error| describe_request_error(&error))
 }
 
 /// Fetches and timestamps one report. Fails if another server than `id` answers at `url`.

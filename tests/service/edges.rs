@@ -131,13 +131,7 @@ fn a_new_server_adopts_the_protection_of_its_cluster() {
     );
     fs::write(&secret, "0123456789abcdef").unwrap();
     let token = ["--token-file", secret.path().to_str().unwrap()];
-    let options = [
-        "--private-reads",
-        "--store-limit",
-        "1",
-        "--election-timeout",
-        "300ms",
-    ];
+    let options = ["--store-limit", "1", "--election-timeout", "300ms"];
     let first = Single::with(&[&token[..], &options].concat());
     let (_second, second) = join(&first.url, folder.path(), &token);
     assert_eq!(patiently("GET", &format!("{second}/backup"), &[], "").0, 401);

@@ -132,7 +132,7 @@ impl Site {
 #[test]
 fn three_machines_with_names_are_maintained_and_replaced() {
     let (mut site, names) = (Site::new(), ["a", "b", "c"]);
-    let secure = "--tls @certificates --token-file @secret --private-reads";
+    let secure = "--tls @certificates --token-file @secret";
     let addresses = names.map(|_| free("localhost"));
     for (own, name) in names.into_iter().enumerate() {
         let peers = [(own + 1) % 3, (own + 2) % 3]
@@ -261,7 +261,11 @@ fn refused_start_changes_nothing() {
         assert!(error.contains(word), "{error}");
         assert!(files_in(&site.path("b")) == before, "{options}");
     };
-    is_refused(&site.join("other"), "another cluster");
+    is_refused(&site.join("other"), "--token-file");
+    is_refused(
+        &format!("{} --token-file @secret", site.join("other")),
+        "another cluster",
+    );
     is_refused(
         &format!("--http {}", site.running["a"].1.trim_start_matches("http://")),
         "can't listen",
@@ -276,7 +280,7 @@ fn refused_start_changes_nothing() {
 #[test]
 fn a_second_join_at_one_address_is_refused_until_the_old_member_is_removed() {
     let mut site = Site::new();
-    let private = "--token-file @secret --private-reads";
+    let private = "--token-file @secret";
     site.add("a", &format!("--found --id 1 {private}"));
     let join = format!("{} {private}", site.join("a"));
     site.add("b", &join);

@@ -6,7 +6,7 @@ use std::mem::discriminant;
 use std::path::Path;
 
 use super::*;
-use crate::common::program::run;
+use crate::common::program::{program, run};
 use crate::common::stored::{files, stored, unpacked};
 
 fn request(method: &str, url: &str, headers: &Value, body: &str) -> ureq::http::Response<ureq::Body> {
@@ -18,9 +18,13 @@ fn request(method: &str, url: &str, headers: &Value, body: &str) -> ureq::http::
 }
 
 fn assert_values(server: &str, expected: &Value) {
-    patiently("GET", &format!("{server}/kv/x"), &[], "");
+    let headers = match expected["token"].as_str() {
+        Some(token) => serde_json::json!({"Authorization": format!("Bearer {token}")}),
+        None => Value::Null,
+    };
+    patiently("GET", &format!("{server}/ready"), &[], "");
     for (key, value) in expected["values"].as_object().unwrap() {
-        let mut response = request("GET", &format!("{server}/kv/{key}"), &Value::Null, "");
+        let mut response = request("GET", &format!("{server}/kv/{key}"), &headers, "");
         let etag = response.headers().get("etag").map(|tag| tag.to_str().unwrap());
         let found = serde_json::json!([response.status().as_u16(), etag]);
         assert_eq!(
@@ -54,19 +58,30 @@ fn json(url: &str) -> Value {
 ///   release's backup. The base is stored under a hidden key, which `keys` does not count.
 /// - `4b3db4ca/serve-dirs/base-of-sessions` has a base only for sessions, as does that release's
 ///   backup. It lacks S3, which `addresses` lists as a voter that has taken part.
+/// - `d5ecd635/serve-dirs/token` has no stored choice about reads. The path of its token file is relative.
 #[test]
 fn folders_keep_values_tags_sessions_and_members() {
     for (file, expected) in stored("serve-dirs", "tar.gz") {
         let folder = unpacked(file);
         for day in 0..2 {
-            let paths = (1..=3).map(|id| folder.path().join(format!("s{id}")));
-            let _servers: Vec<Program> = paths
-                .filter(|path| path.exists())
-                .map(|path| Program::start(&["serve", "--data-dir", path.to_str().unwrap()]))
+            let start_in_folder = |name| {
+                let arguments = ["serve", "--log", "error", "--data-dir", name];
+                Program::spawn(Command::new(program()).args(arguments).current_dir(&folder))
+            };
+            let _servers: Vec<Program> = ["s1", "s2", "s3"]
+                .into_iter()
+                .filter(|name| folder.path().join(name).exists())
+                .map(start_in_folder)
                 .collect();
             for port in expected["http_ports"].as_array().unwrap() {
                 let server = format!("http://127.0.0.1:{port}");
                 assert_values(&server, &expected);
+                if expected.get("token").is_some() {
+                    for (method, path) in [("PUT", "/kv/x"), ("GET", "/kv/x"), ("HEAD", "/backup")] {
+                        let status = patiently(method, &format!("{server}{path}"), &[], "").0;
+                        assert_eq!(status, 401, "{method} {path}");
+                    }
+                }
                 if let Some(request) = expected.get("repeated_request") {
                     let headers = ["Raft-Session", "Raft-Serial"]
                         .map(|name| (name, request["headers"][name].as_str().unwrap()));

@@ -4,6 +4,8 @@ use super::recipes::free;
 use super::*;
 use crate::common::program::{previous_release, program};
 
+const SECRET: &str = "0123456789abcdef";
+
 /// Three servers, each with its HTTP address.
 struct Rolling {
     servers: Vec<(Program, String)>,
@@ -12,16 +14,22 @@ struct Rolling {
 
 impl Rolling {
     fn founded_by(program: &str) -> Self {
+        Self::founded_with(program, "")
+    }
+
+    /// In `extra_options`, `@secret` is the path of the token file.
+    fn founded_with(program: &str, extra_options: &str) -> Self {
         let mut cluster = Self {
             servers: Vec::new(),
             folder: tempfile::tempdir().unwrap(),
         };
+        std::fs::write(cluster.folder.path().join("secret"), SECRET).unwrap();
         let addresses = [(); 3].map(|()| free("127.0.0.1"));
         for (own, address) in addresses.iter().enumerate() {
             let peers =
                 [(own + 1) % 3, (own + 2) % 3].map(|peer| format!("--peer {}={}", peer + 1, addresses[peer]));
             let options = format!(
-                "--found --id {} --listen {address} --http {} {}",
+                "--found --id {} --listen {address} --http {} {} {extra_options}",
                 own + 1,
                 free("127.0.0.1"),
                 peers.join(" ")
@@ -35,7 +43,11 @@ impl Rolling {
     fn start(&mut self, place: usize, program: &str, options: &str) {
         let folder = self.folder.path().join(place.to_string());
         let mut arguments = vec!["serve", "--data-dir", folder.to_str().unwrap()];
-        arguments.extend(options.split_whitespace());
+        let secret = self.folder.path().join("secret");
+        arguments.extend(options.split_whitespace().map(|word| match word {
+            "@secret" => secret.to_str().unwrap(),
+            word => word,
+        }));
 
         let mut server = Program::start_as(program, &[], &arguments);
         let url = url_of(&mut server);
@@ -53,9 +65,29 @@ impl Rolling {
         });
     }
 
+    /// Sends a request with the token. A server without one ignores it.
     fn ask(&self, place: usize, request: &str, headers: &[(&str, &str)]) -> Answer {
         let (method, path) = request.split_once(' ').unwrap();
-        patiently(method, &format!("{}{path}", self.servers[place].1), headers, "")
+        let authorization = format!("Bearer {SECRET}");
+        let headers = [headers, &[("Authorization", &authorization)]].concat();
+        patiently(method, &format!("{}{path}", self.servers[place].1), &headers, "")
+    }
+
+    fn has_private_reads(&self, place: usize) -> bool {
+        patiently("GET", &format!("{}/kv", self.servers[place].1), &[], "").0 == 401
+    }
+
+    /// Lets a temporary server of `program` join through a member. Returns true if its reads are private.
+    fn has_private_guest(&mut self, place: usize, program: &str) -> bool {
+        let join = format!(
+            "--join {} --temporary --token-file @secret",
+            self.servers[place].1
+        );
+        self.start(3, program, &join);
+        self.ask(3, "GET /ready", &[]);
+        let is_private = self.has_private_reads(3);
+        self.servers.pop();
+        is_private
     }
 
     fn json(&self, place: usize, request: &str) -> Value {
@@ -108,8 +140,8 @@ fn a_cluster_of_the_previous_release_is_upgraded_and_rolled_back() {
     let previous = previous_release(&["--build"]).join("raft-play");
     let previous = previous.to_str().unwrap();
 
-    for is_empty in [true, false] {
-        let mut cluster = Rolling::founded_by(previous);
+    for (is_empty, options) in [(true, ""), (false, ""), (false, "--token-file @secret")] {
+        let mut cluster = Rolling::founded_with(previous, options);
         let kept = if is_empty {
             None
         } else {
@@ -122,8 +154,33 @@ fn a_cluster_of_the_previous_release_is_upgraded_and_rolled_back() {
                 cluster.replace(place, program);
                 tags.extend(cluster.assert_agreement());
                 assert_eq!(cluster.ask(place, "GET /kv/kept", &[]).1, kept);
+                // A rollback must not open the reads again.
+                assert_eq!(cluster.has_private_reads(place), !options.is_empty());
             }
         }
         assert!(tags.is_sorted_by(|one, next| one < next), "{tags:?}");
     }
+}
+
+#[test]
+#[ignore = "it builds the previous release; tools/long-tests runs it"]
+fn servers_of_both_releases_join_with_a_token_during_an_upgrade() {
+    let previous = previous_release(&["--build"]).join("raft-play");
+    let previous = previous.to_str().unwrap();
+    let mut cluster = Rolling::founded_with(previous, "--token-file @secret");
+    cluster.replace(0, program());
+
+    assert!(cluster.has_private_guest(0, previous));
+    assert!(cluster.has_private_guest(1, program()));
+    for place in 0..3 {
+        for request in ["HEAD /backup", "GET /metrics", "GET /journal"] {
+            assert_eq!(cluster.ask(place, request, &[]).0, 200, "{request}");
+        }
+    }
+
+    // The previous release must understand the stored choice.
+    cluster.servers.remove(0);
+    cluster.start(0, program(), "--private-reads false");
+    cluster.replace(0, previous);
+    assert!(!cluster.has_private_reads(0));
 }

@@ -1,6 +1,9 @@
 //! The screen that shows real servers, in a real terminal.
 
-use super::{Program, demo, found, patiently, signal, url_of};
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
+
+use super::{Program, demo, eventually, found, patiently, signal, url_of};
 use crate::common::program::usual_ports;
 use crate::terminal::person::Person;
 
@@ -73,7 +76,12 @@ fn a_refusal_is_part_of_the_story() {
     let directory = tempfile::tempdir().unwrap();
     let secret = directory.path().join("secret");
     std::fs::write(&secret, "the secret of the cluster").unwrap();
-    let options = ["--token-file", secret.to_str().unwrap()];
+    let options = [
+        "--token-file",
+        secret.to_str().unwrap(),
+        "--private-reads",
+        "false",
+    ];
     let mut server = found(directory.path().join("d1").to_str().unwrap(), &options);
     let url = url_of(&mut server);
     let mut person = Person::starts(&["watch", &url]);
@@ -131,4 +139,74 @@ fn a_server_that_is_not_there_is_named() {
         "{}",
         person.printed()
     );
+}
+
+#[test]
+fn the_screen_finds_and_changes_a_cluster_with_a_token() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name).to_str().unwrap().to_owned();
+    let secret = path("secret");
+    std::fs::write(&secret, "the secret of the cluster").unwrap();
+    let token = ["--token-file", &secret];
+    let mut first = found(&path("d1"), &token);
+    let url = url_of(&mut first);
+    let join = ["serve", "--join", &url, "--data-dir", &path("d2")];
+    let mut second = Program::start(&[&join[..], &token].concat());
+    second.line_with("S2 is running");
+
+    let mut person = Person::starts(&["watch", &url, "--token-file", &secret]);
+    person.resizes(140, 40);
+    person.sees("★ leader").sees("S2").sees_not("unreachable");
+    person.types(":propose y=7\r").sees("y=7: committed");
+    person.types("q");
+    person.leaves(0);
+    assert!(person.printed().contains("--token-file"), "{}", person.printed());
+
+    let mut stranger = Person::starts(&["watch", &url]);
+    stranger.leaves(1);
+    assert!(
+        stranger.printed().contains("--token-file"),
+        "{}",
+        stranger.printed()
+    );
+}
+
+/// The screen learns the addresses of links. With TLS, the network between the servers is not trusted.
+#[test]
+fn the_token_is_not_sent_to_a_port_for_encrypted_links() {
+    const TLS_ALERT: &[u8] = &[21, 3, 3, 0, 2, 2, 50];
+
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name).to_str().unwrap().to_owned();
+    let secret = path("secret");
+    std::fs::write(&secret, "the secret of the cluster").unwrap();
+    let peer = TcpListener::bind("127.0.0.1:0").unwrap();
+    let peer_option = format!("2={}", peer.local_addr().unwrap());
+    let options = ["--token-file", &secret, "--peer", &peer_option];
+    let mut server = found(&path("d1"), &options);
+    let _person = Person::starts(&["watch", &url_of(&mut server), "--token-file", &secret]);
+
+    peer.set_nonblocking(true).unwrap();
+    let mut request_count = 0;
+    eventually(|| {
+        let Ok((mut connection, _)) = peer.accept() else {
+            return false;
+        };
+        connection.set_nonblocking(false).unwrap();
+        let mut reader = BufReader::new(&connection);
+        if !reader.fill_buf().unwrap().starts_with(b"GET ") {
+            return false;
+        }
+
+        for line in reader
+            .lines()
+            .map(Result::unwrap)
+            .take_while(|line| !line.is_empty())
+        {
+            assert!(!line.contains("the secret"), "{line}");
+        }
+        connection.write_all(TLS_ALERT).unwrap();
+        request_count += 1;
+        request_count == 2
+    });
 }

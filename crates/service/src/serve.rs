@@ -74,7 +74,7 @@ pub fn check_options_and_load_secrets(stored: &StoredOptions) -> Result<Credenti
     let http = stored.http.as_deref().unwrap_or_default();
 
     let token = stored.token_file.as_deref().map(read_token).transpose()?;
-    if stored.private_reads && token.is_none() {
+    if stored.private_reads == Some(true) && token.is_none() {
         return Err(SetupError::PrivateWithoutToken);
     }
 

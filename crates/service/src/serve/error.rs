@@ -57,7 +57,7 @@ pub enum SetupError {
     NoOwnAddress(String),
     #[error(
         "--http {0} accepts requests from other computers; add --token-file, so that not everybody can \
-         change data"
+         read the data"
     )]
     OpenHttp(String),
 
@@ -145,6 +145,11 @@ pub enum ServerRunError {
     // The cluster to join.
     #[error("can't join the cluster at {member}: {reason}")]
     JoinRefused { member: String, reason: String },
+    #[error(
+        "the server at {member} needs the secret of its cluster, so add --token-file FILE. If it belongs to \
+         another cluster than you meant, correct --join"
+    )]
+    SecretMissing { member: String },
     #[error(
         "can't reach the cluster at {member}: {reason}. Compare the address with the one on the other \
          computer. Its firewall must allow connections to this port. Any other server of the cluster will \

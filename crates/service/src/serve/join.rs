@@ -15,6 +15,7 @@ use raft_server::__private::is_same_socket;
 use raft_server::{PlainTcp, StreamLayer, check_link_address};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use ureq::http::StatusCode;
 
 use super::stored::{MemberOrigin, StoredOptions, write_ron_file};
 use super::{
@@ -59,6 +60,10 @@ pub struct ClusterInfoResponse {
     /// True if the member that answered dials only loopback addresses.
     #[serde(default)]
     loopback_only: bool,
+    /// True if the member has a token, and was told to open its reads. A member of release 0.1.10 opens them
+    /// without such a choice, and lacks this field.
+    #[serde(default)]
+    open_reads: bool,
     #[serde(default)]
     store_limit_mib: Option<u64>,
     #[serde(default)]
@@ -174,9 +179,18 @@ impl ClusterInfoResponse {
     pub fn fetch(member: &str, secret: Option<&str>, must_stop: &AtomicBool) -> Result<Self, ServerRunError> {
         let url = format!("{}/members", base_url(member));
         let agent = agent_with_secret(ANSWER_TIMEOUT, secret);
+        let mut is_unauthorized = false;
         let result = retry_until_timeout(2 * ANSWER_TIMEOUT, must_stop, || {
-            parse_json_or_classify_error(agent.get(&url).call())
+            let response = agent.get(&url).call();
+            is_unauthorized =
+                matches!(&response, Ok(response) if response.status() == StatusCode::UNAUTHORIZED);
+            parse_json_or_classify_error(response)
         });
+        if is_unauthorized && secret.is_none() {
+            return Err(ServerRunError::SecretMissing {
+                member: member.to_owned(),
+            });
+        }
         let response = result.map_err(|reason| ServerRunError::Unreachable {
             member: member.to_owned(),
             reason,
@@ -262,7 +276,7 @@ impl ClusterInfoResponse {
             // A cluster with a token is not open to everybody, but its links can trust the network.
             trust_network: self.trusts_network || (self.is_in_network() && !self.encrypted),
             peers: self.contact(self.number).into_iter().collect(),
-            private_reads: self.has_private_reads,
+            private_reads: self.open_reads.then_some(false),
             store_limit: self.store_limit_mib,
             election_timeout_ms: self.election_timeout_ms,
             ..StoredOptions::new(NodeId::new(0), MemberOrigin::Joined)
@@ -276,7 +290,7 @@ impl ClusterInfoResponse {
         draft: &StoredOptions,
         credentials: &Credentials,
     ) -> Result<(), ServeError> {
-        if self.has_private_reads && !draft.private_reads {
+        if self.has_private_reads && draft.private_reads == Some(false) {
             return Err(SetupError::ClusterIsPrivate.into());
         }
         match (&credentials.tls, self.encrypted) {

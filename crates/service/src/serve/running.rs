@@ -114,6 +114,11 @@ fn run_with_links<L: StreamLayer>(
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
     let listener = listener?;
+    if token.is_some() {
+        // Store the default, too. After a rollback, release 0.1.10 would otherwise open the reads.
+        stored.private_reads.get_or_insert(true);
+    }
+
     // Store the actual port, so that the server uses it again. Keep a host name, because a
     // certificate contains it.
     if let Some((host, _)) = stored.listen.as_ref().and_then(|listen| listen.rsplit_once(':')) {
@@ -153,7 +158,7 @@ fn run_with_links<L: StreamLayer>(
         metrics: Some(metrics),
     };
     let policy = ServicePolicy {
-        are_reads_private: stored.private_reads,
+        are_reads_open: stored.private_reads == Some(false),
         is_loopback_only: stored.is_loopback_only(),
         store_mib: stored.store_limit,
         election_timeout_ms: stored.election_timeout_ms,
@@ -274,13 +279,18 @@ fn next_steps_advice(
         text = format!("{text}{who} with:\n  raft-play serve --join {own_address}\n");
         text += "With --temporary, that server leaves the cluster on Ctrl-C.\n";
     }
+    let token_option = match &stored.token_file {
+        Some(path) => format!(" --token-file {}", quote_for_shell(&path.to_string_lossy())),
+        None => String::new(),
+    };
     if stored.tls.is_none() {
         let place = if is_local {
             ""
         } else {
             ", also from other computers"
         };
-        return text + &format!("To see the cluster{place}:\n  raft-play watch {own_address}\n");
+        return text
+            + &format!("To see the cluster{place}:\n  raft-play watch {own_address}{token_option}\n");
     }
 
     // The screen can't find the others through encrypted links. These are their usual addresses.
@@ -295,7 +305,8 @@ fn next_steps_advice(
     arguments.extend(urls.iter().map(String::as_str));
     let command = format_command("raft-play", &arguments);
     format!(
-        "{text}To see the cluster, name the HTTP address of each server. With the usual ports:\n  {command}\n"
+        "{text}To see the cluster, name the HTTP address of each server. With the usual ports:\n  \
+         {command}{token_option}\n"
     )
 }
 

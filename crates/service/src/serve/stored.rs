@@ -58,8 +58,9 @@ pub struct StoredOptions {
     #[serde(default)]
     pub peers: BTreeMap<NodeId, String>,
     // Earlier releases refuse fields that they do not know, so these appear only if they are used.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub private_reads: bool,
+    /// The choice of `--private-reads`. Without one, reads are private if the server has a token.
+    #[serde(default, skip_serializing_if = "Option::is_none", with = "bare_bool")]
+    pub private_reads: Option<bool>,
     /// Maximum size of the store in MiB.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub store_limit: Option<u64>,
@@ -68,6 +69,24 @@ pub struct StoredOptions {
     /// True from a recovery until the next start. The folder can be the copy of a running server's.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_copy: bool,
+}
+
+/// Stores `Some(true)` as `true`, which is the form of all releases.
+mod bare_bool {
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    #[expect(
+        clippy::ref_option,
+        clippy::trivially_copy_pass_by_ref,
+        reason = "serde passes a reference to the field"
+    )]
+    pub(super) fn serialize<S: Serializer>(choice: &Option<bool>, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_bool(choice.expect("a missing choice is skipped"))
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<bool>, D::Error> {
+        bool::deserialize(deserializer).map(Some)
+    }
 }
 
 /// How the server became a member of its cluster.
@@ -175,7 +194,7 @@ impl StoredOptions {
             tls: None,
             trust_network: false,
             peers: BTreeMap::new(),
-            private_reads: false,
+            private_reads: None,
             store_limit: None,
             election_timeout_ms: None,
             may_be_copy: false,

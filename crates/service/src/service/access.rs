@@ -12,7 +12,8 @@ use super::failure::RequestError;
 pub(super) struct AccessControl {
     pub(super) token: Option<String>,
     pub(super) is_open_to_join: bool,
-    pub(super) are_reads_private: bool,
+    /// True if reads need no token although the server has one.
+    pub(super) are_reads_open: bool,
     /// The addresses of this server, as its options name them.
     pub(super) addresses: [String; 2],
 }
@@ -29,7 +30,7 @@ impl AccessControl {
             return Ok(());
         }
         match &self.token {
-            Some(_) if is_read && !self.are_reads_private => Ok(()),
+            Some(_) if is_read && self.are_reads_open => Ok(()),
             Some(token) => check_token(token, &request.headers),
             None => self
                 .authorize_without_token(request, is_read, is_local)
@@ -64,6 +65,15 @@ impl AccessControl {
         if may_be_local_or_browser && host.is_some_and(|host| !self.is_trusted_host(host)) {
             return Err("use the IP address of this server. It does not answer to the name in `Host`");
         }
+
+        // A proxy on this computer opens the port to other computers. Other clients reach a port that the
+        // user has opened to them.
+        let is_proxy_header =
+            |name: &str| name.contains("forwarded") || name.ends_with("-ip") || name == "via";
+        let is_proxied = request.headers.keys().any(|name| is_proxy_header(name.as_str()));
+        if is_proxied && (is_local || !is_read) {
+            return Err("this server answers no requests through a proxy");
+        }
         if is_read {
             return Ok(());
         }
@@ -72,12 +82,6 @@ impl AccessControl {
             origin.is_some_and(|origin| host.is_none() || origin.strip_prefix("http://") != host);
         if is_cross_origin {
             return Err("web pages can't change this cluster");
-        }
-
-        let is_proxy_header =
-            |name: &str| name.contains("forwarded") || name.ends_with("-ip") || name == "via";
-        if request.headers.keys().any(|name| is_proxy_header(name.as_str())) {
-            return Err("requests through a proxy can't change this cluster");
         }
 
         let is_join = request.method == Method::POST && request.uri.path() == "/members";
@@ -130,7 +134,7 @@ fn check_token(token: &str, headers: &HeaderMap) -> Result<(), RequestError> {
         Some(given) if constant_time_eq(given, token.as_bytes()) => return Ok(()),
         Some(_) => "this is not the secret of this cluster. Use the --token-file of its servers",
         None => {
-            "such requests need the secret of this cluster: --token-file FILE, or the header \
+            "this request needs the secret of this cluster: --token-file FILE, or the header \
              `Authorization: Bearer SECRET`"
         }
     };

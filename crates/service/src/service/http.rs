@@ -53,7 +53,8 @@ const READY_TIMEOUT: Duration = Duration::from_secs(1);
 /// Options from the command line that are not part of the public [`ServiceOptions`].
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ServicePolicy {
-    pub(crate) are_reads_private: bool,
+    /// True if reads need no token although the server has one.
+    pub(crate) are_reads_open: bool,
     /// True if the server dials only loopback addresses.
     pub(crate) is_loopback_only: bool,
     pub(crate) store_mib: Option<u64>,
@@ -65,8 +66,8 @@ pub(crate) struct ServicePolicy {
 pub struct ServiceOptions {
     /// The address for HTTP, such as `127.0.0.1:8101`. Port 0 means any free port.
     pub address: String,
-    /// If set, requests that change something must contain `Authorization: Bearer TOKEN`. Without a
-    /// token, only programs on this computer can change something.
+    /// If set, all requests except `/health` and `/ready` must contain `Authorization: Bearer TOKEN`.
+    /// Without a token, only programs on this computer can change something.
     pub token: Option<String>,
     /// True if servers on other computers can join without a token. The links must then trust the
     /// network, too.
@@ -125,7 +126,8 @@ impl Service {
     ///
     /// # Errors
     ///
-    /// If the address can't be used.
+    /// If the address can't be used. An address beyond loopback needs a token, unless the cluster is open to
+    /// join.
     pub fn start(
         server: Client,
         applied: watch::Receiver<LogIndex>,
@@ -133,6 +135,15 @@ impl Service {
         options: ServiceOptions,
     ) -> io::Result<Self> {
         let listener = http_server::bind(&options.address)?;
+        let is_loopback = raft_server::is_loopback(&listener.local_addr()?.to_string())?;
+        if !is_loopback && options.token.is_none() && !options.is_open_to_join {
+            let reason = format!(
+                "`{}` is not a loopback address, so other computers could read all data. Set a token",
+                options.address
+            );
+            return Err(io::Error::new(io::ErrorKind::PermissionDenied, reason));
+        }
+
         Self::start_on(
             listener,
             server,
@@ -168,7 +179,7 @@ impl Service {
             access: AccessControl {
                 token: options.token,
                 is_open_to_join: options.is_open_to_join,
-                are_reads_private: policy.are_reads_private,
+                are_reads_open: policy.are_reads_open,
                 addresses: [options.address, options.server_address.text().to_owned()],
             },
             is_encrypted: options.is_encrypted,

@@ -34,6 +34,7 @@ pub(super) async fn handle_list_members(
         "address": state.address.text(),
         "encrypted": state.is_encrypted,
         "loopback_only": state.policy.is_loopback_only,
+        "open_reads": state.access.token.is_some() && state.access.are_reads_open,
         "store_limit_mib": state.policy.store_mib,
         "election_timeout_ms": state.policy.election_timeout_ms,
         "trusts_network": state.access.is_open_to_join,
