@@ -18,20 +18,21 @@ use raft_server::types::{Address, Configuration, NodeId};
 use raft_server::{Begin, MutualTls, Server, ServerOptions, TcpLinks};
 
 fn main() -> Result<(), Box<dyn Error>> {
-    for line in story()? {
+    let certificates = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/tls");
+    for line in story(&certificates)? {
         println!("{line}");
     }
     Ok(())
 }
 
-/// Runs the example and returns its output, line by line.
-pub fn story() -> Result<Vec<String>, Box<dyn Error>> {
+/// Runs the example with the certificates in a folder, and returns its output, line by line.
+pub fn story(certificates: &Path) -> Result<Vec<String>, Box<dyn Error>> {
     let directory = tempfile::tempdir()?;
     // The third server has a certificate of another authority.
     let layers = [
-        read_certificates("server")?,
-        read_certificates("server")?,
-        read_certificates("stranger")?,
+        read_certificates(certificates, "server")?,
+        read_certificates(certificates, "server")?,
+        read_certificates(certificates, "stranger")?,
     ];
     let mut links = Vec::new();
     for layer in layers {
@@ -77,8 +78,7 @@ fn wait_until(what: &str, mut succeeds: impl FnMut() -> bool) -> Result<(), Box<
 }
 
 /// Reads the certificate of the authority, and the certificate and the private key of a server.
-fn read_certificates(name: &str) -> Result<MutualTls, Box<dyn Error>> {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/tls");
+fn read_certificates(directory: &Path, name: &str) -> Result<MutualTls, Box<dyn Error>> {
     let read = |file: &str| std::fs::read(directory.join(file));
     let (certificate, key) = (read(&format!("{name}.pem"))?, read(&format!("{name}.key"))?);
     Ok(MutualTls::new(&read("authority.pem")?, &certificate, &key)?)

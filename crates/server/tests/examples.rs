@@ -6,7 +6,8 @@ mod mutual_tls;
 
 #[test]
 fn a_server_with_a_certificate_of_another_authority_is_refused() {
-    let story = mutual_tls::story().expect("three servers can be started");
+    let certificates = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tls");
+    let story = mutual_tls::story(&certificates).expect("three servers can be started");
     assert_eq!(
         story,
         [
