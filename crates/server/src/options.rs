@@ -72,7 +72,7 @@ pub struct ServerOptions {
     ///
     /// If `compaction` has a `weight`, large snapshots are taken less often. A snapshot of at least 1 MiB is
     /// replaced only when the entries after it have reached its size, or when the disk is nearly full. If the
-    /// whole log is in memory, half its size is enough.
+    /// whole log is in memory, half its size is enough. The first snapshot after a start does not wait.
     pub limits: Limits,
     /// Limit for the entries in memory and the waiting requests together, in bytes. It must be at least
     /// 1 MiB. `None` means 512 MiB, or more for larger [`limits`](Self::limits).

@@ -183,6 +183,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
             is_hosted: false,
             due_reads: None,
             is_snapshot_wanted: false,
+            snapshot_index_at_start: LogIndex::GENESIS,
             snapshot_retry: super::Backoff::default(),
             piece_backlog: SnapshotPieceBacklog::default(),
             budget: super::MemoryBudget::Unlimited,

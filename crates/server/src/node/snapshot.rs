@@ -410,6 +410,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// files.
     pub fn set_hosted(&mut self) {
         self.is_hosted = true;
+        self.snapshot_index_at_start = self.snapshot_index();
         self.raft.set_host_keeps_pieces();
     }
 

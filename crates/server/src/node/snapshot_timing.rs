@@ -48,9 +48,15 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         } else {
             snapshot_bytes / 2
         };
+
+        // A restart can bring a program whose snapshots fail. If the first one waited too, the operator would
+        // learn of that only when the disk is nearly full.
+        let is_first_since_start = snapshot_index == self.snapshot_index_at_start;
+        let may_wait = snapshot_bytes >= LARGE_SNAPSHOT && !is_first_since_start;
+
         if self.is_snapshot_overdue() {
             SnapshotUrgency::Overdue
-        } else if snapshot_bytes >= LARGE_SNAPSHOT && self.weight_of_applied_entries() < worthwhile_weight {
+        } else if may_wait && self.weight_of_applied_entries() < worthwhile_weight {
             SnapshotUrgency::Early
         } else {
             SnapshotUrgency::Usual

@@ -66,6 +66,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             snapshot_to_restore: None,
             is_hosted: false,
             is_snapshot_wanted: false,
+            snapshot_index_at_start: LogIndex::GENESIS,
             snapshot_retry: super::Backoff::default(),
             piece_backlog: SnapshotPieceBacklog::default(),
             budget: super::MemoryBudget::Unlimited,

@@ -10,6 +10,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use raft_consensus::types::LogIndex;
 use raft_server::machine::{Machine, StateMachine, Typed};
+use raft_server::{Begin, Server};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::encoding::{Cell, Value, round_trip, snapshot_of};
@@ -359,4 +360,40 @@ fn the_advised_repairs_open_a_snapshot_of_the_type_before_them() {
         error.to_string().contains("default, skip_serializing)"),
         "{error}"
     );
+}
+
+/// Otherwise the first attempt would come after as many bytes of entries as the state has.
+#[test]
+fn a_large_state_reports_its_refusal_soon_after_an_upgrade() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = steady::in_directory(1, folder.path(), Typed::<Repaired>::default);
+    let server = &cluster.servers()[0];
+    let long_name = "a".repeat(1 << 20);
+    handle_of::<Repaired>(server).execute(long_name).wait().unwrap();
+    server.take_snapshot();
+    let has_snapshot = |status: &raft_server::Status| status.snapshot.number() > 0;
+    server.watch().wait_for(has_snapshot, PATIENCE).unwrap();
+    cluster.shutdown();
+
+    let (cluster, _) = steady::start(1, |mut options, _, network| {
+        options.limits.compaction.entries = Some(5);
+        let folder = folder.path().join(options.address.text());
+        Server::start(
+            &options,
+            Begin::Continue,
+            &folder,
+            Typed::<Lossy>::default(),
+            |mailbox| network.connect(&options, mailbox),
+        )
+    });
+    let server = &cluster.servers()[0];
+    for _ in 0..6 {
+        handle_of::<Lossy>(server)
+            .execute("ann".to_owned())
+            .wait()
+            .unwrap();
+    }
+
+    let has_failed = |_: &_| server.health().last_snapshot_failure.is_some();
+    assert!(server.watch().wait_for(has_failed, PATIENCE).is_some());
 }
