@@ -58,8 +58,8 @@ pub enum BeginError {
     Log(#[from] OpenError),
     /// `Continue` was requested, but the directory holds no server.
     #[error(
-        "there is no data of {0} to continue from. If {0} has run before, its data is lost: {LOST}. \
-         If it is new, start it with `Begin::Found` or `Begin::Join`"
+        "there is no data of {0} to continue from. Check the path. If it is right and {0} has run before, its \
+         data is lost: {LOST}. If it is new, start it with `Begin::Found` or `Begin::Join`"
     )]
     Empty(NodeId),
     /// `Found` or `Join` was requested, but the server has run in this directory. Use `Continue`.

@@ -81,7 +81,7 @@ impl RefUnwindSafe for Recovery {}
 
 impl Recovery {
     /// Opens the directory of a stopped server. Changes nothing but a torn tail of the log, like a
-    /// start of the server.
+    /// start of the server. For a [`TcpCluster`](crate::TcpCluster), pass a folder such as `data/s2`.
     ///
     /// # Errors
     ///

@@ -273,6 +273,79 @@ fn a_value_that_cannot_be_decoded_is_refused_with_its_field() {
 }
 
 #[test]
+fn a_refusal_names_a_field_that_is_not_written() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct Retries {
+        #[serde(default = "one", skip_serializing_if = "Vec::is_empty")]
+        delays: Vec<u8>,
+    }
+
+    let refusal = round_trip(&Retries { delays: vec![] }).unwrap_err();
+    assert!(refusal.contains("in the field `delays`"), "{refusal}");
+
+    let refusal = round_trip(&WithoutDefault { id: 1, seats: vec![] }).unwrap_err();
+    assert!(
+        refusal.contains("`seats`") && !refusal.contains("`id`"),
+        "{refusal}"
+    );
+}
+
+#[test]
+fn an_inner_variant_is_told_from_one_that_leaves_out_a_field() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Operation {
+        Create {
+            id: u8,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            name: Option<String>,
+        },
+        Delete {
+            id: u8,
+        },
+    }
+
+    round_trip(&vec![Operation::Create { id: 1, name: None }]).unwrap();
+    let refusal = round_trip(&vec![Operation::Delete { id: 1 }]).unwrap_err();
+    assert!(refusal.contains("as another variant"), "{refusal}");
+}
+
+#[test]
+fn the_advised_repair_of_an_untagged_enum_keeps_its_stored_variant() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Before {
+        Guest { id: u8 },
+        Member { id: u8, email: Option<String> },
+    }
+
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(untagged, deny_unknown_fields)]
+    enum After {
+        Guest { id: u8 },
+        Member { id: u8, email: Option<String> },
+    }
+
+    let email = || Some("a".to_owned());
+    let refusal = round_trip(&vec![Before::Member {
+        id: 1,
+        email: email(),
+    }])
+    .unwrap_err();
+    assert!(refusal.contains("deny_unknown_fields"), "{refusal}");
+
+    round_trip(&vec![After::Member {
+        id: 1,
+        email: email(),
+    }])
+    .unwrap();
+    assert_eq!(
+        round_trip(&After::Guest { id: 1 }),
+        round_trip(&Before::Guest { id: 1 })
+    );
+}
+
+#[test]
 fn a_skipped_field_is_a_cache() {
     #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
     struct Cached {

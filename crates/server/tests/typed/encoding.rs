@@ -265,7 +265,7 @@ fn writes_unusual_names_and_raw_values_as_ron_does() {
     assert_eq!(round_trip(&value), Ok(released.into_bytes()));
 
     let refusal = round_trip(&Invalid {}).unwrap_err();
-    assert!(refusal.contains("can't be encoded"), "{refusal}");
+    assert!(refusal.contains("has the name `two words`"), "{refusal}");
 }
 
 #[test]

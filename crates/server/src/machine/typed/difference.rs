@@ -26,6 +26,14 @@ pub(super) fn find_difference<'a>(original: &'a str, copy: &'a str) -> Option<Te
         is_reordered,
     };
 
+    // A struct that leaves out all its fields has no parts to compare.
+    if original == "()"
+        && let Some(compound) = CompoundValueText::parse(copy)
+        && !compound.parts[0].label.is_empty()
+    {
+        return find_difference_in_fields(&[], &compound.parts);
+    }
+
     let compounds = CompoundValueText::parse(original).zip(CompoundValueText::parse(copy));
     let Some((original_compound, copy_compound)) =
         compounds.filter(|(one, other)| one.opening == other.opening)

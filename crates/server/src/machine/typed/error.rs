@@ -17,7 +17,9 @@ pub enum EncodingError {
 
 /// The client could not encode a command, and so has not sent it.
 #[derive(Debug, thiserror::Error)]
-#[error("{0}. If such commands are stored already, leave their type as it is, and repair a new variant")]
+#[error(
+    "{0}. If such commands are stored already, leave their type as it is, and add a variant to your commands for the repaired type"
+)]
 pub(super) struct CommandEncodingError(pub(super) RoundTripError);
 
 impl EncodingError {
@@ -32,6 +34,8 @@ impl EncodingError {
 pub(super) enum RoundTripError {
     #[error("`{0}` can't be encoded in RON: {1}")]
     Unwritable(&'static str, ron::Error),
+    #[error("`{0}` has the name `{1}`, but RON allows only letters, digits and `_.+-`. Rename it")]
+    InvalidName(&'static str, String),
     #[error("`{0}` is nested too deeply. Keep the nodes of a tree in one list or map")]
     TooDeep(&'static str),
     #[error("`{0}` can't be decoded: {1}")]
@@ -39,9 +43,10 @@ pub(super) enum RoundTripError {
     #[error("`{0}` has no field `{1}`, whose value would be lost")]
     UnknownField(&'static str, String),
     #[error(
-        "`{type_name}` can't be decoded from its own encoding{}: {cause}. Rename in both directions, and add \
-         `default` to `skip_serializing_if`. Inside `tag`, `untagged` and `flatten`, avoid newtypes, empty \
-         structs and 128-bit numbers",
+        "`{type_name}` can't be decoded from its own encoding{}: {cause}. A field with `skip_serializing` or \
+         `skip_serializing_if` needs `default`, and one that is renamed only for writing needs an `alias`. Inside \
+         `tag`, `untagged` and `flatten`, avoid newtypes such as `struct Id(u64)`, empty structs and \
+         128-bit numbers",
         describe_field(field.as_deref())
     )]
     OneWay {
@@ -70,28 +75,31 @@ pub(super) enum ValueChange {
 
 impl ValueChange {
     /// Returns the text after the name of the type: what would happen, and the repair.
+    ///
+    /// No repair may change how a snapshot is read that was stored before the refusal. Reordering variants or
+    /// removing `untagged` would.
     fn describe(self, field: Option<&str>) -> String {
         let place = describe_field(field);
         let name = field.unwrap_or_default();
         match self {
             Self::Unread => format!(
-                "writes the field `{name}`, but does not read it. If it is renamed, add \
-                 `#[serde(alias = \"{name}\")]`. If it is a cache, use `#[serde(skip)]`, or \
-                 `#[serde(default, skip_serializing)]` while a snapshot has it. In an `untagged` enum, put the \
-                 variant with more fields first"
+                "writes the field `{name}`, but does not read it. For a cache, use \
+                 `#[serde(default, skip_serializing)]`, or `#[serde(skip)]` if nothing is stored yet. For a \
+                 renamed field, add `#[serde(alias = \"{name}\")]`. For an `untagged` enum, add \
+                 `#[serde(deny_unknown_fields)]`"
             ),
             Self::Reordered => format!(
                 "would come back in another order{place}. Read it in the order in which it is written. If the \
                  order has no meaning, use a collection of `std`, or sort it when you write it"
             ),
             Self::OtherVariant => format!(
-                "would come back as another variant{place}. Remove `untagged`, or give each variant an \
-                 encoding that fits no other"
+                "would come back as another variant{place}. Give this variant a field that the others lack, and \
+                 leave the others as they are. An `untagged` enum also needs `#[serde(deny_unknown_fields)]`"
             ),
             Self::Replaced => format!(
                 "would come back changed{place}. Its `Deserialize` must return what its `Serialize` was given. \
-                 Check `default` and `deserialize_with`, and avoid newtypes inside `tag`, `untagged` and \
-                 `flatten`"
+                 Check `default` and `deserialize_with`. Inside `tag`, `untagged` and `flatten`, serde can also \
+                 choose another variant, turn `None` into `Some`, or misread a newtype"
             ),
         }
     }
@@ -111,6 +119,7 @@ impl From<RoundTripError> for EncodingError {
 pub(super) fn to_write_error<V: ?Sized>(error: ron::Error) -> RoundTripError {
     match error {
         ron::Error::ExceededRecursionLimit => RoundTripError::TooDeep(type_name::<V>()),
+        ron::Error::InvalidIdentifier(name) => RoundTripError::InvalidName(type_name::<V>(), name),
         error => RoundTripError::Unwritable(type_name::<V>(), error),
     }
 }

@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::difference::{TextDifference, find_difference, find_field_at, range_within};
-use super::encoding::{parse_ron, reject_unknown_fields, to_ron_text};
+use super::encoding::{RonReadError, parse_ron, reject_unknown_fields, to_ron_text};
 use super::error::{RoundTripError, ValueChange, to_write_error};
 use super::fingerprint::{ValueFingerprint, ValueHash, VariantHash};
 use super::scratch::EncodingScratch;
@@ -82,11 +82,7 @@ fn check_round_trip<V: Serialize + DeserializeOwned>(
     variant: VariantHash,
     take_fingerprint: impl FnOnce() -> Result<ValueFingerprint, RoundTripError>,
 ) -> Result<(), RoundTripError> {
-    let (copy, ignored) = parse_ron::<V>(text).map_err(|error| RoundTripError::OneWay {
-        type_name: type_name::<V>(),
-        field: find_field_at(text, error.offset).map(str::to_owned),
-        cause: error.cause,
-    })?;
+    let (copy, ignored) = parse_ron::<V>(text).map_err(|error| explain_unreadable::<V>(text, error))?;
 
     let is_same_variant = VariantHash::of(&copy) == variant;
     if !is_same_variant || record_facts::<V, ValueHash>(&copy, None)? != hash {
@@ -99,6 +95,20 @@ fn check_round_trip<V: Serialize + DeserializeOwned>(
     }
 
     reject_unknown_fields(&copy, ignored)
+}
+
+#[cold]
+fn explain_unreadable<V>(text: &str, RonReadError { cause, offset }: RonReadError) -> RoundTripError {
+    // RON misses a field only at the end of its struct, and then names it.
+    let field = match cause {
+        ron::Error::MissingStructField { .. } => None,
+        _ => find_field_at(text, offset).map(str::to_owned),
+    };
+    RoundTripError::OneWay {
+        type_name: type_name::<V>(),
+        field,
+        cause,
+    }
 }
 
 /// Returns the error that says where and how the `copy` differs from the value with this `text`.
