@@ -1,4 +1,4 @@
-//! `check` names each place where a deck loses text, or shows what its author has hidden.
+//! A deck hides what its author has hidden, and `check` names each place where that fails or loses text.
 
 use crate::common::learner::Learner;
 use crate::common::program::{Ran, folder_with, piped, run};
@@ -138,33 +138,53 @@ fn check_names_text_that_a_deck_loses() {
 #[test]
 fn check_names_hidden_text_that_a_deck_shows() {
     let marks = [
-        "## Answer {visibility=\"hidden\"}",
-        "It is [42]{.hidden}.",
-        "::: {.content-visible when-format=\"pdf\"}\n42\n:::",
+        "It is 42 {.hidden}.",
         "::: notes 42 :::",
-        "\\note{42}",
-        "\\iffalse 42 \\fi",
-        "\\begin{comment} 42 \\end{comment}",
-        "<!-- .slide: data-visibility=\"hidden\" -->\n42",
         "42 <!-- .element: style=\"display: none\" -->",
-        "<!-- _class: hidden -->\n42",
-        "<div hidden>42</div>",
-        "<div class=\"notes\">42</div>",
-        "It is <span style=\"visibility: hidden\">42</span>.",
-        "<p v-if=\"false\">42</p>",
+        "<!-- class: hidden -->\n42",
         "<details><summary>Answer</summary>42</details>",
         "<style scoped>p { display: none }</style>\n\n42",
-        "```{python}\n#| echo: false\nprint(42)\n```",
-        "```{r, include=FALSE}\n42\n```",
-        "exclude: true\n\n42",
-        "B <!-- 42\n\nis the answer -->",
-        "<!-- 42",
     ];
-    let mut decks = marks.map(|mark| (format!("A\n\n---\n\n{mark}\n"), 5)).to_vec();
-    decks.push(("A\n\n---\nhide: true\n---\n\n42\n".to_owned(), 4));
-    decks.push(("A\n\n---\nhide: true # later\n---\n\n42\n".to_owned(), 4));
-    decks.push(("---\ntheme: seriph\ndisabled: true\n---\n\n42\n".to_owned(), 3));
-    assert_remarks(&decks);
+    assert_remarks(&marks.map(|mark| (format!("A\n\n---\n\n{mark}\n"), 5)));
+}
+
+#[test]
+fn hidden_text_without_an_end_gets_a_remark_and_ends_with_its_slide() {
+    for opening in ["<div hidden>", "<aside class=\"notes\">", "\\note{", "B <!-- "] {
+        let deck = format!("## A\n\n{opening}secret\n\nsecret\n\n## C\n\nlast\n");
+        assert_remarks(&[(&deck, 3)]);
+
+        let seen = read_as_student(&deck);
+        assert!(
+            !seen.contains("secret") && seen.contains("last"),
+            "{deck}\n{seen}"
+        );
+    }
+}
+
+#[test]
+fn hidden_slide_keeps_its_number_and_runs_its_commands() {
+    let body = "secret\n\n```raft\ncrash 1\n```\n\nsecret";
+    let last = "## C\n\n```raft\nheal\n```\n\nlast";
+    let deck = format!("## A\n\nfirst\n\n## Answer {{visibility=\"hidden\"}}\n\n{body}\n\n{last}\n");
+
+    assert_eq!(
+        list_stops(&deck, "1.1", &["on", "back"]),
+        ["first 0", "last 1", "first 0"]
+    );
+    assert_eq!(list_stops(&deck, "2.2", &[]), ["last 1"]);
+    let report = check(&deck).out;
+    assert!(report.contains("2.1   (hidden)\n3.1   last"), "{report}");
+    assert!(report.contains("Everything plays"), "{report}");
+}
+
+#[test]
+fn hidden_last_slide_has_a_link_and_is_played_by_run() {
+    let deck = "first\n\n---\nexclude: true\n\nsecret\n\n```raft\ncrash 1\n```\n";
+    assert_eq!(list_stops(deck, "2.1", &[]), ["first 0"]);
+
+    let story = run(folder_with(&[("deck.md", deck)]), "run deck.md").out;
+    assert!(story.contains("crash S1"), "{story}");
 }
 
 #[test]

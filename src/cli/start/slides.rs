@@ -76,8 +76,14 @@ pub(super) fn prepare_lecture_clusters(
 
 /// Goes through all slides, and joins the runs that play on the same cluster.
 fn merge_slide_runs_by_cluster(lecture: CompiledLecture) -> Vec<LectureCluster> {
+    // The commands of hidden parts run too.
+    let mut parts_by_number = lecture.hidden_parts;
+    for (part, position) in lecture.parts.into_iter().zip(1..) {
+        parts_by_number.insert(part.number_in_links(position), part);
+    }
+
     let mut clusters = Vec::new();
-    for part in lecture.parts {
+    for part in parts_by_number.into_values() {
         if let Some(setup) = part.setup {
             add_or_continue_cluster(&mut clusters, setup, &part.title);
         }

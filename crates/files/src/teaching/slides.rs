@@ -29,6 +29,7 @@ mod stamp;
 mod transcript;
 mod write;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use raft_play_syntax::skip_blank;
@@ -94,6 +95,8 @@ pub struct CompiledLecture {
     pub is_deck: bool,
     /// The parts. Each has at least one slide.
     pub parts: Vec<LecturePart>,
+    /// The parts that the author has hidden. Each keeps its number in links, and runs its commands.
+    pub hidden_parts: BTreeMap<usize, LecturePart>,
     /// Mistakes and remarks, in the order of their lines.
     pub findings: Vec<AuthorFinding>,
     /// The number of the first line that opens one of the author's files.

@@ -14,7 +14,7 @@ pub use self::block::ClusterSetup;
 pub(super) use self::block::ClusterSlideSource;
 use self::block::PlayedCommandBlock;
 pub(super) use self::parts::DEEPEST_SECTION_LEVEL;
-use self::parts::LecturePartDraft;
+use self::parts::{LecturePartDraft, PartVisibility};
 pub use self::script::{ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat};
 use super::markdown::{
     CommandBlockLine, HiddenElementKind, MarkdownElement, ParsedMarkdown, parse_markdown, sanitize_line,
@@ -142,16 +142,25 @@ fn find_exceeded_limit(markdown: &ParsedMarkdown) -> Option<AuthorFinding> {
     for (line, element) in &markdown.elements {
         match element {
             MarkdownElement::Rule => part_count += 1,
-            MarkdownElement::Commands(commands, _) => {
+            MarkdownElement::Commands { lines, .. } => {
                 block_count += 1;
-                command_count += commands.len();
+                command_count += lines.len();
             }
             // In a deck, headings and paragraphs begin neither parts nor slides.
             _ if markdown.is_deck => {}
-            MarkdownElement::Heading(..) | MarkdownElement::Placeholder(HiddenElementKind::Heading) => {
+            MarkdownElement::Heading(..)
+            | MarkdownElement::ConcealedHeading(_)
+            | MarkdownElement::Placeholder {
+                kind: HiddenElementKind::Heading,
+                ..
+            } => {
                 part_count += 1;
             }
-            MarkdownElement::Paragraph(_) | MarkdownElement::Placeholder(HiddenElementKind::Paragraph) => {
+            MarkdownElement::Paragraph(_)
+            | MarkdownElement::Placeholder {
+                kind: HiddenElementKind::Paragraph,
+                ..
+            } => {
                 paragraph_count += 1;
             }
             _ => {}
@@ -197,10 +206,12 @@ impl<'a> LectureCompiler<'a> {
     fn compile_elements(mut self, elements: Vec<(usize, MarkdownElement)>) -> CompiledLecture {
         let mut elements = elements.into_iter().peekable();
         while let Some((line, element)) = elements.next() {
+            let visibility = PartVisibility::from_element(&element);
             match element {
                 MarkdownElement::Rule => self.begin_part(line),
                 MarkdownElement::Settings => self.skip_part_number(),
                 MarkdownElement::Heading(level, text) => self.add_title_or_heading(level, text, line),
+                MarkdownElement::ConcealedHeading(level) => self.add_concealed_heading(level, line),
                 MarkdownElement::Paragraph(text) => self.add_paragraph(text, line),
                 MarkdownElement::Content(block) => self.add_block_to_open_or_new_slide(block, line),
                 MarkdownElement::Choices(choices) => self.add_question_choices(choices, line),
@@ -209,9 +220,9 @@ impl<'a> LectureCompiler<'a> {
                     self.reserve_slide(line);
                     self.add_speaker_notes(notes);
                 }
-                MarkdownElement::Placeholder(kind) => self.add_placeholder_slide(kind, line),
-                MarkdownElement::Commands(..) if self.has_too_many_mistakes() => break,
-                MarkdownElement::Commands(lines, stamp) => {
+                MarkdownElement::Placeholder { kind, .. } => self.add_placeholder_slide(kind, line),
+                MarkdownElement::Commands { .. } if self.has_too_many_mistakes() => break,
+                MarkdownElement::Commands { lines, stamp, .. } => {
                     let is_last_in_part = elements
                         .peek()
                         .is_none_or(|(_, next)| self.is_start_of_part(next));
@@ -221,9 +232,11 @@ impl<'a> LectureCompiler<'a> {
                     }
                 }
             }
+            self.raise_part_visibility(visibility);
         }
 
         self.end_part();
+        self.reserve_numbers_after_last_part();
         if self.lecture.parts.is_empty() && !self.has_mistake() {
             self.report_mistake(1, "This lecture has no slide. Write a paragraph");
         }

@@ -3,7 +3,9 @@
 //! | module | job |
 //! |---|---|
 //! | `deck` | splits the text into slides, as its author's presentation tool does |
+//! | `settings` | reads the front matter |
 //! | `divs` | finds the speaker notes of Pandoc and Quarto in the `source` |
+//! | `hidden` | finds all other text that the author has hidden within a section |
 //! | `reader` | parses each section into headings, text blocks and command blocks |
 //! | `inline` | collects inline text into styled spans |
 //! | `html`, `attributes` | interpret tags, comments, and attributes in braces |
@@ -13,18 +15,22 @@
 mod attributes;
 mod deck;
 mod divs;
+mod hidden;
 mod html;
 mod inline;
 mod lost_text;
 mod marks;
 mod other_tools;
 mod reader;
+mod settings;
 mod source;
 
-use pulldown_cmark::{BrokenLink, Options, Parser};
+use std::ops::Range;
+
+use pulldown_cmark::{BrokenLink, Event, Options, Parser, RefDefs};
 use unicode_normalization::UnicodeNormalization as _;
 
-use self::deck::SlideDeck;
+use self::deck::{DeckSection, SlideDeck};
 use self::inline::InlineParser;
 use self::reader::MarkdownReader;
 use super::AuthorFinding;
@@ -40,6 +46,9 @@ const PARSER_OPTIONS: Options = Options::ENABLE_TASKLISTS
     .union(Options::ENABLE_FOOTNOTES)
     .union(Options::ENABLE_MATH);
 
+/// An event of the Markdown parser, with its byte range.
+type MarkdownEvent<'a> = (Event<'a>, Range<usize>);
+
 /// An element at the top level of a lecture.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum MarkdownElement {
@@ -49,6 +58,8 @@ pub(super) enum MarkdownElement {
     Settings,
     /// A heading with its level, from 1.
     Heading(u8, RichText),
+    /// The level of a heading that its author has hidden.
+    ConcealedHeading(u8),
     /// A paragraph with words. Outside a deck, it begins a slide.
     Paragraph(RichText),
     /// Anything else that the audience sees.
@@ -58,10 +69,20 @@ pub(super) enum MarkdownElement {
     SpeakerNotes(Vec<String>),
     /// Speaker notes that release 0.1.6 showed. Its links count the slides that had nothing else.
     FormerQuotation(Vec<String>),
-    /// Stands for an element within speaker notes that release 0.1.7 showed.
-    Placeholder(HiddenElementKind),
-    /// The lines of a code block marked `raft`, and its `# recorded` stamp with its line number.
-    Commands(Vec<CommandBlockLine>, Option<(usize, CommandBlockChecksum)>),
+    /// Stands for a hidden element that uses up a slide number.
+    Placeholder {
+        kind: HiddenElementKind,
+        /// False in a div or an `<aside>` with speaker notes.
+        is_concealed: bool,
+    },
+    /// A code block marked `raft`.
+    Commands {
+        lines: Vec<CommandBlockLine>,
+        /// Its `# recorded` stamp, with its line number.
+        stamp: Option<(usize, CommandBlockChecksum)>,
+        /// True if the block is within hidden text.
+        is_concealed: bool,
+    },
 }
 
 /// A choice of a question, before it gets its letter.
@@ -71,7 +92,7 @@ pub(super) struct ParsedChoice {
     pub(super) is_right: bool,
 }
 
-/// The kind of a hidden element. Links from release 0.1.7 count the slides that it began there.
+/// The kind of a hidden element. Links count the slides that it would begin if it were shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum HiddenElementKind {
     Heading,
@@ -115,10 +136,6 @@ pub(super) fn parse_markdown(text: &str, read_file: ReadFileFn<'_>) -> ParsedMar
     // Sections are parsed separately, but the URL of a link or a picture can be defined in another.
     let whole_text_parser = Parser::new_ext(text, PARSER_OPTIONS);
     let link_definitions = whole_text_parser.reference_definitions();
-    let resolve_link = |link: BrokenLink<'_>| {
-        let definition = link_definitions.get(&link.reference)?;
-        Some((definition.dest.to_string().into(), "".into()))
-    };
     output
         .findings
         .extend(lost_text::find_accidental_link_definitions(
@@ -143,12 +160,21 @@ pub(super) fn parse_markdown(text: &str, read_file: ReadFileFn<'_>) -> ParsedMar
             output.findings.push(remark);
         }
 
-        let parser = Parser::new_with_broken_link_callback(&section.text, PARSER_OPTIONS, Some(resolve_link));
-        let events = parser.into_offset_iter().collect();
+        let events = parse_section(section, link_definitions);
         let inline = InlineParser::new(&section.text, &deck, &mut pictures);
         MarkdownReader::new(section, &deck, events, inline).read_section_into(&mut output);
     }
     output
+}
+
+/// Parses the Markdown of a section. `link_definitions` are those of the whole lecture.
+fn parse_section<'a>(section: &'a DeckSection<'_>, link_definitions: &RefDefs<'_>) -> Vec<MarkdownEvent<'a>> {
+    let resolve_link = |link: BrokenLink<'_>| {
+        let definition = link_definitions.get(&link.reference)?;
+        Some((definition.dest.to_string().into(), "".into()))
+    };
+    let parser = Parser::new_with_broken_link_callback(&section.text, PARSER_OPTIONS, Some(resolve_link));
+    parser.into_offset_iter().collect()
 }
 
 /// Returns the numbered commands of a block or a script, without comments and empty lines.

@@ -25,9 +25,11 @@ pub struct LecturePart {
     pub slides: Vec<LectureSlide>,
     /// The cluster at the first slide. `None` if the lecture or the course opens it.
     pub setup: Option<SlideClusterSetup>,
-    /// How many part numbers before this part are skipped. Release 0.1.6 showed Slidev's settings
-    /// as slides, and its links count them.
+    /// How many part numbers before this part are skipped. Links count hidden parts, and Slidev's
+    /// settings.
     pub unused_numbers: usize,
+    /// How many part numbers are skipped after this part, if it is the last one.
+    pub unused_numbers_after: usize,
     /// The last notes of its scene, if they have no text. They have no slides, but release 0.1.8 gave
     /// them some, and its links name them.
     pub omitted_notes: Vec<LectureNote>,
@@ -131,6 +133,7 @@ impl LecturePart {
             slides: notes.into_iter().map(LectureSlide::from).collect(),
             setup: None,
             unused_numbers: 0,
+            unused_numbers_after: 0,
             omitted_notes: Vec::new(),
         }
     }

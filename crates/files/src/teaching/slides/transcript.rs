@@ -33,7 +33,7 @@ pub(crate) fn extract_slide_transcripts(markdown: &str) -> Vec<(String, Vec<Slid
                 }
                 parts.push((to_plain_text(&title), Vec::new()));
             }
-            (MarkdownElement::Commands(..), _) => section_has_run = true,
+            (MarkdownElement::Commands { .. }, _) => section_has_run = true,
             (MarkdownElement::Paragraph(text), Some((_, slides))) => {
                 slides.push(SlideTranscript {
                     paragraphs: vec![to_plain_text(&text)],

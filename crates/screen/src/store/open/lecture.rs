@@ -205,8 +205,17 @@ pub(crate) fn resolve_slide_link(
         .count();
     let count = parts.len();
     let Some(part) = parts.get_mut(part_index) else {
-        return Err(FileError::NoSuchScene { scene, count });
+        // No part follows the hidden ones at the end, so their numbers mean the last slide.
+        let last_part = parts.last();
+        return match last_part.filter(|part| scene <= part.number_in_links(count) + part.unused_numbers_after)
+        {
+            Some(part) => Ok((count - 1, part.slides.len() - 1)),
+            None => Err(FileError::NoSuchScene { scene, count }),
+        };
     };
+    if part.number_in_links(part_index + 1) > scene.max(1) {
+        return Ok((part_index, 0));
+    }
 
     let slide_index = note.saturating_sub(1);
     part.add_slides_for_link(slide_index);

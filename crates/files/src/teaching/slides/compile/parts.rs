@@ -36,6 +36,39 @@ pub(super) struct LecturePartDraft {
     /// The line of a slide that must come next, even if no text does.
     reserved_slide_line: Option<usize>,
     last_block: CommandBlockRecency,
+    visibility: PartVisibility,
+}
+
+/// Whether the audience sees a part. The greatest visibility among its elements decides.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum PartVisibility {
+    Undecided,
+    Hidden,
+    Shown,
+}
+
+impl PartVisibility {
+    pub(super) const fn from_element(element: &MarkdownElement) -> Self {
+        match element {
+            MarkdownElement::ConcealedHeading(_)
+            | MarkdownElement::Placeholder {
+                is_concealed: true, ..
+            }
+            | MarkdownElement::Commands {
+                is_concealed: true, ..
+            } => Self::Hidden,
+            MarkdownElement::Heading(..)
+            | MarkdownElement::Paragraph(_)
+            | MarkdownElement::Content(_)
+            | MarkdownElement::Choices(_)
+            | MarkdownElement::Commands { .. } => Self::Shown,
+            MarkdownElement::Rule
+            | MarkdownElement::Settings
+            | MarkdownElement::SpeakerNotes(_)
+            | MarkdownElement::FormerQuotation(_)
+            | MarkdownElement::Placeholder { .. } => Self::Undecided,
+        }
+    }
 }
 
 /// How long ago the last command block was. It decides whether a new slide shows the cluster.
@@ -62,6 +95,7 @@ impl LecturePartDraft {
             pending_notes: Vec::new(),
             reserved_slide_line: None,
             last_block: CommandBlockRecency::None,
+            visibility: PartVisibility::Undecided,
         }
     }
 
@@ -107,7 +141,7 @@ impl LectureCompiler<'_> {
     pub(super) fn is_start_of_part(&self, element: &MarkdownElement) -> bool {
         match element {
             MarkdownElement::Rule => true,
-            MarkdownElement::Heading(level, _) => {
+            MarkdownElement::Heading(level, _) | MarkdownElement::ConcealedHeading(level) => {
                 let is_lecture_title = *level <= 1 && !self.draft.has_lecture_title;
                 !self.lecture.is_deck && !is_lecture_title
             }
@@ -124,6 +158,33 @@ impl LectureCompiler<'_> {
     /// Leaves one part number unused, so that later parts keep their numbers in existing links.
     pub(super) const fn skip_part_number(&mut self) {
         self.draft.part.unused_numbers += 1;
+    }
+
+    pub(super) fn raise_part_visibility(&mut self, visibility: PartVisibility) {
+        self.draft.visibility = self.draft.visibility.max(visibility);
+    }
+
+    /// Lets links to the hidden parts at the lecture's end open its last part.
+    pub(super) fn reserve_numbers_after_last_part(&mut self) {
+        if let Some(last_part) = self.lecture.parts.last_mut() {
+            last_part.unused_numbers_after = self.draft.part.unused_numbers - last_part.unused_numbers;
+        }
+    }
+
+    /// Gives a hidden heading the part or the slide that it would get if it were shown.
+    pub(super) fn add_concealed_heading(&mut self, level: u8, line: usize) {
+        let draft = &mut self.draft;
+        if self.lecture.is_deck {
+            let is_top_of_slide = !draft.has_heading && draft.part.blocks.is_empty();
+            draft.has_heading = true;
+            if !is_top_of_slide {
+                self.reserve_slide(line);
+            }
+        } else if level == 1 && !draft.has_lecture_title {
+            draft.has_lecture_title = true;
+        } else {
+            self.add_placeholder_slide(HiddenElementKind::Heading, line);
+        }
     }
 
     /// Uses a heading as the lecture's title, as the heading of a part, or as text on a slide.
@@ -468,6 +529,7 @@ impl LectureCompiler<'_> {
             draft.last_block = CommandBlockRecency::InSection;
         }
         draft.has_heading = false;
+        let visibility = std::mem::replace(&mut draft.visibility, PartVisibility::Undecided);
         let next_part = LecturePart {
             unused_numbers: draft.part.unused_numbers,
             ..LecturePart::from_notes(self.lecture.title.clone(), [])
@@ -479,6 +541,13 @@ impl LectureCompiler<'_> {
             last_slide.note.say.append(&mut draft.pending_notes);
             last_slide.note.then = draft.pending_solution.take();
             last_slide.answer = None;
+
+            // Its blocks have run, so the next part starts with their results.
+            if visibility == PartVisibility::Hidden {
+                let number = finished_part.number_in_links(self.lecture.parts.len() + 1);
+                self.lecture.hidden_parts.insert(number, finished_part);
+                return self.skip_part_number();
+            }
 
             // In lecture notes, only a heading within speaker notes begins a later part without one.
             let has_hidden_heading =

@@ -7,31 +7,21 @@
 //! | reveal.js and others | a rule | a rule, `--`, `----` or `---v` | ends the slide |
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
-use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag};
+use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
 use super::PARSER_OPTIONS;
 use super::divs::SpeakerNoteDivs;
-use super::html::{describe_unshown_setting, is_in_word_list};
+use super::hidden::{HiddenKind, HiddenText, SlideBounds};
+use super::html::{has_reveal_attributes, is_in_word_list};
 use super::lost_text::find_front_matter_remarks;
 use super::marks::find_unsupported_marks;
-use super::other_tools::{find_remark_js_settings, find_unsplit_headings};
+use super::other_tools::{find_quarto_slide_level, find_remark_js_settings, find_unsplit_headings};
+use super::settings::{FrontMatter, SLIDEV_SLIDE_SETTINGS, has_hiding_setting};
 use super::source::MarkdownSource;
 use crate::teaching::slides::AuthorFinding;
-
-/// Front matter settings that only presentation tools have. Any document can have a `title`.
-const PRESENTATION_SETTINGS: &str = "\
-    drawings headingDivider highlighter highlightTheme paginate revealOptions separator slideOptions \
-    transition verticalSeparator";
-/// Slidev's settings for a single slide.
-pub(super) const SLIDEV_SLIDE_SETTINGS: &str = "\
-    background class clicks clicksStart disabled dragPos hide hideInToc image layout layoutClass level preload \
-    routeAlias src title transition zoom";
-/// The themes of Marp, reveal.js and Slidev, except those such as `dark` that could also be meant
-/// for raft-play.
-const PRESENTATION_THEMES: &str = "\
-    beige black blood dracula gaia league moon night serif seriph simple sky solarized uncover white";
 
 /// The meaning of a quotation (`>`).
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -68,16 +58,12 @@ pub(super) struct SlideDeck<'a> {
 /// The Markdown of a slide, or of its speaker notes.
 pub(super) struct DeckSection<'a> {
     pub(super) text: Cow<'a, str>,
+    /// The byte offset of its text in the lecture. `None` for a slide that is made from settings.
+    pub(super) start: Option<usize>,
     /// The number of its first line, from 1.
     pub(super) first_line: usize,
     pub(super) is_notes: bool,
-}
-
-/// The settings between two `---` at the very top of a lecture.
-#[derive(Default)]
-pub(super) struct FrontMatter<'a> {
-    /// Includes both `---`. Empty if the lecture has no front matter.
-    pub(super) text: &'a str,
+    pub(super) hidden_text: HiddenText,
 }
 
 /// The elements that decide where a text is split. Each list has byte ranges, in ascending order.
@@ -157,11 +143,18 @@ impl<'a> SlideDeck<'a> {
             findings.push(remark);
         }
 
-        let mut sections = split_into_sections(body, &breaks, first_line);
+        let mut sections = split_into_sections(body, &breaks, &front_matter);
         if dialect == Some(MarkdownSlideDialect::Presenterm)
             && let Some(title_slide) = front_matter.build_title_slide()
         {
-            sections.insert(0, title_slide);
+            let section = DeckSection {
+                text: title_slide.into(),
+                start: None,
+                first_line: 1,
+                is_notes: false,
+                hidden_text: HiddenText::default(),
+            };
+            sections.insert(0, section);
         }
 
         let mut deck = Self {
@@ -171,10 +164,11 @@ impl<'a> SlideDeck<'a> {
             may_be_slidev: false,
             tool_shows_note_lines: false,
             note_divs,
-            title: front_matter.setting_value("title").map(str::to_owned),
+            title: front_matter.shown_value("title").map(str::to_owned),
             sections,
             findings,
         };
+        deck.find_hidden_text(&front_matter);
         if matches!(dialect, Some(MarkdownSlideDialect::Reveal) | None) {
             deck.detect_slidev_and_pandoc(&front_matter);
         }
@@ -198,6 +192,25 @@ impl<'a> SlideDeck<'a> {
         self.has_slides && section.looks_like_slidev_settings()
     }
 
+    /// Finds the hidden text of each section. Slidev's settings can hide the slide below them.
+    fn find_hidden_text(&mut self, front_matter: &FrontMatter<'_>) {
+        let bounds = SlideBounds {
+            is_deck: self.has_slides,
+            slide_level: find_quarto_slide_level(front_matter).unwrap_or(0),
+        };
+
+        let mut is_slide_hidden = has_hiding_setting(front_matter.text);
+        for index in 0..self.sections.len() {
+            let section = &self.sections[index];
+            if self.is_settings_section(section) {
+                is_slide_hidden = has_hiding_setting(&section.text);
+            } else {
+                self.sections[index].hidden_text = HiddenText::find(&section.text, bounds, is_slide_hidden);
+                is_slide_hidden = false;
+            }
+        }
+    }
+
     /// Sets the flags for Slidev, Pandoc and Quarto, which split slides as reveal.js does.
     fn detect_slidev_and_pandoc(&mut self, front_matter: &FrontMatter<'_>) {
         let theme = front_matter.setting_value("theme");
@@ -215,24 +228,32 @@ impl<'a> SlideDeck<'a> {
         self.tool_shows_note_lines = is_for_slidev || is_for_pandoc;
     }
 
-    /// Adds the remarks to the findings, except those on lines within speaker notes or settings.
-    fn add_remarks_unless_line_hidden(&mut self, remarks: Vec<AuthorFinding>) {
-        let is_section_hidden: Vec<bool> = self
-            .sections
-            .iter()
-            .map(|section| section.is_notes || self.is_settings_section(section))
-            .collect();
-
-        for remark in remarks {
-            // The remark is in the last section that starts at or before its line.
-            let started_count = self
-                .sections
-                .partition_point(|section| section.first_line <= remark.line);
-            let is_in_hidden_section = started_count > 0 && is_section_hidden[started_count - 1];
-            if !is_in_hidden_section && !self.note_divs.is_line_hidden(remark.line) {
-                self.findings.push(remark);
+    /// Adds the remarks to the findings, except those on lines with speaker notes, settings or hidden
+    /// text.
+    fn add_remarks_unless_line_hidden(&mut self, mut remarks: Vec<AuthorFinding>) {
+        let mut hidden_lines = BTreeSet::new();
+        for section in &self.sections {
+            let is_all_hidden = section.is_notes || self.is_settings_section(section);
+            let mut offset = 0;
+            for (line, line_number) in section.text.split_inclusive('\n').zip(section.first_line..) {
+                // The remark on a stylesheet is about the text that it should hide.
+                let mut pieces = section
+                    .hidden_text
+                    .split_range(offset..offset + line.len())
+                    .into_iter();
+                if is_all_hidden
+                    || pieces.any(|(_, kind)| kind.is_some_and(|kind| kind != HiddenKind::Dropped))
+                {
+                    hidden_lines.insert(line_number);
+                }
+                offset += line.len();
             }
         }
+
+        remarks.retain(|remark| {
+            !hidden_lines.contains(&remark.line) && !self.note_divs.is_line_hidden(remark.line)
+        });
+        self.findings.append(&mut remarks);
     }
 }
 
@@ -256,16 +277,16 @@ fn detect_dialect(
     }
 }
 
-/// Splits `body`, which starts in `first_line`, at `breaks`. They must be sorted by their start.
+/// Splits `body`, which follows `front_matter`, at `breaks`. They must be sorted by their start.
 fn split_into_sections<'a>(
     body: &'a str,
     breaks: &[SectionBreak],
-    first_line: usize,
+    front_matter: &FrontMatter<'_>,
 ) -> Vec<DeckSection<'a>> {
     let end_of_text = SectionBreak::before_slide(body.len()..body.len());
     let mut sections = Vec::new();
     let mut section_start = 0;
-    let mut section_line = first_line;
+    let mut section_line = 1 + front_matter.text.matches('\n').count();
     let mut is_notes = false;
 
     for section_break in breaks.iter().chain([&end_of_text]) {
@@ -278,8 +299,10 @@ fn split_into_sections<'a>(
 
         sections.push(DeckSection {
             text: body[section_start..section_break.range.start].into(),
+            start: Some(front_matter.text.len() + section_start),
             first_line: section_line,
             is_notes,
+            hidden_text: HiddenText::default(),
         });
         section_line += body[section_start..section_break.range.end].matches('\n').count();
         section_start = section_break.range.end;
@@ -329,105 +352,6 @@ impl DeckSection<'_> {
             has_slidev_setting |= is_in_word_list(name, SLIDEV_SLIDE_SETTINGS);
         }
         has_slidev_setting
-    }
-}
-
-impl<'a> FrontMatter<'a> {
-    /// Extracts the front matter from a text such as `"---\ntitle: Raft\n---\nHello"`. The result is
-    /// empty if there is none.
-    fn parse(text: &'a str) -> Self {
-        let parser = Parser::new_ext(text, Options::ENABLE_YAML_STYLE_METADATA_BLOCKS);
-        let Some((Event::Start(Tag::MetadataBlock(_)), range)) = parser.into_offset_iter().next() else {
-            return Self::default();
-        };
-
-        // The parser takes any slide between two `---` for front matter. So require a colon in the
-        // first line that is neither empty nor a comment.
-        let mut inner_lines = text[range.clone()].lines().skip(1).map(str::trim);
-        let first_setting = inner_lines.find(|line| !line.is_empty() && !line.starts_with('#'));
-        if first_setting.is_some_and(|line| line.contains(':')) {
-            Self {
-                text: &text[..range.end],
-            }
-        } else {
-            Self::default()
-        }
-    }
-
-    /// Returns the unquoted value of a top-level setting, e.g. `Raft` for `title: "Raft"`.
-    /// Returns `None` unless the value is on the same line as the name.
-    fn setting_value(&self, name: &str) -> Option<&'a str> {
-        let raw_value = self
-            .text
-            .lines()
-            .find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))?;
-
-        match raw_value.trim().trim_matches(['"', '\'']) {
-            // In YAML, `|` and `>` announce a value on the following lines.
-            "" | "|" | ">" => None,
-            value => Some(value),
-        }
-    }
-
-    /// True if a setting belongs to a presentation tool, or asks Quarto, R Markdown or `HackMD` for
-    /// slides.
-    pub(super) fn is_for_slides(&self) -> bool {
-        const SLIDE_FORMATS: [&str; 6] = ["beamer", "ioslides", "revealjs", "slide", "slidy", "xaringan"];
-
-        let mut setting_name = "";
-        for line in self.text.lines() {
-            // An indented line belongs to the setting above it.
-            if !line.starts_with(char::is_whitespace) {
-                setting_name = line.split(':').next().unwrap_or_default();
-            }
-
-            let mut words = line.split(|character: char| !character.is_alphabetic());
-            let suggests_slides = match setting_name {
-                "format" | "output" | "type" => words.any(|word| SLIDE_FORMATS.contains(&word)),
-                "theme" => words.any(|word| is_in_word_list(word, PRESENTATION_THEMES)),
-                name => is_in_word_list(name, PRESENTATION_SETTINGS),
-            };
-            if suggests_slides {
-                return true;
-            }
-        }
-        false
-    }
-
-    /// Returns a remark for each setting, such as `footer`, whose content the slides don't show.
-    fn find_unshown_settings(&self) -> Vec<AuthorFinding> {
-        let mut findings = Vec::new();
-        for (line, line_number) in self.text.lines().zip(1..) {
-            if let Some(problem) = describe_unshown_setting(line) {
-                findings.push(AuthorFinding::unshown_content(line_number, problem));
-            }
-        }
-        findings
-    }
-
-    /// Builds the title slide that presenterm makes of these settings, if they have a `title`.
-    fn build_title_slide(&self) -> Option<DeckSection<'a>> {
-        const DETAIL_SETTINGS: [&str; 6] = ["sub_title", "event", "location", "date", "author", "authors"];
-
-        let title = self.setting_value("title")?;
-        let mut details: Vec<&str> = DETAIL_SETTINGS
-            .into_iter()
-            .filter_map(|name| self.setting_value(name))
-            .collect();
-
-        // `authors` can also be a list, with one `- name` per line.
-        let lines_below_authors = self
-            .text
-            .lines()
-            .skip_while(|line| line.trim_end() != "authors:")
-            .skip(1);
-        details.extend(lines_below_authors.map_while(|line| line.trim().strip_prefix("- ")));
-
-        Some(DeckSection {
-            text: format!("# {title}\n{}", details.join("\n")).into(),
-            first_line: 1,
-            is_notes: false,
-        })
     }
 }
 
@@ -539,11 +463,6 @@ impl DeckSplitMarkers {
         breaks.sort_by_key(|section_break| section_break.range.start);
         breaks
     }
-}
-
-/// True if `html` has a comment that gives attributes to a slide or an element in reveal.js.
-fn has_reveal_attributes(html: &str) -> bool {
-    html.contains("<!-- .slide:") || html.contains("<!-- .element:")
 }
 
 /// True for presenterm's `<!-- end_slide -->`, with any spacing.

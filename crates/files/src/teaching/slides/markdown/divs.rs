@@ -9,9 +9,6 @@ use super::attributes::PandocAttributes;
 use super::source::MarkdownSource;
 use crate::teaching::slides::AuthorFinding;
 
-/// The classes of a div that the audience never sees.
-const HIDDEN_CLASSES: [&str; 3] = ["notes", "hidden", "content-hidden"];
-
 /// What a line belongs to.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum NoteDivLineRole {
@@ -62,7 +59,7 @@ impl SpeakerNoteDivs {
             divs.has_any_div = true;
 
             // A div inside speaker notes was already marked with them.
-            if !has_hiding_attributes(attributes) || divs.is_line_hidden(opening_line) {
+            if !PandocAttributes::parse(attributes).is_hiding() || divs.is_line_hidden(opening_line) {
                 continue;
             }
 
@@ -153,24 +150,6 @@ fn parse_fence(line: &str) -> Option<DivFence<'_>> {
         return None;
     }
     Some(DivFence::Opening(label))
-}
-
-/// True if a div's attributes always hide it from the audience, as `notes` and `.notes .small` do.
-fn has_hiding_attributes(text: &str) -> bool {
-    let attributes = PandocAttributes::parse(text);
-
-    // A condition such as `when-format="pdf"` may leave the div visible.
-    let is_condition = |name: &str| name.starts_with("when-") || name.starts_with("unless-");
-    if attributes.settings.iter().any(|(name, _)| is_condition(name)) {
-        return false;
-    }
-
-    let mut classes = attributes.classes.iter().chain(&attributes.bare_words);
-    classes.any(|class| {
-        HIDDEN_CLASSES
-            .iter()
-            .any(|hidden_class| class.eq_ignore_ascii_case(hidden_class))
-    })
 }
 
 /// True for a line that begins a slide, such as `---` or `## Elections`.

@@ -1,6 +1,18 @@
 //! Interprets the HTML in a lecture. No tag ever reaches a screen or a page as markup.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use html5gum::{Token, Tokenizer};
+use pulldown_cmark::{Event, Parser, Tag};
+
+use super::MarkdownEvent;
+use super::attributes::{has_hiding_class, has_hiding_style};
+
+/// Takes the place of a line break within HTML. Markdown reads it as a space.
+pub(super) const HTML_BREAK: char = '\u{c}';
+/// Put before a block of HTML, so that the Markdown parser takes that block for a paragraph.
+pub(super) const PARAGRAPH_PREFIX: &str = "x ";
 
 /// Tags that put their content on separate lines.
 const BLOCK_TAGS: &str = "\
@@ -10,6 +22,8 @@ const BLOCK_TAGS: &str = "\
 const IGNORED_TAGS: &str = "\
     a abbr big col colgroup font label link mark meta picture q small source span tbody tfoot thead \
     track u wbr";
+/// Tags that have no closing tag.
+const VOID_TAGS: &str = "br col embed hr img input link meta source track wbr";
 
 /// The settings that Marp, presenterm and reveal.js take from comments.
 const COMMENT_SETTINGS: &str = "\
@@ -19,12 +33,14 @@ const COMMENT_SETTINGS: &str = "\
     .element .slide";
 
 /// An opening or a closing tag.
-pub(super) struct HtmlTag<'a> {
+#[derive(Default)]
+pub(super) struct HtmlTag {
     /// In lower case.
     pub(super) name: String,
     pub(super) is_closing: bool,
-    /// The unparsed text after the name.
-    attributes: &'a str,
+    /// True for a tag that is a whole element, such as `<img>` or `<div/>`.
+    pub(super) is_empty_element: bool,
+    attributes: BTreeMap<String, String>,
 }
 
 /// The effect of a tag on a slide.
@@ -52,22 +68,30 @@ pub(super) enum HtmlTagEffect {
     None,
 }
 
-impl<'a> HtmlTag<'a> {
+impl HtmlTag {
     /// Parses a tag that the Markdown parser has found, such as `<img src="a.png">` or `</b>`.
-    pub(super) fn parse(html: &'a str) -> Self {
-        let inner = html.trim_start_matches('<').trim_end_matches('>');
-        let name_and_attributes = inner.trim_start_matches('/');
+    /// Other markup, such as `<!DOCTYPE html>`, gets an empty name.
+    pub(super) fn parse(html: &str) -> Self {
+        let to_string = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
 
-        let name_len = name_and_attributes
-            .find(|character: char| !character.is_ascii_alphanumeric() && character != '-')
-            .unwrap_or(name_and_attributes.len());
-        let (name, attributes) = name_and_attributes.split_at(name_len);
-
-        Self {
-            name: name.to_ascii_lowercase(),
-            is_closing: inner.starts_with('/'),
-            attributes,
+        let mut tag = Self::default();
+        for Ok(token) in Tokenizer::new(html) {
+            match token {
+                Token::StartTag(start) => {
+                    tag.name = to_string(&start.name);
+                    tag.is_empty_element = start.self_closing || is_in_word_list(&tag.name, VOID_TAGS);
+                    for (name, value) in &start.attributes {
+                        tag.attributes.insert(to_string(name), to_string(value));
+                    }
+                }
+                Token::EndTag(end) => {
+                    tag.name = to_string(&end.name);
+                    tag.is_closing = true;
+                }
+                _ => {}
+            }
         }
+        tag
     }
 
     /// Returns the tag's effect on a slide, or `None` for an unknown name, such as `T` in `Vec<T>`.
@@ -98,30 +122,109 @@ impl<'a> HtmlTag<'a> {
         })
     }
 
-    /// Returns the unquoted value of an attribute, e.g. `a.png` for `src` in `<img src="a.png">`.
-    pub(super) fn find_attribute(&self, wanted_name: &str) -> Option<&'a str> {
-        let mut rest = self.attributes;
-        while let Some((before_equals, after_equals)) = rest.split_once('=') {
-            let (value, after_value) = split_attribute_value(after_equals.trim_start())?;
+    /// Returns the value of an attribute, e.g. `a.png` for `src` in `<img src="a.png">`.
+    pub(super) fn find_attribute(&self, name: &str) -> Option<&str> {
+        self.attributes.get(name).map(String::as_str)
+    }
 
-            // Attributes without a value can come before the name.
-            let name = before_equals.split_whitespace().last()?;
-            if name.eq_ignore_ascii_case(wanted_name) {
-                return Some(value);
-            }
-            rest = after_value;
-        }
-        None
+    /// True if the tag is mere text, as in `Vec<T>` or "the `<script>` tag" without its backticks.
+    /// `closed_tags` has the names of all closing tags in the section.
+    pub(super) fn is_text(&self, closed_tags: &BTreeSet<String>) -> bool {
+        let needs_closing_tag = matches!(
+            self.effect_on_slide(),
+            None | Some(HtmlTagEffect::Stylesheet | HtmlTagEffect::UnsupportedContent)
+        );
+        needs_closing_tag && !closed_tags.contains(&self.name)
+    }
+
+    /// True if an attribute, a class or a style hides the element in a browser, reveal.js or Slidev.
+    pub(super) fn is_hidden(&self) -> bool {
+        self.attributes.iter().any(|(name, value)| match name.as_str() {
+            "hidden" => true,
+            "class" => has_hiding_class(value.split_whitespace()),
+            "style" => has_hiding_style(value),
+            "visibility" | "data-visibility" => value.eq_ignore_ascii_case("hidden"),
+            "v-if" | "v-show" => value == "false",
+            _ => false,
+        })
+    }
+
+    /// Returns the tag with no attribute except one that hides its element, e.g. `<div hidden>`.
+    pub(super) fn to_plainest_html(&self) -> String {
+        let opening = if self.is_closing { "</" } else { "<" };
+        let attribute = match self.effect_on_slide() {
+            Some(HtmlTagEffect::SpeakerNotes) => " class=\"notes\"",
+            _ if self.is_hidden() => " hidden",
+            _ => "",
+        };
+        let closing = if self.is_empty_element { "/>" } else { ">" };
+        [opening, &self.name, attribute, closing].concat()
+    }
+
+    /// Returns the text of the remark that a slide can't show this element.
+    pub(super) fn describe_as_unshown(&self) -> String {
+        format!("`<{}>` is not shown. Use text or a picture", self.name)
     }
 }
 
-/// Splits text such as `"a b" alt=c` into the unquoted value at its start, and the rest.
-/// Returns `None` if the text is empty, or the quote is not closed.
-fn split_attribute_value(text: &str) -> Option<(&str, &str)> {
-    match text.chars().next()? {
-        quote @ ('"' | '\'') => text[1..].split_once(quote),
-        _ => Some(text.split_once(char::is_whitespace).unwrap_or((text, ""))),
+/// Returns the byte range of each tag and comment in `text`, whose events are `events`.
+pub(super) fn find_markup(text: &str, events: &[MarkdownEvent<'_>]) -> Vec<Range<usize>> {
+    let mut markup = Vec::new();
+    for (event, range) in events {
+        match event {
+            Event::InlineHtml(_) => markup.push(range.clone()),
+            Event::Start(Tag::HtmlBlock) => {
+                let paragraph = wrap_html_in_paragraph(&text[range.clone()], false);
+                let to_offset = |index: usize| range.start + index - PARAGRAPH_PREFIX.len();
+                for (event, inner) in Parser::new(&paragraph).into_offset_iter() {
+                    if matches!(event, Event::InlineHtml(_)) {
+                        markup.push(to_offset(inner.start)..to_offset(inner.end));
+                    }
+                }
+            }
+            _ => {}
+        }
     }
+    markup
+}
+
+/// Rewrites an HTML block as a Markdown paragraph of one line, because the Markdown parser finds tags
+/// and entities only there. In code, it escapes Markdown syntax. Otherwise, all bytes keep their distances.
+pub(super) fn wrap_html_in_paragraph(html: &str, is_code: bool) -> String {
+    const MARKDOWN_SYNTAX: &str = "*_`[]\\";
+
+    let mut paragraph = PARAGRAPH_PREFIX.to_owned();
+    for character in html.trim_end().chars() {
+        match character {
+            '\r' => paragraph.push(' '),
+            '\n' => paragraph.push(HTML_BREAK),
+            _ if is_code && MARKDOWN_SYNTAX.contains(character) => paragraph.extend(['\\', character]),
+            _ => paragraph.push(character),
+        }
+    }
+    paragraph
+}
+
+/// Returns the trimmed text of an HTML comment, or `None` for other markup.
+pub(super) fn extract_comment_text(html: &str) -> Option<&str> {
+    let after_opener = html.strip_prefix("<!--")?;
+    Some(after_opener.trim_end_matches('>').trim_end_matches('-').trim())
+}
+
+/// True for the text of a comment by which reveal.js, Marp or presenterm hide the whole slide.
+pub(super) fn is_slide_hiding_comment(comment: &str) -> bool {
+    if let Some(attributes) = comment.strip_prefix(".slide:") {
+        return HtmlTag::parse(&format!("<div {attributes}>")).is_hidden();
+    }
+    let mut classes = comment
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("_class:"));
+    comment == "skip_slide" || classes.any(|classes| has_hiding_class(classes.split_whitespace()))
+}
+
+/// True if `html` has a comment that gives attributes to a slide or an element in reveal.js.
+pub(super) fn has_reveal_attributes(html: &str) -> bool {
+    html.contains("<!-- .slide:") || html.contains("<!-- .element:")
 }
 
 /// Returns the lower-case names of all closing tags in `source`, e.g. `div` for `</DIV>`.

@@ -7,15 +7,13 @@ use pulldown_cmark::{Event, Tag, TagEnd};
 
 use super::deck::SlideDeck;
 use super::divs::{NoteDivLineRole, SpeakerNoteDivs};
-use super::html::{self, HtmlTag, HtmlTagEffect};
+use super::hidden::HiddenKind;
+use super::html::{self, HTML_BREAK, HtmlTag, HtmlTagEffect};
 use super::{HiddenElementKind, sanitize_characters, sanitize_line};
 use crate::save::scalar::brief;
 use crate::teaching::slides::content::{RichText, TextSpan, TextStyle};
 use crate::teaching::slides::picture::{PictureCache, SlidePicture};
 use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
-
-/// Takes the place of a line break within HTML. Markdown reads it as a space.
-pub(super) const HTML_BREAK: char = '\u{c}';
 
 /// Builds rich text and speaker notes from the inline events of one section.
 pub(super) struct InlineParser<'a, 'p> {
@@ -30,16 +28,18 @@ pub(super) struct InlineParser<'a, 'p> {
     /// The number of open tags for each style.
     style_depths: BTreeMap<InlineStyle, usize>,
     link_url: Option<Arc<str>>,
-    /// While this is set, text goes there instead of onto the slide.
-    off_slide: Option<OffSlideText>,
+    /// While a picture is open, text goes to its description.
+    open_picture: Option<OpenPicture>,
     note_divs: &'a SpeakerNoteDivs,
-    /// The text of the current block that is in a `::: notes` div.
-    div_note: String,
-    /// Set if a part of the current element has gone to the speaker notes, although release 0.1.7
-    /// showed it.
+    /// The text of the current block that is for the speaker.
+    note: String,
+    /// Set if a part of the current element has gone to the speaker notes, and uses up the
+    /// slide number that it would have if it were shown.
     pub(super) moved_to_notes: Option<HiddenElementKind>,
     /// The line of the current event.
     pub(super) line: usize,
+    /// Set if the current event is in hidden text.
+    pub(super) hidden_kind: Option<HiddenKind>,
     /// The checkbox at the beginning of the current list item: true for `[x]`.
     pub(super) checkbox: Option<bool>,
     pub(super) speaker_notes: Vec<String>,
@@ -54,14 +54,9 @@ enum InlineStyle {
     Strikethrough,
 }
 
-/// An open element whose text is not for the slide itself.
-enum OffSlideText {
-    /// The description of the picture at `url`.
-    PictureDescription { url: String, text: String },
-    /// The speaker notes in an `<aside>`.
-    Aside(String),
-    /// An element such as `<script>`, whose text is dropped.
-    Dropped { tag_name: String },
+struct OpenPicture {
+    url: String,
+    description: String,
 }
 
 /// True if `event` belongs to inline text, and not to the structure of blocks.
@@ -91,11 +86,12 @@ impl<'a, 'p> InlineParser<'a, 'p> {
             spans: Vec::new(),
             style_depths: BTreeMap::new(),
             link_url: None,
-            off_slide: None,
+            open_picture: None,
             note_divs: &deck.note_divs,
-            div_note: String::new(),
+            note: String::new(),
             moved_to_notes: None,
             line: 1,
+            hidden_kind: None,
             checkbox: None,
             speaker_notes: Vec::new(),
             findings: Vec::new(),
@@ -110,8 +106,8 @@ impl<'a, 'p> InlineParser<'a, 'p> {
         self.break_line();
         self.spans.pop();
 
-        let note = sanitize_line(&self.div_note);
-        self.div_note.clear();
+        let note = sanitize_line(&self.note);
+        self.note.clear();
         if !note.is_empty() {
             self.speaker_notes.push(note);
         }
@@ -119,34 +115,22 @@ impl<'a, 'p> InlineParser<'a, 'p> {
         std::mem::take(&mut self.spans)
     }
 
-    /// True if the current line is in a div or an `<aside>` with speaker notes.
-    pub(super) fn is_in_notes(&self) -> bool {
-        self.note_divs.is_line_hidden(self.line) || matches!(self.off_slide, Some(OffSlideText::Aside(_)))
+    /// True if the current event is in hidden text, or in a div with speaker notes.
+    pub(super) fn is_hidden(&self) -> bool {
+        self.hidden_kind.is_some() || self.note_divs.is_line_hidden(self.line)
+    }
+
+    /// True in an element such as `<script>` or `<aside>`, in which tags and pictures are only text.
+    const fn is_in_plain_text_element(&self) -> bool {
+        matches!(self.hidden_kind, Some(HiddenKind::Aside | HiddenKind::Dropped))
     }
 
     /// Adds code or the description of a picture to the speaker notes that contain it.
     pub(super) fn move_to_notes(&mut self, text: &str) {
-        let notes = match &mut self.off_slide {
-            Some(OffSlideText::Aside(notes)) => notes,
-            _ => &mut self.div_note,
-        };
-        notes.extend([" ", text, " "]);
+        if self.hidden_kind != Some(HiddenKind::Dropped) {
+            self.note.extend([" ", text, " "]);
+        }
         self.moved_to_notes.get_or_insert(HiddenElementKind::Content);
-    }
-
-    /// Ends the section. Reports an HTML element that is still open, and so has hidden the rest.
-    pub(super) fn finish_section(&mut self) {
-        let tag_name = match self.off_slide.take() {
-            Some(OffSlideText::Aside(notes)) => {
-                self.speaker_notes.push(sanitize_line(&notes));
-                "aside".to_owned()
-            }
-            Some(OffSlideText::Dropped { tag_name }) => tag_name,
-            Some(OffSlideText::PictureDescription { .. }) | None => return,
-        };
-        self.report_unshown(format!(
-            "A `<{tag_name}>` before this line has no end, so it hides the text. Add `</{tag_name}>`"
-        ));
     }
 
     /// Adds an event of the Markdown parser to the current block.
@@ -172,28 +156,29 @@ impl<'a, 'p> InlineParser<'a, 'p> {
 
             // The text between the start and the end of an image is its description.
             Event::Start(Tag::Image { dest_url, .. }) => {
-                if self.off_slide.is_none() {
-                    self.off_slide = Some(OffSlideText::PictureDescription {
+                if self.open_picture.is_none() && !self.is_in_plain_text_element() {
+                    self.open_picture = Some(OpenPicture {
                         url: dest_url.into_string(),
-                        text: String::new(),
+                        description: String::new(),
                     });
                 }
             }
-            Event::End(TagEnd::Image) => match self.off_slide.take() {
-                Some(OffSlideText::PictureDescription { url, text }) => self.add_picture(&url, &text),
-                still_open => self.off_slide = still_open,
-            },
+            Event::End(TagEnd::Image) => {
+                if let Some(picture) = self.open_picture.take() {
+                    self.add_picture(&picture.url, &picture.description);
+                }
+            }
 
             _ => self.break_line(),
         }
     }
 
-    /// Adds a remark that the slide doesn't show something in the current line. Skips it in a
-    /// `::: notes` div, or if it repeats the previous remark.
+    /// Adds a remark that the slide doesn't show something in the current line. Skips it in
+    /// hidden text, or if it repeats the previous remark.
     pub(super) fn report_unshown(&mut self, problem: impl std::fmt::Display) {
         let finding = AuthorFinding::unshown_content(self.line, problem);
         let is_repetition = self.findings.last() == Some(&finding);
-        if !is_repetition && !self.note_divs.is_line_hidden(self.line) {
+        if !is_repetition && !self.is_hidden() {
             self.findings.push(finding);
         }
     }
@@ -209,7 +194,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     }
 
     /// Opens or closes `style`, depending on whether `tag` is an opening or a closing tag.
-    fn apply_style_tag(&mut self, style: InlineStyle, tag: &HtmlTag<'_>) {
+    fn apply_style_tag(&mut self, style: InlineStyle, tag: &HtmlTag) {
         if tag.is_closing {
             self.close_style(style);
         } else {
@@ -232,22 +217,19 @@ impl<'a, 'p> InlineParser<'a, 'p> {
 
     /// Sends text to its current destination: the slide, speaker notes or a picture's description.
     pub(super) fn write_to_current_destination(&mut self, text: &str) {
-        match &mut self.off_slide {
-            Some(OffSlideText::PictureDescription { text: buffer, .. } | OffSlideText::Aside(buffer)) => {
-                buffer.push_str(text);
-            }
-            Some(OffSlideText::Dropped { .. }) => {}
-            None if self.note_divs.is_line_hidden(self.line) => self.write_to_div_note(text),
-            None => self.write_to_slide(text),
+        if let Some(picture) = &mut self.open_picture {
+            return picture.description.push_str(text);
         }
-    }
 
-    /// Adds text from a `::: notes` div to the speaker notes. The text of a fence is dropped.
-    fn write_to_div_note(&mut self, text: &str) {
-        if self.note_divs.role_of_line(self.line) == NoteDivLineRole::Note {
-            self.div_note.push_str(text);
+        // Fences and marks are no part of the notes.
+        match (self.hidden_kind, self.note_divs.role_of_line(self.line)) {
+            (None, NoteDivLineRole::Slide) => return self.write_to_slide(text),
+            (Some(HiddenKind::Dropped | HiddenKind::Mark(_)), _) | (_, NoteDivLineRole::Fence) => {}
+            (Some(HiddenKind::Aside | HiddenKind::Concealed), _) | (None, NoteDivLineRole::Note) => {
+                self.note.push_str(text);
+            }
         }
-        if !text.trim().is_empty() {
+        if !text.trim().is_empty() && !self.is_in_plain_text_element() {
             self.moved_to_notes = Some(HiddenElementKind::Paragraph);
         }
     }
@@ -284,7 +266,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     /// Writes the source of a formula as code, e.g. `$n/2$`, because a slide can't typeset it.
     fn write_formula(&mut self, formula: &str, delimiter: &str) {
         self.write_code(&format!("{delimiter}{formula}{delimiter}"));
-        if self.off_slide.is_none() {
+        if self.open_picture.is_none() {
             self.report_unshown("A formula appears as its source. Write it as text, or use a picture");
         }
     }
@@ -299,10 +281,10 @@ impl<'a, 'p> InlineParser<'a, 'p> {
         }
 
         // Notes and descriptions have a single line, so they get a space instead.
-        if self.off_slide.is_some() {
+        if self.open_picture.is_some() {
             self.write_to_current_destination(" ");
         }
-        self.div_note.push(' ');
+        self.note.push(' ');
 
         if !self.is_at_line_start() {
             self.spans.push(TextSpan::Break);
@@ -321,7 +303,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
             description = sanitize_line(file_name);
         }
 
-        if self.is_in_notes() {
+        if self.is_hidden() {
             self.move_to_notes(&description);
             return;
         }
@@ -349,21 +331,10 @@ impl<'a, 'p> InlineParser<'a, 'p> {
 
     /// Handles a single HTML tag or comment.
     fn handle_html(&mut self, html: &str) {
-        if let Some(after_opener) = html.strip_prefix("<!--") {
-            let comment = after_opener.trim_end_matches('>').trim_end_matches('-').trim();
+        if let Some(comment) = html::extract_comment_text(html) {
             self.convert_comment_to_speaker_note(comment);
-            return;
-        }
-
-        // Within an element whose text is not for the slide, only its closing tag has an effect.
-        let tag = HtmlTag::parse(html);
-        match self.off_slide.take() {
-            None => self.handle_tag(&tag, html),
-            Some(OffSlideText::Dropped { tag_name }) if tag.is_closing && tag.name == tag_name => {}
-            Some(OffSlideText::Aside(notes)) if tag.is_closing && tag.name == "aside" => {
-                self.speaker_notes.push(sanitize_line(&notes));
-            }
-            still_open => self.off_slide = still_open,
+        } else if self.open_picture.is_none() && !self.is_in_plain_text_element() {
+            self.handle_tag(&HtmlTag::parse(html), html);
         }
     }
 
@@ -387,23 +358,13 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     }
 
     /// Applies the effect of a tag. If it turns out to be mere text, writes its source, `html`.
-    fn handle_tag(&mut self, tag: &HtmlTag<'_>, html: &str) {
-        let is_closed = self.closed_tags.contains(&tag.name);
-        let effect = match tag.effect_on_slide() {
-            Some(effect) => effect,
-            // A deck can define custom elements for its layout.
-            None if is_closed => HtmlTagEffect::LineBreak,
-            None => return self.write_to_current_destination(html),
-        };
+    fn handle_tag(&mut self, tag: &HtmlTag, html: &str) {
+        if tag.is_text(&self.closed_tags) {
+            return self.write_to_current_destination(html);
+        }
 
-        match effect {
-            // Without a closing tag, these would hide the rest of the section.
-            HtmlTagEffect::Stylesheet | HtmlTagEffect::UnsupportedContent | HtmlTagEffect::SpeakerNotes
-                if !is_closed =>
-            {
-                self.write_to_current_destination(html);
-            }
-
+        // A deck can define custom elements for its layout.
+        match tag.effect_on_slide().unwrap_or(HtmlTagEffect::LineBreak) {
             HtmlTagEffect::Bold => self.apply_style_tag(InlineStyle::Bold, tag),
             HtmlTagEffect::Italic => self.apply_style_tag(InlineStyle::Italic, tag),
             HtmlTagEffect::Code => self.apply_style_tag(InlineStyle::Code, tag),
@@ -429,25 +390,13 @@ impl<'a, 'p> InlineParser<'a, 'p> {
                 let alt_text = tag.find_attribute("alt");
                 self.add_picture(url.unwrap_or_default(), alt_text.unwrap_or_default());
             }
-            HtmlTagEffect::SpeakerNotes => self.off_slide = Some(OffSlideText::Aside(String::new())),
-            HtmlTagEffect::Stylesheet => self.drop_text_until_closed(tag),
-            HtmlTagEffect::UnsupportedContent => {
-                self.report_unshown_tag(tag);
-                self.drop_text_until_closed(tag);
-            }
-            HtmlTagEffect::Embed => self.report_unshown_tag(tag),
-            HtmlTagEffect::TableCell | HtmlTagEffect::None => {}
+            HtmlTagEffect::Embed => self.report_unshown(tag.describe_as_unshown()),
+            HtmlTagEffect::SpeakerNotes
+            | HtmlTagEffect::Stylesheet
+            | HtmlTagEffect::UnsupportedContent
+            | HtmlTagEffect::TableCell
+            | HtmlTagEffect::None => {}
         }
-    }
-
-    fn drop_text_until_closed(&mut self, tag: &HtmlTag<'_>) {
-        self.off_slide = Some(OffSlideText::Dropped {
-            tag_name: tag.name.clone(),
-        });
-    }
-
-    fn report_unshown_tag(&mut self, tag: &HtmlTag<'_>) {
-        self.report_unshown(format!("`<{}>` is not shown. Use text or a picture", tag.name));
     }
 }
 

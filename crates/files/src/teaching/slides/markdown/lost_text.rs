@@ -6,9 +6,10 @@
 use pulldown_cmark::{Event, Parser, RefDefs, Tag};
 
 use super::PARSER_OPTIONS;
-use super::deck::{DeckSection, FrontMatter, SLIDEV_SLIDE_SETTINGS, SlideDeck};
+use super::deck::{DeckSection, SlideDeck};
 use super::html::is_in_word_list;
-use super::marks::{exposed_content_remark, is_hiding_setting};
+use super::marks::exposed_content_remark;
+use super::settings::{FrontMatter, SLIDEV_SLIDE_SETTINGS, is_hiding_setting};
 use crate::save::scalar::brief;
 use crate::teaching::slides::AuthorFinding;
 
@@ -52,7 +53,7 @@ pub(super) fn find_front_matter_remarks(front_matter: &FrontMatter<'_>) -> Vec<A
         has_known_setting |= is_in_word_list(&name.to_ascii_lowercase(), COMMON_SETTINGS);
 
         let is_on_title_slide = has_title_slide && is_in_word_list(name, TITLE_SLIDE_SETTINGS);
-        if is_hiding_setting(line) || name == "notesSeparator" {
+        if name == "notesSeparator" {
             findings.push(exposed_content_remark(line_number, line));
         } else if name == "src" || is_on_title_slide {
             let problem = format!("The setting `{name}` is not shown. Put its content on a slide");
@@ -94,14 +95,12 @@ pub(super) fn find_slidev_settings_remarks(
     let mut first_doubtful_line = None;
     for (line, line_number) in section.text.lines().zip(section.first_line..) {
         // An indented line belongs to the setting above it.
-        if line.trim().is_empty() || line.starts_with(' ') {
+        if line.trim().is_empty() || line.starts_with(' ') || is_hiding_setting(line) {
             continue;
         }
         let (name, value) = line.split_once(':').unwrap_or((line, ""));
 
-        if is_hiding_setting(line) {
-            findings.push(exposed_content_remark(line_number, line));
-        } else if is_in_word_list(name, CONTENT_SETTINGS) {
+        if is_in_word_list(name, CONTENT_SETTINGS) {
             let problem = format!("The setting `{name}` has no effect here. Change the slide itself");
             findings.push(AuthorFinding::unshown_content(line_number, problem));
         } else if !is_plausible_slidev || !is_layout_setting(name, value) {

@@ -4,14 +4,15 @@
 
 use std::ops::Range;
 
-use super::deck::{DeckSection, FrontMatter};
+use super::deck::DeckSection;
 use super::divs::SpeakerNoteDivs;
 use super::html::is_in_word_list;
+use super::settings::FrontMatter;
 use super::source::MarkdownSource;
 use crate::save::scalar::brief;
 use crate::teaching::slides::AuthorFinding;
 
-/// The settings that remark.js reads from the first lines of a slide. `exclude` has a remark of its own.
+/// The settings that remark.js reads from the first lines of a slide. Only `exclude` has an effect here.
 const REMARK_JS_SETTINGS: &str = "\
     background-color background-image background-position background-repeat background-size class count \
     layout name template";
@@ -49,7 +50,7 @@ pub(super) fn find_unsplit_headings(
 
 /// Returns the deepest level of a heading that begins a slide, if the front matter asks Quarto or R
 /// Markdown for slides.
-fn find_quarto_slide_level(front_matter: &FrontMatter<'_>) -> Option<usize> {
+pub(super) fn find_quarto_slide_level(front_matter: &FrontMatter<'_>) -> Option<usize> {
     const DEFAULT_LEVEL: usize = 2;
 
     // xaringan is remark.js for R Markdown, and splits only at rules.

@@ -7,10 +7,11 @@ use pulldown_cmark::{Alignment, CodeBlockKind, Event, Parser, Tag};
 
 use super::deck::{BlockquoteRole, DeckSection, SlideDeck};
 use super::divs::NoteDivLineRole;
-use super::inline::{HTML_BREAK, InlineParser, is_inline_event};
+use super::html::{HTML_BREAK, PARAGRAPH_PREFIX, wrap_html_in_paragraph};
+use super::inline::{InlineParser, is_inline_event};
 use super::{
-    HiddenElementKind, MarkdownElement, ParsedChoice, ParsedMarkdown, extract_numbered_commands,
-    sanitize_characters,
+    HiddenElementKind, MarkdownElement, MarkdownEvent, ParsedChoice, ParsedMarkdown,
+    extract_numbered_commands, sanitize_characters,
 };
 use crate::teaching::slides::AuthorFinding;
 use crate::teaching::slides::content::{ColumnAlignment, ListItem, RichText, TextBlock, has_words};
@@ -20,11 +21,6 @@ use crate::teaching::slides::stamp::CommandBlockChecksum;
 const DEPTH_MAX: usize = 8;
 /// The languages of code blocks that other tools draw as diagrams.
 const DIAGRAM_LANGUAGES: [&str; 7] = ["d2", "dot", "graphviz", "math", "mermaid", "plantuml", "sequence"];
-/// Put before a block of HTML, so that the Markdown parser takes that block for a paragraph.
-const PARAGRAPH_PREFIX: &str = "x ";
-
-/// Events of the Markdown parser, each with its byte range in the section.
-type MarkdownEvents<'a> = Vec<(Event<'a>, Range<usize>)>;
 
 /// A recursive-descent parser that turns the events of one section into [`MarkdownElement`]s.
 pub(super) struct MarkdownReader<'a, 'p> {
@@ -32,7 +28,7 @@ pub(super) struct MarkdownReader<'a, 'p> {
     deck: &'a SlideDeck<'a>,
     /// The byte offset of each line break in the section.
     line_ends: Vec<usize>,
-    events: Peekable<<MarkdownEvents<'a> as IntoIterator>::IntoIter>,
+    events: Peekable<std::vec::IntoIter<MarkdownEvent<'a>>>,
     inline: InlineParser<'a, 'p>,
     /// The remarks on quotations that are hidden as speaker notes.
     quotation_remarks: Vec<AuthorFinding>,
@@ -42,7 +38,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
     pub(super) fn new(
         section: &'a DeckSection<'a>,
         deck: &'a SlideDeck<'a>,
-        events: MarkdownEvents<'a>,
+        events: Vec<MarkdownEvent<'a>>,
         inline: InlineParser<'a, 'p>,
     ) -> Self {
         Self {
@@ -73,7 +69,16 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
 
         while let Some((first_event, range)) = self.events.peek().cloned() {
             let line = self.line_number_at(range.start);
-            let element = self.read_element(&first_event, &range);
+            let mut element = self.read_element(&first_event, &range);
+
+            let is_concealed =
+                self.section.hidden_text.is_concealed_at(range.start) && !self.section.is_notes;
+            if let (None, Event::Start(Tag::Heading { level, .. })) = (&element, &first_event)
+                && is_concealed
+            {
+                self.inline.moved_to_notes = None;
+                element = Some(MarkdownElement::ConcealedHeading(*level as u8));
+            }
 
             // The audience doesn't see speaker notes, so drop the remarks on what it would miss.
             let is_notes = matches!(
@@ -87,7 +92,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
             }
 
             if let Some(kind) = self.take_placeholder(&first_event, element.as_ref()) {
-                pending_placeholders.push((line, MarkdownElement::Placeholder(kind)));
+                pending_placeholders.push((line, MarkdownElement::Placeholder { kind, is_concealed }));
             }
             if let Some(element) = element {
                 output.elements.append(&mut pending_placeholders);
@@ -96,9 +101,14 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
             self.flush_notes_and_findings(line, output);
         }
 
-        self.inline.finish_section();
-        self.flush_notes_and_findings(self.inline.line, output);
         output.elements.append(&mut pending_placeholders);
+
+        for (offset, remark) in &self.section.hidden_text.remarks {
+            let line = self.line_number_at(*offset);
+            if !self.section.is_notes && !self.deck.note_divs.is_line_hidden(line) {
+                output.findings.push(AuthorFinding::unshown_content(line, remark));
+            }
+        }
     }
 
     /// Moves the findings and the speaker notes that were collected so far to `output`.
@@ -114,8 +124,8 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
 
     /// Returns the kind of placeholder that the element which was just read needs, if any.
     ///
-    /// Release 0.1.7 showed some text that belongs to the speaker notes, and its links count the
-    /// slides that this text began. `remainder` is what is left of the element without that text.
+    /// Links count the slides that some hidden text would begin, because earlier releases showed
+    /// it. `remainder` is what is left of the element without that text.
     fn take_placeholder(
         &mut self,
         first_event: &Event<'_>,
@@ -150,12 +160,25 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
         self.section.first_line + earlier_line_count
     }
 
+    /// Tells the inline parser that its next events are at a byte offset in the section.
+    fn set_inline_position(&mut self, offset: usize) {
+        self.inline.line = self.line_number_at(offset);
+        self.inline.hidden_kind = self.section.hidden_text.kind_at(offset);
+    }
+
+    /// Leaves out the numbered item or the row at a byte offset if it is hidden, and returns true then.
+    fn leave_out_if_hidden(&mut self, offset: usize) -> bool {
+        self.set_inline_position(offset);
+        if self.inline.is_hidden() {
+            self.inline.move_to_notes("");
+        }
+        self.inline.is_hidden()
+    }
+
     /// Reads the next top-level element. `first_event` and its `range` are peeked, not consumed.
     /// Returns `None` if the element shows nothing.
     fn read_element(&mut self, first_event: &Event<'_>, range: &Range<usize>) -> Option<MarkdownElement> {
-        if let Event::Start(Tag::CodeBlock(kind)) = first_event
-            && parse_code_language(kind) == "raft"
-        {
+        if is_command_block(first_event) {
             return Some(self.read_command_block(range));
         }
 
@@ -270,17 +293,17 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
         let (Event::Start(tag), range) = self.events.next()? else {
             return None;
         };
-        self.inline.line = self.line_number_at(range.start);
+        self.set_inline_position(range.start);
 
         match tag {
             Tag::Heading { .. } => self.read_heading(),
-            Tag::CodeBlock(_) if self.inline.is_in_notes() => {
+            Tag::CodeBlock(_) if self.inline.is_hidden() => {
                 let code = self.read_raw_source();
                 self.inline.move_to_notes(&code);
                 paragraph_unless_empty(self.inline.take_text())
             }
             Tag::CodeBlock(kind) => Some(self.read_code_block(&kind)),
-            Tag::HtmlBlock => self.read_html_block(),
+            Tag::HtmlBlock => self.read_html_block(range),
             Tag::Table(alignments) => self.read_table(&alignments),
             Tag::List(first_number) if depth < DEPTH_MAX => self.read_list(first_number, depth),
             Tag::BlockQuote(_) if depth < DEPTH_MAX => self.read_quotation(depth),
@@ -335,8 +358,19 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
     /// Passes events to the inline parser, up to the next start or end of a block.
     fn read_inline_events(&mut self) {
         while let Some((event, range)) = self.events.next_if(|(event, _)| is_inline_event(event)) {
-            self.inline.line = self.line_number_at(range.start);
-            self.inline.handle_event(event);
+            self.set_inline_position(range.start);
+
+            // A mark such as `\note{` can be in the middle of a text. An entity differs from its source.
+            let section = self.section;
+            match event {
+                Event::Text(text) if *text == section.text[range.clone()] => {
+                    for (piece, hidden_kind) in section.hidden_text.split_range(range) {
+                        self.inline.hidden_kind = hidden_kind;
+                        self.inline.write_to_current_destination(&section.text[piece]);
+                    }
+                }
+                event => self.inline.handle_event(event),
+            }
         }
     }
 
@@ -370,14 +404,10 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
     fn read_list(&mut self, first_number: Option<u64>, depth: usize) -> Option<TextBlock> {
         let mut items = Vec::new();
         while let Some(range) = self.enter_next_child() {
-            let is_in_notes = self
-                .deck
-                .note_divs
-                .is_line_hidden(self.line_number_at(range.start));
             let item = self.read_list_item(depth);
 
             // An empty item stays in a numbered list, so that the later items keep their numbers.
-            let has_visible_number = first_number.is_some() && !is_in_notes;
+            let has_visible_number = first_number.is_some() && !self.leave_out_if_hidden(range.start);
             if has_visible_number || !item.blocks.is_empty() {
                 items.push(item);
             }
@@ -421,10 +451,10 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
                 cells.push(self.read_rich_text());
             }
 
-            let line = self.line_number_at(row_range.start);
-            if self.deck.note_divs.is_line_hidden(line) {
+            if self.leave_out_if_hidden(row_range.start) {
                 continue;
             }
+            let line = self.line_number_at(row_range.start);
 
             // The parser drops excess cells, so count them in the source.
             if count_cells(&self.section.text[row_range]) > column_count {
@@ -463,8 +493,8 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
     }
 
     /// Reads the open HTML block as a paragraph, or as code if it is a `<pre>`.
-    fn read_html_block(&mut self) -> Option<TextBlock> {
-        let html = self.read_raw_source();
+    fn read_html_block(&mut self, range: Range<usize>) -> Option<TextBlock> {
+        let html = &self.section.text[range];
         let is_comment = html.trim_start().starts_with("<!--");
         let has_command_block = html.lines().any(|line| line.starts_with("```raft"));
         if has_command_block && !is_comment {
@@ -474,56 +504,71 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
                 .push(AuthorFinding::mistake(self.inline.line, problem));
         }
 
-        // The Markdown parser finds tags and entities only within a paragraph, so make one.
-        let html = self.move_div_lines_to_notes(&html);
         let is_code = html.trim_start().starts_with("<pre");
-        let paragraph = wrap_html_in_paragraph(&html, is_code);
-        let events = parse_wrapped_html(&paragraph);
-
-        if is_code {
-            let code = collect_code_text(events);
-            if !self.inline.is_in_notes() {
-                return Some(build_code_block(code.trim_matches('\n')));
-            }
-            self.inline.move_to_notes(&code);
-        } else {
-            for event in events {
-                self.inline.handle_event(event);
-            }
+        if is_code && self.inline.is_hidden() {
+            self.inline.move_to_notes("");
         }
+
+        let visible_html = self.read_visible_html();
+        if visible_html.trim_start().starts_with("<pre") {
+            let code = collect_code_text(parse_wrapped_html(&wrap_html_in_paragraph(&visible_html, true)));
+            return Some(build_code_block(code.trim_matches('\n')));
+        }
+        self.handle_html_source(&visible_html);
         paragraph_unless_empty(self.inline.take_text())
     }
 
-    /// Moves the lines of an HTML block that are in a `::: notes` div to the speaker notes, and
-    /// returns the other lines.
-    ///
-    /// An HTML block ends only at an empty line, so it can reach into such a div, or out of it.
-    fn move_div_lines_to_notes(&mut self, html: &str) -> String {
-        let mut visible_html = String::new();
-        let mut first_visible_line = None;
-        let first_line = self.inline.line;
+    fn handle_html_source(&mut self, html: &str) {
+        for event in parse_wrapped_html(&wrap_html_in_paragraph(html, false)) {
+            self.inline.handle_event(event);
+        }
+    }
 
-        for (text, line) in html.split_inclusive('\n').zip(first_line..) {
+    /// Reads the open HTML block, moves its hidden text to the speaker notes, and returns the rest.
+    ///
+    /// An HTML block ends only at an empty line, so it can reach into a `::: notes` div, or out of it.
+    fn read_visible_html(&mut self) -> String {
+        let section = self.section;
+        let mut pieces = Vec::new();
+        let mut first_visible_line = None;
+        while let Some((Event::Text(_) | Event::Html(_), range)) = self.events.next() {
+            let line = self.line_number_at(range.start);
             match self.deck.note_divs.role_of_line(line) {
                 NoteDivLineRole::Slide => {
-                    visible_html.push_str(text);
+                    pieces.extend(section.hidden_text.split_range(range));
                     first_visible_line.get_or_insert(line);
                 }
-                NoteDivLineRole::Note => self.inline.move_to_notes(text),
+                NoteDivLineRole::Note => self.inline.move_to_notes(&section.text[range]),
                 NoteDivLineRole::Fence => self.inline.move_to_notes(""),
             }
         }
 
-        // The inline parser decides by the current line whether text is a speaker note.
-        self.inline.line = first_visible_line.unwrap_or(first_line);
+        // The inline parser decides by the current line whether text is in a div.
+        self.inline.line = first_visible_line.unwrap_or(self.inline.line);
+
+        let mut visible_html = String::new();
+        for run in pieces.chunk_by(|(_, first), (_, second)| first == second) {
+            let html: String = run
+                .iter()
+                .map(|(range, _)| &section.text[range.clone()])
+                .collect();
+            let (_, hidden_kind) = run[0];
+            self.inline.hidden_kind = hidden_kind;
+            match hidden_kind {
+                Some(_) => self.handle_html_source(&html),
+                None => visible_html += &html,
+            }
+        }
+        self.inline.hidden_kind = None;
         visible_html
     }
 
     /// Reads the `raft` code block that begins with the next event, and spans `range`.
     fn read_command_block(&mut self, range: &Range<usize>) -> MarkdownElement {
         let fence_line = self.line_number_at(range.start);
+        let is_concealed = self.section.hidden_text.is_concealed_at(range.start);
         let _start_event = self.events.next();
-        let content = self.read_raw_source();
+        let mut content = self.read_raw_source();
 
         // Without its closing fence, a block swallows the text up to the end of the next block.
         let last_line = self.section.text[range.clone()].lines().skip(1).last();
@@ -534,15 +579,21 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
             self.inline
                 .findings
                 .push(AuthorFinding::mistake(fence_line, problem));
-            return MarkdownElement::Commands(Vec::new(), None);
+            content.clear();
         }
 
         let first_line = fence_line + 1;
-        MarkdownElement::Commands(
-            extract_numbered_commands(&content, first_line),
-            find_stamp(&content, first_line),
-        )
+        MarkdownElement::Commands {
+            lines: extract_numbered_commands(&content, first_line),
+            stamp: find_stamp(&content, first_line),
+            is_concealed,
+        }
     }
+}
+
+/// True if `event` starts a code block that is marked `raft`.
+pub(super) fn is_command_block(event: &Event<'_>) -> bool {
+    matches!(event, Event::Start(Tag::CodeBlock(kind)) if parse_code_language(kind) == "raft")
 }
 
 fn is_code_fence(line: &str) -> bool {
@@ -558,22 +609,6 @@ fn find_stamp(block_content: &str, first_line: usize) -> Option<(usize, CommandB
         }
     }
     None
-}
-
-/// Rewrites an HTML block as a Markdown paragraph of one line. In code, it escapes Markdown syntax.
-fn wrap_html_in_paragraph(html: &str, is_code: bool) -> String {
-    const MARKDOWN_SYNTAX: &str = "*_`[]\\";
-
-    let mut paragraph = PARAGRAPH_PREFIX.to_owned();
-    for character in html.trim_end().chars() {
-        match character {
-            '\r' => {}
-            '\n' => paragraph.push(HTML_BREAK),
-            _ if is_code && MARKDOWN_SYNTAX.contains(character) => paragraph.extend(['\\', character]),
-            _ => paragraph.push(character),
-        }
-    }
-    paragraph
 }
 
 /// Returns the inline events of a paragraph from [`wrap_html_in_paragraph`], without its prefix.

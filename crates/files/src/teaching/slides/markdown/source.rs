@@ -4,12 +4,12 @@ use std::ops::Range;
 
 use pulldown_cmark::{Event, Parser, Tag};
 
-use super::PARSER_OPTIONS;
+use super::{MarkdownEvent, PARSER_OPTIONS};
 
 /// A lecture below its front matter.
 pub(super) struct MarkdownSource<'a> {
     pub(super) text: &'a str,
-    pub(super) events: Vec<(Event<'a>, Range<usize>)>,
+    pub(super) events: Vec<MarkdownEvent<'a>>,
     first_line: usize,
     /// The byte offset of each line break.
     line_ends: Vec<usize>,
