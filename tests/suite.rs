@@ -78,6 +78,8 @@ mod cli {
     #[cfg(feature = "tui")]
     mod saved_runs;
     #[cfg(feature = "tui")]
+    mod sharing;
+    #[cfg(feature = "tui")]
     mod spaced_logs;
     #[cfg(feature = "tui")]
     mod starts;

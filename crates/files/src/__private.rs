@@ -30,6 +30,7 @@ pub use crate::teaching::homework::score::{PointScore, PointScoreParseError, Tas
 pub use crate::teaching::homework::solution::fit::{SolutionTaskFit, rate_task_fit};
 pub use crate::teaching::homework::task::labels_of_task;
 pub use crate::teaching::quiz::plan::{plan_with_latest_generator, to_drill_plan, usual_count};
+pub use crate::teaching::sharing::{SharedMaterial, encode_for_students};
 pub use crate::teaching::without::any::{all_stories, identify_story_rule, rule_of, story_of};
 pub use crate::teaching::without::steps::story_as_course;
 

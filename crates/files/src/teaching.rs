@@ -11,6 +11,7 @@ pub mod possible;
 #[doc(hidden)]
 pub mod quiz;
 pub(crate) mod search;
+pub(crate) mod sharing;
 pub(crate) mod slides;
 #[doc(hidden)]
 pub mod without;

@@ -5,6 +5,7 @@ mod actions;
 mod decks;
 mod included;
 mod mistakes;
+mod private_text;
 mod showing;
 mod steering;
 mod writing;

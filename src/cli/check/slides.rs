@@ -28,7 +28,13 @@ const EXPORT_MARKER: &str = "<!-- Written by raft-play check, which replaces thi
 /// Prints a row for each slide, with the state of the cluster beside the text, so that the author
 /// can see whether the two agree.
 pub(super) fn print_slide_list(lecture: &CompiledLecture, out: &mut impl Write) -> Result<(), CliError> {
+    let mut hidden_numbers = lecture.hidden_parts.keys().peekable();
     for (part, part_number) in lecture.parts.iter().zip(1..) {
+        while let Some(number) = hidden_numbers.next_if(|number| **number < part.number_in_links(part_number))
+        {
+            print_hidden_slide_row(*number, out)?;
+        }
+
         for (slide, slide_number) in part.slides.iter().zip(1..) {
             let mut address = SlideAddress::unplayed((part.number_in_links(part_number), slide_number));
             let shows_title = lecture.is_deck && slide_number == 1 && part.heading.is_some();
@@ -62,7 +68,12 @@ pub(super) fn print_slide_list(lecture: &CompiledLecture, out: &mut impl Write) 
             }
         }
     }
-    Ok(())
+    hidden_numbers.try_for_each(|number| print_hidden_slide_row(*number, out))
+}
+
+fn print_hidden_slide_row(part_number: usize, out: &mut impl Write) -> Result<(), CliError> {
+    let address = SlideAddress::unplayed((part_number, 1));
+    print_slide_row(&address.to_string(), "(hidden)", "", out)
 }
 
 /// Prints three columns: the slide's address, the start of its text, and the state of the cluster.
@@ -137,19 +148,26 @@ impl<'a> SlideExport<'a> {
             )?;
         }
 
-        if let Some(source) = &handout.source {
-            write_markdown_source(&folder.join(SOURCE_FILE), source, out)?;
+        let source_path = folder.join(SOURCE_FILE);
+        match handout.source {
+            Some(source) => write_markdown_source(&source_path, source, out)?,
+            None if source_path.exists() => writeln!(
+                out,
+                "Don't publish {}: it can have speaker notes.",
+                source_path.display()
+            )?,
+            None => {}
         }
 
         if handout.has_links() {
             writeln!(
                 out,
-                "The links need the web page at {page_url}. They lead to the answers and the speaker notes, too."
+                "The links need the web page at {page_url}. They lead to the answers, but not to your speaker notes."
             )?;
         } else {
             writeln!(
                 out,
-                "These slides are too large for a link, or need your files. So {PAGE_FILE} gives commands instead."
+                "These slides don't fit into a link, or need your files. So {PAGE_FILE} gives commands instead."
             )?;
         }
         Ok(())

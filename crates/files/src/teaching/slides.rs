@@ -48,6 +48,7 @@ pub use self::content::{
 };
 pub use self::finding::{AuthorFinding, SlideContentProblem};
 pub use self::link::{SlideAddress, pack_lesson, unpack_lesson};
+pub(crate) use self::markdown::redact_private_text;
 pub use self::markdown::strip_colon_and_comment;
 pub use self::picture::{
     PICTURE_BYTES_MAX, PictureData, PictureError, SlidePicture, data_in, parse_path_within_folder,

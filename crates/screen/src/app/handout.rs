@@ -1,6 +1,6 @@
 //! Exports a lecture as a printable page, and as pictures for a teacher's slides.
 
-use raft_play_files::__private::slides::{find_included_lesson_text, pack_lesson};
+use raft_play_files::__private::slides::find_included_lesson_text;
 use raft_play_files::lecture::Lecture;
 use raft_play_files::save::shipped_text;
 use raft_server::machine::KeyValue;
@@ -56,12 +56,9 @@ pub fn handout<S: Store + 'static>(
     if let Some(markdown) = &prepared.markdown {
         handout.describes_pictures = markdown.reads_pictures;
 
-        let is_self_contained = markdown.first_line_opening_file.is_none() && !markdown.reads_pictures;
-        handout.source = if is_self_contained {
-            Some(markdown.text.clone())
-        } else {
-            None
-        };
+        // A teacher has the file of her own lecture, and its speaker notes are not for students.
+        handout.source =
+            find_included_lesson_text(&prepared.lecture.name).filter(|text| *text == markdown.text);
     }
 
     play_and_visit_each_slide(cx, *prepared, |cx, slide, position| {
@@ -94,7 +91,7 @@ fn choose_slide_link_base(prepared: &PreparedLecture, page_url: &str) -> SlideLi
 /// Returns the URL fragment that opens a lecture: `lecture=NAME` or `share=CODE`.
 ///
 /// A link can contain Markdown or name included scenes, but it can't reach the author's other
-/// files. Returns `None` if the lecture needs such a file, or is too large for a link.
+/// files. Returns `None` if the lecture needs such a file, or has no share code.
 fn format_url_fragment(prepared: &PreparedLecture) -> Option<String> {
     let lecture = &prepared.lecture;
     let name = &lecture.name;
@@ -106,7 +103,7 @@ fn format_url_fragment(prepared: &PreparedLecture) -> Option<String> {
         if find_included_lesson_text(name) == Some(&markdown.text) {
             return Some(format!("lecture={name}"));
         }
-        let code = pack_lesson(&markdown.text).ok()?;
+        let code = markdown.encode_slides().ok()?;
         return Some(format!("share={code}"));
     }
 

@@ -50,8 +50,8 @@ pub struct LectureHandout {
     link_base: SlideLinkBase,
     printed_slides: Vec<PrintedSlides>,
     slide_svgs: Vec<String>,
-    /// The lecture's Markdown, if it needs no other file.
-    pub source: Option<String>,
+    /// The Markdown of an included lecture, for a teacher who wants to adapt it.
+    pub source: Option<&'static str>,
     /// True if slides contain images. An SVG shows only their descriptions.
     pub describes_pictures: bool,
 }

@@ -175,6 +175,11 @@ pub(crate) trait TaskFiles {
         None
     }
 
+    /// True if the current task has a teacher's answers, so that a share code has only its handout.
+    fn has_private_answers(&self) -> bool {
+        false
+    }
+
     /// Takes the run that must be replayed when the user continues a task. Later calls return `None`.
     fn take_run_to_repeat(&mut self) -> Option<Repeat> {
         None

@@ -9,8 +9,10 @@ use raft_play_files::__private::slides::{
     AuthorFinding, CompiledLecture, ExportedLecture, LectureCompileHost, PictureError, SlideContentProblem,
     find_included_lesson_text,
 };
+use raft_play_files::__private::{SharedMaterial, encode_for_students};
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::share::ShareError;
 use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::ClusterView;
 use ratatui::layout::Rect;
@@ -41,6 +43,16 @@ pub(crate) struct OpenMarkdownLecture {
     pub(crate) first_line_opening_file: Option<usize>,
     /// True if the lecture shows pictures.
     pub(crate) reads_pictures: bool,
+}
+
+impl OpenMarkdownLecture {
+    /// Returns the share code of the slides, without the speaker notes.
+    pub(crate) fn encode_slides(&self) -> Result<String, ShareError> {
+        encode_for_students(SharedMaterial::Lecture {
+            text: &self.text,
+            compile: compile_shared_lesson,
+        })
+    }
 }
 
 /// The source of a lecture.

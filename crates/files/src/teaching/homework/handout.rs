@@ -6,8 +6,22 @@ use raft_play_syntax::{past, skip_blank};
 use super::answer;
 use super::variant::Variant;
 
-/// The fields of a note that students must not see.
-const HIDDEN_FIELDS: [&str; 2] = ["answer", "lecture"];
+/// The fields that give answers away, apart from `right`: two of a note, and one of a start that was
+/// saved during another task.
+const ANSWER_FIELDS: [&str; 3] = ["answer", "lecture", "solution"];
+/// The field of a saved start that has the teacher's commands.
+const PAST_FIELD: &str = "past";
+
+/// True if a task's text has a right answer, or a field that gives one away.
+pub(super) fn has_answers(task_text: &str) -> bool {
+    let mut offset = 0;
+    split_into_tokens(task_text).any(|token| {
+        let rest = &task_text[offset..];
+        offset += token.len();
+        let mut fields = ANSWER_FIELDS.iter().chain(&["right"]);
+        fields.any(|field| strip_field_name(field, rest).is_some())
+    })
+}
 
 /// Returns a task's text without comments, hidden fields and right answers.
 ///
@@ -19,8 +33,9 @@ pub(super) fn strip_answers_and_comments(task_text: &str, variant: &Variant) -> 
 
     let mut rest = task_text.as_str();
     while !rest.is_empty() {
-        if let Some(field_body) = HIDDEN_FIELDS
+        if let Some(field_body) = ANSWER_FIELDS
             .iter()
+            .chain(&[PAST_FIELD])
             .find_map(|field| strip_field_name(field, rest))
         {
             // Drop the field, the whitespace before it and the comma after it.

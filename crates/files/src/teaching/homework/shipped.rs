@@ -115,6 +115,12 @@ impl TaskText {
         super::handout::strip_answers_and_comments(&self.text, &author_variant)
     }
 
+    /// True for a teacher's own task that contains answers. Those of the included tasks are public.
+    #[doc(hidden)]
+    pub fn has_private_answers(&self) -> bool {
+        self.own_text().is_some_and(super::handout::has_answers)
+    }
+
     /// Parses a student's variant of the task. Without a student, parses the author's variant.
     ///
     /// # Errors

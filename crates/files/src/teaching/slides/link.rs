@@ -1,5 +1,5 @@
-//! Share codes of lectures, and links to slides. A share code contains the whole Markdown, so
-//! the recipient's program rehearses it again.
+//! Share codes of lectures, and links to slides. A share code contains Markdown, so the
+//! recipient's program rehearses it again.
 
 use std::fmt;
 
@@ -8,7 +8,8 @@ use crate::save::share::{SHARE_PREFIX, ShareError, decode_share_code, encode_sha
 /// The prefix of a lecture's share code. Earlier releases ask for an upgrade when they see it.
 const LECTURE_PREFIX: &str = "rp2.";
 
-/// Encodes a Markdown lecture as a share code.
+/// Encodes a whole Markdown lecture, with its speaker notes. For a code that others get, use
+/// `encode_for_students`.
 pub fn pack_lesson(text: &str) -> Result<String, ShareError> {
     encode_share_code(LECTURE_PREFIX, text)
 }

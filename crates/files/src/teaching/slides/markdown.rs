@@ -11,6 +11,7 @@
 //! | `html`, `attributes` | interpret tags, comments, and attributes in braces |
 //! | `lost_text`, `marks` | report text that vanishes, and text that another tool would hide |
 //! | `other_tools` | reports slides that Quarto or remark.js would show differently |
+//! | `redact` | removes all that the audience doesn't see, for a share code |
 
 mod attributes;
 mod deck;
@@ -22,6 +23,7 @@ mod lost_text;
 mod marks;
 mod other_tools;
 mod reader;
+mod redact;
 mod settings;
 mod source;
 
@@ -33,6 +35,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use self::deck::{DeckSection, SlideDeck};
 use self::inline::InlineParser;
 use self::reader::MarkdownReader;
+pub(crate) use self::redact::redact_private_text;
 use super::AuthorFinding;
 use super::content::{RichText, TextBlock};
 use super::picture::{PictureCache, ReadFileFn};

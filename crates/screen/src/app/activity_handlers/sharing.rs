@@ -1,7 +1,7 @@
 //! Encodes the run or the open Markdown lecture as a share code.
 
 use raft_play_files::__private::ExportKind;
-use raft_play_files::__private::slides::{SlideAddress, pack_lesson};
+use raft_play_files::__private::slides::SlideAddress;
 use raft_play_files::save::share::ShareError;
 
 use crate::activity::UserActivity;
@@ -16,8 +16,8 @@ use crate::workspace::pending::AppRequest;
 /// A run or a Markdown lecture, encoded as text that others can open.
 struct ShareCode {
     text: String,
-    /// True if the run was too long to encode, so that the code has only the current state.
-    is_state_only: bool,
+    /// A sentence that says what the code has, if the user may expect something else.
+    caveat: Option<&'static str>,
 }
 
 /// Creates a share code, and writes it to `file`, or else to the clipboard or the prompt.
@@ -37,18 +37,25 @@ pub(crate) fn export_share_code<W: Playable>(
 
     match file {
         Some(file) => write_share_code(cx, &code, file),
-        None if cx.view.host == Host::Page => share_code_on_page(cx, activity, code),
+        None if cx.view.host == Host::Page => share_code_on_page(cx, code),
         None => share_code_in_terminal(cx, activity, code),
     }
 }
 
 /// Encodes the run. If it is too long, encodes only its state.
 fn encode_run_or_state<W: Playable>(cx: &mut Workspace<W>) -> Result<ShareCode, String> {
+    let task_caveat = if cx.files.get_mut().has_private_answers() {
+        Some("You share only the task's handout, without any answers or commands.")
+    } else if cx.view.assignment.is_some() {
+        Some("You share the task with your commands and answers.")
+    } else {
+        None
+    };
     let run_error = match encode_run_for_sharing(cx) {
         Ok(text) => {
             return Ok(ShareCode {
                 text,
-                is_state_only: false,
+                caveat: task_caveat,
             });
         }
         Err(message) => message,
@@ -57,7 +64,9 @@ fn encode_run_or_state<W: Playable>(cx: &mut Workspace<W>) -> Result<ShareCode, 
     match cx.files.get_mut().share_state(cx.session.world_mut()) {
         Ok(text) => Ok(ShareCode {
             text,
-            is_state_only: true,
+            caveat: task_caveat.or(Some(
+                "The run is too long, so what you share begins at this moment.",
+            )),
         }),
         Err(_) => Err(run_error),
     }
@@ -84,21 +93,17 @@ fn encode_run_for_sharing<W: Playable>(cx: &mut Workspace<W>) -> Result<String, 
 fn write_share_code<W: Playable>(cx: &mut Workspace<W>, code: &ShareCode, file: &str) {
     let write_result = cx.files.get_mut().write_text(file, &format!("{}\n", code.text));
 
-    let message_prefix = if code.is_state_only {
-        "The run is too long. A share code that begins at this moment is in"
-    } else {
-        "The share code is in"
+    let message_prefix = match code.caveat {
+        Some(caveat) => format!("{caveat} The share code is in"),
+        None => "The share code is in".to_owned(),
     };
-    exports::report_export(cx, write_result, ExportKind::Text, message_prefix);
+    exports::report_export(cx, write_result, ExportKind::Text, &message_prefix);
 }
 
 /// Asks the web page to copy a link with the code, and says what the link leaves out.
-fn share_code_on_page<W: Playable>(cx: &mut Workspace<W>, activity: &UserActivity, code: ShareCode) {
-    let markdown = activity.unchanged_markdown_lecture(&cx.session);
-    if code.is_state_only {
-        cx.show_notice("The run is too long for a link, so the link begins at this moment.");
-    } else if markdown.is_some_and(|markdown| markdown.reads_pictures) {
-        cx.show_notice("A link can't contain the files of pictures, so it shows their descriptions.");
+fn share_code_on_page<W: Playable>(cx: &mut Workspace<W>, code: ShareCode) {
+    if let Some(caveat) = code.caveat {
+        cx.show_notice(caveat);
     }
 
     // The web page itself tells the user whether the browser has copied the link.
@@ -111,17 +116,12 @@ fn share_code_in_terminal<W: Playable>(cx: &mut Workspace<W>, activity: &UserAct
         Some(address) if address != SlideAddress::FIRST => format!(" --from {address}"),
         Some(_) | None => String::new(),
     };
-    let caveat = if code.is_state_only {
-        "The run was too long, so the code begins at this moment."
-    } else {
-        ""
-    };
-
+    let caveat = code.caveat.unwrap_or_default();
     if cx.toast_state.is_at_prompt {
         return cx.show_notice(format!("raft-play --share {}{from_flag}\n{caveat}", code.text));
     }
 
-    let separator = if code.is_state_only { " " } else { "" };
+    let separator = if caveat.is_empty() { "" } else { " " };
     cx.show_notice(format!(
         "Copied {} letters. raft-play --share CODE{from_flag} opens them.{separator}{caveat} \
          Not in your clipboard? :share FILE saves the code",
@@ -141,19 +141,23 @@ fn slide_to_share<W: Playable>(cx: &Workspace<W>, activity: &UserActivity) -> Op
 
 /// Returns the share code of a lecture, or a message that says why it can't be shared.
 fn encode_lecture(markdown: &OpenMarkdownLecture, host: Host) -> Result<ShareCode, String> {
+    const ADVICE: &str = "Share its printed slides, or a copy of your files without the speaker notes";
+
     if let Some(line_number) = markdown.first_line_opening_file {
         return Err(format!(
-            "Line {line_number} opens a file of yours, which a link can't contain. Share the files instead"
+            "Line {line_number} opens a file of yours, which a link can't contain. {ADVICE}"
         ));
     }
 
     let medium = if host == Host::Page { "link" } else { "share code" };
-    let text = pack_lesson(&markdown.text).map_err(|error| match error {
-        ShareError::NoRoom(_) => format!("This lecture is too large for a {medium}. Share its file instead"),
-        error => error.to_string(),
+    let text = markdown.encode_slides().map_err(|error| match error {
+        ShareError::NoRoom(_) => format!("This lecture is too large for a {medium}. {ADVICE}"),
+        error => format!("This lecture can't be shared: {error}"),
     })?;
+
+    let caveat = "A link can't contain the files of pictures, so it shows their descriptions.";
     Ok(ShareCode {
         text,
-        is_state_only: false,
+        caveat: (markdown.reads_pictures && host == Host::Page).then_some(caveat),
     })
 }

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::ExportKind;
 use raft_play_files::__private::slides::ExportedLecture;
+use raft_play_files::__private::{ExportKind, SharedMaterial, encode_for_students};
 use raft_play_files::homework::Solution;
 use raft_play_files::lecture::SpeakerNotes;
 use raft_play_files::save::past::Pose;
@@ -32,7 +32,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
 
         let mut run = self.build_saved_run(world).ok()?;
         run.pose = pose;
-        if let Ok(code) = run.code() {
+        if let Ok(code) = encode_for_students(SharedMaterial::Run(Box::new(run.clone()))) {
             return Some(code);
         }
 
@@ -44,7 +44,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         let past = run.past?;
         let script = past.script().reaching(Fingerprint::of(&world.snapshot()));
         let begun = past.start?;
-        Shared { begun, script }.code().ok()
+        encode_for_students(SharedMaterial::Commands(Shared { begun, script })).ok()
     }
 
     fn share_commands(&mut self, recording: Recording<'_>) -> Result<String, FileError> {
@@ -65,7 +65,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
             begun: self.begun.clone(),
             script: recording_to_script(recording),
         };
-        Ok(shared.code()?)
+        Ok(encode_for_students(SharedMaterial::Commands(shared))?)
     }
 
     fn share_state(&mut self, world: &mut NarratedWorld<M>) -> Result<String, FileError> {
@@ -233,5 +233,5 @@ fn encode_save_as_share_code(save: Save) -> Result<String, FileError> {
         begun: Begun::Save(Box::new(save)),
         script: Script::default(),
     };
-    Ok(shared.code()?)
+    Ok(encode_for_students(SharedMaterial::Commands(shared))?)
 }

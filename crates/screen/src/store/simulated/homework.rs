@@ -26,7 +26,7 @@ const ATTEMPTS_MOST: u32 = 9;
 /// The current task, with the user's solution.
 #[derive(Debug)]
 pub struct Homework {
-    text: TaskText,
+    pub(super) text: TaskText,
     pub(super) task: Task,
     pub(super) answers: Vec<String>,
     /// The run so far.

@@ -20,6 +20,12 @@ impl<S: Store> TaskFiles for Desk<S> {
         Some(start_time.after(task.time))
     }
 
+    fn has_private_answers(&self) -> bool {
+        self.task
+            .as_ref()
+            .is_some_and(|homework| homework.text.has_private_answers())
+    }
+
     fn take_run_to_repeat(&mut self) -> Option<Repeat> {
         self.task.as_mut()?.run_to_repeat.take()
     }
