@@ -5,7 +5,7 @@ mod json;
 mod table;
 mod text;
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::PoisonError;
@@ -164,7 +164,6 @@ pub(super) fn run_grade_command(
         None => None,
     };
     let mut marking_table = added.answers.as_deref().map(open_marking_table).transpose()?;
-    warn_about_guessed_encodings(added, gradebook.as_ref(), marking_table.as_ref(), stderr)?;
 
     // Find the submissions. Gradescope grades one student at a time, so it gets only one.
     let empty_roster = Roster::default();
@@ -207,26 +206,6 @@ fn open_marking_table(path: &Path) -> Result<MarkingTable, CliError> {
         super::outputs::check_file_extension(path, raft_play_files::__private::ExportKind::Table)?;
     }
     Ok(MarkingTable::open(path)?)
-}
-
-/// Prints a warning for each spreadsheet whose text encoding had to be guessed.
-fn warn_about_guessed_encodings(
-    added: &AddedGradeArgs,
-    gradebook: Option<&Gradebook>,
-    marking_table: Option<&MarkingTable>,
-    stderr: &mut impl Write,
-) -> io::Result<()> {
-    if let (Some(path), Some(gradebook)) = (&added.gradebook, gradebook)
-        && let Some(guess) = &gradebook.sheet.encoding_guess
-    {
-        writeln!(stderr, "{}: {guess}", path.display())?;
-    }
-    if let (Some(path), Some(marking_table)) = (&added.answers, marking_table)
-        && let Some(guess) = &marking_table.sheet.encoding_guess
-    {
-        writeln!(stderr, "{}: {guess}", path.display())?;
-    }
-    Ok(())
 }
 
 /// Enters the grades in the gradebook and prints it. Then fails if a submission matched no row.

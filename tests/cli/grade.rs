@@ -55,7 +55,7 @@ fn sixty_untidy_submissions_get_sixty_right_rows() {
         };
         files.push((format!("{folder}/{name}"), content));
         files.push((format!("__MACOSX/{folder}/._{name}"), vec![0]));
-        expected.push(if (5..=7).contains(&(student % 10)) {
+        expected.push(if (4..=7).contains(&(student % 10)) {
             Value::Null
         } else {
             json!(text == RIGHT)

@@ -286,34 +286,112 @@ fn an_appeal_replaces_our_grade_and_comment_but_not_those_of_the_teacher() {
 }
 
 #[test]
-fn answer_table_in_a_windows_encoding_is_decoded_and_reported() {
+fn spreadsheet_in_a_legacy_encoding_is_refused() {
     let (folder, mark) = appeal(MOODLE);
-    for (bytes, text, encoding) in [
-        (
-            &b"Brakuje wi\xeakszo\x9cci, b\xb3\xb9d"[..],
-            "Brakuje większości, błąd",
-            "windows-1250",
-        ),
-        (b"Sch\xf6n begr\xfcndet", "Schön begründet", "windows-1252"),
-        (
-            b"\xcd\xe5\xf2 \xe1\xee\xeb\xfc\xf8\xe8\xed\xf1\xf2\xe2\xe0",
-            "Нет большинства",
-            "windows-1251",
-        ),
-    ] {
-        let ran = mark(&folder, &[b"1;", bytes].concat(), "");
-        assert!(
-            ran.out.contains(text) && ran.error.contains(encoding),
-            "{}{}",
-            ran.out,
-            ran.error
-        );
-    }
+    assert!(mark(&folder, "1;błąd".as_bytes(), "").out.contains("błąd"));
 
-    assert!(!mark(&folder, "1;błąd".as_bytes(), "").error.contains("UTF-8"));
-    assert_eq!(
-        mark(&folder, &["1;błąd ".as_bytes(), b"\xc5"].concat(), "").code,
-        2
+    // Windows-1250.
+    let ran = mark(&folder, b"1;b\xb3\xb9d", "");
+    assert_eq!(ran.code, 2);
+    assert!(
+        ran.error.contains("a.csv: line 2 is not text in UTF-8"),
+        "{}",
+        ran.error
+    );
+
+    // Mac Roman.
+    let book = b"Identifier,Full name,Grade,Maximum grade\rP 1,Al,,5\rP 2,Sch\x9an,,5\r";
+    fs::write(folder.path().join("book.csv"), book).unwrap();
+    let ran = run(&folder, GRADE);
+    assert_eq!((ran.code, &*ran.out), (2, ""));
+    assert!(
+        ran.error.contains("book.csv: line 3 is not text in UTF-8"),
+        "{}",
+        ran.error
+    );
+}
+
+#[test]
+fn rows_above_the_header_of_a_gradebook_are_dropped() {
+    let canvas = "Student;ID;Section;Raft (8)\nPoints Possible;;;5\nAl;1;A, B, C, D, E;\n";
+    let german = "ID;Vollständiger Name;Bewertung;Bestwertung\nTeilnehmer/in1;Al;;5\n";
+    for (book, solution_path, options) in [
+        (&*MOODLE.replace(',', ";"), "Al_1@", ""),
+        (canvas, "al_1_9_", ""),
+        (german, "Al_1@", " --column Bewertung"),
+    ] {
+        let folder = class(book, &[(solution_path, "Al", RIGHT)]);
+        let clean = run(&folder, &format!("{GRADE}{options}"));
+        assert!(clean.out.contains(";2.00"), "{}{}", clean.out, clean.error);
+
+        for title in [
+            "sep=;\n",
+            "Raft, homework 1, Fall, 2027, final, copy\n\n",
+            "sep=;\nBewertung;;;\nCourse;Raft;Term;Fall\n;;;\n",
+        ] {
+            fs::write(folder.path().join("book.csv"), format!("{title}{book}")).unwrap();
+            let ran = run(&folder, &format!("{GRADE}{options}"));
+            assert_eq!((ran.code, &ran.out), (clean.code, &clean.out), "{}", ran.error);
+        }
+    }
+}
+
+#[test]
+fn headers_of_canvas_may_have_spaces_around_them() {
+    let book = "Student, ID, Section, Raft (8) \nPoints Possible,,,5\nAl,1,A,\n";
+    let ran = run(class(book, &[("al_1_9_", "Al", RIGHT)]), GRADE);
+    assert!(ran.out.ends_with("Al,1,A,2.00\n"), "{}{}", ran.out, ran.error);
+}
+
+#[test]
+fn unusable_gradebook_is_refused_with_its_cause() {
+    for (book, cause) in [
+        ("Student,ID,Section\nAl,1,A\n", "no column for an assignment"),
+        ("PK\x03\x04", "CSV UTF-8"),
+    ] {
+        let ran = run(class(book, &[("al_1_9_", "Al", RIGHT)]), GRADE);
+        assert!(ran.code == 2 && ran.error.contains(cause), "{}", ran.error);
+    }
+}
+
+#[test]
+fn sep_line_can_name_an_unusual_delimiter() {
+    let book = format!("sep=|\n{}", MOODLE.replace(',', "|"));
+    let ran = run(class(&book, &[("Al_1@", "Al", RIGHT)]), GRADE);
+    assert!(ran.out.contains("P 1|Al|2.00|"), "{}{}", ran.out, ran.error);
+}
+
+#[test]
+fn answer_table_keeps_its_title_and_may_have_empty_lines() {
+    let (folder, _) = appeal(MOODLE);
+    let path = folder.path().join("a.csv");
+    let key = column(&fs::read_to_string(&path).unwrap(), 5)[0].to_owned();
+    let late = solution("Bo", ["2", "Majority"]);
+    fs::write(folder.path().join("class/Bo_2_assignsubmission_file_s.ron"), late).unwrap();
+
+    for title in ["", "sep=;\nMarked by Kim, Lee, and Jo\n"] {
+        let header = format!("{title}key;points;comment;answer\n");
+        fs::write(&path, format!("{header}\n\n{key};3;;Quorum\n")).unwrap();
+        let ran = run(&folder, &format!("{GRADE} --answers a.csv"));
+        assert_eq!(column(&ran.out, 2), ["5.00"], "{}", ran.error);
+
+        let table = fs::read_to_string(&path).unwrap();
+        assert!(table.contains(&header) && table.contains("Majority"), "{table}");
+    }
+}
+
+#[test]
+fn marks_above_the_header_of_an_answer_table_are_refused() {
+    let (folder, _) = appeal(MOODLE);
+    let path = folder.path().join("a.csv");
+    let key = column(&fs::read_to_string(&path).unwrap(), 5)[0].to_owned();
+    fs::write(&path, format!("{key},3,Good\nkey,points,comment\n")).unwrap();
+
+    let ran = run(&folder, &format!("{GRADE} --answers a.csv"));
+    assert!(
+        ran.code == 2 && ran.error.contains("header is in row 2"),
+        "{}",
+        ran.error
     );
 }
 

@@ -71,3 +71,35 @@ fn a_compressed_file_is_called_that() {
         }
     }
 }
+
+#[test]
+fn file_in_a_legacy_encoding_is_refused_with_its_line() {
+    // `Łódź` in Windows-1250.
+    let with_city =
+        |before: &str, after: &str| [before.as_bytes(), b"\xa3\xf3d\x9f", after.as_bytes()].concat();
+    let folder = folder_with(&[
+        ("week.md", with_city("# Raft\r\n", "\r\n")),
+        (
+            "week.ron",
+            with_city("(scenes: [\"election\"],\ntitle: \"", "\")"),
+        ),
+        ("script.txt", with_city("wait 1s\nwrite x=", "\n")),
+    ]);
+    for (command, name) in [
+        ("check", "week.md"),
+        ("run", "week.md"),
+        ("check", "week.ron"),
+        ("run", "script.txt"),
+        ("run --commands", "script.txt"),
+    ] {
+        let ran = run(&folder, &format!("{command} {name}"));
+        assert!(
+            ran.code == 2
+                && ran
+                    .error
+                    .contains(&format!("{name}: line 2 is not text in UTF-8")),
+            "{command} {name}: {}",
+            ran.error
+        );
+    }
+}

@@ -109,7 +109,7 @@ fn reads_and_the_folder_are_private() {
     use std::os::unix::fs::PermissionsExt;
 
     let secret = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&secret, "\u{feff}0123456789abcdef\r\n").unwrap();
+    std::fs::write(&secret, crate::common::program::utf16("0123456789abcdef\n")).unwrap();
     let server =
         Single::with(&["--private-reads", "--token-file", secret.path().to_str().unwrap()]).restart();
     let proxied = [

@@ -357,24 +357,47 @@ const requests = {
     },
 };
 
+/** The encodings that a file announces with its first two bytes. */
+const ENCODINGS_BY_MARK = new Map([
+    ["255,254", "utf-16le"],
+    ["254,255", "utf-16be"],
+]);
+
 /**
- * Decodes a file as the terminal does.
+ * Decodes a file as the terminal does: UTF-8, or UTF-16 with a byte order mark.
  * @param {File} file
  * @returns {Promise<string>}
+ * @throws {Error} with a message for the user, if the file is not such a text
  */
-async function textOf(file) {
+async function decodeFile(file) {
     const bytes = new Uint8Array(await file.arrayBuffer());
-    const [first, second] = bytes;
-    const isLittle = (first === 0xff && second === 0xfe) || second === 0;
-    const isBig = (first === 0xfe && second === 0xff) || first === 0;
-    const text = new TextDecoder(isLittle ? "utf-16le" : isBig ? "utf-16be" : "utf-8").decode(bytes);
-    const isOfWindows = text.includes("\ufffd") && !/[\u0080-\ufffc]/.test(text);
-    return isOfWindows ? new TextDecoder("windows-1252").decode(bytes) : text;
+    const encoding = ENCODINGS_BY_MARK.get(bytes.subarray(0, 2).join()) ?? "utf-8";
+    try {
+        const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+        if (!text.includes("\0")) {
+            return text;
+        }
+    } catch {
+        // The decoder's error has no position, so the line is found below.
+    }
+
+    const [validStart] = (await file.text()).split(/[\0\ufffd]/, 1);
+    const line = validStart.split(/\r*\n|\r/).length;
+    throw new Error(`${file.name}: line ${line} is not text in UTF-8. Save the file again, and choose the encoding UTF-8.`);
 }
 
-/** Opens a file from the user's computer. Several files are a lecture and its scenes. */
+/**
+ * Opens a file from the user's computer. Several files are a lecture and its scenes.
+ * @param {File[]} files
+ */
 async function openFiles(files) {
-    const texts = await Promise.all(files.map((file) => (isPicture(file.name) ? addressOf(file) : textOf(file))));
+    let texts;
+    try {
+        texts = await Promise.all(files.map((file) => (isPicture(file.name) ? addressOf(file) : decodeFile(file))));
+    } catch (error) {
+        host.say(error.message);
+        return;
+    }
     const read = files.map(({ name }, place) => [name, texts[place]]);
     if (files.length && files.every(({ name }) => isPicture(name))) {
         addPictures(read);

@@ -96,12 +96,12 @@ export async function visit(context, address) {
     return new Person(page, errors);
 }
 
-/** Drops files on the page: their names and texts. */
+/** Drops files on the page: their names, and their texts or arrays of bytes. */
 export const drop = (person, ...files) =>
     person.page.evaluate((files) => {
         const dataTransfer = new DataTransfer();
-        for (const [name, text] of files) {
-            dataTransfer.items.add(new File([text], name));
+        for (const [name, content] of files) {
+            dataTransfer.items.add(new File([Array.isArray(content) ? Uint8Array.from(content) : content], name));
         }
         document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
     }, files);

@@ -48,6 +48,21 @@ test("a save that is dropped on the page opens", async () => {
     await person.leaves();
 });
 
+test("a file opens in UTF-8 or UTF-16, and other encodings are refused", async () => {
+    const person = await open("#seed=1");
+    const toScene = (title) => `(nodes: 3,\r\ntitle: "${title}")`;
+    await drop(person, ["valid.ron", toScene("Lost \ufffd")]);
+    await person.until(({ title }) => title === "Lost \ufffd");
+    await drop(person, ["wide.ron", [...Buffer.from(`\ufeff${toScene("Łódź")}`, "utf16le")]]);
+    await person.until(({ title }) => title === "Łódź");
+
+    await drop(person, ["legacy.ron", [...Buffer.from(toScene("Schön"), "latin1")]]);
+    await person.page.waitForSelector("#says:has-text('legacy.ron: line 2 is not text in UTF-8')");
+    await drop(person, ["unmarked.ron", [...Buffer.from(toScene("Wide"), "utf16le")]]);
+    await person.page.waitForSelector("#says:has-text('unmarked.ron: line 1 is not text in UTF-8')");
+    await person.leaves();
+});
+
 test("a lecturer gives a lecture with a scene of her own, and reads the notes in another window", async () => {
     const person = await open("#seed=1");
     const scene = `(title: "Mine", nodes: 3, notes: [

@@ -681,7 +681,7 @@ fn rejects_folders_binary_files_and_oversized_files() {
     assert!(matches!(
         shelf.load("binary"),
         Err(SaveError::Text {
-            source: save::TextError::NotText { at: 8 },
+            source: save::TextError::NotText { line: 1 },
             ..
         })
     ));

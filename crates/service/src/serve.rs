@@ -17,6 +17,7 @@ use std::time::{Duration, Instant};
 use std::{io, thread};
 
 use raft_consensus::types::Address;
+use raft_play_files::save::text::decode_text;
 use raft_server::__private::is_wildcard;
 use raft_server::{MutualTls, PlainTcp, check_link_address};
 
@@ -148,12 +149,13 @@ fn read_tls(folder: &Path) -> Result<MutualTls, SetupError> {
     MutualTls::new(&authority, &certificate, &key).map_err(|error| file_error(folder, error))
 }
 
-/// Reads the cluster's secret from a file, without a byte order mark or surrounding white space.
+/// Reads the cluster's secret from a file, without surrounding white space.
 pub fn read_token(path: &Path) -> Result<String, SetupError> {
     const SHORTEST_SECRET: usize = 16;
 
-    let text = std::fs::read_to_string(path).map_err(|error| file_error(path, error))?;
-    let token = text.trim_start_matches('\u{feff}').trim();
+    let bytes = std::fs::read(path).map_err(|error| file_error(path, error))?;
+    let text = decode_text(&bytes).map_err(|error| file_error(path, io::Error::other(error)))?;
+    let token = text.trim();
     if token.len() < SHORTEST_SECRET {
         return Err(SetupError::ShortSecret(path.to_owned()));
     }

@@ -1,13 +1,14 @@
 //! Reads text files for all commands.
 //!
-//! Windows-1252 accepts any bytes, so the decoder takes care not to mistake damaged UTF-8 for it.
+//! Text is UTF-8, or UTF-16 with a byte order mark. Other encodings are refused, because their bytes
+//! don't tell them apart: `Łódź` in Windows-1250 is `£ódŸ` in Windows-1252.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
 use raft_play_syntax::past;
-use yore::code_pages::CP1252;
 
 /// Path that means standard input.
 pub const STDIN: &str = "-";
@@ -27,15 +28,27 @@ pub enum TextError {
         /// The limit, in bytes.
         most: u64,
     },
-    /// The text is in UTF-16, but is cut or damaged.
-    #[error("it is damaged text in UTF-16. Save it as UTF-8")]
-    Utf16,
-    /// The file is not text, or mixes encodings.
-    #[error("it is not a text file in UTF-8 (byte {at}). Save it as UTF-8")]
+    /// The file is in another encoding, is damaged, or is not text.
+    #[error(
+        "line {line} is not text in UTF-8. Save the file again, and choose the encoding UTF-8. In Excel, \
+         choose the format “CSV UTF-8”"
+    )]
     NotText {
-        /// Position of the first invalid byte, from 0.
-        at: usize,
+        /// The first line with an invalid byte, from 1.
+        line: usize,
     },
+    /// The file is compressed, in a format other than zip.
+    #[error("it is a .{extension} archive. Unpack it first")]
+    Compressed {
+        /// The usual extension of its format, e.g. `gz`.
+        extension: &'static str,
+    },
+    /// The file is a zip archive, as the documents of office programs are.
+    #[error(
+        "it is a .zip archive. Unpack it first. If it is an office document, save it as plain text, or as \
+         “CSV UTF-8”"
+    )]
+    Zip,
 }
 
 /// Formats a size in the largest unit that divides it, e.g. `16 MiB`, `64 KiB` or `1000 bytes`.
@@ -56,7 +69,12 @@ pub(crate) fn format_byte_size(bytes: u64) -> String {
 ///
 /// [`text_of`] decodes the bytes. This blocks until the writer of a pipe closes it.
 pub fn read_text(path: &Path, max_bytes: u64) -> Result<String, TextError> {
-    text_of(read_bytes(path, max_bytes)?)
+    // A web page has no files. Returning here lets the linker drop the decoder, whose tables for
+    // Chinese, Japanese and Korean would enlarge the page.
+    if cfg!(all(target_family = "wasm", target_os = "unknown")) {
+        return Err(TextError::Read(io::ErrorKind::Unsupported.into()));
+    }
+    text_of(&read_bytes(path, max_bytes)?)
 }
 
 /// Like [`read_text`], for the output of a program. Invalid bytes become `U+FFFD`.
@@ -64,11 +82,8 @@ pub fn read_output(path: &Path, max_bytes: u64) -> Result<String, TextError> {
     let bytes = read_bytes(path, max_bytes)?;
     reject_compressed(&bytes)?;
 
-    let text = match try_decode_text(bytes) {
-        Ok(text) => text,
-        Err(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
-    };
-    Ok(normalize_newlines_and_strip_markers(text))
+    let (text, _) = decode_lossily(&bytes);
+    Ok(normalize_line_endings(text.into_owned()))
 }
 
 /// Like [`read_text`], without decoding.
@@ -101,92 +116,55 @@ pub fn bytes_of(source: impl Read, max_bytes: u64) -> Result<Vec<u8>, TextError>
     Ok(bytes)
 }
 
-/// Decodes UTF-8, UTF-16 or Windows-1252, and normalizes the result with [`tidy`]. A NUL character
-/// is an error, because it indicates a binary file.
-pub fn text_of(bytes: Vec<u8>) -> Result<String, TextError> {
-    reject_compressed(&bytes)?;
-
-    let text = try_decode_text(bytes).map_err(|bytes| diagnose_undecodable_bytes(&bytes))?;
-    if let Some(offset) = text.find('\0') {
-        return Err(TextError::NotText { at: offset });
-    }
-    Ok(tidy(text))
+/// Decodes a file with [`decode_text`], and normalizes the result with [`tidy`].
+pub fn text_of(bytes: &[u8]) -> Result<String, TextError> {
+    reject_compressed(bytes)?;
+    decode_text(bytes).map(tidy)
 }
 
-/// Fails if the bytes begin like a compressed file.
-fn reject_compressed(bytes: &[u8]) -> Result<(), TextError> {
-    let format = match bytes {
-        [0x1f, 0x8b, ..] => "gzip",
-        [b'B', b'Z', b'h', _, b'1', b'A', b'Y', b'&', b'S', b'Y', ..] => "bzip2",
-        [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => "xz",
-        [0x28, 0xb5, 0x2f, 0xfd, ..] => "zstd",
-        [b'7', b'z', 0xbc, 0xaf, 0x27, 0x1c, ..] => "7z",
-        [b'P', b'K', 3, 4, ..] => "zip",
-        _ => return Ok(()),
-    };
-
-    // Word, Excel and PowerPoint write zip archives.
-    let advice = if format == "zip" {
-        "Unpack it first. If it is an office document, save it as plain text"
-    } else {
-        "Unpack it first"
-    };
-
-    // `TextError` is released, so it can't get a variant for this.
-    let problem = format!("it is compressed with {format}. {advice}");
-    Err(io::Error::new(io::ErrorKind::InvalidData, problem).into())
-}
-
-/// Returns the error for bytes that [`try_decode_text`] has rejected.
-fn diagnose_undecodable_bytes(bytes: &[u8]) -> TextError {
-    if detect_utf16_byte_order(bytes).is_some() {
-        return TextError::Utf16;
-    }
-    let valid_length = match str::from_utf8(bytes) {
-        Ok(text) => text.len(),
-        Err(error) => error.valid_up_to(),
-    };
-    TextError::NotText { at: valid_length }
-}
-
-/// If the bytes look like UTF-16, returns the function that reads a code unit in their byte order.
+/// Decodes UTF-8, or UTF-16 with a byte order mark. The result has no mark.
 ///
-/// Without a byte order mark, the text must begin with two ASCII characters.
-fn detect_utf16_byte_order(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
-    match bytes {
-        [0xff, 0xfe, ..] | [1..=127, 0, 1..=127, 0, ..] => Some(u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=127, 0, 1..=127, ..] => Some(u16::from_be_bytes),
-        _ => None,
-    }
-}
-
-/// Decodes UTF-16, UTF-8 or Windows-1252. Gives the bytes back if no encoding fits.
-fn try_decode_text(bytes: Vec<u8>) -> Result<String, Vec<u8>> {
-    if let Some(read_code_unit) = detect_utf16_byte_order(&bytes) {
-        let (byte_pairs, leftover) = bytes.as_chunks();
-        if !leftover.is_empty() {
-            return Err(bytes);
-        }
-        let code_units = byte_pairs.iter().copied().map(read_code_unit);
-        let text: Result<String, _> = char::decode_utf16(code_units).collect();
-        return text.map_err(|_| bytes);
-    }
-
-    let bytes = match String::from_utf8(bytes) {
-        Ok(text) => return Ok(text),
-        Err(error) => error.into_bytes(),
+/// A NUL character is an error, because it indicates a binary file, or UTF-16 without a mark.
+pub fn decode_text(bytes: &[u8]) -> Result<String, TextError> {
+    let (text, has_errors) = decode_lossily(bytes);
+    let error_offset = if has_errors {
+        // The valid part can contain `U+FFFD`, too.
+        let valid_start = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
+        let valid_count = valid_start.matches(char::REPLACEMENT_CHARACTER).count();
+        let replacement = text.match_indices(char::REPLACEMENT_CHARACTER).nth(valid_count);
+        replacement.map(|(offset, _)| offset)
+    } else {
+        text.find('\0')
+    };
+    let Some(error_offset) = error_offset else {
+        return Ok(text.into_owned());
     };
 
-    // Windows-1252 accepts any bytes, so it would silently garble damaged UTF-8.
-    let has_multibyte_utf8 = bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii());
-    if has_multibyte_utf8 {
-        return Err(bytes);
-    }
-    Ok(CP1252.decode(&bytes).into_owned())
+    let text_before = normalize_line_endings(text[..error_offset].to_owned());
+    let line = text_before.split('\n').count();
+    Err(TextError::NotText { line })
 }
 
-/// Ends all lines with `\n`, and removes the markers that some systems put around a text.
-fn normalize_newlines_and_strip_markers(mut text: String) -> String {
+/// Returns the text, and true if invalid bytes have become `U+FFFD` in it.
+fn decode_lossily(bytes: &[u8]) -> (Cow<'_, str>, bool) {
+    let (text, _, has_errors) = encoding_rs::UTF_8.decode(bytes);
+    (text, has_errors)
+}
+
+/// Fails if the bytes begin like a compressed file or an office document.
+fn reject_compressed(bytes: &[u8]) -> Result<(), TextError> {
+    // Ordinary text can have the signature of other formats, such as `BM` or `%PDF`.
+    match infer::get(bytes).map(|format| format.extension()) {
+        Some(extension @ ("7z" | "bz2" | "gz" | "rar" | "xz" | "zst")) => {
+            Err(TextError::Compressed { extension })
+        }
+        Some("zip" | "docx" | "odp" | "ods" | "odt" | "pptx" | "xlsx") => Err(TextError::Zip),
+        _ => Ok(()),
+    }
+}
+
+/// Ends all lines with `\n`, and removes the marker that DOS puts after a text.
+fn normalize_line_endings(mut text: String) -> String {
     // A pipe on Windows can double the `\r`.
     for line_ending in ["\r\r\n", "\r\n", "\r"] {
         if text.contains(line_ending) {
@@ -196,28 +174,29 @@ fn normalize_newlines_and_strip_markers(mut text: String) -> String {
 
     // DOS ends files with Ctrl-Z.
     text.truncate(text.trim_end_matches('\x1a').len());
-
-    let byte_order_mark_length = text.len() - text.trim_start_matches('\u{feff}').len();
-    text.drain(..byte_order_mark_length);
     text
+}
+
+fn is_zero_width_space(character: char) -> bool {
+    matches!(character, '\u{200b}' | '\u{feff}')
 }
 
 /// True for white space outside of ASCII, such as the no-break space, and for zero-width spaces.
 fn is_unusual_space(character: char) -> bool {
-    let is_zero_width = "\u{200b}\u{feff}".contains(character);
-    is_zero_width || (character.is_whitespace() && !character.is_ascii())
+    is_zero_width_space(character) || (character.is_whitespace() && !character.is_ascii())
 }
 
-/// Removes the byte order mark, and ends lines with `\n`. Outside of quoted strings and comments,
-/// no-break spaces and other unusual spaces become plain ones.
+/// Ends lines with `\n`. Outside of quoted strings and comments, no-break spaces and other unusual
+/// spaces become plain ones.
 pub fn tidy(text: String) -> String {
-    let text = normalize_newlines_and_strip_markers(text);
+    let text = normalize_line_endings(text);
     if text.is_ascii() || !text.contains(is_unusual_space) {
         return text;
     }
 
     let mut normalized = String::with_capacity(text.len());
-    let mut rest = text.as_str();
+    // An invisible character must not indent the first line, which can be the `---` of front matter.
+    let mut rest = text.trim_start_matches(is_zero_width_space);
     while let Some(first_char) = rest.chars().next() {
         // A token is a whole string, a whole comment, or a single character.
         let after_token = past(rest, first_char);
@@ -235,55 +214,60 @@ pub fn tidy(text: String) -> String {
 
 #[cfg(test)]
 mod tests {
-    use encoding_rs::{UTF_16BE, UTF_16LE, WINDOWS_1252};
-
     use super::*;
 
     #[test]
-    fn decodes_bytes_like_a_browser() {
-        // The byte order mark of UTF-16 is followed by letters, halves of surrogate pairs, and a lone byte.
-        let tails =
-            (0..=u8::MAX).flat_map(|byte| [vec![byte], vec![byte, byte], vec![0xd8, 0xd8, byte, byte]]);
-        let texts = tails
-            .flat_map(|tail| {
-                [(UTF_16LE, [0xff, 0xfe]), (UTF_16BE, [0xfe, 0xff])]
-                    .map(|(encoding, mark)| (encoding, [&mark[..], &tail].concat()))
-            })
-            .chain((0..=u8::MAX).map(|byte| (WINDOWS_1252, vec![b'a', byte])));
+    fn unicode_with_any_line_end_gives_the_clean_text() {
+        let clean = "(a: \"grün\u{a0}€\u{fffd}\", // \"\n b: 1)\n";
+        for end in ["\n", "\r\n", "\r", "\r\r\n"] {
+            let text = clean.replace('\n', end).replace(": ", ":\u{a0}");
+            let marked = format!("\u{feff}{text}");
+            for bytes in [
+                marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+                marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+                format!("\u{feff}{marked}").into_bytes(),
+                marked.into_bytes(),
+                text.into_bytes(),
+            ] {
+                assert_eq!(text_of(&bytes).unwrap(), clean, "{end:?}");
+            }
+        }
+    }
 
-        for (encoding, bytes) in texts {
-            let expected = encoding.decode_without_bom_handling_and_without_replacement(&bytes);
-            assert_eq!(
-                try_decode_text(bytes.clone()).ok().as_deref(),
-                expected.as_deref(),
-                "{bytes:?}"
+    #[test]
+    fn other_bytes_are_refused_with_their_line() {
+        for (bytes, expected_line) in [
+            // `Łódź` in Windows-1250, and `Schön` in Mac Roman.
+            (&b"a\r\n\r\n\xa3\xf3d\x9f\r\n"[..], 3),
+            (b"a\rSch\x9an\r", 2),
+            (b"\xc3\xbc\n\xff", 2),
+            // UTF-16 that is cut, and UTF-16 without a mark.
+            (b"\xff\xfe(\0\n\0)", 2),
+            (b"(\0)\0", 1),
+            // `U+FFFD` itself is valid.
+            (b"\xef\xbf\xbd\n\0", 2),
+            (b"\xef\xbf\xbd\n\xff", 2),
+        ] {
+            let result = text_of(bytes);
+            assert!(
+                matches!(result, Err(TextError::NotText { line }) if line == expected_line),
+                "{bytes:?}: {result:?}"
             );
         }
     }
 
     #[test]
-    fn every_encoding_and_line_end_gives_the_clean_text() {
-        let clean = "(a: \"grün\u{a0}€\", // \"\n b: 1)\n";
-        for end in ["\n", "\r\n", "\r", "\r\r\n"] {
-            let text = clean.replace('\n', end).replace(": ", ":\u{a0}");
-            let mut forms = vec![WINDOWS_1252.encode(&text).0.into_owned()];
-            for text in [format!("\u{feff}{text}"), text.clone()] {
-                forms.push(text.encode_utf16().flat_map(u16::to_le_bytes).collect());
-                forms.push(text.encode_utf16().flat_map(u16::to_be_bytes).collect());
-                forms.push(text.into_bytes());
-            }
-            for bytes in forms {
-                assert_eq!(text_of(bytes).unwrap(), clean, "{end:?}");
-            }
+    fn text_with_the_signature_of_another_format_is_read() {
+        for text in [
+            "BM 1 2",
+            "MZ 1 2",
+            "GIFT",
+            "# Files start with %PDF",
+            "#!/bin/sh",
+            "<div>",
+        ] {
+            assert_eq!(text_of(text.as_bytes()).unwrap(), text);
         }
-    }
-
-    #[test]
-    fn damaged_text_is_refused_with_its_cause() {
-        let error = |bytes: &[u8]| text_of(bytes.to_vec()).unwrap_err().to_string();
-        assert!(error(b"\xff\xfe(\0)").contains("UTF-16"));
-        assert!(error(b"\x7fELF\0").contains("byte 4"));
-        assert!(error(b"\xc3\xbc\xff").contains("byte 2"));
     }
 
     #[test]

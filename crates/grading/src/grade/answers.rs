@@ -42,6 +42,8 @@ pub enum MarkingTableError {
     ConflictingMarks(usize, usize),
     #[error("row {0} has the key of another answer. Undo your sorting, and sort with all columns")]
     KeyOfOtherAnswer(usize),
+    #[error("the header is in row {0}, below some answers. Move it to the top")]
+    HeaderBelowAnswers(usize),
 }
 
 /// The file of `--answers`, with one row for each distinct answer.
@@ -64,6 +66,8 @@ pub struct MarkingTable {
 struct MarkedRow {
     /// Starts at 1.
     row_number: usize,
+    /// Index in the sheet's `rows`, which lack titles and empty lines.
+    row_index: usize,
     mark: TeacherMark,
 }
 
@@ -83,7 +87,7 @@ impl MarkingTable {
 
     fn read_or_start_empty(path: &Path) -> Result<Self, MarkingTableError> {
         let sheet = if path.exists() {
-            Spreadsheet::read(path)?
+            Spreadsheet::read(path, &COLUMNS)?
         } else {
             Spreadsheet::new(&COLUMNS)
         };
@@ -96,9 +100,15 @@ impl MarkingTable {
         let points_column = require_column("points")?;
         let comment_column = require_column("comment")?;
 
+        // Sorting can move the header down. The marks above it must not pass as a title.
+        let mut cells_above_key = sheet.title_rows.iter().filter_map(|row| row.get(key_column));
+        if cells_above_key.any(|cell| cell.len() == KEY_LENGTH && cell.starts_with('k')) {
+            return Err(MarkingTableError::HeaderBelowAnswers(sheet.row_positions[0].row));
+        }
+
         let mut keys = BTreeSet::new();
         let mut marked_rows: BTreeMap<String, MarkedRow> = BTreeMap::new();
-        for (row, position) in sheet.rows.iter().zip(&sheet.row_positions).skip(1) {
+        for (row_index, (row, position)) in sheet.rows.iter().zip(&sheet.row_positions).enumerate().skip(1) {
             let row_number = position.row;
             let cell_text = |column: usize| row.get(column).map_or("", |text| text.trim());
             let key = cell_text(key_column).to_lowercase();
@@ -126,7 +136,14 @@ impl MarkingTable {
                     ));
                 }
             } else {
-                marked_rows.insert(key, MarkedRow { row_number, mark });
+                marked_rows.insert(
+                    key,
+                    MarkedRow {
+                        row_number,
+                        row_index,
+                        mark,
+                    },
+                );
             }
         }
 
@@ -205,8 +222,8 @@ impl MarkingTable {
         let all_fingerprints: BTreeSet<&String> = self.answer_fingerprints.values().collect();
 
         let mut wrong_rows = Vec::new();
-        for (key, MarkedRow { row_number, .. }) in &self.marked_rows {
-            let Some(answer_cell) = self.sheet.rows[row_number - 1].get(answer_column) else {
+        for (key, row) in &self.marked_rows {
+            let Some(answer_cell) = self.sheet.rows[row.row_index].get(answer_column) else {
                 continue;
             };
             let Some(expected_fingerprint) = self.answer_fingerprints.get(key) else {
@@ -216,7 +233,7 @@ impl MarkingTable {
             // A cell that matches no submitted answer may just have been altered by a spreadsheet.
             let fingerprint = to_ascii_fingerprint(answer_cell);
             if fingerprint != *expected_fingerprint && all_fingerprints.contains(&fingerprint) {
-                wrong_rows.push(*row_number);
+                wrong_rows.push(row.row_number);
             }
         }
         wrong_rows.into_iter().min()
@@ -247,7 +264,7 @@ impl MarkingTable {
             .insert(key.clone(), to_ascii_fingerprint(&response.answer));
 
         // Use the teacher's mark, if there is one.
-        if let Some(MarkedRow { row_number, mark }) = self.marked_rows.get(&key) {
+        if let Some(MarkedRow { row_number, mark, .. }) = self.marked_rows.get(&key) {
             if mark.points > max_points {
                 return Err(MarkingTableError::TooManyPoints(
                     *row_number,

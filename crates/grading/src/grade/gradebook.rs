@@ -28,7 +28,7 @@ const ALIAS_HEADERS: [&str; 5] = [
 pub enum GradebookError {
     #[error(transparent)]
     File(#[from] SpreadsheetError),
-    #[error("{position} has {cells} cells, but the first has {expected}. Use the file as it was exported")]
+    #[error("{position} has {cells} cells, but the header has {expected}. Use the file as it was exported")]
     Ragged {
         position: RowPosition,
         cells: usize,
@@ -38,6 +38,8 @@ pub enum GradebookError {
     UnclearGradeColumn(Vec<String>),
     #[error("the column with the maximum grade is missing. Use the file as it was exported")]
     NoMaximumColumn,
+    #[error("it has no column for an assignment. Use the file as it was exported")]
+    NoAssignmentColumn,
     #[error("the row `Points Possible` is missing. Export the gradebook again")]
     NoMaximumRow,
     #[error(
@@ -81,7 +83,15 @@ impl Gradebook {
     }
 
     fn read_moodle_or_canvas(path: &Path, grade_column_name: Option<&str>) -> Result<Self, GradebookError> {
-        let mut sheet = Spreadsheet::read(path)?;
+        let expected_headers = [
+            "Identifier",
+            "ID",
+            "Section",
+            grade_column_name.unwrap_or("Grade"),
+        ];
+        let mut sheet = Spreadsheet::read(path, &expected_headers)?;
+        // Moodle and Canvas only import a file that begins with its header.
+        sheet.title_rows.clear();
 
         let column_count = sheet.rows[0].len();
         for (row, position) in sheet.rows.iter().zip(&sheet.row_positions) {
@@ -236,13 +246,17 @@ fn parse_people(sheet: &Spreadsheet, id_column: usize, name_columns: &[usize]) -
 /// Extracts the name from the header of a Canvas assignment: `Homework 1 (4711)` gives
 /// `Homework 1`. Returns `None` for other headers.
 fn parse_assignment_name(header: &str) -> Option<&str> {
-    let (name, id) = header.strip_suffix(')')?.rsplit_once(" (")?;
+    let (name, id) = header.trim().strip_suffix(')')?.rsplit_once(" (")?;
     id.parse::<u64>().is_ok().then_some(name)
 }
 
 /// Returns the only column among `candidates` that `name` identifies. Tries the full header first,
 /// then the name of a Canvas assignment, and then a part of the header.
 fn find_grade_column(headers: &[String], candidates: &[usize], name: &str) -> Result<usize, GradebookError> {
+    if candidates.is_empty() {
+        return Err(GradebookError::NoAssignmentColumn);
+    }
+
     let equals_name = |header: &str| header.trim().to_lowercase() == name.trim().to_lowercase();
     let equals_assignment_name = |header: &str| parse_assignment_name(header).is_some_and(equals_name);
     let contains_name = |header: &str| contains_without_splitting_number(header, name);

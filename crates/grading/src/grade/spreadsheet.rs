@@ -1,24 +1,22 @@
 //! CSV files that may have been saved by a spreadsheet program. They are written back as UTF-8,
 //! with the delimiter that they had.
 
+use std::cmp::Reverse;
 use std::fmt;
 use std::io::{self, Write};
 use std::path::Path;
 
-use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::Encoding;
 use raft_play_files::save::TextError;
 use raft_play_files::save::text::{read_bytes, text_of};
 
-use super::to_safe_line;
-
 /// Maximum size of a file, in bytes.
 const BYTES_MAX: u64 = 16 << 20;
-/// Maximum length of the word that shows an encoding, in characters.
-const SAMPLE_MAX: usize = 30;
 const BYTE_ORDER_MARK: &str = "\u{feff}";
-/// The first bytes of a zip archive. Office documents such as `.xlsx` are zip archives.
-const ZIP_SIGNATURE: &[u8] = b"PK\x03\x04";
+/// The delimiters that need no `sep=` line. If several fit equally well, the first one wins.
+const USUAL_DELIMITERS: [u8; 3] = *b",;\t";
+/// Every usable header has at least this many filled cells. Most titles have fewer.
+const HEADER_CELLS_MIN: usize = 3;
 
 /// Why a CSV file can't be read.
 #[derive(Debug, thiserror::Error)]
@@ -27,12 +25,12 @@ pub enum SpreadsheetError {
     Text(#[from] TextError),
     #[error(transparent)]
     Csv(#[from] csv::Error),
-    #[error("this is an office document. Save it as CSV")]
-    Office,
 }
 
 /// The cells of a CSV file, and its dialect.
 pub struct Spreadsheet {
+    /// The rows above the header, such as a title, or the line `sep=;` for Excel.
+    pub(crate) title_rows: Vec<Vec<String>>,
     /// The header row, followed by the other rows. Never empty.
     pub rows: Vec<Vec<String>>,
     /// The position of each row, as long as `rows` is as it was read from the file.
@@ -40,7 +38,6 @@ pub struct Spreadsheet {
     delimiter: u8,
     /// Excel recognises UTF-8 only by a byte order mark.
     pub(crate) has_byte_order_mark: bool,
-    pub encoding_guess: Option<EncodingGuess>,
 }
 
 /// The position of a row in its file. Blank rows count. Both numbers count from 1.
@@ -62,57 +59,52 @@ impl fmt::Display for RowPosition {
     }
 }
 
-/// The guessed encoding of a file that is not Unicode. Excel saves in the legacy encoding of the
-/// system's language.
-pub struct EncodingGuess {
-    encoding: &'static str,
-    /// The first word that is not ASCII. It lets the teacher check the guess.
-    sample: String,
-}
-
 impl Spreadsheet {
     /// Creates a comma-separated sheet that has only a header row.
     pub fn new(headers: &[&str]) -> Self {
         let header_row = headers.iter().map(|&header| header.to_owned()).collect();
         Self {
+            title_rows: Vec::new(),
             rows: vec![header_row],
             row_positions: Vec::new(),
             delimiter: b',',
             has_byte_order_mark: true,
-            encoding_guess: None,
         }
     }
 
-    /// Reads a CSV file, and detects its encoding and its delimiter.
-    pub fn read(path: &Path) -> Result<Self, SpreadsheetError> {
+    /// Reads a CSV file. The `expected_headers` help to find its header row and its delimiter.
+    pub fn read(path: &Path, expected_headers: &[&str]) -> Result<Self, SpreadsheetError> {
         let bytes = read_bytes(path, BYTES_MAX)?;
-        if bytes.starts_with(ZIP_SIGNATURE) {
-            return Err(SpreadsheetError::Office);
+        let text = text_of(&bytes)?;
+
+        // A title can contain any delimiter, so compare the best header that each one gives.
+        let declared_delimiter = text.strip_prefix("sep=").and_then(|rest| rest.bytes().next());
+        let declared_delimiter = declared_delimiter.filter(u8::is_ascii);
+        let mut best_rank = None;
+        let mut sheet = Self::new(&[]);
+        for delimiter in declared_delimiter.into_iter().chain(USUAL_DELIMITERS) {
+            let (mut positions, mut rows): (Vec<_>, Vec<_>) =
+                parse_rows(&text, delimiter)?.into_iter().unzip();
+            let ranks = rows.iter().zip(&positions);
+            let ranks = ranks.map(|(row, position)| HeaderRank::new(row, *position, expected_headers));
+            if let Some((rank, header_index)) = ranks.zip(0..).max()
+                && Some(rank) > best_rank
+            {
+                best_rank = Some(rank);
+                sheet.rows = rows.split_off(header_index);
+                sheet.row_positions = positions.split_off(header_index);
+                sheet.title_rows = rows;
+                sheet.delimiter = delimiter;
+            }
         }
 
-        let has_byte_order_mark = match str::from_utf8(&bytes) {
-            Ok(text) => text.starts_with(BYTE_ORDER_MARK),
-            // The file is written back as UTF-8, which Excel only recognises with the mark.
-            Err(_) => true,
-        };
-        let (text, guess) = decode_text(bytes)?;
-        let delimiter = detect_delimiter(&text);
-        let (row_positions, rows) = parse_rows(&text, delimiter)?.into_iter().unzip();
-
-        Ok(Self {
-            rows,
-            row_positions,
-            delimiter,
-            has_byte_order_mark,
-            encoding_guess: guess,
-        })
+        sheet.has_byte_order_mark = Encoding::for_bom(&bytes).is_some();
+        Ok(sheet)
     }
 
     /// Returns the index of the first column with this header, ignoring ASCII case.
     pub fn find_column(&self, name: &str) -> Option<usize> {
-        self.rows[0]
-            .iter()
-            .position(|header| header.trim().eq_ignore_ascii_case(name))
+        find_cell(&self.rows[0], name)
     }
 
     /// Writes the sheet as CSV in UTF-8.
@@ -125,26 +117,42 @@ impl Spreadsheet {
             .flexible(true)
             .delimiter(self.delimiter)
             .from_writer(out);
-        for row in &self.rows {
+        for row in self.title_rows.iter().chain(&self.rows) {
             writer.write_record(row)?;
         }
         writer.flush()
     }
 }
 
-/// Returns the delimiter that occurs most often in the first line. On a tie, a comma wins over a
-/// semicolon, and a semicolon over a tab.
-fn detect_delimiter(text: &str) -> u8 {
-    let header_line = text.trim_start().lines().next().unwrap_or_default();
-    let count_in_header = |delimiter: &u8| header_line.matches(char::from(*delimiter)).count();
-    b"\t;,"
-        .iter()
-        .copied()
-        .max_by_key(count_in_header)
-        .unwrap_or(b',')
+/// How much a row looks like the header. Earlier fields weigh more.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct HeaderRank {
+    expected_header_count: usize,
+    has_enough_cells: bool,
+    /// A header comes before its data.
+    line: Reverse<usize>,
+    /// The right delimiter splits a line into the most cells.
+    filled_cell_count: usize,
 }
 
-/// Parses CSV, and skips blank rows before the header. An empty file gives one empty row.
+impl HeaderRank {
+    fn new(row: &[String], position: RowPosition, expected_headers: &[&str]) -> Self {
+        let found_headers = expected_headers.iter().filter_map(|name| find_cell(row, name));
+        let filled_cell_count = row.iter().filter(|cell| !cell.trim().is_empty()).count();
+        Self {
+            expected_header_count: found_headers.count(),
+            has_enough_cells: filled_cell_count >= HEADER_CELLS_MIN,
+            line: Reverse(position.line),
+            filled_cell_count,
+        }
+    }
+}
+
+fn find_cell(row: &[String], text: &str) -> Option<usize> {
+    row.iter().position(|cell| cell.trim().eq_ignore_ascii_case(text))
+}
+
+/// Parses CSV, and skips the blank rows at its start.
 fn parse_rows(text: &str, delimiter: u8) -> Result<Vec<(RowPosition, Vec<String>)>, csv::Error> {
     let mut reader = csv::ReaderBuilder::new()
         .has_headers(false)
@@ -173,60 +181,7 @@ fn parse_rows(text: &str, delimiter: u8) -> Result<Vec<(RowPosition, Vec<String>
             rows.push((position, row));
         }
     }
-
-    if rows.is_empty() {
-        rows.push((RowPosition { row: 1, line: 1 }, Vec::new()));
-    }
     Ok(rows)
-}
-
-/// Decodes a file. If it is neither UTF-8 nor UTF-16, guesses the encoding, and returns that too.
-fn decode_text(bytes: Vec<u8>) -> Result<(String, Option<EncodingGuess>), TextError> {
-    let is_utf16 = bytes.contains(&0);
-    let is_utf8 = bytes.starts_with(BYTE_ORDER_MARK.as_bytes()) || str::from_utf8(&bytes).is_ok();
-    // Damaged UTF-8 must be refused by `text_of`, and not be mistaken for another encoding.
-    if is_utf16 || is_utf8 || is_mostly_utf8(&bytes) {
-        return Ok((text_of(bytes)?, None));
-    }
-
-    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-    detector.feed(&bytes, true);
-    let encoding: &Encoding = detector.guess(None, Utf8Detection::Deny);
-    let (text, _) = encoding.decode_without_bom_handling(&bytes);
-
-    let mut words = text.split(|character: char| character.is_ascii() && !character.is_ascii_alphabetic());
-    let sample = words.find(|word| !word.is_ascii()).unwrap_or_default();
-    let guess = EncodingGuess {
-        encoding: encoding.name(),
-        sample: to_safe_line(sample).chars().take(SAMPLE_MAX).collect(),
-    };
-    Ok((text_of(text.into_owned().into_bytes())?, Some(guess)))
-}
-
-/// True if there are at least as many valid non-ASCII characters as invalid bytes. In other
-/// encodings, only a few bytes look like UTF-8 by chance.
-fn is_mostly_utf8(bytes: &[u8]) -> bool {
-    let mut valid_characters = 0;
-    let mut invalid_bytes = 0;
-    for chunk in bytes.utf8_chunks() {
-        valid_characters += chunk
-            .valid()
-            .chars()
-            .filter(|character| !character.is_ascii())
-            .count();
-        invalid_bytes += chunk.invalid().len();
-    }
-    valid_characters >= invalid_bytes
-}
-
-impl fmt::Display for EncodingGuess {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { encoding, sample } = self;
-        write!(
-            formatter,
-            "it is not UTF-8, and was read as {encoding}. If `{sample}` is wrong, save it as “CSV UTF-8”"
-        )
-    }
 }
 
 pub(crate) fn is_blank_row(row: &[String]) -> bool {

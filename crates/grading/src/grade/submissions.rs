@@ -310,7 +310,7 @@ impl SubmissionCollector<'_> {
             return self.add_error(path, "it is a PDF, and not a solution");
         }
 
-        match text_of(bytes) {
+        match text_of(&bytes) {
             Ok(text) if text.trim().is_empty() => self.add_error(path, "it is empty"),
             Ok(text) if is_task(&text) => self.add_error(path, "it is a task, and not a solution"),
             Ok(text) => self.parse_and_add_solution(path, &text),

@@ -217,10 +217,7 @@ pub(super) fn read(text: &str) -> Result<History, ReadError> {
         if line.trim().is_empty() {
             continue;
         }
-        let mut parser = PorcupineLineParser {
-            line: line.trim_start_matches('\u{feff}'),
-            offset: 0,
-        };
+        let mut parser = PorcupineLineParser { line, offset: 0 };
         let event = parser.parse_line().and_then(PorcupineLine::into_event);
         let result =
             event.and_then(|(process, function, event)| builder.add_event(number, process, function, event));

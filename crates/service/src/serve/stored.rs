@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime};
 
 use raft_consensus::types::{ClusterId, NodeId};
 use raft_play_files::save;
-use raft_play_files::save::Overwrite;
+use raft_play_files::save::{Overwrite, TextError};
 use raft_server::__private::{create_folders, require_distinct_addresses};
 use raft_server::ServerOptions;
 use raft_server::storage::real::{DirectoryError, RealDisk};
@@ -209,15 +209,14 @@ impl StoredOptions {
             path: path.clone(),
             reason,
         };
-        match std::fs::read_to_string(&path) {
+        match save::text::read_text(&path, save::BYTES_MAX) {
             Ok(text) => {
-                let text = save::text::tidy(text);
                 save::document::refuse_later(&text, 1).map_err(read_error)?;
                 ron::from_str(&text)
                     .map(Some)
                     .map_err(|error| read_error(error.to_string()))
             }
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(TextError::Read(error)) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(read_error(error.to_string())),
         }
     }

@@ -5,13 +5,12 @@ use std::path::PathBuf;
 use std::thread;
 
 use crossbeam_channel::{Receiver, Sender, bounded};
+use raft_play_files::save::text::decode_text;
 
 use super::editor::{LineEditor, disable_terminal_echo};
 use crate::state::prompt::PASTE_LIMIT;
 
 pub(super) const PROMPT: &str = "raft> ";
-
-const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// A message from the reader thread to the REPL loop.
 pub(super) enum ReplInput {
@@ -96,8 +95,8 @@ fn read_line_without_editor() -> ReplInput {
     match limited_stdin.read_until(b'\n', &mut bytes) {
         Ok(0) => ReplInput::End,
         Ok(length) if length > PASTE_LIMIT => ReplInput::Unreadable(UnreadableLine::TooLong),
-        Ok(_) => match String::from_utf8(bytes) {
-            Ok(line) => ReplInput::Line(line.trim_start_matches(BYTE_ORDER_MARK).to_owned()),
+        Ok(_) => match decode_text(&bytes) {
+            Ok(line) => ReplInput::Line(line),
             Err(_) => ReplInput::Unreadable(UnreadableLine::Encoding),
         },
         Err(error) => ReplInput::Failed(error),
