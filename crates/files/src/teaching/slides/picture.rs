@@ -7,7 +7,8 @@ use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use percent_encoding::percent_decode_str;
+use data_url::DataUrl;
+use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
 /// Maximum size of a picture, in bytes.
 pub const PICTURE_BYTES_MAX: u64 = 8 << 20;
@@ -97,11 +98,9 @@ impl PictureData {
 
         let head = String::from_utf8_lossy(&bytes[..bytes.len().min(SVG_SEARCH_BYTES)]);
         let is_xml = head.trim_start_matches('\u{feff}').trim_start().starts_with('<');
-        let media_type = match bytes.as_slice() {
-            [0x89, b'P', b'N', b'G', ..] => "image/png",
-            [0xff, 0xd8, 0xff, ..] => "image/jpeg",
-            [b'G', b'I', b'F', b'8', ..] => "image/gif",
-            [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'E', b'B', b'P', ..] => "image/webp",
+        let media_type = match infer::get(&bytes).map(|format| format.mime_type()) {
+            Some(media_type @ ("image/png" | "image/jpeg" | "image/gif" | "image/webp")) => media_type,
+            // An SVG has no signature.
             _ if is_xml && head.contains("<svg") => "image/svg+xml",
             _ => return Err(PictureError::Format),
         };
@@ -157,12 +156,13 @@ impl<'a> PictureCache<'a> {
 
 /// Decodes the content of a `data:` URL, such as `data:image/gif;base64,R0lGODlh`.
 pub fn data_in(url: &str) -> Result<Vec<u8>, PictureError> {
-    let (header, payload) = url.split_once(',').ok_or(PictureError::Format)?;
-    let bytes = if header.ends_with(";base64") {
-        STANDARD.decode(payload).map_err(|_| PictureError::Format)?
-    } else {
-        percent_decode_str(payload).collect()
-    };
+    // Lectures contain SVG such as `<svg fill="#f00">`. A URL would end at the `#`, and lose its
+    // line breaks.
+    const SIGNIFICANT_IN_SVG: &AsciiSet = &CONTROLS.add(b'#');
+
+    let url = utf8_percent_encode(url, SIGNIFICANT_IN_SVG).to_string();
+    let data_url = DataUrl::process(&url).map_err(|_| PictureError::Format)?;
+    let (bytes, _) = data_url.decode_to_vec().map_err(|_| PictureError::Format)?;
 
     if bytes.len() as u64 > PICTURE_BYTES_MAX {
         return Err(PictureError::TooLarge);
@@ -181,4 +181,27 @@ pub fn parse_path_within_folder(path: &str) -> Option<PathBuf> {
         Component::ParentDir | Component::RootDir | Component::Prefix(_) => false,
     });
     stays_inside.then_some(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn data_url_may_have_wrapped_or_unpadded_base64() {
+        for url in [
+            "data:;base64,R0lGODk=",
+            "data:;base64,R0lG\nODk=",
+            "data:;BASE64,R0lGODk",
+        ] {
+            assert_eq!(data_in(url).unwrap(), b"GIF89", "{url}");
+        }
+    }
+
+    #[test]
+    fn svg_in_a_data_url_keeps_its_colours_and_line_breaks() {
+        let svg = "<svg\nfill='#f00'>Łódź</svg>";
+        let url = format!("data:image/svg+xml,{}", svg.replace('<', "%3C"));
+        assert_eq!(data_in(&url).unwrap(), svg.as_bytes());
+    }
 }
