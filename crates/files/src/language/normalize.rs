@@ -6,13 +6,15 @@
 mod network;
 mod words;
 
+use std::time::Duration;
+
 use raft_consensus::types::NodeId;
 
 use self::words::{ArgumentWord, tokenize_arguments};
 use super::arguments::ParseContext;
 use super::command_kind::CommandKind;
 use super::verbs::ClusterCommandSpec;
-use crate::notation::typed_time::{DefaultTimeUnit, parse_time};
+use crate::notation::typed_time::{DefaultTimeUnit, parse_time, parse_time_range};
 
 /// The kind of arguments that a verb takes. It decides how they are normalized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -267,10 +269,24 @@ fn convert_seconds_to_millis(amount: &str) -> String {
         return amount.to_owned();
     }
 
-    let convert_bound = |bound: &str| match parse_time(bound, DefaultTimeUnit::Seconds) {
-        Some(time) => ((time.as_micros() + 500) / 1_000).to_string(),
-        None => bound.to_owned(),
-    };
-    let bounds: Vec<String> = amount.split("..").map(convert_bound).collect();
-    bounds.join("..")
+    let to_millis = |time: Duration| (time.as_micros() + 500) / 1_000;
+    if let Some((first, last)) = parse_time_range(amount, DefaultTimeUnit::Seconds) {
+        return format!("{}..{}", to_millis(first), to_millis(last));
+    }
+    match parse_time(amount, DefaultTimeUnit::Seconds) {
+        Some(time) => to_millis(time).to_string(),
+        None => amount.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::convert_seconds_to_millis;
+
+    #[test]
+    fn unit_of_a_range_applies_to_both_bounds() {
+        assert_eq!(convert_seconds_to_millis("1..2s"), "1000..2000");
+        assert_eq!(convert_seconds_to_millis("1..2mins"), "60000..120000");
+        assert_eq!(convert_seconds_to_millis("1000..2000us"), "1..2");
+    }
 }

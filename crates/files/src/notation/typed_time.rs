@@ -24,7 +24,7 @@ impl DefaultTimeUnit {
     }
 }
 
-/// Parses a time such as `20`, `20ms`, `1.5 s`, `2m` or `1h`, to the nearest nanosecond. Returns
+/// Parses a time such as `20`, `20ms`, `1.5 s`, `2 min` or `1h`, to the nearest nanosecond. Returns
 /// `None` if it is malformed, negative, or longer than any run can be.
 pub fn parse_time(text: &str, default_unit: DefaultTimeUnit) -> Option<Duration> {
     parse_time_with_fallback_unit(text, default_unit.symbol())
@@ -51,17 +51,13 @@ pub(crate) fn to_whole_millis(time: Duration) -> Option<u64> {
 
 fn parse_time_with_fallback_unit(text: &str, fallback_unit: &str) -> Option<Duration> {
     let (number, unit) = split_number_and_unit(text, fallback_unit);
-    let seconds_per_unit = match unit.to_ascii_lowercase().as_str() {
-        "us" => 1e-6,
-        "ms" => 1e-3,
-        "s" => 1.0,
-        "m" => 60.0,
-        "h" => 3_600.0,
-        _ => return None,
-    };
+
+    // `humantime` gets only the unit. It would refuse the `.5s` and `1e3ms` in a stored script, read
+    // `1 2s` as 12 seconds, and `2M` as two months.
+    let unit_length = humantime::parse_duration(&format!("1{}", unit.to_ascii_lowercase())).ok()?;
 
     // For times of up to ten days, the error of an `f64` vanishes in the rounding to nanoseconds.
-    let seconds = number.parse::<f64>().ok()? * seconds_per_unit;
+    let seconds = number.parse::<f64>().ok()? * unit_length.as_secs_f64();
     let time = Duration::try_from_secs_f64(seconds).ok()?;
     u64::try_from(time.as_nanos()).ok().map(Duration::from_nanos)
 }
@@ -147,6 +143,9 @@ mod tests {
             assert_eq!(nanos("1.5 s", unit), Some(1_500_000_000));
             assert_eq!(nanos(".5S", unit), Some(500_000_000));
             assert_eq!(nanos("2m", unit), Some(120_000_000_000));
+            assert_eq!(nanos("2M", unit), Some(120_000_000_000));
+            assert_eq!(nanos("2 minutes", unit), Some(120_000_000_000));
+            assert_eq!(nanos("1e3ms", unit), Some(1_000_000_000));
             assert_eq!(nanos("0.000000001s", unit), Some(1));
         }
     }
@@ -157,7 +156,8 @@ mod tests {
             "",
             "s",
             "-1s",
-            "1d",
+            "1x",
+            "1 2s",
             "99999999h",
             "1.s.2",
             "1²s",
