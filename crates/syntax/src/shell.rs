@@ -40,7 +40,7 @@ impl ShellDialect {
         let quote_word = |word: &str| match self {
             Self::Posix => quote_for_posix(word),
             // The argument gets double quotes, and PowerShell can't nest those.
-            Self::PowerShell if has_only_safe_characters(word, WINDOWS_SAFE_SYMBOLS) => word.to_owned(),
+            Self::PowerShell if is_safe_on_windows(word) => word.to_owned(),
             Self::PowerShell => put_in_powershell_single_quotes(word),
         };
         let quoted_words: Vec<String> = words.iter().map(|word| quote_word(word.as_ref())).collect();
@@ -53,7 +53,7 @@ impl ShellDialect {
             Self::Posix => quote_for_posix(program),
             // Without its extension, this name is an alias of `Invoke-WebRequest`.
             Self::PowerShell if program == "curl" => "curl.exe".to_owned(),
-            Self::PowerShell if has_only_safe_characters(program, WINDOWS_SAFE_SYMBOLS) => program.to_owned(),
+            Self::PowerShell if is_safe_on_windows(program) => program.to_owned(),
             // Without the call operator, a quoted word is only a string.
             Self::PowerShell => format!("& {}", quote_for_windows(program)),
         }
@@ -113,16 +113,13 @@ fn double_trailing_backslashes(text: &str) -> String {
 
 /// Returns e.g. `'a b'` for `a b`, but leaves a word such as `saves/a.ron` unquoted.
 pub fn quote_for_posix(word: &str) -> String {
-    // `sh` needs fewer quotes, but bash and zsh also expand `{a,b}`, `!` and `^`.
-    if has_only_safe_characters(word, "/.:-_+,@") {
-        return word.to_owned();
-    }
-    format!("'{}'", word.replace('\'', r"'\''"))
+    let quoted = shlex::Quoter::new().allow_nul(true).quote(word);
+    quoted.expect("only NUL can be an error").into_owned()
 }
 
 /// Returns e.g. `"a b"` for `a b`, but leaves a word such as `C:\raft.py` unquoted.
 pub fn quote_for_windows(word: &str) -> String {
-    if has_only_safe_characters(word, WINDOWS_SAFE_SYMBOLS) {
+    if is_safe_on_windows(word) {
         return word.to_owned();
     }
 
@@ -148,9 +145,9 @@ fn put_in_powershell_single_quotes(word: &str) -> String {
     quoted + "'"
 }
 
-/// True if `word` is not empty, and has only letters, digits and `safe_symbols`.
-fn has_only_safe_characters(word: &str, safe_symbols: &str) -> bool {
-    let is_safe = |character: char| character.is_alphanumeric() || safe_symbols.contains(character);
+/// True if `word` is not empty, and has only letters, digits and [`WINDOWS_SAFE_SYMBOLS`].
+fn is_safe_on_windows(word: &str) -> bool {
+    let is_safe = |character: char| character.is_alphanumeric() || WINDOWS_SAFE_SYMBOLS.contains(character);
     !word.is_empty() && word.chars().all(is_safe)
 }
 

@@ -27,7 +27,7 @@ impl Shell {
     /// Returns `None` if a closing quote is missing.
     pub fn split(self, command: &str) -> Option<Vec<String>> {
         match self {
-            Self::Posix => shell_words::split(command).ok(),
+            Self::Posix => shlex::split(command),
             Self::Windows => split_for_windows(command),
         }
     }
