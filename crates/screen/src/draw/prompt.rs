@@ -12,9 +12,10 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Clear, Widget};
 use tui_input::Input;
+use unicode_ellipsis::truncate_str_leading;
 
 use super::label;
-use super::text::{Pen, fit, fit_keeping_end, width};
+use super::text::{Pen, fit, width};
 use crate::draw::theme::Theme;
 use crate::state::servers::Servers;
 use crate::state::view::{PaneInput, PartitionDraft, SaveDialog};
@@ -142,7 +143,10 @@ pub fn draw_save_prompt(
         // A long path must not push the question off the screen.
         let question = " exists. Enter overwrites it · Esc keeps it ";
         let path_width = area.width.saturating_sub(width(question) + 1);
-        let warning = format!(" {}{question}", fit_keeping_end(existing_file, path_width));
+        let warning = format!(
+            " {}{question}",
+            truncate_str_leading(existing_file, path_width.into())
+        );
         draw_warning_row(&warning, theme, area, buffer);
     } else {
         draw_hint_row("a name, or a path", "Enter · Esc", theme, area, buffer);

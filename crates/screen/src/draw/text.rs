@@ -9,6 +9,7 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use textwrap::core::Fragment;
 use textwrap::wrap_algorithms::wrap_first_fit;
+use unicode_ellipsis::truncate_str;
 use unicode_width::UnicodeWidthStr;
 
 use crate::draw::theme::{Theme, glyph};
@@ -20,34 +21,11 @@ pub fn width(text: &str) -> u16 {
 
 /// Truncates a text to the given width. Truncated text ends with `…`.
 pub fn fit(text: &str, columns: u16) -> Cow<'_, str> {
+    // Most texts fit, and measuring is faster than splitting into graphemes.
     if width(text) <= columns {
         return Cow::Borrowed(text);
     }
-    if columns == 0 {
-        return Cow::Borrowed("");
-    }
-
-    // The last column is for the ellipsis.
-    let end = fitting_prefix_len(text, columns - 1);
-    let mut truncated = text[..end].to_owned();
-    truncated.push(glyph::ELLIPSIS);
-    Cow::Owned(truncated)
-}
-
-/// Like [`fit`], but keeps the end, e.g. `…/saves/mine.ron` of a long path.
-pub(super) fn fit_keeping_end(text: &str, columns: u16) -> Cow<'_, str> {
-    if width(text) <= columns {
-        return Cow::Borrowed(text);
-    }
-
-    // The first column is for the ellipsis.
-    let suffixes = text.char_indices().rev().map(|(offset, _)| &text[offset..]);
-    let fitting_suffix = suffixes.take_while(|suffix| width(suffix) < columns).last();
-    Cow::Owned(format!(
-        "{}{}",
-        glyph::ELLIPSIS,
-        fitting_suffix.unwrap_or_default()
-    ))
+    truncate_str(text, columns.into())
 }
 
 /// Returns the length in bytes of the longest prefix of `text` that fits into `columns` columns.
@@ -343,6 +321,8 @@ mod tests {
         assert_eq!(fit("S3 leads", 8), "S3 leads");
         assert_eq!(fit("S3 leads", 7), "S3 lea…");
         assert_eq!(fit("S3", 0), "");
+        assert_eq!(fit("🇵🇱🇩🇪🇫🇷", 4), "🇵🇱…", "a flag has two characters");
+        assert_eq!(fit("السلام عليكم", 8), "السلام …");
         assert_eq!(width(&fit("漢字漢字", 5)), 5);
         assert_eq!(width(&fit("漢字漢字", 4)), 3, "half a character is none");
         for columns in 0..9 {

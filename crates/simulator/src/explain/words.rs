@@ -28,11 +28,13 @@ pub(super) mod snapshots;
 mod state_change;
 pub(super) mod tutor;
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{Configuration, NodeId};
 use raft_server::machine::readable;
+use unicode_ellipsis::{str_width, truncate_str};
 
 use crate::playground::names::ServerNames;
 
@@ -51,40 +53,12 @@ const SERVER_LIST_WIDTH: usize = 17;
 /// Lists of up to this many servers name each server. Longer lists use ranges.
 const MAX_SERVERS_WITHOUT_RANGES: usize = 5;
 
-/// Returns an upper bound for the number of terminal columns that `text` occupies.
-pub(crate) fn max_display_width(text: &str) -> usize {
-    text.chars().map(max_char_width).sum()
-}
-
-/// Returns 2 if a terminal may draw the character two columns wide, and 1 otherwise.
-fn max_char_width(character: char) -> usize {
-    match u32::from(character) {
-        // Alphabets such as Latin, Greek and Cyrillic, and then punctuation, arrows and symbols.
-        0..0x1100 | 0x2000..0x2e80 => 1,
-        _ => 2,
-    }
-}
-
-/// Truncates `text` to `width` columns. Truncated text ends with `…`.
+/// Truncates `text` to `width` columns. Truncated text ends with `…`, and has no space before it.
 pub(super) fn truncate_to_width(text: String, width: usize) -> String {
-    if max_display_width(&text) <= width {
-        return text;
+    match truncate_str(&text, width) {
+        Cow::Borrowed(_) => text,
+        Cow::Owned(truncated) => format!("{}…", truncated.trim_end_matches('…').trim_end()),
     }
-
-    let mut truncated = String::new();
-    // One column is reserved for the ellipsis.
-    let mut used_width = 1;
-    for character in text.chars() {
-        used_width += max_char_width(character);
-        if used_width > width {
-            break;
-        }
-        truncated.push(character);
-    }
-
-    truncated.truncate(truncated.trim_end().len());
-    truncated.push('…');
-    truncated
 }
 
 /// Makes external text, such as a command, printable and short enough to quote within a sentence.
@@ -131,7 +105,7 @@ pub(super) fn format_servers_or_count<'a>(
 
     // Measure the default names, so that long custom names don't turn the list into a mere count.
     let default_list = node_names(nodes.iter().copied());
-    if max_display_width(&default_list) <= SERVER_LIST_WIDTH {
+    if str_width(&default_list) <= SERVER_LIST_WIDTH {
         format_server_list(names, nodes)
     } else {
         format!("{} nodes", nodes.len())
@@ -252,9 +226,8 @@ mod tests {
         assert_eq!(truncate_to_width("S3 leads".to_owned(), 8), "S3 leads");
         assert_eq!(truncate_to_width("S3 leads".to_owned(), 4), "S3…");
         assert_eq!(truncate_to_width("日本語".to_owned(), 5), "日本…");
-        assert_eq!(
-            max_display_width(&truncate_to_width("日本語日本語".to_owned(), 6)),
-            5
-        );
+        assert_eq!(truncate_to_width("⚡⚡⚡⚡".to_owned(), 5), "⚡⚡…");
+        assert_eq!(truncate_to_width("Nguyễn".to_owned(), 6), "Nguyễn");
+        assert_eq!(str_width(&truncate_to_width("日本語日本語".to_owned(), 6)), 5);
     }
 }

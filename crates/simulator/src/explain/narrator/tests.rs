@@ -26,7 +26,7 @@ use raft_server::machine::{Execution, Inspect, KeyValue};
 use raft_server::node::ClientAnswer;
 
 use super::*;
-use crate::explain::words::{LONG_WIDTH, SHORT_WIDTH, max_display_width};
+use crate::explain::words::{LONG_WIDTH, SHORT_WIDTH};
 use crate::playground::any::{any_command, any_node};
 use crate::playground::{Command, Loss, Mark, MessageId, Stop, Weight};
 

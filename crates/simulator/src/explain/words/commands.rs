@@ -6,8 +6,7 @@ use raft_server::machine::readable;
 
 use super::line_draft::LineDraft;
 use super::{
-    SHORT_WIDTH, format_label, format_servers_or_count, gossip, manual_delivery, max_display_width, session,
-    to_amount_and_unit,
+    SHORT_WIDTH, format_label, format_servers_or_count, gossip, manual_delivery, session, to_amount_and_unit,
 };
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
@@ -654,7 +653,7 @@ fn describe_partition(names: &ServerNames, groups: &[Vec<NodeId>]) -> LineDraft 
         }
         _ => format!("you partition {}", group_lists.join(" | ")),
     };
-    let short = if max_display_width(&long) <= SHORT_WIDTH {
+    let short = if unicode_ellipsis::str_width(&long) <= SHORT_WIDTH {
         long.clone()
     } else {
         format!("you partition them into {} groups", groups.len())

@@ -11,7 +11,6 @@ use super::{LifelineRole, LifelineSpan, MessageArrow, MessageArrowOutcome, Space
 use crate::explain::story::Mark;
 use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{RequestStatus, RowContent, TrackedRequest};
-use crate::explain::words::max_display_width;
 
 /// Horizontal position at which the lines start, unless the names of the servers need more room.
 const LEFT: f64 = 64.0;
@@ -110,7 +109,7 @@ impl<'a> DiagramCanvas<'a> {
         let widest = diagram
             .lanes
             .keys()
-            .map(|id| max_display_width(&names.of(*id).to_string()))
+            .map(|id| unicode_ellipsis::str_width(&names.of(*id).to_string()))
             .max();
         let names_end = MARGIN + NAME_COLUMN * as_f64(widest.unwrap_or(0) as u64);
         Self {

@@ -41,8 +41,8 @@ fn assert_lines_fit_and_are_explained_and_printable(cases: u32) {
         events in proptest::collection::vec(any_trace_event(), 1..60),
     )| {
         for line in narrate_events(events) {
-            prop_assert!(max_display_width(&line.short) <= SHORT_WIDTH, "{}", line.short);
-            prop_assert!(max_display_width(&line.long) <= LONG_WIDTH, "{}", line.long);
+            prop_assert!(unicode_ellipsis::str_width(&line.short) <= SHORT_WIDTH, "{}", line.short);
+            prop_assert!(unicode_ellipsis::str_width(&line.long) <= LONG_WIDTH, "{}", line.long);
             prop_assert!(line.why.rule.len() > 10 && line.why.rule.ends_with('.'), "{line:?}");
             let texts = [&line.short, &line.long, &line.why.rule, &line.why.otherwise];
             for text in texts.into_iter().chain(&line.why.values) {
