@@ -74,8 +74,8 @@ pub struct RunArgs {
     /// Random seed
     #[arg(long, value_name = "S", default_value_t = 1)]
     pub seed: u64,
-    /// Simulated time to run, such as 500ms, 10s or 2m. Without this option, a lecture or a script that has
-    /// no timestamps runs to its end
+    /// Simulated time to run, such as 500ms, 10s or 2m. Without this option, a lecture or a script runs to its
+    /// end
     #[arg(long = "for", value_name = "TIME", default_value = "10s", value_parser = values::parse_duration)]
     pub duration: Duration,
     /// Play a script

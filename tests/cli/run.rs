@@ -1000,3 +1000,31 @@ fn printed_commands_reproduce_a_fuzz_failure_with_a_partly_broken_rule() {
         assert!(!ended.out.contains("up-to-date-check"), "{}", ended.out);
     }
 }
+
+#[test]
+fn a_timed_script_runs_past_its_last_command_unless_a_duration_is_given() {
+    use crate::common::program::run;
+
+    let folder = folder_with(&[
+        ("typed.ron", r#"(commands: [(at: 12.0, do: "write x=1")])"#),
+        (
+            "exact.ron",
+            r#"(commands: [(at: 12.0, do: Propose(command: "x=1"))])"#,
+        ),
+        ("early.ron", r#"(commands: [(at: 10.0, do: "write x=1")])"#),
+    ]);
+    for script in ["--commands typed.ron", "--commands exact.ron", "typed.ron"] {
+        let ran = run(&folder, &format!("run {script}"));
+        assert_eq!((ran.code, ran.error.as_str()), (0, ""));
+        let summary = ran.out.lines().last().unwrap();
+        assert!(
+            summary.contains("22.000") && summary.contains("committed up to 2"),
+            "{summary}"
+        );
+    }
+
+    for options in ["typed.ron --for 10s", "early.ron"] {
+        let ran = run(&folder, &format!("run --commands {options}"));
+        assert!(ran.out.contains("10.000  end"), "{}", ran.out);
+    }
+}

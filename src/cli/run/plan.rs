@@ -108,7 +108,15 @@ impl RunTimeline {
             matches!(script_form, Some(ScriptForm::Plain(plain)) if plain.has_only_command_line_commands());
         let script_decides_end = !explicit.has_duration && script.is_some_and(ScriptCommands::has_end);
 
-        let duration_end = cluster.start_time().after(args.duration);
+        // The default duration must not skip a command. If it would, it counts from the last one.
+        let mut duration_end = cluster.start_time().after(args.duration);
+        if !explicit.has_duration
+            && let Some(last_command_time) = script.and_then(ScriptCommands::last_command_time)
+            && last_command_time > duration_end
+        {
+            duration_end = last_command_time.after(args.duration);
+        }
+
         let time_limit = if script_decides_end {
             None
         } else {

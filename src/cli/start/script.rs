@@ -32,7 +32,7 @@ pub(crate) struct ScriptCommands {
 }
 
 pub(crate) enum ScriptForm {
-    /// A script in RON. It does not decide when the run ends.
+    /// A script in RON. Its `until` does not end the run.
     Timed(WrittenScript),
     /// A script in RON, for a run that ends where its recording did.
     Recorded(WrittenScript),
@@ -126,6 +126,17 @@ impl ScriptCommands {
             ScriptForm::Recorded(timed) => timed.script.until.is_some(),
             ScriptForm::Exact(script) => script.until.is_some(),
             ScriptForm::Plain(_) => true,
+        }
+    }
+
+    /// Returns the time of the last command, or `None` if the script names no times.
+    pub(crate) fn last_command_time(&self) -> Option<VirtualTime> {
+        match &self.form {
+            ScriptForm::Timed(timed) | ScriptForm::Recorded(timed) => {
+                timed.orders.iter().map(|command| command.at).max()
+            }
+            ScriptForm::Exact(script) => script.commands.iter().map(|command| command.at).max(),
+            ScriptForm::Plain(_) => None,
         }
     }
 
