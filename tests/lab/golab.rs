@@ -99,6 +99,23 @@ fn a_missing_lab_or_an_old_go_is_refused_with_a_remedy() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
+fn a_solution_does_not_see_the_secrets_of_the_environment() {
+    if lacks_go() {
+        return;
+    }
+    let mut files = source("threads");
+    let spy = "package raft\nimport \"os\"\nfunc init() { if os.Getenv(\"COURSE_TOKEN\") != \"\" { os.Exit(9) } }\n";
+    files.insert("raft/spy.go".to_owned(), spy.to_owned());
+    let lab = folder_of(files);
+
+    let mut command = Command::new(program());
+    command.args(["golab", "test", "--seeds", "1..2"]).arg(lab.path());
+    let output = command.env("COURSE_TOKEN", "secret").output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn golab_finds_a_rare_fault_and_shows_the_same_run_with_a_new_print() {
     if lacks_go() {
         return;

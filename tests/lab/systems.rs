@@ -17,6 +17,26 @@ fn ended(command: &mut Command, folder: &Path) -> (Option<i32>, String) {
     )
 }
 
+#[test]
+fn a_program_inherits_only_the_listed_variables() {
+    if lacks_python() {
+        return;
+    }
+    let spy =
+        "import os\nopen('seen', 'w').write(os.environ.get('COURSE_TOKEN', '') + os.environ['VERBOSE'])";
+    let folder = folder_with(&[("raft.py", spy)]);
+    let mut lab = isolated_program();
+    lab.args(["lab", "1", "--", python(), "raft.py"]);
+
+    for mut command in [lab, run_program()] {
+        command.env("COURSE_TOKEN", "secret").env("VERBOSE", "1");
+        ended(&mut command, folder.path());
+        let seen = folder.path().join("seen");
+        assert_eq!(std::fs::read_to_string(&seen).unwrap(), "1");
+        std::fs::remove_file(seen).unwrap();
+    }
+}
+
 fn run_program() -> Command {
     let server = format!("{} {}", python(), Path::new(".").join("raft.py").display());
     let mut command = isolated_program();

@@ -383,13 +383,24 @@ const CRATES: &[Crate] = &[
                 never: SCREENS,
             },
             Layer {
+                module: "environment",
+                may_use: &[],
+                never: SCREENS,
+            },
+            Layer {
                 module: "programs",
-                may_use: &["raft_consensus", "raft_play_system", "raft_simulator::playground"],
+                may_use: &[
+                    "environment",
+                    "raft_consensus",
+                    "raft_play_system",
+                    "raft_simulator::playground",
+                ],
                 never: SCREENS,
             },
             Layer {
                 module: "golab",
                 may_use: &[
+                    "environment",
                     "included",
                     "raft_consensus::types",
                     "raft_play_files::save",

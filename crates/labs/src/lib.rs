@@ -5,6 +5,7 @@
 
 #[doc(hidden)]
 pub mod __private;
+mod environment;
 #[expect(missing_docs, reason = "only the command line uses it")]
 mod golab;
 #[expect(missing_docs, reason = "only the command line uses it")]

@@ -6,7 +6,7 @@
 )]
 
 use std::io::{self, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::Mutex;
 use std::sync::atomic::Ordering;
 use std::thread;
@@ -18,6 +18,7 @@ use raft_play_system::process::memory_of;
 use super::folders::TestRunFolders;
 use super::output::{IncomingFrame, TestOutput};
 use super::{CompiledGoLab, GoLabError};
+use crate::environment::command_without_secrets;
 
 /// Real time for which the virtual clock may stand still.
 pub(super) const STANDSTILL_MAX: Duration = Duration::from_secs(10);
@@ -73,7 +74,7 @@ impl CompiledGoLab<'_> {
             .folder_pool
             .acquire_copy(self.build_folder.path())
             .map_err(GoLabError::Run)?;
-        let mut child = Command::new(self.test_binary_path())
+        let mut child = command_without_secrets(self.test_binary_path())
             .arg(option)
             .current_dir(self.folder_pool.tested_folder_in(&folders))
             .env("TMPDIR", folders.temp_folder())

@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::{GoLabError, read_file, write_file};
+use crate::environment::command_without_secrets;
 use crate::included;
 
 /// The path and the text of each file that the overlay adds to Go's standard library.
@@ -233,7 +234,7 @@ fn write_patched_files_and_overlay(
 
 /// Asks `go env` about the installation that `GOTOOLCHAIN` and `go.mod` select in a folder.
 fn query_go_environment(folder: &Path) -> Result<GoEnvironment, GoLabError> {
-    let mut command = Command::new("go");
+    let mut command = command_without_secrets("go");
     command
         .args(["env", "GOVERSION", "GOROOT", "GOMODCACHE"])
         .current_dir(folder);
@@ -272,7 +273,7 @@ fn link_goroot_outside_cache(_: &Path, _: &Path, _: &Path) -> std::io::Result<Pa
 
 /// Prepares a `go` command that never uses the network.
 fn offline_go_command(goroot: &Path, working_folder: &Path) -> Command {
-    let mut command = Command::new(goroot.join("bin/go"));
+    let mut command = command_without_secrets(goroot.join("bin/go"));
     command.env("GOROOT", goroot);
     command.current_dir(working_folder).stdin(Stdio::null()).envs([
         ("CGO_ENABLED", "0"),

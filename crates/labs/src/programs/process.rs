@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 use std::path::Path;
-use std::process::{ChildStdin, ChildStdout, Command, Stdio};
+use std::process::{ChildStdin, ChildStdout, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread;
@@ -17,6 +17,7 @@ use raft_play_system::shell::{PYTHONS, SHELL, python};
 use raft_simulator::__private::phrases::shorten;
 
 use super::Programs;
+use crate::environment::command_without_secrets;
 
 /// Real time that a program has for its first answer. Some languages start slowly.
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
@@ -208,7 +209,7 @@ pub(super) struct ProgramProcess {
 impl ProgramProcess {
     /// Spawns the process, and a thread that handles its standard input and output.
     fn spawn(launcher: &ProgramLauncher, stderr_file: StderrFile) -> io::Result<Self> {
-        let mut command = Command::new(&launcher.command_line[0]);
+        let mut command = command_without_secrets(&launcher.command_line[0]);
         command
             .args(&launcher.command_line[1..])
             // Without a fixed seed, Python orders sets of strings differently in each process.
