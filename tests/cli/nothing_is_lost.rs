@@ -57,6 +57,22 @@ fn folder_with_cluster() -> TempDir {
     folder
 }
 
+#[test]
+fn other_files_in_a_servers_folder_are_neither_deleted_nor_saved() {
+    let folder = folder_with_cluster();
+    let files = ["notes.txt", "wal-0000000001.log.bak"].map(|name| folder.path().join("d/S1").join(name));
+    for file in &files {
+        fs::write(file, "mine").unwrap();
+    }
+
+    type_lines(&folder, &["--data-dir", "d"], "x=4; save before; undo; write x=5");
+    let save = fs::read_to_string(folder.path().join("before.ron")).unwrap();
+    assert!(!save.contains("notes.txt") && !save.contains(".bak"));
+    for file in &files {
+        assert_eq!(fs::read_to_string(file).unwrap(), "mine");
+    }
+}
+
 /// Returns the content of each file in a folder, or `None` if there is no such folder.
 fn read_files(folder: &Path) -> Option<BTreeMap<PathBuf, Vec<u8>>> {
     let paths = fs::read_dir(folder).ok()?.map(|entry| entry.unwrap().path());

@@ -118,8 +118,15 @@ fn a_temporary_server_leaves_when_its_window_is_closed() {
         .status()
         .unwrap()
         .success();
+    let notes = folder.path().join("raft/notes.txt");
+    fs::write(&notes, "mine").unwrap();
     signal(second.process.id(), if is_ignored { "INT" } else { "HUP" });
     assert!(second.process.wait().unwrap().success());
+    let remaining_files = folder.path().join("raft").read_dir().unwrap();
+    assert_eq!(
+        Vec::from_iter(remaining_files.map(|file| file.unwrap().path())),
+        [notes]
+    );
     assert_eq!(first.json("GET /members")["members"].as_array().unwrap().len(), 1);
 }
 
@@ -208,6 +215,18 @@ fn an_interrupted_restore_can_be_repeated() {
         fs::rename(folder.join("raft"), folder.join(name)).unwrap();
         restore();
     }
+
+    // A file of the user is never deleted with the leftovers.
+    let options = fs::read_to_string(folder.join("service.ron")).unwrap();
+    fs::write(
+        folder.join("service.ron"),
+        options.replace("has_run: true", "has_run: false"),
+    )
+    .unwrap();
+    fs::write(folder.join("raft/notes.txt"), "mine").unwrap();
+    let mut server = found(folder.to_str().unwrap(), &["--restore", file.to_str().unwrap()]);
+    assert!(!server.process.wait().unwrap().success());
+    assert!(folder.join("raft/notes.txt").exists());
 }
 
 #[test]

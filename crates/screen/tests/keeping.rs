@@ -138,6 +138,25 @@ fn no_pair_of_openings_loses_work() {
 }
 
 #[test]
+fn other_files_in_a_servers_folder_survive_undo() {
+    let home = Home::default();
+    let mut user = home.start_with_data_folder();
+    user.send_command("wait 1s")
+        .send_command("write x=1")
+        .send_command("wait 100ms");
+    user.send_command("write x=2").send_command("wait 100ms");
+    let notes = home.0.path().join("data/S1/notes.txt");
+    std::fs::write(&notes, "mine").unwrap();
+
+    user.send_command("undo")
+        .send_command("write x=3")
+        .send_command("wait 100ms");
+    user.quit();
+    assert!(home.data_folder_contains("x=3"));
+    assert_eq!(std::fs::read_to_string(notes).unwrap(), "mine");
+}
+
+#[test]
 fn a_series_of_log_edits_makes_one_autosave() {
     let home = Home::default();
     let mut user = home.start_user();

@@ -53,6 +53,7 @@ pub mod __private;
 mod client;
 mod cluster;
 mod engine;
+mod file_names;
 mod identity;
 pub mod machine;
 mod network;

@@ -1,7 +1,7 @@
 //! The replicated state machine. Most applications implement [`Machine`]. A large state, or one on disk,
 //! needs [`StateMachine`].
 
-mod answer_file;
+pub(crate) mod answer_file;
 pub(crate) mod applying;
 mod key_value;
 #[cfg(feature = "simulation")]

@@ -12,7 +12,7 @@
 //! can be copied between disks of different kinds.
 
 mod contents;
-mod name;
+pub(crate) mod name;
 pub(crate) mod ownership;
 pub mod real;
 pub mod simulated;

@@ -19,7 +19,7 @@ use crate::node::{Node, Routes};
 use crate::observer::TracingObserver;
 use crate::storage::real::RealDisk;
 
-const FILE: &str = "addresses";
+pub(crate) const FILE: &str = "addresses";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename = "Stored")]

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::identity::side_file;
 
-const FILE: &str = "alarm";
+pub(crate) const FILE: &str = "alarm";
 
 /// The reason why a server must not start again. This is the content of the file.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

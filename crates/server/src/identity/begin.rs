@@ -22,7 +22,7 @@ use crate::storage::wal::lost::is_log_lost;
 use crate::storage::wal::{Identity, LOST, OpenError, Wal, WalOptions};
 
 /// File that records how the server began.
-const ORIGIN_FILE: &str = "origin";
+pub(crate) const ORIGIN_FILE: &str = "origin";
 
 /// How a server begins.
 ///

@@ -27,9 +27,9 @@ use crate::reporting::journal::unix_time;
 use crate::storage::real::RealDisk;
 use crate::wire::{DRAWN_CLUSTERS, may_be_one_cluster};
 
-const FILE: &str = "founding";
+pub(crate) const FILE: &str = "founding";
 /// An empty file. It distinguishes a directory that has lost [`FILE`] from an old one that never had it.
-const MARKER_FILE: &str = "has-founding";
+pub(crate) const MARKER_FILE: &str = "has-founding";
 const FIRST_INDEX: LogIndex = LogIndex::new(1);
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -10,7 +10,7 @@ use crate::identity::{side_file, starts};
 use crate::storage::wal::{Identity, LOST};
 
 /// File with the ID of the server. A directory of an earlier release gets it at its next start.
-const FILE: &str = "owner";
+pub(crate) const FILE: &str = "owner";
 
 /// Refuses the directory of another server, and a new directory for a store that has entries.
 pub(crate) fn check_directory_ownership(disk: &impl Disk, identity: Identity, log: &Log) -> io::Result<()> {

@@ -18,7 +18,7 @@ use raft_consensus::types::{SerialNumber, SessionId};
 use super::SessionTable;
 use crate::storage::real::create_private_file;
 
-const FILE: &str = "answers";
+pub(crate) const FILE: &str = "answers";
 
 /// The file is rewritten when it has doubled, and has grown by at least this number of bytes.
 const GROWTH_MIN: usize = 4 << 20;

@@ -3,7 +3,7 @@
 use std::io;
 
 /// File that a real disk locks. The name is reserved on all disks.
-pub(super) const LOCK: &str = "lock";
+pub(crate) const LOCK: &str = "lock";
 
 const MAX_LEN: usize = 64;
 

@@ -92,7 +92,7 @@ mod payload;
 mod record;
 mod removal;
 mod repair;
-mod retention;
+pub(crate) mod retention;
 mod scan;
 mod segment;
 mod snapshot_file;

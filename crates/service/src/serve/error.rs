@@ -75,6 +75,8 @@ pub enum SetupError {
     NoFolder,
     #[error("{} contains a server; restore into an empty folder", .0.display())]
     FolderInUse(PathBuf),
+    #[error("{} is not a file of the server; move it elsewhere, and restore again", .0.display())]
+    UserFileInData(PathBuf),
     #[error("{} contains no server that has run", .0.display())]
     NothingToRecover(PathBuf),
     #[error(

@@ -13,7 +13,7 @@ use raft_server::{Begin, Recovery};
 use tokio::sync::watch;
 
 use super::stored::{MemberOrigin, StoredOptions};
-use super::{DATA_FOLDER, ServeError, ServerRunError, SetupError, file_error};
+use super::{DATA_FOLDER, ServeError, ServerRunError, SetupError, file_error, folder};
 use crate::service::{Store, read_backup};
 
 fn recovery_error(error: impl std::error::Error + Send + Sync + 'static) -> ServerRunError {
@@ -46,6 +46,10 @@ pub fn restore(backup: &Path, stored: &StoredOptions, directory: &Path) -> Resul
     if data_folder.exists() && !has_sole_founder_that_never_ran(directory)? {
         return Err(SetupError::FolderInUse(directory.to_owned()).into());
     }
+    // The draft takes the place of the whole data folder.
+    if let Some(file) = folder::find_user_file(&data_folder) {
+        return Err(SetupError::UserFileInData(file).into());
+    }
 
     let (store, backup_index) = read_backup(backup).map_err(|error| file_error(backup, error))?;
     stored.write(directory)?;
@@ -55,7 +59,7 @@ pub fn restore(backup: &Path, stored: &StoredOptions, directory: &Path) -> Resul
     {
         // This fails while another process restores.
         drop(RealDisk::open(leftover).map_err(recovery_error)?);
-        std::fs::remove_dir_all(leftover)?;
+        folder::delete_data(leftover)?;
     }
 
     // Found the cluster in the draft folder. Its log begins beyond the indices and ETags of the old one.

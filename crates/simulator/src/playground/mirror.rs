@@ -2,15 +2,26 @@
 //!
 //! So an I/O error does not fail the node. The methods return it as a message for the user, and mirroring
 //! stops until the files are written again.
+//!
+//! The user may keep other files in a node's folder. Only the log's files are read, written and deleted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use raft_consensus::types::disk::Disk;
+use raft_server::__private::is_log_file;
 use raft_server::storage;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::{DiskOp, Syncing};
+
+/// Returns the name and the content of each of the log's files in a node's folder.
+pub(super) fn read_log_files(disk: &RealDisk) -> io::Result<BTreeMap<String, Vec<u8>>> {
+    let names = disk.list()?.into_iter().filter(|name| is_log_file(name));
+    names
+        .map(|name| disk.read(&name).map(|bytes| (name, bytes)))
+        .collect()
+}
 
 /// The files of one node.
 pub(super) struct DiskFileMirror {
@@ -23,9 +34,18 @@ pub(super) struct DiskFileMirror {
 
 impl DiskFileMirror {
     /// Writes the contents of a disk to real files, and mirrors its changes from then on.
-    pub(super) fn begin(mut disk: RealDisk, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<Self> {
-        storage::mirror(contents, &mut disk)?;
-        Ok(Self::unwritten(disk))
+    pub(super) fn begin(disk: RealDisk, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<Self> {
+        let mut mirror = Self::unwritten(disk);
+        mirror.write_difference(contents)?;
+
+        // An earlier process may have ended before it synced the files that are equal already.
+        mirror.unsynced = contents
+            .keys()
+            .filter(|name| is_log_file(name))
+            .cloned()
+            .collect();
+        mirror.sync_changed_files()?;
+        Ok(mirror)
     }
 
     /// Returns a mirror to which nothing was written yet.
@@ -40,21 +60,26 @@ impl DiskFileMirror {
     /// Writes the contents of a disk to the files, and resumes mirroring after a failure. The files
     /// are durable after the next [`sync`](Self::sync).
     pub(super) fn write_all(&mut self, contents: &BTreeMap<String, Vec<u8>>) -> Option<String> {
-        let result = storage::contents(&self.disk).and_then(|on_disk| {
-            let mut changes = storage::difference(&on_disk, contents).into_iter();
-            changes.try_for_each(|change| self.apply(&change))
-        });
+        let result = self.write_difference(contents);
         self.failure = None;
         self.stop_mirroring_on_error(result)
     }
 
+    /// Makes the log's files in the folder equal to those in `contents`.
+    fn write_difference(&mut self, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<()> {
+        let changes = storage::difference(&read_log_files(&self.disk)?, contents);
+        changes.iter().try_for_each(|change| self.apply(change))
+    }
+
     /// Rewrites the files that another program has deleted or changed, and returns a message if there were
-    /// any. Files that do not belong to the disk stay.
+    /// any.
     pub(super) fn repair_files(&mut self, disk: &mut SimulatedDisk) -> Option<String> {
         let failure_message = self.apply_changes(disk.drain_journal());
 
         let contents = disk.contents();
-        let differs = |(name, bytes): (&String, &Vec<u8>)| self.disk.read(name).ok().as_ref() != Some(bytes);
+        let differs = |(name, bytes): (&String, &Vec<u8>)| {
+            is_log_file(name) && self.disk.read(name).ok().as_ref() != Some(bytes)
+        };
         let was_changed_outside = match self.failure {
             // After any other failure, such as a full disk, the files differ without outside changes.
             Some(kind) => kind == io::ErrorKind::NotFound,
@@ -83,12 +108,7 @@ impl DiskFileMirror {
             Err(error) => return Err(io::Error::other(error)),
         };
         self.unsynced.retain(|name| contents.contains_key(name));
-
-        let mut on_disk = storage::contents(&self.disk)?;
-        on_disk.retain(|name, _| contents.contains_key(name));
-        storage::difference(&on_disk, contents)
-            .iter()
-            .try_for_each(|change| self.apply(change))
+        self.write_difference(contents)
     }
 
     /// Applies changes of the disk to the files. Returns a message at the first failure, and does
@@ -106,14 +126,29 @@ impl DiskFileMirror {
         if self.failure.is_some() {
             return None;
         }
-        let names = std::mem::take(&mut self.unsynced);
-        let result = names.iter().try_for_each(|name| self.disk.sync_now(name));
-        let result = result.and_then(|()| self.disk.sync_directory());
+        let result = self.sync_changed_files();
         self.stop_mirroring_on_error(result)
+    }
+
+    fn sync_changed_files(&mut self) -> io::Result<()> {
+        for name in std::mem::take(&mut self.unsynced) {
+            self.disk.sync_now(&name)?;
+        }
+        self.disk.sync_directory()
     }
 
     /// Applies a change to the files, and remembers which of them need a sync.
     fn apply(&mut self, change: &DiskOp) -> io::Result<()> {
+        // The disk in a save can have other files too. They must not replace the user's.
+        let (DiskOp::Create { name }
+        | DiskOp::Write { name, .. }
+        | DiskOp::SetLen { name, .. }
+        | DiskOp::Rename { to: name, .. }
+        | DiskOp::Remove { name }) = change;
+        if !is_log_file(name) {
+            return Ok(());
+        }
+
         change.apply(&mut self.disk)?;
         match change {
             DiskOp::Create { name } | DiskOp::Write { name, .. } | DiskOp::SetLen { name, .. } => {

@@ -3,6 +3,7 @@
 use raft_consensus::types::LogIndex;
 use raft_consensus::types::disk::Disk;
 
+use super::mark;
 use super::segment::SegmentNumber;
 use super::snapshot_file::{SnapshotFileKind, SnapshotNumber};
 
@@ -56,6 +57,13 @@ impl KeptSegments {
         let started = self.0.partition_point(|segment| segment.index_before <= base);
         self.0.drain(..started.saturating_sub(1));
     }
+}
+
+/// True for a file of the write-ahead log, such as `wal-0000000001.log`.
+pub fn is_log_file(name: &str) -> bool {
+    name == mark::FILE_NAME
+        || SegmentNumber::from_file_name(name).is_some()
+        || SnapshotFileKind::from_file_name(name).is_some()
 }
 
 /// Returns the segments before `first`, and all snapshots except the current one and those in

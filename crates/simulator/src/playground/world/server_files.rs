@@ -10,7 +10,7 @@ use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::Identity;
 
 use super::super::data_dir::{ClusterFoundingInfo, DataDir, DataDirError};
-use super::super::mirror::DiskFileMirror;
+use super::super::mirror::{DiskFileMirror, read_log_files};
 use super::super::network::CLUSTER;
 use super::start::WorldError;
 
@@ -43,7 +43,7 @@ pub(super) fn load_disk_and_mirror(
         return Err(missing_log_error().into());
     }
 
-    let contents = storage::contents(&real_disk).map_err(to_error)?;
+    let contents = read_log_files(&real_disk).map_err(to_error)?;
     let mirror = DiskFileMirror::begin(real_disk, &contents).map_err(to_error)?;
     let mut disk = SimulatedDisk::from_contents(contents).map_err(to_error)?;
     disk.enable_journal();
