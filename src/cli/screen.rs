@@ -23,7 +23,7 @@ use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable;
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::{Speed, parse_speed};
-use raft_play_screen::hosts::event_loop::{ScreenError, ScreenOptions, play};
+use raft_play_screen::hosts::event_loop::{CLOCK, ScreenError, ScreenOptions, play};
 use raft_play_screen::hosts::terminal::{self, Missing, Mouse};
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::Exit;
@@ -293,6 +293,8 @@ fn run_app<M: Inspect + Default>(
         };
         run_repl(&mut app, &repl_options)
     } else {
+        // A line can wait for a long time.
+        app.save_automatically(CLOCK);
         run_startup_lines(&mut app, &plan.do_lines)
             .map_err(|mistake| CliError::Usage(format!("--do {mistake}")))?;
         play(&mut app, &screen_options).map(Exit::code)

@@ -157,6 +157,31 @@ fn other_files_in_a_servers_folder_survive_undo() {
 }
 
 #[test]
+fn work_is_saved_during_a_long_wait_and_the_run_stays_the_same() {
+    /// Each reading takes 5 ms, so a wait with hundreds of events takes seconds.
+    const SLOW_CLOCK: Clock = Clock(|| {
+        static READINGS: AtomicU64 = AtomicU64::new(0);
+        Duration::from_millis(5 * READINGS.fetch_add(1, Ordering::Relaxed))
+    });
+
+    for wait in ["wait 3s", "until time 4 s"] {
+        let play = |clock| {
+            let home = Home::default();
+            let mut user = home.start_user();
+            user.send_command("wait 1s").app.save_automatically(clock);
+            user.send_command("write marker=7").send_command(wait);
+            let trace_hash = user.trace_hash();
+
+            // The program ends without a tick, and without saving on exit.
+            drop(user);
+            (trace_hash, home.any_save_contains("marker=7"))
+        };
+        let (trace_hash, _) = play(Clock::STOPPED);
+        assert_eq!(play(SLOW_CLOCK), (trace_hash, true), "{wait}");
+    }
+}
+
+#[test]
 fn a_series_of_log_edits_makes_one_autosave() {
     let home = Home::default();
     let mut user = home.start_user();

@@ -417,6 +417,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
 
     /// Runs to the end of the current note without animation.
     pub(super) fn skip_to_end_of_note<W: Playable>(&mut self, cx: &mut Workspace<W>) {
+        cx.autosave_before_blocking();
         let is_goal_met = cx.session.finish_goal(self.goal_deadline.unwrap_or_default());
         self.finish_note(cx, is_goal_met);
     }

@@ -413,9 +413,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
         let pending = self.pending_commands();
         let cx = &mut self.app.workspace;
-        let outcome = time::advance_session_with_guide(cx, &mut self.app.navigator.activity, |session| {
-            session.run_wait_command(&wait, None)
-        });
+        let outcome = time::wait_and_autosave(cx, &mut self.app.navigator.activity, &wait, None);
         travel::announce_new_branch(cx);
 
         // Pending commands stay pending at the new position.

@@ -187,7 +187,8 @@ struct EventLoop {
 }
 
 /// The operating system's monotonic clock.
-pub(crate) const CLOCK: Clock = Clock(|| {
+#[doc(hidden)]
+pub const CLOCK: Clock = Clock(|| {
     static START: LazyLock<Instant> = LazyLock::new(Instant::now);
     START.elapsed()
 });

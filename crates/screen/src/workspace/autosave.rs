@@ -135,6 +135,11 @@ impl<W: Playable> Workspace<W> {
         }
     }
 
+    /// Starts the scheduled save early, because the next step can block for seconds.
+    pub(crate) fn autosave_before_blocking(&mut self) {
+        self.autosave_if_due(Duration::MAX);
+    }
+
     /// Starts saving the run as `last`. The autosaver records the result.
     fn start_autosave(&mut self) {
         let started_at = self.autosave.saver.now();

@@ -460,6 +460,7 @@ impl NotePlayback {
     /// Runs to the end of the step that is being played, without animation.
     pub(crate) fn skip_to_end_of_step<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if let Some(playing) = &self.playing_step {
+            cx.autosave_before_blocking();
             let is_goal_met = cx.session.finish_goal(playing.deadline);
             self.finish_step(cx, is_goal_met);
         }

@@ -9,6 +9,7 @@ use raft_simulator::playground::NodeView;
 use super::{refresh, slides};
 use crate::activity::UserActivity;
 use crate::app::handlers::travel;
+use crate::cluster::clock::Clock;
 use crate::cluster::session::{Playable, Session, Ticked, WaitOutcome};
 use crate::cluster::speed::{self, Speed};
 use crate::cluster::story::Step;
@@ -247,9 +248,7 @@ pub(crate) fn run_wait_command<W: Playable>(
     activity.stop_playback();
     let position_before = cx.session.position_and_branch_end();
 
-    let outcome = advance_session_with_guide(cx, activity, |session| {
-        session.run_wait_command(wait, last_leader)
-    });
+    let outcome = wait_and_autosave(cx, activity, wait, last_leader);
     cx.pause();
     cx.view.violation = cx.session.violation();
 
@@ -266,6 +265,31 @@ pub(crate) fn run_wait_command<W: Playable>(
             ));
         }
         WaitOutcome::Unmet(error) => cx.show_error(error.to_string()),
+    }
+}
+
+/// Lets time run as `wait` says. No ticks happen meanwhile, so this also starts the automatic saves
+/// that become due.
+pub(crate) fn wait_and_autosave<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &mut UserActivity,
+    wait: &WaitCommand,
+    last_leader: Option<NodeId>,
+) -> WaitOutcome {
+    let clock = cx.autosave.saver.clock.unwrap_or(Clock::STOPPED);
+    let mut running_wait = cx.session.begin_wait(wait, last_leader);
+    loop {
+        let started_at = clock.now();
+        let outcome = advance_session_with_guide(cx, activity, |session| {
+            session.continue_wait(&mut running_wait, || {
+                clock.since(started_at) >= SAVE_POLL_INTERVAL
+            })
+        });
+        cx.autosave_if_due(clock.since(started_at));
+
+        if let Some(outcome) = outcome {
+            return outcome;
+        }
     }
 }
 

@@ -132,7 +132,8 @@ impl<W: Playable> Session<W> {
         // Run the session itself to that moment, but not beyond the end of a task.
         let mut player =
             CommandPlayer::until_moment(end_time, events).with_time_limit(self.end.unwrap_or(end_time));
-        let stop_reason = self.play_past_secondary_violations(&mut player, |_| true);
+        let mut has_time = self.start_wait_timer();
+        let stop_reason = self.play_past_secondary_violations(&mut player, |_| has_time());
         self.refresh_derived_state();
         if stop_reason == PlayerStopReason::Interrupted {
             WaitOutcome::Stopped

@@ -5,6 +5,7 @@ use std::time::Duration;
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::__private::language::{RehearsalError, WaitCommand, find_awaited_responder};
 use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason, explain_unmet_condition};
+use raft_simulator::playground::Moment;
 
 use super::{Playable, Session};
 
@@ -24,10 +25,21 @@ pub(crate) enum WaitOutcome {
     Unmet(RehearsalError),
 }
 
+/// An `until` or `wait` command that has not ended yet.
+pub(crate) struct RunningWait<'a> {
+    command: &'a WaitCommand,
+    start: Moment,
+    player: CommandPlayer,
+    /// See [`Session::start_wait_timer`].
+    has_time: Box<dyn FnMut() -> bool + 'a>,
+}
+
 impl<W: Playable> Session<W> {
-    /// Lets time run as an `until` or `wait` command says. Stops early at a violation. `leader` is
-    /// the latest leader, which may be down by now.
-    pub(crate) fn run_wait_command(&mut self, wait: &WaitCommand, leader: Option<NodeId>) -> WaitOutcome {
+    /// Begins an `until` or `wait` command. `leader` is the latest leader, which may be down by now.
+    pub(crate) fn begin_wait<'a>(&mut self, wait: &'a WaitCommand, leader: Option<NodeId>) -> RunningWait<'a>
+    where
+        W: 'a,
+    {
         self.go_on();
         self.fork_if_undone();
         self.clear_cursor();
@@ -40,8 +52,25 @@ impl<W: Playable> Session<W> {
         if let Some(limit) = earliest_limit {
             player = player.with_time_limit(limit);
         }
-        let stop_reason =
-            self.run_on_this_thread(|session| session.play_past_secondary_violations(&mut player, |_| true));
+        RunningWait {
+            command: wait,
+            start,
+            player,
+            has_time: Box::new(self.start_wait_timer()),
+        }
+    }
+
+    /// Lets time run until the wait ends, or a violation stops it. Returns `None` if `should_pause`
+    /// returns true before that. The next call then goes on from there.
+    pub(crate) fn continue_wait(
+        &mut self,
+        wait: &mut RunningWait<'_>,
+        should_pause: impl Fn() -> bool,
+    ) -> Option<WaitOutcome> {
+        let RunningWait { player, has_time, .. } = wait;
+        let stop_reason = self.run_on_this_thread(|session| {
+            session.play_past_secondary_violations(player, |_| has_time() && !should_pause())
+        });
 
         // A wait for a time after the end of a task is met at that end.
         let mut has_reached_task_end = false;
@@ -55,18 +84,21 @@ impl<W: Playable> Session<W> {
         self.collect_story_lines();
         self.refresh_derived_state();
 
-        let condition = match wait {
+        let condition = match wait.command {
             WaitCommand::Until(condition) => Some(condition),
             WaitCommand::For(_) | WaitCommand::Events(_) => None,
         };
-        match stop_reason {
+        Some(match stop_reason {
             PlayerStopReason::Violation => WaitOutcome::Violation,
+            PlayerStopReason::Interrupted if !player.is_done() && should_pause() && has_time() => {
+                return None;
+            }
             PlayerStopReason::Interrupted if !player.is_done() => WaitOutcome::Stopped,
             PlayerStopReason::Limit if !has_reached_task_end => {
                 let error = explain_unmet_condition(condition, &self.cluster, self.story.names());
 
                 // Go back, because a minute of heartbeats is of no use to the user.
-                self.go_to_moment(start);
+                self.go_to_moment(wait.start);
                 WaitOutcome::Unmet(error)
             }
             PlayerStopReason::Goal
@@ -76,7 +108,7 @@ impl<W: Playable> Session<W> {
                 self.move_cursor_to_decision_of(condition.and_then(find_awaited_responder));
                 WaitOutcome::Met
             }
-        }
+        })
     }
 
     /// Starts the wall-time limit of a wait. Returns a function that returns false when the wait
@@ -87,18 +119,17 @@ impl<W: Playable> Session<W> {
         move || has_time() && work.goes_on(VirtualTime::default())
     }
 
-    /// Runs the player while `should_continue` returns true, within the wall-time limit of a wait.
-    /// If a rule is off, only the first violation that a client can notice stops it.
+    /// Runs the player while `should_continue` returns true. If a rule is off, only the first
+    /// violation that a client can notice stops it.
     pub(super) fn play_past_secondary_violations(
         &mut self,
         player: &mut CommandPlayer,
         mut should_continue: impl FnMut(&Self) -> bool,
     ) -> PlayerStopReason {
-        let mut has_time = self.start_wait_timer();
         loop {
             let stop_reason = self.play_while(player, |session| {
                 session.collect_story_lines();
-                has_time() && should_continue(session)
+                should_continue(session)
             });
             if stop_reason != PlayerStopReason::Violation {
                 return stop_reason;
