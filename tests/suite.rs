@@ -62,6 +62,8 @@ mod cli {
     #[cfg(feature = "tui")]
     mod omitted_notes;
     #[cfg(feature = "tui")]
+    mod outputs;
+    #[cfg(feature = "tui")]
     mod own_saves;
     #[cfg(all(unix, feature = "tui"))]
     mod pasted_hints;

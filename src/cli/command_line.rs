@@ -199,7 +199,7 @@ impl CommandLine {
     ///
     /// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
     pub fn perform(self) -> Result<ExitCode, CliError> {
-        outputs::validate_output_paths(MachineVtable::key_value(), &self)?;
+        outputs::validate_output_paths(&self)?;
 
         let result = match &self.subcommand {
             Some(subcommand) => subcommand.execute(),

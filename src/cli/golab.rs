@@ -49,7 +49,7 @@ pub(crate) struct BuildArgs {
     folder: PathBuf,
     /// The program to write
     #[arg(long, value_name = "FILE", default_value = "raft-server")]
-    out: PathBuf,
+    pub(super) out: PathBuf,
     #[command(flatten)]
     hints: GoFieldNameHints,
     /// Ignore your Persister: raft-play keeps term, vote and log through a crash

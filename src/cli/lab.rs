@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::PointScore;
+use raft_play_files::__private::{OutputKind, PointScore};
 use raft_play_files::save;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
@@ -585,6 +585,7 @@ impl<'a> ProgramTester<'a> {
         };
 
         fs::create_dir_all(&self.args.out)?;
+        OutputKind::FailureScript.check_replaceable(&failure.script_path)?;
         let script = run
             .script
             .text_up_to(&failure.sentence, SCRIPT_BYTES_MAX)

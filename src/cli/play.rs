@@ -161,7 +161,7 @@ fn dispatch_subcommand<M: Workload>(
 ) -> Result<ExitCode, CliError> {
     reject_unsupported_options(matches)?;
     let line = CommandLine::from_arg_matches(matches).map_err(|error| CliError::Usage(error.to_string()))?;
-    outputs::validate_output_paths(vtable, &line)?;
+    outputs::validate_output_paths(&line)?;
 
     let stdout = io::stdout();
     let stderr = io::stderr();

@@ -73,7 +73,7 @@ pub struct PossibleArgs {
 
 impl PossibleArgs {
     /// Returns the name of the save that the question is about, or `None` if it is about `--logs`.
-    pub(super) fn save_name(&self) -> Option<String> {
+    fn save_name(&self) -> Option<String> {
         if self.is_first_word_a_save() {
             self.words.first().cloned()
         } else {

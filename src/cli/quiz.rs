@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
+use raft_play_files::__private::ExportKind;
 use raft_play_files::__private::{plan_with_latest_generator, usual_count};
 use raft_play_files::quiz::Plan;
 use raft_play_files::save;
@@ -41,7 +42,7 @@ pub struct QuizArgs {
     questions: Option<usize>,
     /// Write the questions to a page for printing, and the answers to a second one
     #[arg(long, value_name = "OUT.html")]
-    pub(super) sheet: Option<PathBuf>,
+    sheet: Option<PathBuf>,
     /// URL of your published copy of raft-play.html, for the links from the answers to their runs
     #[arg(
         long,
@@ -94,6 +95,7 @@ fn write_exam_and_key(
     page_url: &str,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
+    super::outputs::check_file_extension(exam_path, ExportKind::Sheet)?;
     let stem = exam_path.file_stem().unwrap_or_default().to_string_lossy();
     let key_path = exam_path.with_file_name(format!("{stem}-key.html"));
 

@@ -41,10 +41,6 @@ pub(crate) struct WithoutArgs {
 
 /// Shows the counterexample for a rule, on the screen or as text. Without a rule, lists all rules.
 pub(super) fn run_without_command(args: &WithoutArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    if let Some(path) = &args.save {
-        super::outputs::check_file_extension(path, raft_play_files::__private::ExportKind::Text)?;
-    }
-
     let wants_screen = args.format.is_none() && args.save.is_none() && std::io::stdout().is_terminal();
     let stories = match (args.rule, wants_screen) {
         #[cfg(feature = "tui")]

@@ -9,7 +9,7 @@ use raft_play_screen::state::action::{Action, Question};
 use raft_play_screen::state::view::Overlay;
 
 use crate::common::learner::Learner;
-use crate::common::program::{folder_with, piped, run};
+use crate::common::program::{folder_with, piped};
 
 fn text(folder: &Path, name: &str) -> String {
     fs::read_to_string(folder.join(format!("{name}.ron"))).unwrap()
@@ -185,48 +185,17 @@ fn save_header_lists_only_the_last_commands_of_a_long_run() {
     assert_eq!(top.matches("heal").count(), 199);
 }
 
-/// Returns a folder that has the scene `election` in `saves`, as a clone does.
-fn folder_with_scene() -> tempfile::TempDir {
-    folder_with(&[("saves/election.ron", shipped_text("election").unwrap())])
-}
-
 #[test]
-fn saving_over_an_included_scene_suggests_another_name() {
-    let folder = folder_with_scene();
+fn saving_over_an_included_scene_is_refused() {
+    let scene = shipped_text("election").unwrap();
+    let folder = folder_with(&[("saves/election.ron", scene)]);
 
     for name in ["election", "saves/election.ron"] {
         let ran = piped(&folder, &["--repl"], format!("save {name}\n"));
         assert_ne!(ran.code, 0);
-        assert!(ran.error.contains("is an included scene"), "{}", ran.error);
-        assert!(ran.error.contains("`my-election`") && !ran.error.contains("delete"));
+        assert!(ran.error.contains("Choose another name"), "{}", ran.error);
     }
-
-    let drawn = Learner::with_seed(folder.path(), 3)
-        .does("save election")
-        .screen_at_size(120, 40);
-    assert!(
-        drawn.contains("This is an included scene. Try my-election"),
-        "{drawn}"
-    );
-    assert_eq!(
-        text(folder.path(), "saves/election"),
-        shipped_text("election").unwrap()
-    );
-}
-
-#[test]
-fn option_that_replaces_an_included_scene_warns() {
-    for command in ["run --for 0s", "without one-vote-per-term"] {
-        let folder = folder_with_scene();
-        let command = format!("{command} --save saves/election.ron");
-
-        let ran = run(&folder, &command);
-        assert_eq!(ran.code, 0);
-        assert!(ran.error.contains("is an included scene"), "{}", ran.error);
-
-        // The file is now the user's own.
-        assert_eq!(run(&folder, &command).error, "");
-    }
+    assert_eq!(text(folder.path(), "saves/election"), scene);
 }
 
 #[test]
@@ -234,7 +203,7 @@ fn question_about_overwriting_is_visible_in_a_deep_folder() {
     let home = tempfile::tempdir().unwrap();
     let folder = home.path().join("distributed systems".repeat(6));
     fs::create_dir(&folder).unwrap();
-    fs::write(folder.join("mine.ron"), "(nodes: 3)").unwrap();
+    Learner::with_seed(&folder, 1).does("save mine");
 
     let drawn = Learner::with_seed(&folder, 3)
         .does("save mine")

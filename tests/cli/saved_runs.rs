@@ -364,7 +364,7 @@ fn unreadable_files_and_inputs_are_never_replaced() {
         Learner::load(folder.path(), farewell.rsplit(' ').next().unwrap()).trace_hash(),
         screen.trace_hash()
     );
-    assert_eq!(run(&folder, "run --for 0s --save raft-play/last.ron").code, 1);
+    assert_eq!(run(&folder, "run --for 0s --save raft-play/last.ron").code, 2);
 
     // `previous` has moved on in the history, as any earlier work does.
     for name in ["last", "previous-2", "unfinished-two-down-student-1"] {
@@ -384,7 +384,7 @@ fn replaced_file_keeps_its_mode() {
     use std::os::unix::fs::PermissionsExt as _;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("own.ron");
-    fs::write(&path, "(nodes: 3)").unwrap();
+    assert_eq!(run(&folder, "run --for 0s --save own.ron").code, 0);
     fs::set_permissions(&path, fs::Permissions::from_mode(0o640)).unwrap();
     assert_eq!(run(&folder, "run --for 0s --save own.ron").code, 0);
     assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o640);

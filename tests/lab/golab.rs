@@ -116,6 +116,23 @@ fn a_solution_does_not_see_the_secrets_of_the_environment() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
+fn build_replaces_only_its_own_program() {
+    if lacks_go() {
+        return;
+    }
+    let lab = lab(&[]);
+    let other_program = fs::read("/bin/sh").unwrap();
+    fs::write(lab.path().join("mine"), &other_program).unwrap();
+    assert_eq!(run(&lab, "golab build . --out mine").code, 2);
+    assert!(fs::read(lab.path().join("mine")).unwrap() == other_program);
+
+    for _ in 0..2 {
+        assert_eq!(run(&lab, "golab build .").code, 0);
+    }
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
 fn golab_finds_a_rare_fault_and_shows_the_same_run_with_a_new_print() {
     if lacks_go() {
         return;

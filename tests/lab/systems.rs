@@ -37,6 +37,28 @@ fn a_program_inherits_only_the_listed_variables() {
     }
 }
 
+#[test]
+fn lab_replaces_only_its_own_script_of_a_failure() {
+    if lacks_python() {
+        return;
+    }
+    let script = "(commands: [])";
+    let folder = folder_with(&[("raft.py", ""), ("stage-1.ron", script)]);
+    let run_lab = |out| {
+        let arguments = ["lab", "1", "--out", out, "--", python(), "raft.py"];
+        ended(isolated_program().args(arguments), folder.path()).1
+    };
+
+    assert!(run_lab(".").contains("stage-1.ron"));
+    assert_eq!(
+        std::fs::read_to_string(folder.path().join("stage-1.ron")).unwrap(),
+        script
+    );
+    for _ in 0..2 {
+        assert!(run_lab("failures").contains("To see it"));
+    }
+}
+
 fn run_program() -> Command {
     let server = format!("{} {}", python(), Path::new(".").join("raft.py").display());
     let mut command = isolated_program();

@@ -8,6 +8,7 @@ pub use crate::renamed::{AnyRule, lessons};
 pub use crate::save::edit::EditedServer;
 pub use crate::save::export::{ExportKind, WrongExtensionError};
 pub use crate::save::joined::{JoinedCommandPositions, joined_commands_of_pose, with_joined_commands};
+pub use crate::save::output::{OutputKind, is_stream};
 pub use crate::save::overview::description_of;
 pub use crate::save::run::{
     labelled, labels_in, machine_of_run, machine_of_shelf, parse_run, playing, run_with_machine,

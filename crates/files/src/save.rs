@@ -60,6 +60,7 @@ pub(crate) mod locate;
 mod migration;
 mod numbers;
 mod outline;
+pub(crate) mod output;
 pub(crate) mod overview;
 mod parse_file;
 #[doc(hidden)]

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::RuleSet;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::JoinedCommandPositions;
 use raft_play_files::__private::player::{CommandPlayer, PlayerStep, PlayerStopReason};
+use raft_play_files::__private::{JoinedCommandPositions, OutputKind};
 use raft_play_files::save;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
 use raft_play_files::save::share::Begun;
@@ -71,6 +71,9 @@ pub(super) fn report_failure<M: Workload>(
 
     fs::create_dir_all(&args.out)?;
     let files = FuzzFailureFiles::new(vtable, args, options, seed);
+    OutputKind::FailureScript.check_replaceable(&files.script_path)?;
+    OutputKind::Save.check_replaceable(&files.failure_save_path)?;
+    OutputKind::Save.check_replaceable(&files.start_save_path)?;
 
     let started_at = Instant::now();
     let keep_shrinking = || started_at.elapsed() < shrink_time && !aborted.load(Ordering::Relaxed);

@@ -15,12 +15,10 @@ use crate::save::run::machine_of_shelf;
 use crate::save::scalar::neutralised;
 use crate::save::shelf::is_path;
 use crate::save::text::read_text;
-use crate::save::{Shelf, shipped_names, shipped_text};
+use crate::save::{Shelf, shipped_text};
 
 /// The prefix of a built-in task's name in the list of saves.
 pub const TASK_NAME_PREFIX: &str = "task ";
-/// No built-in scene is larger, so a larger file need not be read.
-const SCENE_BYTES_MAX: u64 = 1 << 20;
 
 /// Built-in content that a [`Shelf`] doesn't know.
 #[derive(Debug)]
@@ -43,27 +41,6 @@ pub fn find_included(name: &str) -> Option<Included> {
         return Some(Included::SceneList);
     }
     find_included_lesson_text(name).map(|_| Included::Markdown)
-}
-
-/// Returns the name of the built-in scene whose source is the file at `path`, e.g. `election` for
-/// `saves/election.ron` in a clone. A user's own save with such a name is not a source.
-pub fn find_scene_by_source_file(path: &Path) -> Option<&'static str> {
-    // macOS and Windows ignore the case of file names.
-    let file_stem = path.file_stem()?;
-    let name = shipped_names().find(|name| file_stem.eq_ignore_ascii_case(name))?;
-    let scene_text = shipped_text(name)?;
-
-    // Reading a pipe would block, or take its content away.
-    if !path.is_file() {
-        return None;
-    }
-    let file_text = read_text(path, SCENE_BYTES_MAX).ok()?;
-    file_text.lines().eq(scene_text.lines()).then_some(name)
-}
-
-/// Returns a name for a user's version of a built-in scene, e.g. `my-election`.
-pub fn suggest_name_instead_of_scene(scene_name: &str) -> String {
-    format!("my-{scene_name}")
 }
 
 /// Returns `"task"` or `"lecture"` if a built-in task or lecture has this name.

@@ -80,13 +80,16 @@ struct RowSortKey {
 }
 
 impl MarkingTable {
-    /// Reads the table, or starts an empty one if the file does not exist.
+    /// Reads the table, or starts an empty one if the file is missing or empty.
     pub fn open(path: &Path) -> Result<Self, GradeError> {
         Self::read_or_start_empty(path).map_err(|error| add_path_to_error(path, error))
     }
 
     fn read_or_start_empty(path: &Path) -> Result<Self, MarkingTableError> {
-        let sheet = if path.exists() {
+        let is_empty_file = path
+            .metadata()
+            .is_ok_and(|metadata| metadata.is_file() && metadata.len() == 0);
+        let sheet = if path.exists() && !is_empty_file {
             Spreadsheet::read(path, &COLUMNS)?
         } else {
             Spreadsheet::new(&COLUMNS)

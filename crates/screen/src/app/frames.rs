@@ -32,7 +32,6 @@ impl<W: Playable> App<W> {
             explanation: self.windows.shown_explanation(cx),
             is_unsaved: self.unsaved().is_some(),
             offers_previous_name: self.windows.offers_save_name(overlay),
-            scene_to_overwrite: cx.overlay_details.scene_to_overwrite(overlay),
             resumes_lecture: activity.resumes_lecture(&cx.view, Step::Forward),
             ..FrameInput::from_session_with_preview(&cx.session, &cx.view)
         }

@@ -9,7 +9,6 @@ mod topic;
 use std::time::Duration;
 
 use raft_play_files::__private::language::format_redirected_request;
-use raft_play_files::__private::lookup::suggest_name_instead_of_scene;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::Command;
 
@@ -464,21 +463,13 @@ impl<'a, W: Playable> Repl<'a, W> {
         saving::wait_for_background_save(cx, Duration::MAX);
 
         // The prompt can't show the dialog that asks whether to overwrite, so report an error.
-        let overlay = cx.view.overlay.take();
-        let scene_to_overwrite = cx.overlay_details.scene_to_overwrite(overlay.as_ref());
-        if let Some(Overlay::Save(dialog)) = overlay
+        if let Some(Overlay::Save(dialog)) = cx.view.overlay.take()
             && let Some(path) = dialog.overwrite
         {
             self.refused_save_name = Some(name.to_owned());
-            cx.show_error(match scene_to_overwrite {
-                Some(scene) => format!(
-                    "{path} is an included scene. Choose another name, such as `{}`",
-                    suggest_name_instead_of_scene(scene)
-                ),
-                None => format!(
-                    "{path} exists. Choose another name, or delete it. At a terminal, you can repeat the line"
-                ),
-            });
+            cx.show_error(format!(
+                "{path} exists. Choose another name, or delete it. At a terminal, you can repeat the line"
+            ));
         }
 
         let error_toast = cx.view.toast.take_if(|toast| toast.is_error);

@@ -56,12 +56,7 @@ pub fn draw(
         Overlay::Save(dialog) if frame.offers_previous_name => {
             return prompt::draw_save_prompt_with_previous_name(dialog, theme, prompt_area, buffer);
         }
-        Overlay::Save(dialog) => {
-            return match frame.scene_to_overwrite {
-                Some(scene) => prompt::draw_save_prompt_for_scene(dialog, scene, theme, prompt_area, buffer),
-                None => prompt::draw_save_prompt(dialog, theme, prompt_area, buffer),
-            };
-        }
+        Overlay::Save(dialog) => return prompt::draw_save_prompt(dialog, theme, prompt_area, buffer),
 
         // These have none.
         Overlay::Partition(draft) => prompt::draw_partition_prompt(draft, names, theme, prompt_area, buffer),

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::lookup::suggest_name_instead_of_scene;
 use raft_server::machine::plain;
 use raft_simulator::__private::explain::format_server_list;
 use raft_simulator::__private::{MachineVtable, ServerName, ServerNames};
@@ -151,23 +150,6 @@ pub fn draw_save_prompt(
     } else {
         draw_hint_row("a name, or a path", "Enter · Esc", theme, area, buffer);
     }
-
-    draw_input_line(SAVE_LABEL, &dialog.name, theme, area, buffer)
-}
-
-/// Like [`draw_save_prompt`], if the existing file is the source of an included scene.
-pub(super) fn draw_save_prompt_for_scene(
-    dialog: &SaveDialog,
-    scene_name: &str,
-    theme: &Theme,
-    area: Rect,
-    buffer: &mut Buffer,
-) -> Option<Position> {
-    draw_background(theme, area, buffer);
-
-    let other_name = suggest_name_instead_of_scene(scene_name);
-    let warning = format!(" This is an included scene. Try {other_name} · Enter overwrites it ");
-    draw_warning_row(&warning, theme, area, buffer);
 
     draw_input_line(SAVE_LABEL, &dialog.name, theme, area, buffer)
 }

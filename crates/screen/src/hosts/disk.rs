@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use crossbeam_channel::RecvTimeoutError;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::machine_of_shelf;
 use raft_play_files::__private::slides::{
     LECTURE_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, has_markdown_extension, is_lesson,
     parse_path_within_folder,
 };
+use raft_play_files::__private::{OutputKind, machine_of_shelf};
 use raft_play_files::digest::digest;
 use raft_play_files::homework::{SUBMISSION_BYTES_MAX, TaskText};
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
@@ -123,6 +123,8 @@ impl Store for Shelf {
         // Check this first. Otherwise the user would wait for a long run to be serialized before
         // being asked whether to replace the file.
         if overwrite == Overwrite::No && path.is_file() {
+            // Don't ask about a file that can't be replaced anyway.
+            OutputKind::Save.check_replaceable(&path).map_err(to_refusal)?;
             return Err(Refusal::Exists(path));
         }
 

@@ -43,8 +43,6 @@ pub(crate) struct FrameInput<'a> {
     pub(crate) is_unsaved: bool,
     /// True if the prompt for a save shows the earlier name, which typing replaces.
     pub(crate) offers_previous_name: bool,
-    /// The included scene whose file the prompt for a save asks to overwrite.
-    pub(crate) scene_to_overwrite: Option<&'static str>,
     /// True if `PgDn` returns to an interrupted lecture.
     pub(crate) resumes_lecture: bool,
 }
@@ -114,7 +112,6 @@ impl<'a> FrameInput<'a> {
             explanation: None,
             is_unsaved: false,
             offers_previous_name: false,
-            scene_to_overwrite: None,
             resumes_lecture: false,
         }
     }

@@ -6,7 +6,7 @@
 //! A save is more than a cluster. Before saving, the application attaches the commands so far to the
 //! cluster, as its [`Past`]. It passes the state of the screen as a [`Pose`].
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::types::VirtualTime;
@@ -95,11 +95,6 @@ pub(crate) trait SaveFiles<W> {
         name: &str,
         overwrite: Overwrite,
     ) -> Result<PathBuf, FileError>;
-
-    /// Returns the name of the included scene whose source is the file at `path`.
-    fn find_scene_by_source_file(&self, _path: &Path) -> Option<&'static str> {
-        None
-    }
 
     /// If `name` opens a save of the user, returns its name and the hash of its current state.
     fn find_user_save(&self, _name: &str) -> Option<UserNamedSave> {

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::ExportKind;
 use raft_play_files::__private::slides::PictureError;
+use raft_play_files::__private::{ExportKind, OutputKind};
 use raft_play_files::homework::TaskText;
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::save;
@@ -199,4 +199,12 @@ pub(super) fn write_new_export(
     kind.check(&path)?;
 
     Ok(store.write(&path, text, Overwrite::No)?)
+}
+
+/// Checks that an output may replace the file at `path`. A store without a shelf has no files on a disk.
+pub(super) fn check_replaceable(store: &impl Store, path: &Path, kind: OutputKind) -> Result<(), FileError> {
+    if store.__private_shelf().is_some() {
+        kind.check_replaceable(path)?;
+    }
+    Ok(())
 }

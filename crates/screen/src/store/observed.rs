@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use raft_play_files::__private::ExportKind;
+use raft_play_files::__private::{ExportKind, OutputKind};
 use raft_play_files::recording::Recorder;
 use raft_play_files::save::Fingerprint;
 use raft_play_files::save::past::Pose;
@@ -40,6 +40,7 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedDesk<S> {
         overwrite: Overwrite,
     ) -> Result<PathBuf, FileError> {
         let path = self.store.path(name, "ron");
+        OutputKind::Recording.check_replaceable(&path)?;
         if overwrite == Overwrite::No && path.exists() {
             return Err(FileError::Exists(path));
         }

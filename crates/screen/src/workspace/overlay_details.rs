@@ -14,8 +14,6 @@ pub(crate) struct OverlayDetails {
     pub(crate) position_when_asked: Option<(BranchId, Moment, Moment)>,
     /// The steps of Figure 2 that go with the latest [`Overlay::Because`].
     pub(crate) arrival: Option<MessageArrivalPreview>,
-    /// The included scene whose source is the file that [`Overlay::Save`] asks to overwrite.
-    pub(crate) scene_to_overwrite: Option<&'static str>,
 }
 
 impl OverlayDetails {
@@ -23,14 +21,6 @@ impl OverlayDetails {
     pub(crate) fn arrival_preview(&self, overlay: Option<&Overlay>) -> Option<&MessageArrivalPreview> {
         match overlay {
             Some(Overlay::Because(_)) => self.arrival.as_ref(),
-            _ => None,
-        }
-    }
-
-    /// Returns the included scene whose file the open save dialog asks to overwrite.
-    pub(crate) fn scene_to_overwrite(&self, overlay: Option<&Overlay>) -> Option<&'static str> {
-        match overlay {
-            Some(Overlay::Save(dialog)) if dialog.overwrite.is_some() => self.scene_to_overwrite,
             _ => None,
         }
     }

@@ -1,10 +1,11 @@
 //! Writes saves atomically, and only if they can be loaded again.
 
-use std::fs;
-use std::io::{self, ErrorKind};
+use std::fs::File;
+use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use super::Shelf;
+use crate::save::output::{OutputKind, is_stream};
 use crate::save::place::{RealFolder, put};
 use crate::save::{BYTES_MAX, Save, SaveError, SavedRun, render_for_machine, text_of};
 
@@ -18,24 +19,15 @@ pub enum Overwrite {
 }
 
 impl Shelf {
-    /// Writes a save with its past. Replaces only a file that is empty, or a save that can be read.
+    /// Writes a save with its past. Replaces only a file that is empty, or a save that raft-play wrote.
     ///
     /// # Errors
     ///
     /// The same as [`write()`].
     pub fn write_run(&self, path: &Path, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
-        let would_replace_content = overwrite == Overwrite::Replace
-            && fs::symlink_metadata(path).is_ok_and(|metadata| metadata.is_file() && metadata.len() > 0);
-        if would_replace_content && let Err(error) = self.read_run(path) {
-            let reason = format!(
-                "it would replace a file that can't be read as a save. Choose another name ({error})"
-            );
-            return Err(SaveError::Write {
-                path: path.to_owned(),
-                source: io::Error::other(reason),
-            });
+        if overwrite == Overwrite::Replace {
+            OutputKind::Save.check_replaceable(path)?;
         }
-
         write_text(path, &self.render_run(run)?, overwrite)
     }
 
@@ -60,7 +52,7 @@ impl Shelf {
 }
 
 /// Writes a save atomically, and returns its absolute path. A symbolic link with this name is
-/// replaced, not followed.
+/// replaced, not followed. A device or a pipe is written to.
 ///
 /// # Errors
 ///
@@ -91,6 +83,14 @@ pub fn write_text(path: &Path, text: &str, overwrite: Overwrite) -> Result<PathB
 }
 
 fn write_atomically(path: &Path, text: &str, overwrite: Overwrite) -> io::Result<()> {
+    // Renaming would replace the device or the pipe by a regular file.
+    if is_stream(path) {
+        return File::options()
+            .append(true)
+            .open(path)?
+            .write_all(text.as_bytes());
+    }
+
     let folder = path.parent().ok_or(ErrorKind::InvalidInput)?;
     let name = path.file_name().ok_or(ErrorKind::InvalidInput)?;
     put(&mut RealFolder::at(folder), name, text, overwrite)

@@ -165,7 +165,6 @@ pub(crate) fn report_save<W: Playable>(
 
 /// Opens the save dialog to ask whether the save may replace the file at `path`.
 fn ask_to_overwrite<W: Playable>(cx: &mut Workspace<W>, name: &str, path: &Path) {
-    cx.overlay_details.scene_to_overwrite = cx.files.get().find_scene_by_source_file(path);
     cx.view.overlay = Some(Overlay::Save(SaveDialog {
         name: name.to_owned().into(),
         overwrite: Some(path.display().to_string()),

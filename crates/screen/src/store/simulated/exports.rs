@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::slides::ExportedLecture;
-use raft_play_files::__private::{ExportKind, SharedMaterial, encode_for_students};
+use raft_play_files::__private::{ExportKind, OutputKind, SharedMaterial, encode_for_students};
 use raft_play_files::homework::Solution;
 use raft_play_files::lecture::SpeakerNotes;
 use raft_play_files::save::past::Pose;
@@ -22,7 +22,7 @@ use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};
 use crate::store::error::{FileError, UnsupportedError};
 use crate::store::files::{ExportFiles, OpenedCluster, RunToReplay, Screenshot};
-use crate::store::host::{Overwrite, write_new_export};
+use crate::store::host::{Overwrite, check_replaceable, write_new_export};
 
 impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
     fn share_run(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Option<String> {
@@ -96,6 +96,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         if let Some(stored_script) = self.store.script(&path)
             && homework.has_same_task_and_student(&stored_script)
         {
+            check_replaceable(&self.store, &path, OutputKind::Solution)?;
             homework.refuse_smaller_solution_once(&stored_script, &solution)?;
             overwrite = Overwrite::Yes;
         }
@@ -118,6 +119,10 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         overwrite: Overwrite,
     ) -> Result<PathBuf, FileError> {
         let path = self.store.path(name, "md");
+        // The user is asked only about the lecture, and not about the save next to it.
+        if let Some((save_name, _)) = &exported.start_save {
+            check_replaceable(&self.store, &path.with_file_name(save_name), OutputKind::Save)?;
+        }
         let written_path = self.store.write(&path, &exported.text, overwrite)?;
 
         // If the lecture starts from a save, that save must be next to it.

@@ -1,7 +1,7 @@
 //! How a [`Desk`] lists, opens and saves clusters.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::identify_story_rule;
@@ -172,12 +172,6 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         let mut run = self.build_saved_run(world)?;
         run.pose = pose;
         Ok(self.store.save_run(name, &run, overwrite)?)
-    }
-
-    fn find_scene_by_source_file(&self, path: &Path) -> Option<&'static str> {
-        // A store without a shelf has no files on a disk.
-        self.store.__private_shelf()?;
-        lookup::find_scene_by_source_file(path)
     }
 
     fn find_user_save(&self, name: &str) -> Option<UserNamedSave> {
