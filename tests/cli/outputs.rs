@@ -252,3 +252,19 @@ fn answers_option_keeps_other_tables_and_accepts_an_empty_file() {
     assert_eq!(read(&folder, "grades.csv"), grades);
     assert_ne!(run(&folder, "grade two-down ada.ron --answers empty.csv").code, 2);
 }
+
+#[test]
+fn slides_replace_and_delete_only_earlier_slides() {
+    let folder = folder_with(&[("one.md", "A"), ("two.md", "A\n\nB"), ("slide-002.svg", DRAWING)]);
+    for _ in 0..2 {
+        assert_eq!(run(&folder, "check one.md --slides .").code, 0);
+    }
+
+    let refused = run(&folder, "check two.md --slides .");
+    assert!(
+        refused.code == 2 && refused.error.contains("slide-002.svg"),
+        "{}",
+        refused.error
+    );
+    assert_eq!(read(&folder, "slide-002.svg"), DRAWING);
+}

@@ -3,6 +3,7 @@
 use std::io::Write;
 use std::path::Path;
 
+use raft_play_files::__private::OutputKind;
 use raft_play_files::__private::slides::{
     ClusterVisibility, CompiledLecture, LECTURE_BYTES_MAX, SlideAddress,
 };
@@ -22,7 +23,7 @@ const EXCERPT_WIDTH: u16 = 44;
 const PAGE_FILE: &str = "index.html";
 /// File name of the Markdown source.
 const SOURCE_FILE: &str = "lecture.md";
-/// The last line of the page. It tells a later export that it may replace the files.
+/// The last line of the page. [`OutputKind::SlidesPage`] recognises the page by it.
 const EXPORT_MARKER: &str = "<!-- Written by raft-play check, which replaces this file. -->";
 
 /// Prints a row for each slide, with the state of the cluster beside the text, so that the author
@@ -174,23 +175,19 @@ impl<'a> SlideExport<'a> {
     }
 }
 
-/// Writes the page and the SVG files. They replace an earlier export, but never the user's page.
+/// Writes the page and the SVG files. They replace an earlier export, but never the user's files.
 fn write_page_and_pictures(handout: &LectureHandout, folder: &Path) -> Result<(), CliError> {
     let page_path = folder.join(PAGE_FILE);
     let picture_path = |number: usize| folder.join(format!("slide-{number:03}.svg"));
+    let picture_count = handout.pictures().len();
     let write_error = |source| SaveError::Write {
         path: folder.to_owned(),
         source,
     };
 
-    let has_earlier_export =
-        std::fs::read_to_string(&page_path).is_ok_and(|page| page.contains(EXPORT_MARKER));
-    if !has_earlier_export && (page_path.exists() || picture_path(1).exists()) {
-        let problem = format!(
-            "{} has other files with these names. Choose an empty folder",
-            folder.display()
-        );
-        return Err(CliError::Usage(problem));
+    OutputKind::SlidesPage.check_replaceable(&page_path)?;
+    for number in 1..=picture_count {
+        OutputKind::Slide.check_replaceable(&picture_path(number))?;
     }
 
     std::fs::create_dir_all(folder).map_err(write_error)?;
@@ -200,13 +197,12 @@ fn write_page_and_pictures(handout: &LectureHandout, folder: &Path) -> Result<()
         write_text(&picture_path(number), svg, Overwrite::Replace)?;
     }
 
-    // The earlier export may have had more slides.
-    if has_earlier_export {
-        let first_unused_number = handout.pictures().len() + 1;
-        let stale_pictures = (first_unused_number..)
-            .map(picture_path)
-            .take_while(|path| path.exists());
-        for path in stale_pictures {
+    // An earlier export may have had more slides, such as one that is hidden now.
+    let later_pictures = (picture_count + 1..)
+        .map(picture_path)
+        .take_while(|path| path.is_file());
+    for path in later_pictures {
+        if OutputKind::Slide.check_replaceable(&path).is_ok() {
             std::fs::remove_file(path).map_err(write_error)?;
         }
     }

@@ -33,6 +33,10 @@ pub enum OutputKind {
     Animation,
     /// `check-history --picture`.
     Counterexample,
+    /// The printable page of `check --slides`.
+    SlidesPage,
+    /// A slide of `check --slides`.
+    Slide,
     /// `experiment --svg`.
     Plot,
     /// `experiment --csv`.
@@ -111,6 +115,16 @@ impl OutputKind {
                 "a picture of a history",
                 &[
                     "<svg *\n<rect *\n<g font-family=\"'DejaVu Sans Mono', *\" font-size=\"12\" fill=\"#222222\">\n",
+                ],
+            ),
+            Self::SlidesPage => (
+                "a page of slides",
+                &["<!doctype html>…<!-- Written by raft-play check, which replaces this file. -->"],
+            ),
+            Self::Slide => (
+                "a slide",
+                &[
+                    "<svg * height=\"504\">\n<rect *\n<g font-family=\"'DejaVu Sans Mono', *\" font-size=\"15\">\n",
                 ],
             ),
             Self::Plot => (
