@@ -12,6 +12,7 @@ use raft_play_files::save::{Overwrite, SaveError, Shelf, write_text};
 use raft_play_screen::__private::{LectureHandout, blank_desk, handout};
 use raft_play_screen::draw::text::{fit, width};
 use raft_play_screen::state::opening::Opening;
+use raft_simulator::__private::phrases::format_count;
 use raft_simulator::playground::HostKind;
 
 use crate::cli::start::{RunStartSpec, RunSubject};
@@ -136,12 +137,8 @@ impl<'a> SlideExport<'a> {
             .map_err(|error| CliError::Usage(error.to_string()))?;
 
         write_page_and_pictures(&handout, folder)?;
-        let picture_count = handout.pictures().len();
-        writeln!(
-            out,
-            "{picture_count} pictures and {PAGE_FILE} are in {}.",
-            folder.display()
-        )?;
+        let pictures = format_count(handout.pictures().len(), "picture", "pictures");
+        writeln!(out, "{pictures} and {PAGE_FILE} are in {}.", folder.display())?;
         if handout.describes_pictures {
             writeln!(
                 out,
@@ -185,9 +182,10 @@ fn write_page_and_pictures(handout: &LectureHandout, folder: &Path) -> Result<()
         source,
     };
 
-    OutputKind::SlidesPage.check_replaceable(&page_path)?;
-    for number in 1..=picture_count {
-        OutputKind::Slide.check_replaceable(&picture_path(number))?;
+    let pictures = (1..=picture_count).map(|number| (OutputKind::Slide, picture_path(number)));
+    for (kind, path) in pictures.chain([(OutputKind::SlidesPage, page_path.clone())]) {
+        kind.check_replaceable(&path)
+            .map_err(|error| CliError::Usage(error.to_string()))?;
     }
 
     std::fs::create_dir_all(folder).map_err(write_error)?;
