@@ -165,13 +165,13 @@ fn a_pipe_is_written_to_and_stays_a_pipe() {
     let status = std::process::Command::new("mkfifo").arg(&pipe).status();
     assert!(status.unwrap().success());
 
-    let reader = std::thread::spawn({
+    let reader = std::thread::Builder::new().name("reader".to_owned()).spawn({
         let pipe = pipe.clone();
         || fs::read_to_string(pipe).unwrap()
     });
     assert_eq!(run(&folder, "run --for 0s --save pipe").code, 0);
     assert!(pipe.metadata().unwrap().file_type().is_fifo());
-    assert!(reader.join().unwrap().contains("nodes:"));
+    assert!(reader.unwrap().join().unwrap().contains("nodes:"));
 }
 
 #[test]

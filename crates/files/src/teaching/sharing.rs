@@ -20,7 +20,7 @@ pub enum SharedMaterial<'a> {
     /// A state with its past.
     Run(Box<SavedRun>),
     /// A start with its commands.
-    Commands(Shared),
+    Commands(Box<Shared>),
 }
 
 /// Returns the share code of `material`, without what only a teacher may see.

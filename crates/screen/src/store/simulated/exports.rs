@@ -44,7 +44,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         let past = run.past?;
         let script = past.script().reaching(Fingerprint::of(&world.snapshot()));
         let begun = past.start?;
-        encode_for_students(SharedMaterial::Commands(Shared { begun, script })).ok()
+        encode_for_students(SharedMaterial::Commands(Box::new(Shared { begun, script }))).ok()
     }
 
     fn share_commands(&mut self, recording: Recording<'_>) -> Result<String, FileError> {
@@ -65,7 +65,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
             begun: self.begun.clone(),
             script: recording_to_script(recording),
         };
-        Ok(encode_for_students(SharedMaterial::Commands(shared))?)
+        Ok(encode_for_students(SharedMaterial::Commands(Box::new(shared)))?)
     }
 
     fn share_state(&mut self, world: &mut NarratedWorld<M>) -> Result<String, FileError> {
@@ -238,5 +238,5 @@ fn encode_save_as_share_code(save: Save) -> Result<String, FileError> {
         begun: Begun::Save(Box::new(save)),
         script: Script::default(),
     };
-    Ok(encode_for_students(SharedMaterial::Commands(shared))?)
+    Ok(encode_for_students(SharedMaterial::Commands(Box::new(shared)))?)
 }

@@ -211,7 +211,7 @@ impl<'a> Redaction<'a> {
                     self.replace(range.start + number.start..range.start + number.end, "1");
                 }
                 Event::TaskListMarker(_) if self.is_private[range.start] => {
-                    self.replace(range.clone(), "[ ]")
+                    self.replace(range.clone(), "[ ]");
                 }
                 Event::Start(_) if depth == 0 && is_command_block(event) => {
                     self.is_private[range.clone()].fill(false);
