@@ -77,6 +77,10 @@ const PRIVATE_BLOCKS: &[&str] = &[
     "```{python}\n#| echo: false\nsecret\n```",
     "```{r, include=FALSE}\nsecret\n```",
     "<script>secret</script>",
+    "\\pnote{secret}",
+    "<RenderWhen context=\"presenter\">secret</RenderWhen>",
+    "## Shown {data-notes=\"secret\"}",
+    "## secret {.hidden}\n\n::: {.callout-note}\n## secret\nsecret\n:::\n\nsecret\n\n## Shown",
     "<style>\n/* secret */\n</style>",
 ];
 
@@ -123,13 +127,13 @@ const DIALECTS: [Dialect; 7] = [
     dialect(
         "---\nmarp: true\n# secret\n---\n",
         "---\n",
-        "<!--\n_class: hidden\n-->\n",
+        "<!--\n_class: [lead, hidden]\n-->\n",
         "",
     ),
     dialect(
         "---\ntheme: seriph\ninfo: |\n  secret\n---\n",
         "---\n",
-        "hide: true\ntitle: secret\n---\n",
+        "# secret\nhide: \"true\"\ntitle: secret\n---\n",
         "",
     ),
     dialect(
@@ -258,6 +262,24 @@ fn front_matter_hides_the_first_slide_and_its_title() {
     let text = "---\ntheme: seriph\ndisabled: true\n---\n\n# secret\n\n---\n\nlast\n";
     assert_secrets_stay_private(text);
     assert_eq!(list_slides(&compile_shared_lesson(text)), ["2 last"]);
+}
+
+#[test]
+fn slidev_hides_a_slide_with_a_block_of_yaml() {
+    assert_secrets_stay_private("first\n\n---\n\n```yaml\nlayout: secret\nhide: true\n```\n\nsecret\n");
+}
+
+#[test]
+fn quarto_shows_executable_code_only_with_echo() {
+    let blocks = "```{python}\nsecret\n```\n\n```{python}\n#| echo: true\none\n```\n\n```python\ntwo\n```";
+    for settings in ["format: revealjs", "execute:\n  echo: false"] {
+        let text = format!("---\n{settings}\n---\nfirst\n\n{blocks}\n");
+        assert_secrets_stay_private(&text);
+        assert_eq!(
+            list_slides(&compile_shared_lesson(&text)).last().unwrap(),
+            "1 first\n#| echo: true\none\ntwo"
+        );
+    }
 }
 
 #[test]

@@ -53,6 +53,11 @@ impl<'a> PandocAttributes<'a> {
         }
     }
 
+    /// True if the attributes give speaker notes to reveal.js.
+    pub(super) fn has_speaker_notes(&self) -> bool {
+        self.settings.iter().any(|(name, _)| *name == "data-notes")
+    }
+
     /// Evaluates conditions such as `when-format="pdf"` for slides, without a profile or metadata.
     fn meets_conditions(&self) -> bool {
         self.settings.iter().all(|(name, value)| {

@@ -14,7 +14,7 @@ use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
 use super::PARSER_OPTIONS;
 use super::divs::SpeakerNoteDivs;
-use super::hidden::{HiddenKind, HiddenText, SlideBounds};
+use super::hidden::{HiddenKind, HiddenText, HidingRules};
 use super::html::{has_reveal_attributes, is_in_word_list};
 use super::lost_text::find_front_matter_remarks;
 use super::marks::find_unsupported_marks;
@@ -194,9 +194,10 @@ impl<'a> SlideDeck<'a> {
 
     /// Finds the hidden text of each section. Slidev's settings can hide the slide below them.
     fn find_hidden_text(&mut self, front_matter: &FrontMatter<'_>) {
-        let bounds = SlideBounds {
+        let rules = HidingRules {
             is_deck: self.has_slides,
             slide_level: find_quarto_slide_level(front_matter).unwrap_or(0),
+            hides_code: front_matter.hides_code(),
         };
 
         let mut is_slide_hidden = has_hiding_setting(front_matter.text);
@@ -205,7 +206,7 @@ impl<'a> SlideDeck<'a> {
             if self.is_settings_section(section) {
                 is_slide_hidden = has_hiding_setting(&section.text);
             } else {
-                self.sections[index].hidden_text = HiddenText::find(&section.text, bounds, is_slide_hidden);
+                self.sections[index].hidden_text = HiddenText::find(&section.text, rules, is_slide_hidden);
                 is_slide_hidden = false;
             }
         }
@@ -337,6 +338,11 @@ impl DeckSection<'_> {
         // Settings begin directly below their rule.
         if self.is_notes || self.text.starts_with(char::is_whitespace) {
             return false;
+        }
+
+        // Comments and lists must not keep a slide from being hidden.
+        if has_hiding_setting(&self.text) && !self.text.contains("\n\n") {
+            return true;
         }
 
         let mut has_slidev_setting = false;

@@ -6,16 +6,18 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
+use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Tag};
 
+use super::MarkdownEvent;
 use super::attributes::PandocAttributes;
+use super::divs::SpeakerNoteDivs;
 use super::html::{
     HtmlTag, HtmlTagEffect, extract_comment_text, find_closed_tags, find_markup, has_reveal_attributes,
     is_slide_hiding_comment,
 };
 use super::reader::is_command_block;
 use super::settings::is_hiding_setting;
-use super::{MarkdownEvent, PARSER_OPTIONS};
+use super::source::MarkdownSource;
 
 /// Pairs of marks that hide the text between them: those of LaTeX, and comments that the Markdown
 /// parser leaves as text, because they begin in a paragraph and have an empty line.
@@ -24,6 +26,8 @@ const HIDING_PAIRS: [(&str, &str); 3] = [
     ("\\begin{comment}", "\\end{comment}"),
     ("<!--", "-->"),
 ];
+/// The commands for speaker notes in Beamer and pdfpc.
+const NOTE_COMMANDS: [&str; 3] = ["\\note", "\\pnote", "\\pdfpcnote"];
 /// Options, without spaces, that hide a block of code in Quarto or R Markdown.
 const HIDING_OPTIONS: [&str; 4] = ["echo:false", "echo=f", "include:false", "include=f"];
 
@@ -55,13 +59,15 @@ pub(super) struct HiddenText {
     pub(super) remarks: Vec<(usize, String)>,
 }
 
-/// How the headings of a lecture delimit its slides.
+/// What a section inherits from its lecture.
 #[derive(Clone, Copy)]
-pub(super) struct SlideBounds {
+pub(super) struct HidingRules {
     /// True if a section is one slide. Otherwise, each heading begins one.
     pub(super) is_deck: bool,
     /// Headings up to this level end a hidden slide, whatever the level of its own heading is.
     pub(super) slide_level: usize,
+    /// True if executable code is hidden unless it has `echo: true`.
+    pub(super) hides_code: bool,
 }
 
 /// A hidden element. Spans can be nested.
@@ -76,7 +82,7 @@ struct HiddenSpan {
 /// Collects the hidden elements of one section.
 struct SpanFinder<'a> {
     text: &'a str,
-    bounds: SlideBounds,
+    rules: HidingRules,
     events: Vec<MarkdownEvent<'a>>,
     /// The tags and comments.
     markup: Vec<Range<usize>>,
@@ -88,8 +94,8 @@ struct SpanFinder<'a> {
 
 impl HiddenText {
     /// Scans the text of a section. `is_slide_hidden` is true if settings above it hide its first slide.
-    pub(super) fn find(text: &str, bounds: SlideBounds, is_slide_hidden: bool) -> Self {
-        let mut finder = SpanFinder::new(text, bounds);
+    pub(super) fn find(text: &str, rules: HidingRules, is_slide_hidden: bool) -> Self {
+        let mut finder = SpanFinder::new(text, rules);
         if is_slide_hidden {
             finder.conceal(finder.slide_around(0), Vec::new());
         }
@@ -98,7 +104,9 @@ impl HiddenText {
         finder.find_hidden_elements();
         finder.find_hidden_code();
         finder.find_hiding_attributes();
-        finder.find_beamer_notes();
+        for command in NOTE_COMMANDS {
+            finder.find_beamer_notes(command);
+        }
         for (opening, closing) in HIDING_PAIRS {
             finder.find_text_between(opening, closing);
         }
@@ -166,15 +174,21 @@ impl HiddenText {
 }
 
 impl<'a> SpanFinder<'a> {
-    fn new(text: &'a str, bounds: SlideBounds) -> Self {
-        let events: Vec<_> = Parser::new_ext(text, PARSER_OPTIONS).into_offset_iter().collect();
-        let markup = find_markup(text, &events);
+    fn new(text: &'a str, rules: HidingRules) -> Self {
+        let source = MarkdownSource::new(text, 1);
+        let divs = SpeakerNoteDivs::scan(&source, &mut Vec::new());
+        let markup = find_markup(text, &source.events);
 
         let mut is_literal = vec![false; text.len()];
         let mut headings = Vec::new();
-        for (event, range) in &events {
+        for (event, range) in &source.events {
             match event {
-                Event::Start(Tag::Heading { level, .. }) => headings.push((*level as usize, range.clone())),
+                Event::Start(Tag::Heading { level, .. }) => {
+                    // The title of a callout or a tab is below all other headings.
+                    let is_in_div = divs.is_in_any_div(source.line_number_at(range.start));
+                    let extra_levels = if is_in_div { HeadingLevel::H6 as usize } else { 0 };
+                    headings.push((*level as usize + extra_levels, range.clone()));
+                }
                 Event::Start(Tag::CodeBlock(_))
                 | Event::Code(_)
                 | Event::InlineMath(_)
@@ -188,8 +202,8 @@ impl<'a> SpanFinder<'a> {
 
         Self {
             text,
-            bounds,
-            events,
+            rules,
+            events: source.events,
             markup,
             is_literal,
             headings,
@@ -220,7 +234,7 @@ impl<'a> SpanFinder<'a> {
 
     /// Returns the range of the slide that contains `offset`.
     fn slide_around(&self, offset: usize) -> Range<usize> {
-        if self.bounds.is_deck {
+        if self.rules.is_deck {
             return 0..self.text.len();
         }
         let (earlier, later) = self.headings.split_at(self.count_headings_up_to(offset));
@@ -249,13 +263,24 @@ impl<'a> SpanFinder<'a> {
         })
     }
 
-    /// Finds `exclude: true` among the settings of remark.js, which are the first lines of a slide.
+    /// Finds a hiding setting in the first lines of a slide. remark.js has its settings there, and
+    /// Slidev can have them there in a block of YAML.
     fn find_excluded_slide(&mut self) {
-        let mut offset = self.text.len() - self.text.trim_start().len();
-        for line in self.text.trim_start().split_inclusive('\n') {
+        const YAML_FENCE: &str = "```yaml\n";
+
+        let start = self.text.len() - self.text.trim_start().len();
+        let mut offset = start;
+        let mut marks = Vec::new();
+        if self.text[start..].starts_with(YAML_FENCE) {
+            offset += YAML_FENCE.len();
+            marks.push((start..offset, YAML_FENCE));
+        }
+
+        for line in self.text[offset..].split_inclusive('\n') {
             if is_hiding_setting(line) {
-                let mark = offset..offset + line.trim_end().len();
-                return self.conceal(self.slide_around(offset), vec![(mark, "exclude: true")]);
+                marks.push((offset..offset + line.trim_end().len(), "exclude: true"));
+                let slide = self.slide_around(start);
+                return self.conceal(slide.start..slide.end.max(offset + line.len()), marks);
             }
 
             let is_setting = line.split_once(':').is_some_and(|(name, _)| !name.contains(' '));
@@ -327,7 +352,7 @@ impl<'a> SpanFinder<'a> {
         for (event, range) in &self.events {
             if let Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) = event
                 && !is_command_block(event)
-                && is_code_hidden(info, &self.text[range.clone()])
+                && is_code_hidden(info, &self.text[range.clone()], self.rules.hides_code)
             {
                 // The mark is the rest of the line after the opening fence.
                 let after_fence = self.text[range.clone()].trim_start_matches([' ', '`', '~']);
@@ -357,11 +382,16 @@ impl<'a> SpanFinder<'a> {
             if self.is_literal[start] || !rest.starts_with('}') {
                 continue;
             }
-            if !PandocAttributes::parse(attributes).is_hiding() {
+
+            let mark = start..text.len() - rest.len() + 1;
+            let attributes = PandocAttributes::parse(attributes);
+            if !attributes.is_hiding() {
+                if attributes.has_speaker_notes() {
+                    self.conceal(mark.clone(), vec![(mark, "{data-notes=}")]);
+                }
                 continue;
             }
 
-            let mark = start..text.len() - rest.len() + 1;
             let hidden_range = match starts_by_end.get(&start) {
                 Some(element_start) => Some(*element_start..mark.end),
                 None => self.find_slide_of_heading(mark.end),
@@ -410,16 +440,16 @@ impl<'a> SpanFinder<'a> {
             return None;
         }
 
-        let deepest_ending_level = self.bounds.slide_level.max(*level);
+        let deepest_ending_level = self.rules.slide_level.max(*level);
         let next_slide = later.iter().find(|(level, _)| *level <= deepest_ending_level);
         Some(heading.start..next_slide.map_or(self.text.len(), |(_, heading)| heading.start))
     }
 
     /// Finds Beamer's `\note{…}`, also with options: `\note<2>[item]{…}`.
-    fn find_beamer_notes(&mut self) {
+    fn find_beamer_notes(&mut self, command: &str) {
         let mut offset = 0;
-        while let Some(start) = self.find_mark("\\note", offset) {
-            offset = start + "\\note".len();
+        while let Some(start) = self.find_mark(command, offset) {
+            offset = start + command.len();
             let mut rest = &self.text[offset..];
             while let Some(after_option) = skip_latex_option(rest) {
                 rest = after_option;
@@ -492,14 +522,21 @@ fn map_tags_to_element_ends(tags: &[(Range<usize>, HtmlTag)]) -> BTreeMap<usize,
 
 /// True if a code block has an option such as `{r echo=FALSE}`, `{.hidden}` or `#| echo: false`, or
 /// if it passes speaker notes to LaTeX or HTML, as `{=latex}` can.
-fn is_code_hidden(info: &str, source: &str) -> bool {
+fn is_code_hidden(info: &str, source: &str, is_hidden_by_default: bool) -> bool {
+    const DIAGRAM_ENGINES: [&str; 2] = ["{mermaid", "{dot"];
+
     let option_lines = source
         .lines()
         .filter(|line| line.starts_with("#|") || line.starts_with("//|"));
-    let has_hiding_option = option_lines.chain([info]).any(|line| {
-        let options: String = line.to_ascii_lowercase().split_whitespace().collect();
-        HIDING_OPTIONS.iter().any(|option| options.contains(option))
-    });
+    let options = option_lines.chain([info]).flat_map(str::split_whitespace);
+    let options = options.collect::<String>().to_ascii_lowercase();
+
+    let is_executable = info
+        .strip_prefix('{')
+        .is_some_and(|engine| engine.starts_with(char::is_alphabetic))
+        && !DIAGRAM_ENGINES.iter().any(|engine| info.starts_with(engine));
+    let has_hiding_option = HIDING_OPTIONS.iter().any(|option| options.contains(option))
+        || (is_executable && is_hidden_by_default && !options.contains("echo"));
 
     let attributes = info.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
     let has_hiding_attribute = attributes.is_some_and(|text| PandocAttributes::parse(text).is_hiding());

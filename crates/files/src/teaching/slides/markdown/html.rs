@@ -144,7 +144,8 @@ impl HtmlTag {
             "class" => has_hiding_class(value.split_whitespace()),
             "style" => has_hiding_style(value),
             "visibility" | "data-visibility" => value.eq_ignore_ascii_case("hidden"),
-            "v-if" | "v-show" => value == "false",
+            "v-if" | "v-show" => value == "false" || value == "$nav.isPresenter",
+            "context" => self.name == "renderwhen" && value == "presenter",
             _ => false,
         })
     }
@@ -219,7 +220,8 @@ pub(super) fn is_slide_hiding_comment(comment: &str) -> bool {
     let mut classes = comment
         .lines()
         .filter_map(|line| line.trim().strip_prefix("_class:"));
-    comment == "skip_slide" || classes.any(|classes| has_hiding_class(classes.split_whitespace()))
+    comment == "skip_slide"
+        || classes.any(|classes| has_hiding_class(classes.split([' ', ',', '[', ']', '"', '\''])))
 }
 
 /// True if `html` has a comment that gives attributes to a slide or an element in reveal.js.

@@ -95,7 +95,7 @@ pub(super) fn find_slidev_settings_remarks(
     let mut first_doubtful_line = None;
     for (line, line_number) in section.text.lines().zip(section.first_line..) {
         // An indented line belongs to the setting above it.
-        if line.trim().is_empty() || line.starts_with(' ') || is_hiding_setting(line) {
+        if line.trim().is_empty() || line.starts_with([' ', '#']) || is_hiding_setting(line) {
             continue;
         }
         let (name, value) = line.split_once(':').unwrap_or((line, ""));

@@ -238,16 +238,14 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
 
     /// Adds a remark that a quotation is a speaker note, although its author may expect to see it.
     fn report_hidden_quotation(&mut self, range: &Range<usize>) {
-        const SHOWN_BY_OLD_RELEASE: &str = "The text after `>` is a speaker note, but raft-play 0.1.6 showed it to the audience. \
-            To show it, remove the `>`. To hide it in 0.1.6 too, write it as <!-- a comment -->";
-        const SHOWN_BY_OTHER_TOOL: &str = "The text after `>` is a speaker note here, so the audience does not see it. \
+        const REMARK: &str = "The text after `>` is a speaker note here, so the audience does not see it. \
             To show it, remove the `>`";
 
         let line = self.line_number_at(range.start);
         let remark = if self.deck.tool_shows_note_lines {
-            AuthorFinding::unshown_content(line, SHOWN_BY_OTHER_TOOL)
+            AuthorFinding::unshown_content(line, REMARK)
         } else {
-            AuthorFinding::remark(line, SHOWN_BY_OLD_RELEASE)
+            AuthorFinding::remark(line, REMARK)
         };
         self.quotation_remarks.push(remark);
     }

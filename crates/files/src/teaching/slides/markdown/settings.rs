@@ -28,7 +28,7 @@ const HIDING_SETTINGS: &str = "disabled:true exclude:true hidden:true hide:true"
 const DETAIL_SETTINGS: &str = "sub_title event location date author authors";
 /// The other settings in front matter whose values change the slides.
 const EFFECTIVE_SETTINGS: &str =
-    "end_slide_shorthand format headingDivider marp options output theme title type";
+    "end_slide_shorthand execute format headingDivider marp options output theme title type";
 
 /// The settings between two `---` at the very top of a lecture.
 #[derive(Default)]
@@ -99,6 +99,15 @@ impl<'a> FrontMatter<'a> {
         false
     }
 
+    /// True if Quarto leaves out the source of executable code, as it does by default in reveal.js.
+    pub(super) fn hides_code(&self) -> bool {
+        let mut settings = self.text.lines().map(|line| strip_comment(line).trim());
+        match settings.find_map(|setting| setting.strip_prefix("echo:")) {
+            Some(value) => value.trim() == "false",
+            None => self.text.contains("format:") && self.text.contains("revealjs"),
+        }
+    }
+
     /// Returns a remark for each setting, such as `footer`, whose content the slides don't show.
     pub(super) fn find_unshown_settings(&self) -> Vec<AuthorFinding> {
         let mut findings = Vec::new();
@@ -146,16 +155,16 @@ pub(super) fn is_hiding_setting(line: &str) -> bool {
         .to_ascii_lowercase()
         .split_whitespace()
         .collect();
-    is_in_word_list(&setting, HIDING_SETTINGS)
+    is_in_word_list(&setting.replace(['"', '\''], ""), HIDING_SETTINGS)
 }
 
-/// True if Slidev's settings hide the slide below them.
+/// True if Slidev's settings hide the slide below them. remark.js's `exclude` is on the slide itself.
 pub(super) fn has_hiding_setting(settings: &str) -> bool {
     // An indented line belongs to the setting above it.
-    let mut top_level_lines = settings
+    let is_for_slidev = |line: &str| !line.starts_with(char::is_whitespace) && !line.starts_with("exclude");
+    settings
         .lines()
-        .filter(|line| !line.starts_with(char::is_whitespace));
-    top_level_lines.any(is_hiding_setting)
+        .any(|line| is_for_slidev(line) && is_hiding_setting(line))
 }
 
 /// Returns a line of settings without its comment. `"a # b"` in quotes and `Lecture #3` have none.
