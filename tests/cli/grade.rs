@@ -174,10 +174,15 @@ fn handout_has_no_answers_and_its_solutions_count_for_the_named_student() {
     );
     let given = TaskText::of(handout, "handout.ron").task(Some("Zoë")).unwrap();
     assert!(given.questions[0].check("Bern").is_err() && given.questions[1].check("many").is_err());
+
+    // Only the teacher's task has the values of a placeholder that is an answer.
+    assert_eq!(given.variant.fill("{n}"), "{n}");
+    let original = TaskText::of(task.to_owned(), "t.ron").task(Some("Zoë")).unwrap();
+    let right_number = original.variant.fill("{n}");
     let solution = Script {
         student: Some("Zoë".to_owned()),
         start: Some(given.start_hash()),
-        answers: vec!["B)".to_owned(), given.variant.fill("{n}")],
+        answers: vec!["B)".to_owned(), right_number],
         until: Some(raft_play::types::VirtualTime::from_nanos(1_000_000_000)),
         ..Script::default()
     };

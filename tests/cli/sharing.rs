@@ -13,11 +13,11 @@ use crate::common::program::{folder_with, piped, run};
 const TASK: &str = r#"// secret
 (
     title: "Exam", /* secret */
-    variants: {"n": ["2", "3"]},
+    variants: {"n": ["2", "3"], "word": ["secret"]},
     notes: [(text: "Who leads?", answer: "secret", lecture: (say: ["secret"]))],
     start: (nodes: 3, notes: [(text: "Start", answer: "secret")]),
     goals: ["S{n} is down"],
-    questions: [(text: "Which word?", right: "secret")],
+    questions: [(text: "Which word?", right: "{word}")],
 )"#;
 
 const SCENE: &str = r#"// secret
@@ -104,10 +104,10 @@ fn code_of_a_task_with_answers_is_its_handout() {
     let saved_attempt = std::fs::read_to_string(folder.path().join("attempt.ron")).unwrap();
     assert!(saved_attempt.contains("right:"), "a save stays whole");
 
-    let work = "student ada\ncrash 2\ncrash 3\nanswer 1 secret\nscript ada.ron\n";
-    let ran = piped(&folder, &["--share", &code, "--repl"], work);
+    let work = "crash 2\ncrash 3\nanswer 1 secret\nscript ada.ron\n";
+    let ran = piped(&folder, &["--share", &code, "--student", "ada", "--repl"], work);
     assert_eq!(ran.code, 0, "{}{}", ran.out, ran.error);
-    let grade = run(&folder, "grade exam.ron ada.ron");
+    let grade = run(&folder, "grade exam.ron ada.ron --student ada");
     assert!(
         grade.out.contains("points: 2 of 2"),
         "{}{}",
@@ -120,7 +120,13 @@ fn code_of_a_task_with_answers_is_its_handout() {
 fn handout_leaves_out_the_task_and_the_commands_in_a_saved_start() {
     let second_task = r#"(title: "Second", start: "first.ron", goals: ["S3 is down"])"#;
     let folder = folder_with(&[
-        ("exam.ron", &*TASK.replace("{n}", "2").replace("variants:", "//")),
+        (
+            "exam.ron",
+            &*TASK
+                .replace("{n}", "2")
+                .replace("{word}", "secret")
+                .replace("variants:", "//"),
+        ),
         ("second.ron", second_task),
     ]);
     piped(
@@ -185,6 +191,20 @@ fn code_of_a_lecture_has_only_its_slides() {
     );
     assert!(ran.out.contains("S2 leads."), "{}{}", ran.out, ran.error);
     assert_eq!(ran.status()["leader"], 2);
+}
+
+#[test]
+fn file_with_the_code_of_a_lecture_opens_the_shared_slide() {
+    let folder = folder_with(&[("week.md", LECTURE)]);
+    piped(
+        &folder,
+        &["--lecture", "week.md", "--from", "3.1", "--repl"],
+        "share code.txt\n",
+    );
+
+    let ran = piped(&folder, &["code.txt", "--repl"], "");
+    assert!(ran.out.contains("S2 leads."), "{}{}", ran.out, ran.error);
+    assert_eq!(run(&folder, "run code.txt").code, 0);
 }
 
 #[test]

@@ -64,12 +64,31 @@ pub(super) fn strip_answers_and_comments(task_text: &str, variant: &Variant) -> 
         }
     }
 
-    // A task is invalid unless its text contains all of its placeholders.
+    // The values of a placeholder that only the answers use are answers too.
     let mut handout = handout.trim_start().to_owned();
-    while let Some(placeholder) = variant.find_unused_placeholder(&handout) {
-        handout.extend(["// ", placeholder, "\n"]);
+    for name in variant.values_by_name().keys() {
+        if !handout.contains(&format!("{{{name}}}")) {
+            handout = strip_placeholder_values(&handout, name);
+        }
     }
     handout
+}
+
+/// Removes an entry such as `"n": ["1", "2"],` from the `variants` in a task's text.
+fn strip_placeholder_values(task_text: &str, name: &str) -> String {
+    let mut offset = 0;
+    for token in split_into_tokens(task_text) {
+        if let Some(values) = strip_field_name(token, &task_text[offset..])
+            && token.ends_with(['"', '#'])
+            && unquote(token) == name
+            && values.starts_with('[')
+        {
+            let (_, rest) = split_first_value(values);
+            return [&task_text[..offset], rest.strip_prefix(',').unwrap_or(rest)].concat();
+        }
+        offset += token.len();
+    }
+    task_text.to_owned()
 }
 
 /// Replaces each comment, and the spaces before it, with a line break.

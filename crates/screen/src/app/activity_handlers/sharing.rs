@@ -36,7 +36,7 @@ pub(crate) fn export_share_code<W: Playable>(
     };
 
     match file {
-        Some(file) => write_share_code(cx, &code, file),
+        Some(file) => write_share_code(cx, activity, &code, file),
         None if cx.view.host == Host::Page => share_code_on_page(cx, code),
         None => share_code_in_terminal(cx, activity, code),
     }
@@ -90,8 +90,17 @@ fn encode_run_for_sharing<W: Playable>(cx: &mut Workspace<W>) -> Result<String, 
     code.map_err(|error| error.describe_with_hint(cx.toast_state.command_prefix()))
 }
 
-fn write_share_code<W: Playable>(cx: &mut Workspace<W>, code: &ShareCode, file: &str) {
-    let write_result = cx.files.get_mut().write_text(file, &format!("{}\n", code.text));
+fn write_share_code<W: Playable>(
+    cx: &mut Workspace<W>,
+    activity: &UserActivity,
+    code: &ShareCode,
+    file: &str,
+) {
+    let line = match slide_to_share(cx, activity) {
+        Some(address) => format!("{}&from={address}\n", code.text),
+        None => format!("{}\n", code.text),
+    };
+    let write_result = cx.files.get_mut().write_text(file, &line);
 
     let message_prefix = match code.caveat {
         Some(caveat) => format!("{caveat} The share code is in"),
@@ -113,8 +122,8 @@ fn share_code_on_page<W: Playable>(cx: &mut Workspace<W>, code: ShareCode) {
 /// Copies the code to the clipboard, or prints it at the prompt, and says how to open it.
 fn share_code_in_terminal<W: Playable>(cx: &mut Workspace<W>, activity: &UserActivity, code: ShareCode) {
     let from_flag = match slide_to_share(cx, activity) {
-        Some(address) if address != SlideAddress::FIRST => format!(" --from {address}"),
-        Some(_) | None => String::new(),
+        Some(address) => format!(" --from {address}"),
+        None => String::new(),
     };
     let caveat = code.caveat.unwrap_or_default();
     if cx.toast_state.is_at_prompt {
@@ -131,12 +140,12 @@ fn share_code_in_terminal<W: Playable>(cx: &mut Workspace<W>, activity: &UserAct
     cx.host_output.share_code = Some(code.text);
 }
 
-/// Returns the slide at which a shared lecture should open, or `None` if no Markdown is shared.
+/// Returns the slide at which a shared lecture should open. `None` for its first slide, or if no
+/// Markdown is shared.
 fn slide_to_share<W: Playable>(cx: &Workspace<W>, activity: &UserActivity) -> Option<SlideAddress> {
-    match activity.unchanged_markdown_lecture(&cx.session) {
-        Some(_) => activity.ongoing_lecture().map(LectureActivity::slide_address),
-        None => None,
-    }
+    activity.unchanged_markdown_lecture(&cx.session)?;
+    let address = activity.ongoing_lecture().map(LectureActivity::slide_address);
+    address.filter(|address| *address != SlideAddress::FIRST)
 }
 
 /// Returns the share code of a lecture, or a message that says why it can't be shared.

@@ -207,6 +207,11 @@ impl Homework {
         }
     }
 
+    /// True if the solution has no student, no command and no answer.
+    pub(super) fn is_blank(&self) -> bool {
+        self.student().is_none() && self.run.commands.is_empty() && !self.has_answers()
+    }
+
     pub(crate) fn has_answers(&self) -> bool {
         self.answers.iter().any(|answer| !answer.is_empty())
     }

@@ -92,6 +92,10 @@ impl<S: Store> Desk<S> {
         let (run, homework) = continued(run).map_err(FileError::Invalid)?;
 
         let mut opened = if let Some(homework) = homework {
+            // A shared handout is for any student, like the task's file.
+            if self.student.is_some() && homework.is_blank() {
+                return self.open_task_text(homework.text);
+            }
             self.open_homework(run.save, homework)?
         } else {
             let headless = format!("{} run {}", self.machine_vtable().program, quote_typed_path(name));
