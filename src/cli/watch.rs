@@ -126,7 +126,15 @@ fn create_recorder(path: &Path) -> Result<Recorder<File>, CliError> {
         CliError::Usage(format!("{}: {reason}", path.display()))
     };
 
-    let file = File::create_new(path).map_err(to_usage_error)?;
+    // A recording has the values that clients have written, which the cluster's token protects.
+    let mut options = File::options();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let file = options
+        .write(true)
+        .create_new(true)
+        .open(path)
+        .map_err(to_usage_error)?;
     Recorder::new(file).map_err(to_usage_error)
 }
 

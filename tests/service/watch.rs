@@ -22,6 +22,11 @@ fn the_screen_shows_what_real_servers_do() {
     let mut person = Person::starts(&["watch", url, "--record", recording]);
     person.resizes(140, 40);
     person.sees("LIVE").sees("★ leader").sees("S3");
+    let permissions = std::fs::metadata(recording).unwrap().permissions();
+    assert_eq!(
+        std::os::unix::fs::PermissionsExt::mode(&permissions) & 0o777,
+        0o600
+    );
 
     // A client writes, and then the user.
     assert_eq!(patiently("PUT", &format!("{url}/kv/colour"), &[], "blue").0, 201);
