@@ -11,9 +11,9 @@ use super::SaveError;
 
 /// Number of bytes in which a header is searched. That of a Go program lies behind its code.
 const SEARCHED_BYTES_MAX: u64 = 16 << 20;
-/// In a header, this stands for any text within a line.
+/// In a header, this matches any text within a line.
 const ANY_TEXT: char = '*';
-/// In a header, this stands for any text, which can have several lines.
+/// In a header, this matches any text, which can have several lines.
 const ANY_LINES: char = '…';
 
 /// A kind of file that an option or a typed command writes again when it is repeated.

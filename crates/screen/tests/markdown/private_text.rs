@@ -1,4 +1,4 @@
-//! What an author has hidden is on no slide and in no share code, and all slides keep their numbers.
+//! Hidden text is on no slide and in no share code, and all slides keep their numbers.
 
 use raft_play_files::__private::slides::{
     CompiledLecture, INCLUDED_MARKDOWN_LECTURES, TextBlock, TextSpan, unpack_lesson,

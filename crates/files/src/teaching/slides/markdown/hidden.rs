@@ -59,7 +59,7 @@ pub(super) struct HiddenText {
     pub(super) remarks: Vec<(usize, String)>,
 }
 
-/// What a section inherits from its lecture.
+/// The settings of a lecture that decide how much a mark hides.
 #[derive(Clone, Copy)]
 pub(super) struct HidingRules {
     /// True if a section is one slide. Otherwise, each heading begins one.
