@@ -44,7 +44,7 @@ const SECRET_BLOCKS: &[&str] = &[
     "```raft\nheal\n```",
 ];
 
-/// The ways to hide text within a slide. `BLOCKS` stands for some secret blocks.
+/// The ways to hide text within a slide. The tests replace `BLOCKS` with secret blocks.
 const PRIVATE_BLOCKS: &[&str] = &[
     "<!-- secret -->",
     "<!-- A secret\n\nsecret -->",

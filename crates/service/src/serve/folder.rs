@@ -63,7 +63,7 @@ pub(super) fn delete_data(data_folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns a file in a data folder that the server has not created, if there is one.
+/// Returns the first file in a data folder that the server has not created.
 pub(super) fn find_user_file(data_folder: &Path) -> Option<PathBuf> {
     let mut entries = fs::read_dir(data_folder).ok()?.flatten();
     Some(entries.find(|entry| !is_server_data(entry))?.path())
