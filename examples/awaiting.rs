@@ -5,12 +5,14 @@
 
 use std::cell::RefCell;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 
 use bytes::Bytes;
 use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotTask, Snapshots, StateMachine};
-use raft_server::{Cluster, Server, SessionClient, types::LogIndex};
+use raft_server::types::LogIndex;
+use raft_server::{Cluster, Server, SessionClient};
 
 struct Counter(Arc<AtomicU64>, Snapshots);
 

@@ -15,7 +15,7 @@ pub(crate) mod fuzz;
 mod golab;
 pub(crate) mod grade;
 mod help;
-pub(crate) mod hints;
+pub mod hints;
 pub(crate) mod lab;
 #[cfg(feature = "tui")]
 pub(crate) mod learn;
@@ -24,7 +24,7 @@ pub(crate) mod notes;
 mod outputs;
 pub(crate) mod pages;
 #[cfg(feature = "tui")]
-pub(crate) mod play;
+pub mod play;
 pub(crate) mod possible;
 mod progress;
 pub(crate) mod quiz;
@@ -37,7 +37,7 @@ mod screen_args;
 #[cfg(feature = "serve")]
 pub(crate) mod serve;
 pub(crate) mod start;
-pub(crate) mod synonyms;
+pub mod synonyms;
 mod values;
 #[cfg(all(feature = "serve", feature = "tui"))]
 pub(crate) mod watch;
@@ -70,8 +70,6 @@ pub use self::values::{Expectation, Seeds};
 pub use self::web::WebArgs;
 
 pub use crate::error::CliError;
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::released::cli::{Cli, Task, perform};
 
 use raft_simulator::playground::HostKind;
 
@@ -165,7 +163,7 @@ fn run_screen_or_prompt<M>(
 
 #[cfg(not(feature = "tui"))]
 fn open_configured_shelf(
-    _: &raft_simulator::__private::MachineVtable,
+    _: &raft_simulator::playground::MachineVtable,
     _: &ScreenArgs,
 ) -> Result<raft_play_files::save::Shelf, CliError> {
     Err(CliError::NoScreen)
@@ -198,7 +196,7 @@ mod tests {
 
     #[test]
     fn grade_help_lists_all_shipped_tasks() {
-        for name in raft_play_files::homework::shipped_names() {
+        for name in raft_play_files::teaching::homework::shipped_names() {
             assert!(grade::EXAMPLES.contains(name), "{name}");
         }
     }

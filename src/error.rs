@@ -9,16 +9,16 @@ use raft_play_bench::bench::BenchError;
 use raft_play_files::recording::RecordingError;
 use raft_play_files::save::script::ScriptError;
 use raft_play_files::save::{DocumentError, SaveError};
-use raft_play_grading::__private::grade::GradeError;
-use raft_play_labs::__private::golab::GoLabError;
-use raft_play_labs::__private::programs::ProgramSpawnError;
+use raft_play_grading::grade::GradeError;
+use raft_play_labs::golab::GoLabError;
+use raft_play_labs::programs::observed::ProgramSpawnError;
 use raft_play_labs::replay::ReplayError;
 #[cfg(feature = "serve")]
-use raft_play_service::__private::serve;
+use raft_play_service::serve;
 #[cfg(feature = "serve")]
-use raft_play_service::__private::serve::ServeError;
+use raft_play_service::serve::ServeError;
 #[cfg(feature = "serve")]
-use raft_play_service::__private::serve::SetupError;
+use raft_play_service::serve::SetupError;
 use raft_simulator::playground::{CommandError, DataDirError, ImageError, WorldError};
 
 use crate::experiment::RunError;

@@ -15,7 +15,7 @@
 //!     measure: Time(until: "a leader"),
 //! )
 //! # "#, "doc")?;
-//! # Ok::<(), raft_play::save::DocumentError>(())
+//! # Ok::<(), raft_play_files::save::DocumentError>(())
 //! ```
 //!
 //! - `start` is a save, or the name of one that is part of the program.
@@ -42,14 +42,15 @@ pub use self::trial::{Sample, TrialError};
 
 use std::time::Duration;
 
-use raft_consensus::__private::{AnyRule, with_plain_figure_2};
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::StartStateLabels;
-use raft_play_files::__private::language::{Rehearsal, StoredCommand, TimedStoredCommand};
-use raft_play_files::__private::typed::warn_about_missing_votes;
+use raft_consensus::{AnyRule, with_plain_figure_2};
 use raft_play_files::digest::number_below;
+use raft_play_files::language::{StoredCommand, TimedStoredCommand};
 use raft_play_files::lesson::Condition;
+use raft_play_files::rehearsal::Rehearsal;
+use raft_play_files::save::start_labels::StartStateLabels;
 use raft_play_files::save::{Save, SaveError, Template};
+use raft_play_files::teaching::possible::votes::warn_about_missing_votes;
 use raft_simulator::playground::TimedCommand;
 use serde::Deserialize;
 

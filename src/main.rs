@@ -8,10 +8,11 @@ use std::process::ExitCode;
 use clap::builder::PossibleValue;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, CommandFactory as _, FromArgMatches as _};
-use linearizability::nearest::nearest;
-use raft_play::__private::{corrected, parse_args_with_synonyms};
+use raft_play::cli::hints::corrected;
+use raft_play::cli::synonyms::parse_args_with_synonyms;
 use raft_play::cli::{CliError, CommandLine};
 use raft_play_files::save::SaveError;
+use raft_play_syntax::nearest::nearest;
 
 #[cfg(feature = "mimalloc")]
 #[global_allocator]

@@ -4,7 +4,7 @@ use std::path::Path;
 
 /// Quotes a name or path if necessary, so that the user can copy it into a shell as one argument.
 pub(crate) fn quote_for_shell(path: impl AsRef<Path>) -> String {
-    raft_play_system::__private::quote_for_shell(&path.as_ref().to_string_lossy())
+    raft_play_syntax::shell::quote_for_shell(&path.as_ref().to_string_lossy())
 }
 
 /// Like [`quote_for_shell`], for typed logs. Ordinary logs get double quotes, as in the manual.

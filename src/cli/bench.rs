@@ -6,9 +6,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
-use raft_play_bench::__private::IS_OPTIMISED;
 use raft_play_bench::bench;
-use raft_play_bench::bench::{Client, SnapshotWork, Storage, Wire, Workload};
+use raft_play_bench::bench::{Client, IS_OPTIMISED, SnapshotWork, Storage, Wire, Workload};
 
 use super::{print_warning, values};
 use crate::error::CliError;

@@ -7,25 +7,25 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_play_files::__private::language::describe_ambiguous_claims;
-use raft_play_files::__private::lookup::find_ambiguous_scene_files;
-use raft_play_files::__private::slides::{
+use raft_play_files::language::describe_ambiguous_claims;
+use raft_play_files::lesson::Step;
+use raft_play_files::save;
+use raft_play_files::save::run::{labelled, labels_in};
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::start_labels::StartStateLabels;
+use raft_play_files::save::text::read_text;
+use raft_play_files::save::{BYTES_MAX, Past, SavedRun, Shelf, Template};
+use raft_play_files::teaching::lecture::Lecture;
+use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
+use raft_play_files::teaching::possible::votes::warn_about_missing_votes;
+use raft_play_files::teaching::slides::{
     AuthorFinding, FirstSlideMoment, SlideContentProblem, export_run_as_lesson, find_notes_without_slides,
     find_scene_nodes_line, find_scene_note_line, has_exportable_bookmarks, rehearse_scene_for_findings,
     rehearse_script_for_findings,
 };
-use raft_play_files::__private::typed::warn_about_missing_votes;
-use raft_play_files::__private::{StartStateLabels, labelled, labels_in};
-use raft_play_files::lecture::Lecture;
-use raft_play_files::lesson::Step;
-use raft_play_files::save;
-use raft_play_files::save::scalar::neutralised;
-use raft_play_files::save::text::read_text;
-use raft_play_files::save::{BYTES_MAX, Past, SavedRun, Shelf, Template};
-use raft_play_screen::__private::lesson;
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::__private::phrases::format_count;
+use raft_simulator::explain::phrases::format_count;
+use raft_simulator::playground::MachineVtable;
 
 use super::start::{
     self, OpenArgs, PreparedCluster, RuleArgs, RunStartSpec, RunSubject, ScriptCommands, ScriptForm,
@@ -163,7 +163,7 @@ fn read_scene_text(shelf: &Shelf, name: &str) -> String {
 
 /// Checks a lecture, which is either one Markdown file or a list of scenes.
 fn check_lecture(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<DocumentFindings>, CliError> {
-    if let Some(markdown) = lesson::text_of(shelf, name) {
+    if let Some(markdown) = raft_play_screen::store::markdown::text_of(shelf, name) {
         let markdown = markdown.map_err(CliError::Usage)?;
         return Ok(vec![check_markdown_lecture(shelf, name, &markdown, out)?]);
     }
@@ -188,13 +188,13 @@ fn check_markdown_lecture(
     markdown: &str,
     out: &mut impl Write,
 ) -> Result<DocumentFindings, CliError> {
-    let lecture = lesson::read_file(shelf, name, markdown);
+    let lecture = raft_play_screen::store::markdown::read_file(shelf, name, markdown);
     let has_mistake = lecture.mistakes().next().is_some();
     if !has_mistake {
         slides::print_slide_list(&lecture, out)?;
     }
 
-    let mut findings = lesson::find_overflowing_slides(&lecture);
+    let mut findings = raft_play_screen::store::markdown::find_overflowing_slides(&lecture);
     findings.extend(lecture.findings);
     findings.sort_by_key(|finding| finding.line);
     Ok(DocumentFindings {
@@ -242,7 +242,7 @@ fn check_saved_scene(
     for (note_index, step) in run.save.notes.iter().enumerate() {
         if let Some(overflow) = collect_audience_texts(step)
             .into_iter()
-            .find_map(lesson::describe_note_overflow)
+            .find_map(raft_play_screen::store::markdown::describe_note_overflow)
         {
             let line = find_scene_note_line(&file_text, note_index);
             findings.push(AuthorFinding::mistake(line, overflow));
@@ -256,11 +256,12 @@ fn check_saved_scene(
 fn find_overlong_bookmarks(run: &SavedRun, past: &Past, name: &str) -> Result<Vec<AuthorFinding>, CliError> {
     let exported_lecture = export_run_as_lesson(past, labels_in(run), name, FirstSlideMoment::Start)
         .map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
-    let lecture = lesson::compile_exported_lecture(&exported_lecture, name).map_err(CliError::Usage)?;
+    let lecture = raft_play_screen::store::markdown::compile_exported_lecture(&exported_lecture, name)
+        .map_err(CliError::Usage)?;
 
     // The line numbers of the generated lecture mean nothing in the scene's file.
     let first_line = 1;
-    let findings = lesson::find_overflowing_slides(&lecture)
+    let findings = raft_play_screen::store::markdown::find_overflowing_slides(&lecture)
         .into_iter()
         .map(|overflow| {
             let text = format!("a bookmark: {}", overflow.text);
@@ -335,7 +336,10 @@ fn check_script_file(
             rehearse_script_for_findings(rehearsal, &script_file.orders)
         }
         ScriptForm::Plain(script) => {
-            lesson::with_compile_host(shelf, &name, |host| script.play(rehearsal, host)).findings
+            raft_play_screen::store::markdown::with_compile_host(shelf, &name, |host| {
+                script.play(rehearsal, host)
+            })
+            .findings
         }
         ScriptForm::Exact(_) => unreachable!("a lecture and a share code take no script"),
     };

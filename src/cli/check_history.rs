@@ -10,8 +10,8 @@ use linearizability::{
 use raft_play_files::save;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::{Overwrite, TextError};
-use raft_play_labs::__private::output;
-use raft_simulator::__private::phrases::format_count;
+use raft_play_labs::output;
+use raft_simulator::explain::phrases::format_count;
 
 use super::progress::run_showing_elapsed_time;
 use crate::error::CliError;

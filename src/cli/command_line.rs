@@ -13,7 +13,7 @@ use raft_play_files::save::place::UNSYNCED;
 use raft_play_files::save::text::STDIN;
 use raft_play_system::shell::with_python;
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::MachineVtable;
+use raft_simulator::playground::MachineVtable;
 
 #[cfg(not(all(feature = "serve", feature = "web")))]
 use super::IgnoredArgs;
@@ -183,16 +183,6 @@ pub(crate) enum Subcommand {
 }
 
 impl CommandLine {
-    /// Creates a command line without `FILE`, and with the defaults of `AddedScreenArgs`.
-    pub(crate) fn new(subcommand: Option<Subcommand>, screen: ScreenArgs) -> Self {
-        Self {
-            file: FileArg::default(),
-            added: AddedScreenArgs::default(),
-            subcommand,
-            screen,
-        }
-    }
-
     /// Executes the command line and returns the exit code.
     ///
     /// # Errors

@@ -15,13 +15,13 @@ use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 use etcetera::BaseStrategy;
-use linearizability::syntax::Problem;
-use raft_play_files::__private::RonFileKind;
 use raft_play_files::save;
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::text::read_text;
+use raft_play_files::save::wrong_kind::RonFileKind;
 use raft_play_screen::cluster::speed::parse_speed;
 use raft_play_screen::input::keymap::{self, Key, UserKeys, UserLine};
+use raft_play_syntax::Problem;
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 

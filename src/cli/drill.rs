@@ -4,8 +4,8 @@
 use std::io::Write;
 use std::process::ExitCode;
 
-use raft_play_files::__private::drill::DrillCase;
-use raft_play_files::quiz::Plan;
+use raft_play_files::teaching::drill::case::DrillCase;
+use raft_play_files::teaching::quiz::Plan;
 use serde_json::json;
 
 use super::Format;
@@ -87,7 +87,7 @@ pub(super) fn run_drill_command(args: &DrillArgs, out: &mut impl Write) -> Resul
 
 #[cfg(feature = "tui")]
 fn open_drill_screen(args: &DrillArgs) -> Result<ExitCode, CliError> {
-    use raft_play_files::__private::{plan_with_latest_generator, to_drill_plan, usual_count};
+    use raft_play_files::teaching::quiz::plan::{plan_with_latest_generator, to_drill_plan, usual_count};
     use raft_play_screen::state::opening::Opening;
 
     let seed = args

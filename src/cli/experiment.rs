@@ -9,8 +9,8 @@ use std::sync::{Arc, PoisonError};
 use std::thread;
 
 use clap::Args;
-use raft_play_files::__private::labelled;
 use raft_play_files::save;
+use raft_play_files::save::run::labelled;
 use raft_play_files::save::{Overwrite, SavedRun};
 use raft_play_labs::programs::interrupt_on_signals;
 use serde::{Serialize, Serializer};

@@ -14,18 +14,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use raft_consensus::__private::AnyRule;
-use raft_consensus::{Rule, RuleSet};
-use raft_play_labs::__private::programs::{
-    check_no_spawn_error, is_for_labrpc, raise_file_limit_and_fit_clusters,
-};
+use raft_consensus::{AnyRule, Rule, RuleSet};
+use raft_play_labs::programs::observed::{check_no_spawn_error, is_for_labrpc};
+use raft_play_labs::programs::open_files::raise_file_limit_and_fit_clusters;
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
-use raft_simulator::__private::phrases::format_count;
-use raft_simulator::__private::{MachineVtable, StateMachineCheckCounts, examined_in};
-use raft_simulator::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload};
-use raft_simulator::playground::ProgramSource;
+use raft_simulator::explain::phrases::format_count;
+use raft_simulator::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload, examined_in};
+use raft_simulator::playground::{MachineVtable, ProgramSource, StateMachineCheckCounts};
 
 pub(crate) use self::broken::RulesToBreak;
 use super::progress::ProgressLine;
@@ -151,8 +148,7 @@ pub(super) fn run_fuzz_command<M: Workload>(
         };
         let commands =
             failure::report_failure::<M>(vtable, args, &campaign.options, run, shrink_time, &aborted, out)?;
-        if let Some(remark) =
-            raft_play_labs::__private::golab::network::remark_if_possible_in_labrpc(&commands)
+        if let Some(remark) = raft_play_labs::golab::network::remark_if_possible_in_labrpc(&commands)
             && is_for_labrpc(&programs)
         {
             writeln!(out, "  {remark}")?;

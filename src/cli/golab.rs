@@ -11,9 +11,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::{Args, Subcommand};
-use raft_play_labs::__private::golab::CompiledGoLab;
+use raft_play_labs::golab::CompiledGoLab;
 use raft_play_labs::programs::interrupt_on_signals;
-use raft_play_system::__private::join_nested_command;
+use raft_play_syntax::shell::join_nested_command;
 
 use super::progress::run_showing_elapsed_time;
 use crate::error::CliError;

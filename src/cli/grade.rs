@@ -11,18 +11,19 @@ use std::process::ExitCode;
 use std::sync::PoisonError;
 use std::time::Duration;
 
-use raft_play_files::__private::language::describe_ambiguous_claims;
-use raft_play_files::__private::typed::warn_about_missing_votes;
-use raft_play_files::__private::{TaskPointAllocation, labels_of_task};
-use raft_play_files::homework;
-use raft_play_files::homework::{Grade, Task, TaskText, plain_name};
+use raft_play_files::language::describe_ambiguous_claims;
 use raft_play_files::save::scalar::neutralised;
-use raft_play_grading::__private::grade::answers::MarkingTable;
-use raft_play_grading::__private::grade::gradebook::Gradebook;
-use raft_play_grading::__private::grade::graded::{SubmissionGradeRow, replay_and_grade_solution};
-use raft_play_grading::__private::grade::roster::Roster;
-use raft_play_grading::__private::grade::submissions::Submission;
-use raft_play_grading::__private::grade::{copies, marks, students, submissions, to_safe_line};
+use raft_play_files::teaching::homework;
+use raft_play_files::teaching::homework::score::TaskPointAllocation;
+use raft_play_files::teaching::homework::task::labels_of_task;
+use raft_play_files::teaching::homework::{Grade, Task, TaskText, plain_name};
+use raft_play_files::teaching::possible::votes::warn_about_missing_votes;
+use raft_play_grading::grade::answers::MarkingTable;
+use raft_play_grading::grade::gradebook::Gradebook;
+use raft_play_grading::grade::graded::{SubmissionGradeRow, replay_and_grade_solution};
+use raft_play_grading::grade::roster::Roster;
+use raft_play_grading::grade::submissions::Submission;
+use raft_play_grading::grade::{copies, marks, students, submissions, to_safe_line};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
 use super::progress::ProgressLine;
@@ -203,7 +204,7 @@ pub(super) fn run_grade_command(
 /// read whatever its name is.
 fn open_marking_table(path: &Path) -> Result<MarkingTable, CliError> {
     if !path.exists() {
-        super::outputs::check_file_extension(path, raft_play_files::__private::ExportKind::Table)?;
+        super::outputs::check_file_extension(path, raft_play_files::save::export::ExportKind::Table)?;
     }
     Ok(MarkingTable::open(path)?)
 }

@@ -8,17 +8,16 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use clap::{Arg, Command};
-use linearizability::nearest::nearest;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{
-    DiskOverrides, ParseContext, ServerNameResolver, parse_verb_and_arguments,
-};
-use raft_play_files::__private::slides::lecture_names;
+use raft_play_files::language::{DiskOverrides, ParseContext, ServerNameResolver, parse_verb_and_arguments};
 use raft_play_files::save::Shelf;
 use raft_play_files::save::scalar::neutralised;
+use raft_play_files::teaching::slides::lecture_names;
+use raft_play_syntax::nearest::nearest;
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::{HostKind, NODES_MAX, Settings, World, WorldOptions};
+use raft_simulator::playground::{
+    HostKind, MachineVtable, NODES_MAX, ServerNames, Settings, World, WorldOptions,
+};
 
 use super::start::DEFAULT_NODES;
 use super::synonyms::{HEADLESS_OPTIONS, find_option_for_synonym};

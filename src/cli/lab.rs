@@ -12,21 +12,22 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::{OutputKind, PointScore};
 use raft_play_files::save;
+use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
 use raft_play_files::save::{Overwrite, SaveError};
-use raft_play_grading::__private::grade::marks;
-use raft_play_grading::__private::grade::marks::{ItemMark, MarkOutcome, MarkSheet, PointTotals};
-use raft_play_labs::__private::lab::situation::{FailedRun, LabStartError};
-use raft_play_labs::__private::lab::stages::{
+use raft_play_files::teaching::homework::score::PointScore;
+use raft_play_grading::grade::marks;
+use raft_play_grading::grade::marks::{ItemMark, MarkOutcome, MarkSheet, PointTotals};
+use raft_play_labs::lab::situation::{FailedRun, LabStartError};
+use raft_play_labs::lab::stages::{
     LATEST_REVISION, LabStage, LabTestSituation, STAGES, first_stage_enforcing,
 };
-use raft_play_labs::__private::lab::{SEEDS_PER_SITUATION, random};
-use raft_play_labs::__private::programs::{check_no_spawn_error, stderr_of_first_failure};
+use raft_play_labs::lab::{SEEDS_PER_SITUATION, random};
+use raft_play_labs::programs::observed::{check_no_spawn_error, stderr_of_first_failure};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
-use raft_play_system::__private::{format_command, join_nested_command};
+use raft_play_syntax::shell::{format_command, join_nested_command};
 use raft_play_system::shell::with_python;
 use raft_simulator::playground::{ProgramSource, StepRule, WrongStep};
 use serde_json::json;

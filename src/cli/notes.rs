@@ -261,7 +261,7 @@ fn draw_footer(hint: Option<&str>, theme: &Theme, area: Rect, buffer: &mut Buffe
 
 #[cfg(test)]
 mod tests {
-    use raft_play_files::lecture::SpeakerNotes;
+    use raft_play_files::teaching::lecture::SpeakerNotes;
 
     use super::*;
 

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use raft_play_files::__private::{ExportKind, OutputKind, is_stream};
+use raft_play_files::save::export::ExportKind;
+use raft_play_files::save::output::{OutputKind, is_stream};
 
 use super::command_line::{CommandLine, Subcommand};
 use super::golab::GoLabCommand;

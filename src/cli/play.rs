@@ -8,9 +8,9 @@ use std::process::ExitCode;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args as _, Command, FromArgMatches as _};
-use raft_play_system::__private::format_command;
-use raft_simulator::__private::{MachineVtable, catch_panic, record_panic_if_caught};
+use raft_play_syntax::shell::format_command;
 use raft_simulator::fuzz::{Random, Workload};
+use raft_simulator::playground::{MachineVtable, catch_panic, record_panic_if_caught};
 
 use super::command_line::{CommandLine, Subcommand};
 use super::run::AddedRunArgs;

@@ -7,16 +7,18 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_play_files::__private::typed::{
-    ParsedPossibilityQuestion, answer_to_scene, apply_custom_names, list_parser_remarks,
-    parse_question_about, table_labels_of, with_labels,
-};
-use raft_play_files::__private::{LogTableLabels, labelled, labels_in};
-use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
+use raft_play_files::language::typed_logs::LogTableLabels;
+use raft_play_files::save::run::{labelled, labels_in};
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::{BYTES_MAX, Overwrite, Save, Shelf};
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::__private::phrases::format_count;
+use raft_play_files::teaching::possible::question::ParsedPossibilityQuestion;
+use raft_play_files::teaching::possible::typed::{
+    answer_to_scene, apply_custom_names, list_parser_remarks, parse_question_about, table_labels_of,
+    with_labels,
+};
+use raft_play_files::teaching::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
+use raft_simulator::explain::phrases::format_count;
+use raft_simulator::playground::MachineVtable;
 
 use self::opening::{PossibilityQueryCluster, load_save_or_typed_logs, task_refusal_error};
 use super::progress::ProgressLine;

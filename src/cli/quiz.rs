@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_play_files::__private::ExportKind;
-use raft_play_files::__private::{plan_with_latest_generator, usual_count};
-use raft_play_files::quiz::Plan;
 use raft_play_files::save;
+use raft_play_files::save::export::ExportKind;
 use raft_play_files::save::{Overwrite, SaveError};
+use raft_play_files::teaching::quiz::Plan;
+use raft_play_files::teaching::quiz::plan::{plan_with_latest_generator, usual_count};
 
 use crate::error::CliError;
 

@@ -7,18 +7,16 @@ use std::process::ExitCode;
 use std::sync::{Arc, LazyLock};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_labs::__private::output;
-use raft_play_labs::__private::replay::{
-    DoubtfulViolation, LoggedRun, ParsedLogs, RunBoundaryAmbiguity, read_log_files,
-};
+use raft_play_labs::output;
 use raft_play_labs::replay::Mapping;
+use raft_play_labs::replay::logs::{LoggedRun, ParsedLogs, read_log_files};
+use raft_play_labs::replay::suspicion::{DoubtfulViolation, RunBoundaryAmbiguity};
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::__private::phrases::format_count;
 use raft_simulator::check::Property;
+use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::{
-    Cause, HostKind, ProgramSource, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown, Weight,
-    World,
+    Cause, HostKind, MachineVtable, ProgramSource, RecordedPrint, RecordedServers, RecordedStep, Recording,
+    Unknown, Weight, World,
 };
 use regex::{Captures, Regex};
 use serde::Serialize;

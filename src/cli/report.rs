@@ -2,9 +2,10 @@
 
 use raft_consensus::types::{NodeId, Payload, VirtualTime};
 use raft_server::machine::{Inspect, readable};
-use raft_simulator::__private::ServerNames;
 use raft_simulator::check::Violation;
-use raft_simulator::playground::{ClusterView, Condition, NodeView, Requests, RoleView, World, WrongStep};
+use raft_simulator::playground::{
+    ClusterView, Condition, NodeView, Requests, RoleView, ServerNames, World, WrongStep,
+};
 use serde::Serialize;
 
 /// The result of a run.

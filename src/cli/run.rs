@@ -16,15 +16,18 @@ use std::time::Duration;
 
 use linearizability::{History, json_text, ron_text};
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::{RunStretch, machine_of_shelf};
+use raft_play_files::notation::typed_time::RunStretch;
+use raft_play_files::save;
+use raft_play_files::save::run::machine_of_shelf;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::{Overwrite, Shelf};
-use raft_play_files::{possible, save};
+use raft_play_files::teaching::possible;
 use raft_play_labs::programs::NamedProgram;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::{MachineVtable, ServerNames, error_with_names, history_in, new_diagram};
 use raft_simulator::check::Property;
-use raft_simulator::playground::{Spacetime, World};
+use raft_simulator::playground::{
+    MachineVtable, ServerNames, Spacetime, World, error_with_names, history_in, new_diagram,
+};
 
 pub(super) use self::line::{print_story_line, terminal_columns};
 use self::long_notes::warn_about_long_notes;
@@ -467,7 +470,7 @@ fn write_animation<M: Inspect + Default>(
 
     let commands = plan.timeline.commands.clone();
     let mut world = NarratedWorld::new(copy.world, copy.narrator).followed_by(commands);
-    raft_play_screen::__private::label(&mut world, copy.scene.labels);
+    raft_play_screen::cluster::details::label(&mut world, copy.scene.labels);
 
     let contents = animation::record(Session::new(world), &shot, format).map_err(CliError::Usage)?;
     save::write_text(path, &contents, Overwrite::Replace)?;

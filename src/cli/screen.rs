@@ -9,14 +9,14 @@ use std::sync::Arc;
 
 use clap::Args;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::{machine_of_shelf, playing};
-use raft_play_files::lecture::Lecture;
 use raft_play_files::recording;
+use raft_play_files::save::run::{machine_of_shelf, playing};
 use raft_play_files::save::{BYTES_MAX, SavedRun, Shelf};
+use raft_play_files::teaching::lecture::Lecture;
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
-use raft_play_screen::__private::{
-    ReplOptions, apply_view_commands, blank_desk, cluster_labels, lesson, mirror_to_temporary,
-    new_observer_app, run_repl, run_startup_lines, showing, treat_as_typed_logs,
+use raft_play_screen::app::line_runner::run_startup_lines;
+use raft_play_screen::app::start::{
+    apply_view_commands, cluster_labels, mirror_to_temporary, new_observer_app, showing, treat_as_typed_logs,
 };
 use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
@@ -24,18 +24,19 @@ use raft_play_screen::cluster::session::Playable;
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::{Speed, parse_speed};
 use raft_play_screen::hosts::event_loop::{CLOCK, ScreenError, ScreenOptions, play};
+use raft_play_screen::hosts::repl::{ReplOptions, run_repl};
 use raft_play_screen::hosts::terminal::{self, Missing, Mouse};
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::Exit;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{self, ThemeName};
+use raft_play_screen::store::begin::blank_desk;
 use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::observed::ObservedDesk;
 use raft_play_screen::store::open::OpenError;
 use raft_play_screen::store::simulated::Desk;
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{HostKind, ProgramSource as _};
+use raft_simulator::playground::{HostKind, MachineVtable, ProgramSource as _};
 use tempfile::TempDir;
 
 use self::first::ScreenStartupPlan;
@@ -255,7 +256,7 @@ fn run_app<M: Inspect + Default>(
 
     // Apply the options to the opened cluster.
     if let Some(slide) = slide {
-        raft_play_screen::__private::show_place(&mut app, slide).map_err(CliError::Usage)?;
+        raft_play_screen::app::host_calls::show_place(&mut app, slide).map_err(CliError::Usage)?;
     }
     if let Some(folder) = &args.data_dir {
         start::labels::write_labels(folder, cluster_labels(&app))?;
@@ -352,7 +353,7 @@ fn schedule_fast_forward_to_failure<W: Playable>(
     replayed: &ReplayedCluster,
 ) -> Result<(), CliError> {
     let stop_time = if let Some(failure_time) = replayed.fails_at {
-        raft_play_screen::__private::mark_run_as_failed(app);
+        raft_play_screen::app::start::mark_run_as_failed(app);
         failure_time
     } else {
         let (violation_or_end_time, _) = replayed.run_to_first_violation()?;
@@ -377,7 +378,7 @@ fn schedule_fast_forward<W: Playable>(app: &mut App<W>, until: VirtualTime) {
 /// Must be called before the servers start their threads, so that only the line editor's thread
 /// gets the signal.
 fn prepare_line_editor(shelf: &Shelf) -> Option<PathBuf> {
-    raft_play_system::__private::set_resize_signal_accepted(false);
+    raft_play_system::terminal::set_resize_signal_accepted(false);
 
     let history_path = shelf.automatic("prompt-history")?;
     Some(history_path.with_extension("txt"))
@@ -468,7 +469,9 @@ fn suggest_headless_command(args: &ScreenArgs, plan: &ScreenStartupPlan, shelf: 
         Opening::Task(task) => {
             return format!("raft-play grade {} SOLUTION.ron", quote_for_shell(task.name()));
         }
-        Opening::Name(name) | Opening::Lecture(name, _) if lesson::text_of(shelf, name).is_some() => {
+        Opening::Name(name) | Opening::Lecture(name, _)
+            if raft_play_screen::store::markdown::text_of(shelf, name).is_some() =>
+        {
             return format!("raft-play check {}", quote_for_shell(name));
         }
         Opening::Quiz(..) => return "raft-play quiz --sheet quiz.html".to_owned(),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, Id, ValueEnum};
-use raft_play_files::__private::slides::SlideAddress;
+use raft_play_files::teaching::slides::SlideAddress;
 use raft_play_labs::programs::NamedProgram;
 use raft_simulator::playground::Recording;
 

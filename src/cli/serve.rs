@@ -10,11 +10,11 @@ use std::thread;
 
 use clap::Args;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::{DefaultTimeUnit, parse_time};
-use raft_play_service::__private::http_client::parse_server_address;
-use raft_play_service::__private::serve::join::ClusterInfoResponse;
-use raft_play_service::__private::serve::stored::{ELECTION_TIMEOUTS_MS, StoredOptions};
-use raft_play_service::__private::serve::{
+use raft_play_files::notation::typed_time::{DefaultTimeUnit, parse_time};
+use raft_play_service::http_client::parse_server_address;
+use raft_play_service::serve::join::ClusterInfoResponse;
+use raft_play_service::serve::stored::{ELECTION_TIMEOUTS_MS, StoredOptions};
+use raft_play_service::serve::{
     HTTP_PORT, LISTEN_PORT, ServerRunError, check_options_and_load_secrets, demo, join, output,
     parse_link_address, read_token, recovery, replace_port_if_in_use, running,
 };

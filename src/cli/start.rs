@@ -19,13 +19,13 @@ mod world;
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::machine_of_shelf;
-use raft_play_files::__private::slides::{
+use raft_play_files::save::Shelf;
+use raft_play_files::save::run::machine_of_shelf;
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::teaching::homework::{Solution, TaskText};
+use raft_play_files::teaching::slides::{
     ClusterOrigin, ParsedCommandScript, SlideAddress, SlideContentProblem,
 };
-use raft_play_files::homework::{Solution, TaskText};
-use raft_play_files::save::Shelf;
-use raft_play_files::save::scalar::neutralised;
 
 pub(super) use self::args::StartArgs;
 pub(crate) use self::args::{ExplicitRunOptions, OpenArgs, RuleArgs};

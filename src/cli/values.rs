@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::{Arg, Command};
-use raft_consensus::__private::AnyRule;
-use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::parse_rule_or_part;
-use raft_play_files::__private::{DefaultTimeUnit, RunStretch, RunStretchError, parse_time};
+use raft_consensus::{AnyRule, Rule};
+use raft_play_files::language::parse_rule_or_part;
+use raft_play_files::notation::typed_time::{DefaultTimeUnit, RunStretch, RunStretchError, parse_time};
+use raft_play_files::save;
 use raft_play_files::save::script::check_student;
-use raft_play_files::without::rule_named;
-use raft_play_files::{homework, save};
+use raft_play_files::teaching::homework;
+use raft_play_files::teaching::without::rule_named;
 use raft_simulator::check::Property;
 use raft_simulator::playground::NODES_MAX;
 
@@ -57,7 +57,7 @@ pub(super) fn list_task_names() -> Vec<&'static str> {
 /// Returns the names of the built-in lectures.
 #[cfg(feature = "tui")]
 fn list_lecture_names() -> Vec<&'static str> {
-    raft_play_files::__private::slides::lecture_names().collect()
+    raft_play_files::teaching::slides::lecture_names().collect()
 }
 
 /// Returns no names, because a build without the screen can't open lectures.

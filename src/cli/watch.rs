@@ -12,9 +12,9 @@ use raft_play_files::recording::{Observation, Recorder};
 use raft_play_screen::cluster::observed::{LiveCluster as _, ObservedWorld};
 use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::terminal;
-use raft_play_service::__private::http_client::{agent_with_secret, base_url, parse_server_address};
-use raft_play_service::__private::serve::read_token;
-use raft_play_system::__private::format_command;
+use raft_play_service::http_client::{agent_with_secret, base_url, parse_server_address};
+use raft_play_service::serve::read_token;
+use raft_play_syntax::shell::format_command;
 
 use super::screen::{AppearanceArgs, show_real_cluster};
 use crate::error::CliError;

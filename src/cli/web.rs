@@ -10,8 +10,8 @@ use std::sync::Arc;
 use clap::Args;
 use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
-use raft_play_service::__private::http_server;
-use raft_play_service::__private::network::own_address;
+use raft_play_service::http_server;
+use raft_play_service::network::own_address;
 use tokio::sync::{mpsc, watch};
 
 use self::site::StaticSite;

@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::language::parse_rule_or_part;
-use raft_play_files::__private::{all_stories, rule_of, story_of};
+use raft_consensus::AnyRule;
+use raft_play_files::language::parse_rule_or_part;
 use raft_play_files::save::{BYTES_MAX, Overwrite};
-use raft_simulator::__private::MachineVtable;
+use raft_play_files::teaching::without::any::{all_stories, rule_of, story_of};
+use raft_simulator::playground::MachineVtable;
 use serde_json::json;
 
 use super::{Format, start};

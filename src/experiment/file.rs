@@ -4,13 +4,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::RonFileKind;
-use raft_play_files::__private::language::{StoredCommand, StoredCommands, locate_and_check_commands};
-use raft_play_files::__private::{ConditionWithServerNames, start_after};
+use raft_play_files::language::{StoredCommand, StoredCommands, locate_and_check_commands};
 use raft_play_files::lesson::{CommandKind, ConditionError};
 use raft_play_files::save;
 use raft_play_files::save::scalar::{List, Seconds, neutralised};
+use raft_play_files::save::start::start_after;
+use raft_play_files::save::start_labels::ConditionWithServerNames;
 use raft_play_files::save::text::read_text;
+use raft_play_files::save::wrong_kind::RonFileKind;
 use raft_play_files::save::{DocumentError, SaveError, SyntaxError, Template, seconds};
 use raft_simulator::playground::NODES_MAX;
 use ron::value::RawValue;

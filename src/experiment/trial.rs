@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use raft_consensus::types::{Term, VirtualTime};
-use raft_play_files::__private::language::{Rehearsal, WaitCommand};
-use raft_play_files::__private::player::{CommandPlayer, PlayableCluster as _, PlayerStopReason};
+use raft_play_files::language::WaitCommand;
 use raft_play_files::lesson::Condition;
+use raft_play_files::player::{CommandPlayer, PlayableCluster as _, PlayerStopReason};
+use raft_play_files::rehearsal::Rehearsal;
 use raft_play_files::save::Save;
 use raft_simulator::playground::{CommandError, HostKind, ImageError, RequestOutcome, TimedCommand, World};
 

@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use raft_play_service::__private::serve::LEAVE_TIMEOUT;
+use raft_play_service::serve::LEAVE_TIMEOUT;
 
 use crate::words::quote_for_shell;
 

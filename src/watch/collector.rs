@@ -14,11 +14,9 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
 use raft_consensus::types::{Incarnation, NodeId, Payload, VirtualTime};
 use raft_play_files::recording::{Observation, Observed, Recorder, Report};
 use raft_play_screen::cluster::observed::LiveCluster;
-use raft_play_service::__private::http_client::{
-    agent, agent_with_secret, describe_request_error, parse_error_reason,
-};
-use raft_play_service::__private::network::own_address_towards_peer;
-use raft_play_service::__private::serve::read_token;
+use raft_play_service::http_client::{agent, agent_with_secret, describe_request_error, parse_error_reason};
+use raft_play_service::network::own_address_towards_peer;
+use raft_play_service::serve::read_token;
 use raft_server::{JournalPage, unix_time};
 use raft_simulator::playground::Command;
 

@@ -9,10 +9,10 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use raft_consensus::types::NodeId;
 use raft_play_files::recording::Observed;
 use raft_play_screen::state::servers::Servers;
-use raft_play_service::__private::http_client::{
+use raft_play_service::http_client::{
     agent, agent_with_secret, describe_request_error, is_effect_unknown, parse_error_reason,
 };
-use raft_play_service::__private::serve::read_token;
+use raft_play_service::serve::read_token;
 use raft_server::unix_time;
 use raft_simulator::playground::Command;
 use ureq::http::StatusCode;

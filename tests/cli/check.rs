@@ -236,8 +236,8 @@ fn a_note_needs_only_one_text() {
     let ran = run(&folder, "check scene.ron");
     assert_eq!(ran.code, 0, "{}{}", ran.out, ran.error);
 
-    let notes = raft_play::save::parse(scene, "scene.ron").unwrap().notes;
-    let slides = raft_play::lecture::notes_of(&notes);
+    let notes = raft_play_files::save::parse(scene, "scene.ron").unwrap().notes;
+    let slides = raft_play_files::teaching::lecture::notes_of(&notes);
     assert_eq!(slides[0].show, "Will S1 lead?");
     assert_eq!(slides[0].then.as_deref(), Some("Yes, at once."));
     assert_eq!(slides[1].until, notes[1].until);

@@ -2,8 +2,8 @@
 
 use std::io::{Cursor, Write as _};
 
-use raft_play_files::homework::{Solution, TaskText};
 use raft_play_files::save::script::Script;
+use raft_play_files::teaching::homework::{Solution, TaskText};
 use serde_json::{Value, json};
 use zip::write::{SimpleFileOptions, ZipWriter};
 
@@ -459,7 +459,7 @@ fn no_student_changes_the_row_of_another() {
 #[test]
 fn waiting_earns_no_point() {
     let folder = folder_with(&[("s.ron", "(until: 2, commands: [])")]);
-    for task in raft_play_files::homework::shipped_names() {
+    for task in raft_play_files::teaching::homework::shipped_names() {
         assert_eq!(
             run(&folder, &format!("grade {task} s.ron --format json")).json()[0]["points"],
             0,

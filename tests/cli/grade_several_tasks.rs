@@ -1,8 +1,8 @@
 //! `raft-play grade` for students who hand in their solutions of several tasks together.
 
 use raft_play::types::VirtualTime;
-use raft_play_files::homework::{Solution, TaskText};
 use raft_play_files::save::script::Script;
+use raft_play_files::teaching::homework::{Solution, TaskText};
 use serde_json::json;
 
 use super::grade::zip;

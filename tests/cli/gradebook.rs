@@ -3,8 +3,8 @@
 use std::fs;
 
 use raft_play::types::VirtualTime;
-use raft_play_files::homework::{Task, TaskText};
 use raft_play_files::save::script::Script;
+use raft_play_files::teaching::homework::{Task, TaskText};
 
 use crate::common::program::{Ran, folder_with, run, utf16};
 

@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use raft_play_files::__private::labels_in;
 use raft_play_files::save::SavedRun;
+use raft_play_files::save::run::labels_in;
 
 use crate::common::program::{folder_with, run};
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use raft_play_files::__private::OutputKind;
+use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::shipped_text;
 
 use crate::common::learner::Learner;

@@ -237,7 +237,7 @@ fn assert_listed_unless_screen_is_needed(names: &[&str]) {
     };
 
     for &name in names {
-        let [_, example] = raft_play_screen::__private::syntax_of(name).unwrap();
+        let [_, example] = raft_play_screen::input::palette::find_syntax_and_example(name).unwrap();
         let needs_screen = given("--paused", example).out.contains("needs the full screen");
         assert_ne!(is_listed(name), needs_screen, "{example}");
     }

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use std::path::{MAIN_SEPARATOR, Path};
 use std::process::{Command, Stdio};
 
-use raft_play_files::homework;
+use raft_play_files::teaching::homework;
 
 use crate::common::program::{ROOT, empty_folder, folder_with, isolated_program};
 

@@ -5,8 +5,8 @@ use std::fs;
 use raft_play::experiment::Experiment;
 use raft_play::playground::Command;
 use raft_play::types::NodeId;
-use raft_play_files::__private::labels_in;
 use raft_play_files::save::SavedRun;
+use raft_play_files::save::run::labels_in;
 use raft_play_screen::state::action::{Action, Question};
 use raft_play_screen::state::view::Overlay;
 

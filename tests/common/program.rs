@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
 
-use raft_play_system::__private::join_nested_command;
+use raft_play_syntax::shell::join_nested_command;
 use serde_json::Value;
 
 use super::tools::python;

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_play::playground::HostKind;
-use raft_play_files::__private::with_own_speaker_notes_file;
 use raft_play_files::save::Shelf;
-use raft_play_screen::__private::blank_desk;
+use raft_play_files::save::shelf::speaker::with_own_speaker_notes_file;
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::begin::blank_desk;
 use raft_play_screen::store::simulated::Desk;
 
 use super::learner::Learner;

@@ -4,23 +4,24 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_play::consensus::durable::{Metadata, Store, Write};
-use raft_play::lesson::Step;
+use raft_consensus::durable::{Metadata, Store, Write};
 use raft_play::machine::KeyValue;
 use raft_play::playground::{
     Command, HostKind, Settings, Stop, TimedCommand, TraceEvent, World, WorldImage, WorldOptions,
 };
-use raft_play::save::script::Script;
-use raft_play::save::{self, Save, Shelf};
-use raft_play::storage::simulated::SimulatedDisk;
-use raft_play::storage::wal::{Identity, Wal, WalOptions};
 use raft_play::types::{ClusterId, Entries, Entry, Incarnation, NodeId, Term, VirtualTime, WriteSequence};
-use raft_play::ui::action::Action;
-use raft_play::ui::app::{App, Start};
-use raft_play::ui::keymap;
-use raft_play::wire::{Decoder, Hello, Limits, PROTOCOL_VERSION, Versions};
-use raft_play_screen::__private::blank_desk;
+use raft_play_files::lesson::Step;
+use raft_play_files::save;
+use raft_play_files::save::script::Script;
+use raft_play_files::save::{Save, Shelf};
+use raft_play_screen::app::{App, Start};
+use raft_play_screen::input::keymap;
+use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::begin::blank_desk;
+use raft_server::storage::simulated::SimulatedDisk;
+use raft_server::storage::wal::{Identity, Wal, WalOptions};
+use raft_server::wire::{Decoder, Hello, Limits, PROTOCOL_VERSION, Versions};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 

@@ -30,7 +30,7 @@ mod screen {
         };
         let words = Shell::Posix.split(&format!("locks {line}")).unwrap();
         let arguments: Vec<_> = words.into_iter().map(Into::into).collect();
-        let code = raft_play::__private::play_with::<Typed<Locks>>(&arguments);
+        let code = raft_play::cli::play::play_with::<Typed<Locks>>(&arguments);
         std::process::exit((code != std::process::ExitCode::SUCCESS).into());
     }
 

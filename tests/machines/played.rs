@@ -119,7 +119,7 @@ fn program() {
     };
     let words = Shell::Posix.split(&format!("desk {line}")).unwrap();
     let arguments: Vec<_> = words.into_iter().map(Into::into).collect();
-    let code = raft_play::__private::play_with::<Typed<Desk>>(&arguments);
+    let code = raft_play::cli::play::play_with::<Typed<Desk>>(&arguments);
     std::process::exit((0..=2).find(|own| ExitCode::from(*own) == code).unwrap().into());
 }
 

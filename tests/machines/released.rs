@@ -125,7 +125,7 @@ fn program() {
         return;
     };
     let arguments: Vec<_> = format!("queues {line}").split(' ').map(Into::into).collect();
-    let code = raft_play::__private::play_with::<Typed<Queues>>(&arguments);
+    let code = raft_play::cli::play::play_with::<Typed<Queues>>(&arguments);
     std::process::exit(i32::from(code != ExitCode::SUCCESS));
 }
 

@@ -35,7 +35,7 @@ struct Layer {
 }
 
 /// Helpers for plurals and lists. They know nothing about the simulator, so every layer may use them.
-const PHRASES: &str = "raft_simulator::__private::phrases";
+const PHRASES: &str = "raft_simulator::explain::phrases";
 const CLOCKS: &[&str] = &["Instant", "SystemTime"];
 const THREADS: &[&str] = &[
     "thread",
@@ -142,7 +142,6 @@ const CRATES: &[Crate] = &[
                     "explain",
                     "linearizability",
                     "raft_consensus",
-                    "raft_server::__private",
                     "raft_server::machine",
                     "raft_server::node",
                     "raft_server::storage",
@@ -161,7 +160,7 @@ const CRATES: &[Crate] = &[
                 never: PURE,
             },
         ],
-        top: Some(&["lib", "__private", "compiled", "fuzz", "released"]),
+        top: Some(&["lib", "compiled", "fuzz"]),
     },
     Crate {
         folder: "crates/system",
@@ -184,11 +183,9 @@ const CRATES: &[Crate] = &[
                     "rehearsal",
                     "raft_consensus",
                     "raft_play_syntax",
-                    "raft_server::__private",
                     "raft_server::machine",
                     "raft_server::node",
                     "raft_server::storage",
-                    "raft_simulator::__private",
                     "raft_simulator::check",
                     "raft_simulator::playground",
                 ],
@@ -217,7 +214,6 @@ const CRATES: &[Crate] = &[
                     "raft_consensus",
                     "raft_play_syntax",
                     "raft_server::machine",
-                    "raft_simulator::__private",
                     "raft_simulator::playground",
                 ],
                 never: &[
@@ -244,8 +240,8 @@ const CRATES: &[Crate] = &[
                     "raft_consensus",
                     "raft_server::machine",
                     "raft_simulator::playground",
-                    "raft_simulator::__private::MachineVtable",
-                    "raft_simulator::__private::ServerNames",
+                    "raft_simulator::playground::MachineVtable",
+                    "raft_simulator::playground::ServerNames",
                 ],
                 never: SCREENS,
             },
@@ -298,8 +294,8 @@ const CRATES: &[Crate] = &[
                     "raft_consensus",
                     "raft_simulator::fuzz::Random",
                     "raft_simulator::playground",
-                    "raft_simulator::__private::ServerNames",
-                    "raft_simulator::__private::is_name",
+                    "raft_simulator::playground::ServerNames",
+                    "raft_simulator::playground::is_name",
                 ],
                 never: SCREENS,
             },
@@ -325,8 +321,8 @@ const CRATES: &[Crate] = &[
                     "raft_consensus",
                     "raft_play_syntax",
                     "raft_server::machine",
-                    "raft_simulator::__private",
                     "raft_simulator::check",
+                    "raft_simulator::explain::is_slower_than_usual",
                     "raft_simulator::playground",
                 ],
                 never: PURE,
@@ -358,14 +354,13 @@ const CRATES: &[Crate] = &[
                     "player",
                     "raft_consensus",
                     "raft_server::machine",
-                    "raft_simulator::__private",
                     "raft_simulator::playground",
                     "raft_server::node::ClientAnswer",
                 ],
                 never: PURE,
             },
         ],
-        top: Some(&["__private", "lib", "renamed", "teaching"]),
+        top: Some(&["lib", "teaching"]),
     },
     Crate {
         folder: "crates/screen",
@@ -392,6 +387,7 @@ const CRATES: &[Crate] = &[
                 may_use: &[
                     "environment",
                     "raft_consensus",
+                    "raft_play_syntax::shell",
                     "raft_play_system",
                     "raft_simulator::playground",
                 ],
@@ -415,7 +411,7 @@ const CRATES: &[Crate] = &[
                 may_use: &[
                     "programs",
                     "raft_consensus",
-                    "raft_play_files::__private::player",
+                    "raft_play_files::player",
                     "raft_play_files::lesson",
                     "raft_play_files::save",
                     "raft_server::machine",
@@ -440,7 +436,7 @@ const CRATES: &[Crate] = &[
                 never: SCREENS,
             },
         ],
-        top: Some(&["__private", "lib"]),
+        top: Some(&["lib"]),
     },
     Crate {
         folder: "crates/grading",
@@ -448,15 +444,14 @@ const CRATES: &[Crate] = &[
         layers: &[Layer {
             module: "grade",
             may_use: &[
-                "raft_play_files::__private",
                 "raft_play_files::digest",
-                "raft_play_files::homework",
+                "raft_play_files::teaching::homework",
                 "raft_play_files::save",
                 "raft_simulator::playground",
             ],
             never: SCREENS,
         }],
-        top: Some(&["__private", "lib"]),
+        top: Some(&["lib"]),
     },
     Crate {
         folder: "crates/bench",
@@ -466,7 +461,7 @@ const CRATES: &[Crate] = &[
             may_use: &["raft_consensus", "raft_server", "raft_simulator::playground"],
             never: SCREENS,
         }],
-        top: Some(&["lib", "__private"]),
+        top: Some(&["lib"]),
     },
     Crate {
         folder: "crates/service",
@@ -507,13 +502,14 @@ const CRATES: &[Crate] = &[
                     "raft_consensus::memory",
                     "raft_consensus::types",
                     "raft_play_files::save",
+                    "raft_play_syntax::shell",
                     "raft_play_system",
                     "raft_server",
                 ],
                 never: SCREENS,
             },
         ],
-        top: Some(&["__private", "lib"]),
+        top: Some(&["lib"]),
     },
     Crate {
         folder: "",
@@ -523,10 +519,13 @@ const CRATES: &[Crate] = &[
                 module: "experiment",
                 may_use: &[
                     "raft_consensus",
-                    "raft_play_files::__private",
                     "raft_play_files::digest",
+                    "raft_play_files::language",
                     "raft_play_files::lesson",
+                    "raft_play_files::player",
+                    "raft_play_files::rehearsal",
                     "raft_play_files::save",
+                    "raft_play_files::teaching::possible::votes",
                     "raft_server::machine",
                     "raft_simulator::playground",
                 ],
@@ -541,7 +540,7 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "words",
-                may_use: &["raft_play_system"],
+                may_use: &["raft_play_syntax::shell", "raft_play_system"],
                 never: SCREENS,
             },
             Layer {
@@ -553,9 +552,9 @@ const CRATES: &[Crate] = &[
                     "raft_play_files::recording",
                     "raft_play_screen::cluster::observed",
                     "raft_play_screen::state::servers",
-                    "raft_play_service::__private::http_client",
-                    "raft_play_service::__private::network",
-                    "raft_play_service::__private::serve",
+                    "raft_play_service::http_client",
+                    "raft_play_service::network",
+                    "raft_play_service::serve",
                     "raft_play_system",
                     "raft_server",
                     "raft_simulator::playground",
@@ -563,7 +562,7 @@ const CRATES: &[Crate] = &[
                 never: SCREENS,
             },
         ],
-        top: Some(&["lib", "main", "released", "cli", "error"]),
+        top: Some(&["lib", "main", "cli", "error"]),
     },
 ];
 
@@ -664,12 +663,7 @@ fn modules_import_only_what_their_layer_allows() {
             let Some(layer) = row.layer_of(source) else {
                 continue;
             };
-            // Any module may export the earlier names of its own items.
-            for used in source
-                .used_modules()
-                .into_iter()
-                .filter(|used| !["released", "renamed"].contains(&used[0].as_str()))
-            {
+            for used in source.used_modules() {
                 let is_same_layer = is_within(&used, layer.module);
                 let is_allowed = layer.may_use.iter().any(|allowed| is_within(&used, allowed));
                 if !is_same_layer && !is_allowed && !is_within(&used, PHRASES) {
@@ -741,7 +735,7 @@ fn screen_modules_import_only_lower_layers() {
         let name = screen.name(source);
         let Some(source_position) = place(&source.module()) else {
             assert!(
-                ["__private", "lib", "released", "testing"].contains(&&*source.module()),
+                ["lib", "testing"].contains(&&*source.module()),
                 "{name} is in no folder"
             );
             continue;

@@ -4,7 +4,8 @@
 
 use raft_play::experiment;
 use raft_play::playground::Settings;
-use raft_play_files::{homework, save};
+use raft_play_files::save;
+use raft_play_files::teaching::homework;
 use raft_play_screen::input::keymap;
 use raft_play_screen::input::keymap::KeyHint;
 

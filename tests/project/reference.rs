@@ -4,14 +4,15 @@
 
 mod declarations;
 
-use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::language::verbs;
-use raft_play_files::__private::{search, story_of};
-use raft_play_files::homework::{COMBINED, COMMANDS, CONDITIONS};
+use raft_consensus::AnyRule;
+use raft_play_files::language::verbs;
 use raft_play_files::lesson::CommandKind;
 use raft_play_files::save::script::Script;
-use raft_play_screen::__private::syntax_of;
+use raft_play_files::teaching::homework::{COMBINED, COMMANDS, CONDITIONS};
+use raft_play_files::teaching::search;
+use raft_play_files::teaching::without::any::story_of;
 use raft_play_screen::input::keymap::{KeyGroup, Mode, Row};
+use raft_play_screen::input::palette::find_syntax_and_example;
 use raft_play_screen::input::{keymap, palette};
 use raft_simulator::check::Property;
 
@@ -162,7 +163,7 @@ fn commands() -> String {
     let mut body = COMMAND_NOTATION.to_owned();
     for (topic, rows) in palette::reference() {
         let rows = rows.into_iter().map(|[usage, what, ..]| {
-            let [syntax, example] = syntax_of(usage.split(' ').next().unwrap()).unwrap();
+            let [syntax, example] = find_syntax_and_example(usage.split(' ').next().unwrap()).unwrap();
             let sentence = format!("{}{}.", what[..1].to_uppercase(), &what[1..]);
             let example = if example == syntax { "" } else { example };
             [format!("`:{syntax}`"), sentence, code(example)]

@@ -6,8 +6,9 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 use raft_play::experiment;
-use raft_play_files::__private::slides::INCLUDED_MARKDOWN_LECTURES;
-use raft_play_files::{homework, lecture, save};
+use raft_play_files::save;
+use raft_play_files::teaching::slides::INCLUDED_MARKDOWN_LECTURES;
+use raft_play_files::teaching::{homework, lecture};
 
 use super::manual::page_names;
 use crate::common::program::ROOT;

@@ -189,8 +189,8 @@ fn a_cluster_on_loopback_gets_no_member_beyond_it() {
 
 #[test]
 fn the_service_of_the_library_is_closed_by_default() {
-    use raft_play::service::{Service, ServiceOptions, Store};
     use raft_play::types::{Address, ClusterId};
+    use raft_play_service::service::{Service, ServiceOptions, Store};
     use tokio::sync::{mpsc, watch};
 
     let (applied, applied_receiver) = watch::channel(raft_play::types::LogIndex::default());

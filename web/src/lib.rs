@@ -55,18 +55,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use paint::PagePainter;
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::__private::slides::{SlideAddress, is_lesson, unpack_lesson};
-use raft_play_files::__private::usual_count;
-use raft_play_files::lecture::{Lecture, SpeakerNotes};
-use raft_play_files::quiz;
 use raft_play_files::save::script::check_student;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
-use raft_play_screen::__private::{
-    NoteJump, blank_desk, cluster_at, show_note, show_place, take_export, visit,
-};
+use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::teaching::quiz;
+use raft_play_files::teaching::quiz::plan::usual_count;
+use raft_play_files::teaching::slides::{SlideAddress, is_lesson, unpack_lesson};
+use raft_play_screen::app::host_calls::{NoteJump, show_note, show_place, take_export, visit};
 use raft_play_screen::app::{App, AppRequest, Start};
 use raft_play_screen::cluster::session::Session;
 use raft_play_screen::cluster::simulated::NarratedWorld;
@@ -77,6 +75,7 @@ use raft_play_screen::input::keymap::{self, KeyHint, Mode, UserKeys, UserLine};
 use raft_play_screen::state::action::{Action, Place, Size};
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{Host, ThemeName};
+use raft_play_screen::store::begin::{blank_desk, cluster_at};
 use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::simulated::Desk;
 use raft_server::machine::KeyValue;
@@ -345,7 +344,7 @@ impl Lab {
     /// Returns the position of the note that has this number in a link to a scene.
     #[wasm_bindgen(js_name = notePosition)]
     pub fn note_position(scene: &str, number: usize) -> usize {
-        raft_play_files::lecture::note_position(scene, number)
+        raft_play_files::teaching::lecture::note_position(scene, number)
     }
 
     /// Goes to a note of a scene or a task, by its position from 1. Unless `keeps_cluster` is true, a
@@ -522,7 +521,7 @@ impl Lab {
 
     /// Inserts pasted text, if the screen accepts text at the moment.
     pub fn paste(&mut self, text: &str) {
-        if raft_play_screen::__private::takes_text(&self.app) {
+        if raft_play_screen::app::host_calls::takes_text(&self.app) {
             self.app.update(Action::Paste(text.to_owned()));
         }
     }
@@ -688,7 +687,7 @@ pub fn rules() -> String {
 /// Returns the names of the built-in lectures.
 #[wasm_bindgen(js_name = lectureNames)]
 pub fn lecture_names() -> Vec<String> {
-    raft_play_files::__private::slides::lecture_names()
+    raft_play_files::teaching::slides::lecture_names()
         .map(str::to_owned)
         .collect()
 }

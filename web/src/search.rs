@@ -1,6 +1,6 @@
 //! Search for the page's menu. These are free functions, because methods of `Lab` would be public.
 
-use raft_play_screen::__private::{format_search_notice, open_result, results_for};
+use raft_play_screen::app::host_calls::{format_search_notice, open_result, results_for};
 use wasm_bindgen::prelude::*;
 
 use crate::{Lab, to_json};

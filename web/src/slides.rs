@@ -3,7 +3,9 @@
 
 use std::rc::Rc;
 
-use raft_play_screen::__private::{blank_desk, handout, lay_out_by_host, lecture_on, slide_html};
+use raft_play_screen::app::handout::{handout, lecture_on};
+use raft_play_screen::app::host_calls::{lay_out_by_host, slide_html};
+use raft_play_screen::store::begin::blank_desk;
 use raft_simulator::playground::HostKind;
 use wasm_bindgen::prelude::*;
 

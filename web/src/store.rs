@@ -5,20 +5,20 @@ use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use raft_play_files::__private::description_of;
-use raft_play_files::__private::slides::{PictureError, data_in, is_lesson};
 use raft_play_files::digest::digest;
-use raft_play_files::homework::{self, TaskText};
-use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::save::overview::description_of;
 use raft_play_files::save::{self, DocumentError, Save, SaveError, SavedRun, Shelf, UNFINISHED};
+use raft_play_files::teaching::homework;
+use raft_play_files::teaching::homework::TaskText;
+use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::teaching::slides::{PictureError, data_in, is_lesson};
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::history::Slots;
-use raft_play_screen::store::library::{Overwrite, Refusal};
+use raft_play_screen::store::host::{Overwrite, Refusal};
 use raft_play_screen::store::simulated::Store;
 
-use crate::PageActionRequest;
-use crate::browser;
+use crate::{PageActionRequest, browser};
 
 /// All pages of a site share `localStorage`, so the keys of our saves have this prefix.
 const SAVE_KEY_PREFIX: &str = "raft-play/saves/";

@@ -28,6 +28,9 @@ pub use self::report::{IdleReport, LatencyReport, Report, SimulatedReport, Snaps
 pub use self::work::Digest;
 
 use raft_server::{AskError, ClusterError};
+
+/// False if this crate was compiled without optimisation, as by a plain `cargo run`.
+pub const IS_OPTIMISED: bool = cfg!(optimised);
 use raft_simulator::playground::WorldError;
 
 /// Settings of a measurement.

@@ -2,9 +2,6 @@
 //!
 //! They are in a separate crate, because a release build does not optimise the command line.
 //!
-//! **This crate is internal to raft-play, and not meant for outside use.** Use its module through
-//! `raft_play`.
+//! **This crate is internal to raft-play, and not meant for outside use.**
 
-#[doc(hidden)]
-pub mod __private;
 pub mod bench;

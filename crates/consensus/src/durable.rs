@@ -26,9 +26,8 @@
 //!
 //! A simulator must save and restore a server in the middle of a write. The feature `simulation` adds
 //! functions for this purpose, which bypass the rule. The crates `raft-play` and `raft-simulator` enable
-//! that feature, also for an application that depends on them. So each such function is either deprecated
-//! or in a `__private` module. A program that uses neither deprecated functions nor `__private` modules
-//! can't bypass the rule.
+//! that feature, also for an application that depends on them. So these functions are hidden from
+//! the documentation. A program that uses only documented items can't bypass the rule.
 //!
 //! A proof covers a *prefix*: all writes of this incarnation of this server up to a given one are
 //! durable. It refers to writes and not to log indices. Otherwise the completed write of an entry
@@ -42,11 +41,11 @@
 //! succeeded.
 
 #[cfg(feature = "simulation")]
-pub(crate) mod simulation;
+#[doc(hidden)]
+pub mod simulation;
 
 use std::collections::BTreeMap;
-use std::fmt;
-use std::io;
+use std::{fmt, io};
 
 use bytes::Bytes;
 
@@ -54,9 +53,6 @@ use crate::types::{
     ClusterId, Configuration, Entries, Envelope, Incarnation, LogIndex, LogPosition, Message, NodeId,
     Snapshot, SnapshotData, Term, WriteSequence,
 };
-
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::renamed::{Durable, Held};
 
 /// Term and vote, which must survive a crash (paper, Figure 2: `currentTerm` and `votedFor`). They
 /// are stored as one atomic record.

@@ -123,8 +123,6 @@
     reason = "the links to the implementation work in `cargo doc --document-private-items`"
 )]
 
-#[doc(hidden)]
-pub mod __private;
 mod batch;
 pub mod durable;
 mod event;
@@ -136,9 +134,6 @@ pub mod memory;
 mod progress;
 pub mod quorum;
 mod raft;
-#[cfg(feature = "simulation")]
-mod released;
-mod renamed;
 mod rule;
 mod settings;
 mod state;
@@ -149,11 +144,26 @@ pub use event::{
     Tally, Verdict, VoteRefusal,
 };
 pub use extensions::forwarding::SeenRequests;
+#[doc(hidden)]
+pub use extensions::safeguards::retention::compact_through_snapshot;
+#[doc(hidden)]
+pub use extensions::safeguards::take_contradicting_leader;
+#[doc(hidden)]
+pub use extensions::setbacks::take_failing_follower;
 pub use extensions::snapshots::Compaction;
+#[doc(hidden)]
+pub use extensions::throttle::LogRoom;
 pub use io::{Answer, Input, Output, TimerChange};
 pub use log::Log;
 pub use progress::{InFlight, InFlightLimit, LostData, Piece, Probe, Progress, ReplicationState, Sending};
 pub use raft::Raft;
+#[cfg(feature = "simulation")]
+#[doc(hidden)]
+pub use raft::resume_simulated_server;
+#[doc(hidden)]
+pub use rule::pitfall::{AnyRule, Pitfall};
+#[doc(hidden)]
+pub use rule::plain::{is_plain_figure_2, with_plain_figure_2};
 pub use rule::{Rule, RuleLabel, RuleSet};
 pub use settings::{Limits, Protections, Settings};
 pub use state::{
@@ -162,6 +172,3 @@ pub use state::{
     WaitingRead,
 };
 pub use types::{ChangeRefusal, ProposalOutcome, ProposalRefusal, ReadWay, TransferRefusal};
-
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::renamed::{Flow, PassedOn, Served, Unobserved};

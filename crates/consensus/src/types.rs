@@ -39,9 +39,3 @@ pub use route::{Address, Gossip, Route, RouteNews, RouteVersion};
 pub use session::SessionCommand;
 pub use snapshot::{Snapshot, SnapshotData, SnapshotReader, StoredSnapshot};
 pub use time::{ClusterTime, LocalTime, VirtualTime};
-
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::renamed::{
-    AppendReply, AppendRequest, ByIndex, ForwardReply, Guarded, PreVoteReply, PreVoteRequest, SharedRow,
-    SnapshotReply, VoteReply, VoteRequest, Wish,
-};

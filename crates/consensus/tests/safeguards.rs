@@ -1,7 +1,7 @@
 //! The precautions of real servers. They are off until `Raft::enable_safeguards` is called.
 
-use raft_consensus::__private::{LogRoom, take_contradicting_leader, take_failing_follower};
 use raft_consensus::types::{Message, NodeId};
+use raft_consensus::{LogRoom, take_contradicting_leader, take_failing_follower};
 
 use crate::common::server::{
     Boot, Server, append, heartbeat_round, in_round, matched, messages, of, piece, received,

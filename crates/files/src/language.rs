@@ -19,10 +19,10 @@ mod rule;
 mod shape;
 mod stored_command;
 mod synonyms;
-pub(crate) mod typed_logs;
+pub mod typed_logs;
 mod typed_request;
 mod unparse;
-mod verbs;
+pub mod verbs;
 mod vocabulary;
 mod wait;
 

@@ -5,7 +5,7 @@
 //! the user continues, so that a class can predict what happens. Or it can wait until a
 //! [`Condition`] about the cluster or the user's actions is met. The user can always skip it.
 
-pub(crate) mod guide;
+pub mod guide;
 mod lecture_note;
 mod short_form;
 mod step;
@@ -18,6 +18,3 @@ pub use self::step::Step;
 pub(crate) use self::step::StepFile;
 pub use crate::language::command_kind::CommandKind;
 pub use crate::language::condition::{Claim, Condition, ConditionError, EntryPlace, Fact, Watch};
-
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::renamed::Deed;

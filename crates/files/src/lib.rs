@@ -1,26 +1,18 @@
 //! The files of raft-play: saves, scripts, share codes, notes, lectures, homework and recordings.
 //!
-//! **This crate is internal to raft-play, and not meant for outside use.** Use its modules through
-//! `raft_play`.
+//! **This crate is internal to raft-play, and not meant for outside use.**
 
-#[doc(hidden)]
-pub mod __private;
 #[doc(hidden)]
 pub mod digest;
-mod language;
+pub mod language;
 pub mod lesson;
-mod notation;
-mod player;
+pub mod notation;
+pub mod player;
 #[cfg(feature = "system")]
 pub mod recording;
-mod rehearsal;
-mod renamed;
+pub mod rehearsal;
 pub mod save;
-mod teaching;
-
-#[doc(hidden)]
-pub use teaching::{course, possible, quiz, without};
-pub use teaching::{homework, lecture};
+pub mod teaching;
 
 /// Includes a text file from `saves` or `assets`. The build script finds these folders.
 macro_rules! included {

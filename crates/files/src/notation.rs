@@ -2,7 +2,7 @@
 
 pub mod scalar;
 pub mod seconds;
-pub(crate) mod typed_time;
+pub mod typed_time;
 
 use std::ops::Range;
 

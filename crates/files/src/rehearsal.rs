@@ -12,9 +12,9 @@ use std::time::Duration;
 
 use raft_consensus::types::{NodeId, Term, VirtualTime};
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::{MachineVtable, ServerNames, view_without_contents};
 use raft_simulator::playground::{
-    Checkpoint, ClusterView, Command, CommandError, Record, TimedCommand, World,
+    Checkpoint, ClusterView, Command, CommandError, MachineVtable, Record, ServerNames, TimedCommand, World,
+    view_without_contents,
 };
 
 pub(crate) use self::effect::has_delayed_effect;
@@ -268,7 +268,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
         callback(&ParseContext {
             cluster: &self.view_without_contents(),
             selected: None,
-            disks: &raft_simulator::__private::own_disks(&self.world),
+            disks: &raft_simulator::playground::own_disks(&self.world),
             names: ServerNameResolver::for_file(&self.names),
             machine_vtable: self.machine_vtable,
         })

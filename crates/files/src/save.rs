@@ -49,35 +49,35 @@
 
 #[doc(hidden)]
 pub mod document;
-pub(crate) mod edit;
+pub mod edit;
 mod error;
-pub(crate) mod export;
+pub mod export;
 mod fingerprint;
 mod format;
 mod from_file;
-pub(crate) mod joined;
+pub mod joined;
 pub(crate) mod locate;
 mod migration;
 mod numbers;
 mod outline;
-pub(crate) mod output;
-pub(crate) mod overview;
+pub mod output;
+pub mod overview;
 mod parse_file;
 #[doc(hidden)]
 pub mod past;
 pub mod place;
 mod recent;
-mod render;
+pub mod render;
 #[doc(hidden)]
 pub mod revision;
-pub(crate) mod run;
+pub mod run;
 mod scenes;
 pub mod script;
 pub mod share;
 #[doc(hidden)]
 pub mod shelf;
-pub(crate) mod start;
-pub(crate) mod start_labels;
+pub mod start;
+pub mod start_labels;
 mod template;
 #[doc(hidden)]
 pub mod text;
@@ -86,10 +86,9 @@ mod to_file;
 pub mod topic;
 mod typed;
 mod validate;
-pub(crate) mod wrong_kind;
+pub mod wrong_kind;
 
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{TimedCommand, WorldImage};
+use raft_simulator::playground::{MachineVtable, TimedCommand, WorldImage};
 use ron::error::SpannedError;
 use serde::de::DeserializeOwned;
 

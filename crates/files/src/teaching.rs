@@ -2,16 +2,16 @@
 
 #[doc(hidden)]
 pub mod course;
-pub(crate) mod drill;
+pub mod drill;
 pub mod homework;
 pub mod lecture;
-pub(crate) mod lookup;
+pub mod lookup;
 #[doc(hidden)]
 pub mod possible;
 #[doc(hidden)]
 pub mod quiz;
-pub(crate) mod search;
-pub(crate) mod sharing;
-pub(crate) mod slides;
+pub mod search;
+pub mod sharing;
+pub mod slides;
 #[doc(hidden)]
 pub mod without;

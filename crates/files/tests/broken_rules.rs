@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_play_files::save;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{Command, HostKind, LinkSettings, Settings, Span, World};

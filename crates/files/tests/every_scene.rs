@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use raft_play_files::__private::slides::rehearse_scene_for_findings;
 use raft_play_files::save::{self, Save, topic};
+use raft_play_files::teaching::slides::rehearse_scene_for_findings;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::World;
 

@@ -1,7 +1,7 @@
 //! Scenes and the drill's cases accept each other's field names.
 
-use raft_play_files::__private::drill::DrillCase;
 use raft_play_files::save::parse;
+use raft_play_files::teaching::drill::case::DrillCase;
 
 fn scene_text_with_message(message: &str) -> String {
     format!("(nodes: [(term: 3, log: [1, 2]), (term: 3), ()], messages: [({message})])")

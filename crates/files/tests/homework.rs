@@ -6,10 +6,10 @@ use std::path::Path;
 use proptest::prelude::*;
 use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::homework::{Aim, Grade, Task, grade, grade_while, named, shipped_names};
 use raft_play_files::lesson::{CommandKind, Step};
 use raft_play_files::save::DocumentError;
 use raft_play_files::save::script::Script;
+use raft_play_files::teaching::homework::{Aim, Grade, Task, grade, grade_while, named, shipped_names};
 use raft_simulator::playground::{Command, TRACE_VERSION, TimedCommand};
 
 use crate::{meets_all_goals, read_repo_file, restore_world};

@@ -1,14 +1,13 @@
 //! Custom server names in lectures and saves.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::{CanonicalLine, CommandLookupEntry, CommandVocabulary};
-use raft_play_files::__private::slides::{
-    CompiledLecture, FirstSlideMoment, LectureCompileHost, SlideClusterSetup, export_run_as_lesson,
-};
+use raft_play_files::language::{CanonicalLine, CommandLookupEntry, CommandVocabulary};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Past, SavedRun};
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{ClusterView, Command};
+use raft_play_files::teaching::slides::{
+    CompiledLecture, FirstSlideMoment, LectureCompileHost, SlideClusterSetup, export_run_as_lesson,
+};
+use raft_simulator::playground::{ClusterView, Command, MachineVtable};
 
 /// A compile host that can't load files or execute view commands.
 struct NoScreen;

@@ -5,8 +5,9 @@ mod runs;
 mod votes;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::possible::{self, Answer, Entry, Question, State, Verdict, ask_of_logs};
 use raft_play_files::save;
+use raft_play_files::teaching::possible;
+use raft_play_files::teaching::possible::{Answer, Entry, Question, State, Verdict, ask_of_logs};
 
 use crate::{replay_commands, restore_world};
 
@@ -473,7 +474,7 @@ fn match_index_requires_the_follower_to_have_the_entry() {
         );
         let save = raft_play_files::save::parse(&text, "s").unwrap();
         assert_eq!(
-            raft_play_files::possible::ask(&save, Question::Occurs, &mut || true)
+            raft_play_files::teaching::possible::ask(&save, Question::Occurs, &mut || true)
                 .unwrap()
                 .answer,
             expected

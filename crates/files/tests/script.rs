@@ -102,7 +102,7 @@ fn commands_have_the_same_spellings_in_all_files() {
         "Crash(leader)",
         "Propose(to: Some(2), command: \"x=1\")",
     ];
-    for command in raft_play_files::homework::COMMANDS
+    for command in raft_play_files::teaching::homework::COMMANDS
         .iter()
         .map(|(example, _)| *example)
         .chain(others)

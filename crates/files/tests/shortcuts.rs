@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use raft_play_files::homework::{Task, TaskText, shipped_names};
 use raft_play_files::save::script::Script;
+use raft_play_files::teaching::homework::{Task, TaskText, shipped_names};
 
 use crate::meets_all_goals;
 

@@ -37,9 +37,9 @@ mod without;
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::homework::{Task, grade};
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{self, Save};
+use raft_play_files::teaching::homework::{Task, grade};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{
     Command, HostKind, Settings, Stop, TimedCommand, TraceEvent, World, WorldImage, WorldOptions,

@@ -3,13 +3,13 @@
 use std::path::Path;
 use std::sync::LazyLock;
 
-use raft_play_files::__private::language::{Rehearsal, WrittenScript};
-use raft_play_files::__private::{machine_of_run, machine_of_shelf, parse_run, playing, run_with_machine};
+use raft_play_files::rehearsal::Rehearsal;
+use raft_play_files::save::run::{machine_of_run, machine_of_shelf, parse_run, playing, run_with_machine};
+use raft_play_files::save::script::written::WrittenScript;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Origin, Overwrite, Past, SavedRun, Shelf};
 use raft_server::machine::{Machine, Typed};
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{HostKind, World};
+use raft_simulator::playground::{HostKind, MachineVtable, World};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -111,7 +111,7 @@ fn each_state_machine_checks_its_own_typed_proposals() {
 
 #[test]
 fn custom_state_machine_rejects_key_value_commands() {
-    use raft_play_files::__private::language::{CommandLookupError, parse_verb_and_arguments};
+    use raft_play_files::language::{CommandLookupError, parse_verb_and_arguments};
 
     let name = |line| parse_verb_and_arguments(line, *SUM).map(|(verb, _)| verb.name);
     for line in ["set x 1", "put x 1", "get x", "del x", "add 6", "x = 5", "incr x"] {

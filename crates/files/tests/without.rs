@@ -1,12 +1,11 @@
 //! Each counterexample story ends in its harm if its rule is broken, and not if the rule is kept.
 //! The tests detect the harm from the logs and from the answers that clients received.
 
-use raft_consensus::__private::AnyRule;
-use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::story_of;
+use raft_consensus::{AnyRule, Rule};
 use raft_play_files::save::{Save, SavedRun};
-use raft_play_files::without::{Harm, Story};
+use raft_play_files::teaching::without::any::story_of;
+use raft_play_files::teaching::without::{Harm, Story};
 use raft_server::node::ClientAnswer;
 use raft_simulator::playground::{ClusterView, Command, NodeView, TraceEvent};
 

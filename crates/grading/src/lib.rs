@@ -2,7 +2,5 @@
 //!
 //! **This crate is internal to raft-play, and not meant for outside use.**
 
-#[doc(hidden)]
-pub mod __private;
 #[expect(missing_docs, reason = "only the command line uses it")]
-mod grade;
+pub mod grade;

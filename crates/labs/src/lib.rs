@@ -1,16 +1,13 @@
 //! Raft servers that students have written: raft-play runs them, tests them, and replays their logs.
 //!
-//! **This crate is internal to raft-play, and not meant for outside use.** Use its modules through
-//! `raft_play`.
+//! **This crate is internal to raft-play, and not meant for outside use.**
 
-#[doc(hidden)]
-pub mod __private;
 mod environment;
 #[expect(missing_docs, reason = "only the command line uses it")]
-mod golab;
+pub mod golab;
 #[expect(missing_docs, reason = "only the command line uses it")]
-mod lab;
-mod output;
+pub mod lab;
+pub mod output;
 pub mod programs;
 pub mod replay;
 #[cfg(test)]

@@ -9,8 +9,8 @@ mod history;
 mod json;
 mod lines;
 mod message;
-pub(crate) mod observed;
-pub(crate) mod open_files;
+pub mod observed;
+pub mod open_files;
 mod process;
 
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use raft_consensus::types::NodeId;
-use raft_play_system::__private::{join_nested_command, quote_for_shell};
+use raft_play_syntax::shell::{join_nested_command, quote_for_shell};
 use raft_play_system::shell::{SHELL, with_python};
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;

@@ -7,14 +7,14 @@ mod builder;
 mod etcd;
 mod file;
 mod libraries;
-pub(crate) mod logs;
+pub mod logs;
 mod mapping;
 mod names;
 mod order;
 mod outline;
 mod pairing;
 #[expect(missing_docs, reason = "only the command line uses it")]
-pub(crate) mod suspicion;
+pub mod suspicion;
 mod time;
 mod words;
 
@@ -22,7 +22,7 @@ pub use self::mapping::Mapping;
 
 use std::path::Path;
 
-use raft_simulator::__private::phrases::shorten;
+use raft_simulator::explain::phrases::shorten;
 use raft_simulator::playground::Recording;
 
 use self::logs::{parse_log_texts, read_log_files};

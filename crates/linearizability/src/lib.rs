@@ -34,16 +34,13 @@ mod key_value;
 mod list;
 mod memo;
 mod model;
-pub mod nearest;
 mod outlook;
 mod picture;
 mod pieces;
 mod read;
-mod renamed;
 mod replay;
 mod search;
 mod shrink;
-pub mod syntax;
 #[cfg(test)]
 mod tests;
 mod unknown_sets;
@@ -60,6 +57,3 @@ pub use read::json_text;
 pub use read::{Form, HISTORY_VERSION, ReadError, read, read_listing_skipped, ron_text};
 pub use search::{Call, Finding, Limits, Stuck, search};
 pub use shrink::{Stretch, shorten};
-
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::renamed::{Sure, Unfitting};

@@ -12,13 +12,13 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::Shelf;
-use raft_play_screen::__private::blank_desk;
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::begin::blank_desk;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;

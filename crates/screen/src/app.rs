@@ -10,16 +10,16 @@ mod dispatch;
 mod frames;
 mod guards;
 mod handlers;
-pub(crate) mod handout;
-pub(crate) mod host_calls;
+pub mod handout;
+pub mod host_calls;
 mod keys;
 mod layout;
 mod lifecycle;
-pub(crate) mod line_runner;
+pub mod line_runner;
 mod navigator;
 mod pointer;
-pub(crate) mod repl;
-pub(crate) mod start;
+pub mod repl;
+pub mod start;
 mod windows;
 
 use raft_play_files::lesson::Step as Note;
@@ -131,7 +131,7 @@ impl<W: Playable> App<W> {
 
     /// Sets the watcher that receives the progress of long operations, and can cancel them.
     pub fn watch(&mut self, watcher: Watcher) {
-        self.workspace.files.get_mut().set_watcher(&watcher);
+        self.workspace.files.set_watcher(&watcher);
         self.workspace.session.watch(watcher);
     }
 

@@ -2,7 +2,7 @@
 
 pub mod clock;
 pub mod compare;
-pub(crate) mod details;
+pub mod details;
 pub mod filter;
 pub(crate) mod harm;
 pub(crate) mod machine;

@@ -32,7 +32,7 @@ mod open;
 mod overlays;
 mod palette;
 mod pane;
-pub(crate) mod plain;
+pub mod plain;
 mod prompt;
 mod rules;
 pub(crate) mod search;
@@ -65,8 +65,6 @@ use self::layout::Layout;
 use self::logs::table::LogTableLayout;
 use self::theme::{Theme, to_ascii};
 use crate::input::keymap::KeyHint;
-#[expect(deprecated, reason = "released paths stay")]
-pub use crate::released::pictures::{draw, hit, indices_in_view, key_at, lines_in_view, writes_in_view};
 use crate::state::frame::FrameInput;
 use crate::state::shown::StoryRows;
 use crate::state::sliders::Slider;

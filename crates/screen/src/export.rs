@@ -1,7 +1,7 @@
 //! Exports the screen as an image or an animation, and slides as HTML.
 
 pub mod animation;
-pub(crate) mod handout;
+pub mod handout;
 pub(crate) mod html;
 pub mod picture;
 pub(crate) mod screenshot;

@@ -9,7 +9,7 @@ pub mod event_loop;
 mod listing;
 pub mod page;
 #[cfg(feature = "terminal")]
-pub(crate) mod repl;
+pub mod repl;
 #[cfg(feature = "terminal")]
 mod slots;
 #[cfg(feature = "terminal")]

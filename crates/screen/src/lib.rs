@@ -20,8 +20,6 @@
 //!
 //! **This crate is internal to raft-play, and not meant for outside use.** Use `raft_play::ui`.
 
-#[doc(hidden)]
-pub mod __private;
 mod activity;
 pub mod app;
 pub mod cluster;
@@ -31,7 +29,6 @@ pub mod export;
 pub mod hosts;
 pub mod input;
 mod levels;
-mod released;
 pub mod state;
 pub mod store;
 #[cfg(test)]

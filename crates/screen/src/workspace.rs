@@ -9,8 +9,7 @@ pub(crate) mod pending;
 mod refresh;
 pub(crate) mod toast;
 
-use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::Command;
+use raft_simulator::playground::{Command, MachineVtable, ServerNames};
 use ratatui::layout::Rect;
 
 use self::autosave::AutosaveState;
@@ -23,7 +22,7 @@ use crate::input::palette::CommandScope;
 use crate::state::action::{Exit, Size};
 use crate::state::frame::FrameInput;
 use crate::state::view::{Notes, Pace, PaneInput, Selection, View};
-use crate::store::files::{OpenedCluster, ScreenFilesOwner};
+use crate::store::files::{OpenedCluster, ScreenFiles};
 use crate::store::history::SaveHash;
 
 /// The screen size until the host reports the real one.
@@ -53,7 +52,7 @@ pub(crate) struct Workspace<W: Playable> {
     /// True if the host lays out the slides itself. Their text is then never split into screenfuls.
     pub(crate) is_laid_out_by_host: bool,
 
-    pub(crate) files: ScreenFilesOwner<W>,
+    pub(crate) files: Box<dyn ScreenFiles<W>>,
     pub(crate) autosave: AutosaveState,
     pub(crate) background_save: Option<BackgroundSave>,
     pub(crate) host_output: PendingHostOutput,
@@ -61,7 +60,7 @@ pub(crate) struct Workspace<W: Playable> {
 
 impl<W: Playable> Workspace<W> {
     /// Creates a workspace whose current state counts as saved.
-    pub(crate) fn new(session: Session<W>, view: View, files: ScreenFilesOwner<W>) -> Self {
+    pub(crate) fn new(session: Session<W>, view: View, files: Box<dyn ScreenFiles<W>>) -> Self {
         let mut workspace = Self {
             session,
             recovery: None,
@@ -136,7 +135,7 @@ impl<W: Playable> Workspace<W> {
 
         self.view.title = title;
         self.view.notes = Notes::from_steps(notes);
-        self.view.permitted = self.files.get().permitted_command_kinds();
+        self.view.permitted = self.files.permitted_command_kinds();
         self.reset_view();
 
         self.reset_autosave(continued_version);
@@ -155,7 +154,7 @@ impl<W: Playable> Workspace<W> {
         let previous_session = std::mem::replace(&mut self.session, session);
         self.session.take_over(previous_session);
         self.session.sync_files();
-        self.session.end_at(self.files.get().task_end_time());
+        self.session.end_at(self.files.task_end_time());
     }
 
     /// Clears the parts of the view that refer to the previous cluster, and pauses.

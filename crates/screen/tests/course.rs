@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use raft_play_files::__private::{CourseLesson, CourseLevel, LogFocus};
-use raft_play_files::course::{Chapter, Course, runs};
+use raft_play_files::teaching::course::lesson::{CourseLesson, LogFocus};
+use raft_play_files::teaching::course::level::CourseLevel;
+use raft_play_files::teaching::course::{Chapter, Course, runs};
 use raft_play_screen::state::course::ParagraphKind;
 use raft_simulator::fuzz::Random;
 

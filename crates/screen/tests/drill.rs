@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use raft_play_files::__private::drill::drill_exercise_of_item;
-use raft_play_files::__private::{plan_with_latest_generator, to_drill_plan};
+use raft_play_files::teaching::quiz::item::drill_exercise_of_item;
+use raft_play_files::teaching::quiz::plan::{plan_with_latest_generator, to_drill_plan};
 
 use crate::learner::Learner;
 

@@ -5,18 +5,18 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use raft_play_files::__private::slides::rehearse_scene_for_findings;
-use raft_play_files::lecture::{SpeakerNotes, shipped_names};
 use raft_play_files::lesson::{Condition, Watch};
 use raft_play_files::save::{self, Save};
-use raft_play_screen::__private::blank_desk;
+use raft_play_files::teaching::lecture::{SpeakerNotes, shipped_names};
+use raft_play_files::teaching::slides::rehearse_scene_for_findings;
 use raft_play_screen::app::{App, NextTurn, Start};
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
-use raft_play_screen::store::library::{Overwrite, Refusal};
+use raft_play_screen::store::begin::blank_desk;
+use raft_play_screen::store::host::{Overwrite, Refusal};
 use raft_play_screen::store::simulated::Store;
-use raft_play_syntax::__private::quote_for_shell;
+use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::HostKind;
 
 use crate::learner::Learner;

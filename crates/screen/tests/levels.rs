@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use raft_play_files::__private::CourseLevel;
-use raft_play_files::course::Course;
+use raft_play_files::teaching::course::Course;
+use raft_play_files::teaching::course::level::CourseLevel;
 use raft_play_screen::state::course::ParagraphKind;
 
 use crate::course::{levels, play_moves};

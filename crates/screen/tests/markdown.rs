@@ -14,13 +14,13 @@ use std::fs;
 use std::path::Path;
 
 use raft_consensus::Rule;
-use raft_play_files::__private::slides::CompiledLecture;
-use raft_play_files::__private::{all_stories, rule_of};
 use raft_play_files::save::{Overwrite, SavedRun, Shelf};
-use raft_play_files::without::Story;
-use raft_play_screen::__private::lesson::{find_overflowing_slides, read_file};
+use raft_play_files::teaching::slides::CompiledLecture;
+use raft_play_files::teaching::without::Story;
+use raft_play_files::teaching::without::any::{all_stories, rule_of};
 use raft_play_screen::app::{AppRequest, NextTurn};
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::markdown::{find_overflowing_slides, read_file};
 
 use crate::learner::Learner;
 use crate::lecture::presentable_scenes;

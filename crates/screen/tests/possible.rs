@@ -1,6 +1,6 @@
 //! "Can this happen?" and the quiz, at 80×24.
 
-use raft_play_files::possible::plain_state;
+use raft_play_files::teaching::possible::plain_state;
 use raft_play_screen::state::course::ParagraphKind;
 
 use crate::learner::Learner;
@@ -241,7 +241,11 @@ fn each_question_of_a_quiz_fits_with_its_answer() {
     for seed in ["g2-1", "g2-2-hard", "g2-3-hard-without"] {
         let mut learner = Learner::new(folder.path());
         learner.send_command(&format!("quiz {seed}"));
-        for item in seed.parse::<raft_play_files::quiz::Plan>().unwrap().items(10) {
+        for item in seed
+            .parse::<raft_play_files::teaching::quiz::Plan>()
+            .unwrap()
+            .items(10)
+        {
             learner.assert_shows(&[&item.text, item.choices.last().unwrap()]);
             learner
                 .press(&(item.right + 1).to_string())

@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use raft_consensus::Rule;
-use raft_play_files::__private::{all_stories, rule_of};
-use raft_play_files::without::{Harm, Story};
+use raft_play_files::teaching::without::any::{all_stories, rule_of};
+use raft_play_files::teaching::without::{Harm, Story};
 use raft_play_screen::state::course::ParagraphKind;
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::{BarEnd, NodeView};

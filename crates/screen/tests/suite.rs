@@ -23,6 +23,5 @@ mod panels;
 mod picture;
 #[cfg(feature = "terminal")]
 mod possible;
-mod released;
 #[cfg(feature = "terminal")]
 mod stories;

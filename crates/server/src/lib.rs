@@ -48,8 +48,6 @@
 //! - A snapshot thread. It writes snapshot files.
 //! - A read thread. It fetches entries that are only on the disk, for example for a follower that lags.
 
-#[doc(hidden)]
-pub mod __private;
 mod client;
 mod cluster;
 mod engine;
@@ -61,7 +59,6 @@ mod network;
 pub mod node;
 mod observer;
 mod options;
-mod released;
 mod reporting;
 mod server;
 mod stderr_log;
@@ -73,6 +70,14 @@ pub mod wire;
 
 #[doc(no_inline)]
 pub use bytes::Bytes;
+#[doc(hidden)]
+pub use file_names::is_server_file;
+#[doc(hidden)]
+pub use identity::recovery::{describe_alarm, found_beyond};
+#[doc(hidden)]
+pub use network::hosts::{is_same_socket, is_wildcard};
+#[doc(hidden)]
+pub use options::require_distinct_addresses;
 #[doc(no_inline)]
 pub use raft_consensus as consensus;
 #[doc(no_inline)]
@@ -112,7 +117,3 @@ pub use server::{Ended, Server, ServerError, ServerFailure};
 pub use storage::wal::WalOptions;
 pub use store_suite::check_store;
 pub use tcp_cluster::{TcpCluster, TcpClusterError};
-
-#[doc(hidden)]
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::released::{FlowStatus, Told};

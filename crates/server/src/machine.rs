@@ -11,14 +11,20 @@ mod snapshot;
 pub(crate) mod typed;
 
 pub(crate) use self::answer_file::SessionAnswerFile;
+#[doc(hidden)]
+pub use self::applying::{advance_time, apply_command};
 pub use self::key_value::{KeyValue, KeyValueCommand, KeyValueError};
+#[cfg(feature = "simulation")]
+#[doc(hidden)]
+pub use self::progress::{MachineCallMonitor, RunningMachineCall};
 pub(crate) use self::sessions::ApplyError;
 pub use self::sessions::SessionRefusal;
 #[doc(hidden)]
 pub use self::sessions::{Execution, SerialCheck, Session, SessionTable, Sessions, WINDOW};
 pub use self::snapshot::{MachineSnapshot, RestoreError, SnapshotError, SnapshotTask, Snapshots, read_all};
+#[doc(hidden)]
+pub use self::typed::parts::{CompoundValuePart, CompoundValueText, without_field_names};
 pub use self::typed::{Context, EncodingError, Machine, Typed};
-pub(crate) use self::typed::{WHOLE_STATE, decode_answer};
 
 use std::any::Any;
 use std::error::Error;
@@ -27,9 +33,6 @@ use std::path::Path;
 
 use bytes::Bytes;
 use raft_consensus::types::{ClusterTime, LogIndex};
-
-#[doc(hidden)]
-pub use crate::released::Exhibit;
 
 /// A state machine. Every server applies the committed commands to it in log order (§2).
 ///

@@ -1,24 +1,15 @@
-//! The functions that bypass the durability rule exist only with the feature `simulation`, and are deprecated.
+//! The functions that bypass the durability rule exist only with the feature `simulation`.
 //!
 //! Cargo unifies features, so this crate's tests can be built with the feature. Therefore this test
 //! creates a package that depends on `raft-server` like an application. The same program must
-//! compile with the feature, with a warning for each function. Without the feature, each one must be missing.
+//! compile with the feature. Without the feature, each function must be missing.
 
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-/// The functions that the program calls. Both `Driver` and `Node` have a `resume`.
-const BYPASSES: &[&str] = &[
-    "sealed",
-    "reseal",
-    "sync_handle",
-    "resume",
-    "resume_pending",
-    "image",
-    "resume",
-    "resume_sync",
-];
+/// The items that the program imports. `simulation` is the module with the functions of the algorithm's crate.
+const BYPASSES: &[&str] = &["simulation", "export_node", "restore_node", "restore_sync"];
 
 /// Checks the program with these arguments for Cargo. Returns the compiler's messages.
 fn check_program(package: &Path, arguments: &[&str]) -> String {
@@ -64,19 +55,12 @@ fn applications_can_not_bypass_the_durability_rule() {
     assert!(!with_feature.contains("error"), "{with_feature}");
     let without_feature = check_program(&package, &[]);
 
-    for function in BYPASSES {
-        let uses = BYPASSES.iter().filter(|other| *other == function).count();
-        let warning = format!("::{function}`: this bypasses the durability rule");
-        assert_eq!(
-            with_feature.matches(&warning).count(),
-            uses,
-            "{function}: {with_feature}"
-        );
-        let error = format!(" named `{function}` found");
-        assert_eq!(
-            without_feature.matches(&error).count(),
-            uses,
-            "{function}: {without_feature}"
+    for item in BYPASSES {
+        let is_missing =
+            |line: &str| line.contains("unresolved import") && line.contains(&format!("::{item}`"));
+        assert!(
+            without_feature.lines().any(is_missing),
+            "{item}: {without_feature}"
         );
     }
 }

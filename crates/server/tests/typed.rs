@@ -226,12 +226,12 @@ fn the_careful_version_follows_the_manual() {
 }
 
 #[test]
-#[expect(deprecated, reason = "the released methods must keep working")]
 fn other_bytes_are_refused_and_never_stop_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = steady::in_directory(3, folder.path(), Typed::<Sum<Old>>::default);
     let mut client = client_of(&cluster);
-    assert_eq!(client.execute::<Sum<Old>>(&Old { add: 1 }).unwrap(), 1);
+    let sum = cluster.servers()[0].handle::<Sum<Old>>().unwrap();
+    assert_eq!(sum.execute(Old { add: 1 }).wait().unwrap(), 1);
 
     let long = "(".repeat(100_000);
     for bytes in ["", "nonsense", "(add:1,tip:2)", &long, &format!("!{long}")].map(str::to_owned) {
@@ -249,5 +249,6 @@ fn other_bytes_are_refused_and_never_stop_a_restart() {
     cluster.shutdown();
 
     let cluster = steady::in_directory(3, folder.path(), Typed::<Sum<Old>>::default);
-    assert_eq!(client_of(&cluster).state::<Sum<Old>>().unwrap().total, 1);
+    let sum = cluster.servers()[0].handle::<Sum<Old>>().unwrap();
+    assert_eq!(sum.read(|state| state.total).wait().unwrap(), 1);
 }

@@ -18,8 +18,7 @@ use std::{io, thread};
 
 use raft_consensus::types::Address;
 use raft_play_files::save::text::decode_text;
-use raft_server::__private::is_wildcard;
-use raft_server::{MutualTls, PlainTcp, check_link_address};
+use raft_server::{MutualTls, PlainTcp, check_link_address, is_wildcard};
 
 pub use self::error::{AddressError, ServeError, ServerRunError, SetupError};
 use self::stored::StoredOptions;

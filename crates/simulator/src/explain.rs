@@ -24,9 +24,42 @@ pub(crate) mod line_facts;
 pub(crate) mod memory;
 pub(crate) mod narrator;
 pub(crate) mod outlook;
-pub(crate) mod phrases;
-pub(crate) mod story;
+pub mod phrases;
+pub mod story;
 mod story_events;
 mod vanishing;
 pub(crate) mod wordings;
 pub(crate) mod words;
+
+pub use self::cause::{
+    ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, EventReason, ExplainedViolation,
+    MissedHeartbeatReason, StoryLineCause, StoryLineId, UnsafeStep, describe_harm,
+};
+pub use self::decision::{ConsistencyCheck, ConsistencyCheckResult, ServerDecision};
+pub use self::effects::{ServerEffect, ServerEffectExtractor};
+pub use self::election::{ElectionAttempt, VoteExchange, VoterDecision};
+pub use self::faults::reach::{LostContactDirection, ReachableVoters};
+pub use self::faults::{FaultHistory, FaultKind, InjectedFault, is_slower_than_usual};
+pub use self::line_facts::{
+    AppendPurpose, LabelledEntryRange, LabelledLogEntry, LifelineRole, LifelineServerState, LineFacts,
+    RequestAnswer, RequestContent, StoryEvent,
+};
+pub use self::memory::traffic::DeliveryProblem;
+pub use self::narrator::{
+    attribute_commands_to_script, enable_compact_notation, narrate_command_with_facts,
+    narrate_records_with_facts, standalone_line_facts, strip_log_file_name, trace_facts_of,
+    with_server_names,
+};
+pub use self::outlook::commit::{
+    NextCommitStatus, ReplicationDelayReason, ReplicationStage, find_acknowledging_servers,
+};
+pub use self::outlook::forecast::{
+    CampaignObstacle, ElectionForecast, Feasibility, UncertaintyFactor, VoteProspect,
+};
+pub use self::outlook::situation::{LeadershipSituation, NoLeaderReason};
+pub use self::outlook::wait::{WaitReason, WaitReasonKind};
+pub use self::outlook::{ClusterOutlook, TraceFacts, UnreachableReason};
+pub use self::wordings::Wordings;
+pub use self::words::content::{format_entry_content, format_membership_change};
+pub use self::words::format_server_list;
+pub use self::words::naming::format_range_with_terms;

@@ -25,10 +25,16 @@ mod shrink;
 mod twin;
 mod watchdog;
 
+#[doc(hidden)]
+pub use self::brink::find_last_good_state_with_rules;
 pub use self::brink::{LastGoodState, brink};
 pub use self::campaign::{Campaign, differs};
+#[doc(hidden)]
+pub use self::coverage::examined_in;
 pub use self::coverage::{Counter, Coverage};
 pub use self::mutants::{budget, is_of_its_kind, notice};
+#[doc(hidden)]
+pub use self::plan::unusual_start;
 pub use self::plan::{Moment, Plan};
 pub use self::random::Random;
 pub use self::recovery::Demand;
@@ -40,9 +46,6 @@ use linearizability::{Limits, judge, tell};
 use raft_server::machine::{Inspect, KeyValue, Machine, Typed};
 
 use crate::playground::World;
-
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::released::{Brink, Twin};
 
 /// A state machine with random commands and queries for the fuzzer.
 pub trait Workload: Inspect + Default {

@@ -5,12 +5,10 @@
 //! - [`check`] verifies the guarantees of Raft from outside, after each event.
 //! - [`fuzz`] searches for runs that break a guarantee, and shortens them.
 
-#[doc(hidden)]
-pub mod __private;
 pub mod check;
 #[doc(hidden)]
 pub mod compiled;
-mod explain;
+#[doc(hidden)]
+pub mod explain;
 pub mod fuzz;
 pub mod playground;
-mod released;

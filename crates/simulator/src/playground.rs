@@ -47,6 +47,8 @@ pub(crate) mod world;
 
 pub use self::choice::Choice;
 pub use self::clients::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
+#[doc(hidden)]
+pub use self::clients::{list_latest_attempts, view_clients_for_display};
 pub use self::clock::Clock;
 pub use self::cluster_view::{
     ClusterView, Condition, DiskView, MessageId, MessageView, NodeView, PeerView, Place, RoleView,
@@ -54,10 +56,24 @@ pub use self::cluster_view::{
 };
 pub use self::command::{Command, CommandError, TimedCommand};
 pub use self::data_dir::{DataDirError, stored_nodes};
+#[doc(hidden)]
+pub use self::data_dir::{has_figure_2, stored_nodes_of};
 pub use self::disk_writes::{DiskRecords, Fate, WrittenBatch};
+#[doc(hidden)]
+pub use self::history::history_in;
 pub use self::host::HostKind;
+#[doc(hidden)]
+pub use self::label::begins_with_store_verb;
 pub use self::load::Load;
+#[doc(hidden)]
+pub use self::machine_vtable::{InvalidCommandError, MachineVtable, WrongMachineError};
+#[doc(hidden)]
+pub use self::names::texts::{configuration_with_names, detail_with_names, error_with_names};
+#[doc(hidden)]
+pub use self::names::{ServerName, ServerNames, is_name};
 pub use self::network::CLUSTER;
+#[doc(hidden)]
+pub use self::panics::{CaughtPanic, catch_panic, record_panic_if_caught};
 pub use self::program::{
     Difference, EventId, MessageBody, Program, ProgramAnswer, ProgramClock, ProgramEvent, ProgramFailure,
     ProgramMessage, ProgramSource, ReportedState, Rpc, StepRule, TimedAnswer, WrongStep,
@@ -66,9 +82,21 @@ pub use self::record::{Handling, Loss, Record, Stop, TRACE_VERSION, Timer, Trace
 pub use self::recording::{
     Cause, RecordedMessage, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown,
 };
+#[doc(hidden)]
+pub use self::recording::{RecordedRaftMistake, with_network};
 pub use self::settings::{DiskFault, DiskSettings, LinkSettings, Settings, Span, Switch};
 pub use self::spacetime::Spacetime;
+#[doc(hidden)]
+pub use self::spacetime::{add_to_diagram, new_diagram};
+#[doc(hidden)]
+pub use self::timeline::replay_world_to_record;
 pub use self::timeline::{Branch, BranchId, Moment, PORTION, ReturnPoint, Rewind, Timeline};
+#[doc(hidden)]
+pub use self::world::{
+    AppliedStateChange, StateComparisonSide, StateContents, StateMachineCheckCounts, StateMachineFinding,
+    begin_world, configure_narrator_for_world, earlier_and_latest_violations, find_state_machine_mistake,
+    last_change_in, own_disks, played_in, request_ids, restore_world, view_without_contents,
+};
 pub use self::world::{
     Asked, AskingImage, BacklogImage, COUNT_MAX, Call, Calls, Checkpoint, ClientSession, Clients, ImageError,
     LastProposal, LinkImage, MessageImage, NODES_MAX, NodeImage, ProcessImage, RequestOutcome, Requests,
@@ -80,6 +108,3 @@ pub use raft_server::node::ClientAnswer;
 pub use crate::explain::narrator::Narrator;
 pub use crate::explain::story::{Made, Mark, StoryLine, Weight, Why};
 pub use crate::explain::words::node_names;
-
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::released::{Happening, Snapshot, Told};

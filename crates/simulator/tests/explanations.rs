@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::ops::Range;
 
-use raft_simulator::__private::explain::{ClusterOutlook, EventReason, trace_facts_of};
+use raft_simulator::explain::{ClusterOutlook, EventReason, trace_facts_of};
 
 use self::run::{Frame, Run};
 

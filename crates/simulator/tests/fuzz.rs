@@ -5,8 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use raft_consensus::__private::with_plain_figure_2;
-use raft_consensus::{Rule, RuleSet};
+use raft_consensus::{Rule, RuleSet, with_plain_figure_2};
 use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
 use raft_simulator::fuzz::{

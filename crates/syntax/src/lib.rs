@@ -10,22 +10,11 @@ mod advice;
 mod brackets;
 mod context;
 pub mod nearest;
-mod scanner;
-mod shell;
-mod spelling;
+pub mod scanner;
+pub mod shell;
+pub mod spelling;
 mod typos;
 mod unit;
-
-/// Items for the other crates of raft-play. They are not public API and can change in any release.
-#[doc(hidden)]
-pub mod __private {
-    pub use crate::scanner::{is_comment, split_into_tokens};
-    pub use crate::shell::{
-        POWERSHELL_SINGLE_QUOTES, ShellDialect, format_command, join_nested_command, quote_for_posix,
-        quote_for_shell, quote_for_windows,
-    };
-    pub use crate::spelling::{is_same_name, name_begins_with, normalize_name};
-}
 
 use ron::error::{Error, Position, SpannedError};
 

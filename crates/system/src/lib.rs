@@ -4,10 +4,8 @@
 //!
 //! **This crate is internal to raft-play, and not meant for outside use.**
 
-#[doc(hidden)]
-pub mod __private;
-mod job;
+pub mod job;
 pub mod process;
 pub mod shell;
 pub mod signals;
-mod terminal;
+pub mod terminal;

@@ -4,7 +4,7 @@ use std::iter::Peekable;
 use std::str::Chars;
 use std::sync::LazyLock;
 
-use raft_play_syntax::__private::{POWERSHELL_SINGLE_QUOTES, quote_for_posix, quote_for_windows};
+use raft_play_syntax::shell::{POWERSHELL_SINGLE_QUOTES, quote_for_posix, quote_for_windows};
 
 /// Rules for quotes and backslashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -168,7 +168,7 @@ pub fn with_python(hint: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use raft_play_syntax::__private::ShellDialect;
+    use raft_play_syntax::shell::ShellDialect;
 
     use super::*;
 

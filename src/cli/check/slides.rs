@@ -3,16 +3,18 @@
 use std::io::Write;
 use std::path::Path;
 
-use raft_play_files::__private::OutputKind;
-use raft_play_files::__private::slides::{
-    ClusterVisibility, CompiledLecture, LECTURE_BYTES_MAX, SlideAddress,
-};
+use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::{Overwrite, SaveError, Shelf, write_text};
-use raft_play_screen::__private::{LectureHandout, blank_desk, handout};
+use raft_play_files::teaching::slides::{
+    ClusterVisibility, CompiledLecture, LECTURE_BYTES_MAX, SlideAddress,
+};
+use raft_play_screen::app::handout::handout;
 use raft_play_screen::draw::text::{fit, width};
+use raft_play_screen::export::handout::LectureHandout;
 use raft_play_screen::state::opening::Opening;
-use raft_simulator::__private::phrases::format_count;
+use raft_play_screen::store::begin::blank_desk;
+use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::HostKind;
 
 use crate::cli::start::{RunStartSpec, RunSubject};

@@ -1,8 +1,8 @@
 //! The values of `fuzz --break`.
 
 use clap::{ArgMatches, Args, Command, FromArgMatches};
-use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::language::parse_rule_or_part;
+use raft_consensus::AnyRule;
+use raft_play_files::language::parse_rule_or_part;
 
 /// The rules to break. `FuzzArgs::rules` declares the option, but its type can't represent a part
 /// of a rule. So this type declares no option, and parses the same values a second time.

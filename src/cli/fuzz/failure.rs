@@ -9,19 +9,20 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::RuleSet;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, PlayerStep, PlayerStopReason};
-use raft_play_files::__private::{JoinedCommandPositions, OutputKind};
+use raft_play_files::player::{CommandPlayer, PlayerStep, PlayerStopReason};
 use raft_play_files::save;
+use raft_play_files::save::joined::JoinedCommandPositions;
+use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Overwrite, Past, Save, SaveError};
 use raft_server::machine::plain;
-use raft_simulator::__private::{MachineVtable, find_last_good_state_with_rules, unusual_start};
 use raft_simulator::fuzz;
 use raft_simulator::fuzz::{
-    Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload, shrink,
+    Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload,
+    find_last_good_state_with_rules, shrink, unusual_start,
 };
-use raft_simulator::playground::{HostKind, TimedCommand, World, WrongStep};
+use raft_simulator::playground::{HostKind, MachineVtable, TimedCommand, World, WrongStep};
 
 use super::super::FuzzArgs;
 use super::super::start::{self, SceneTexts, WorldSource};

@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_labs::__private::golab::run::{GoTestOutcome, TestRun};
-use raft_play_labs::__private::golab::{failure, finding};
-use raft_simulator::__private::phrases::format_count;
+use raft_play_labs::golab::run::{GoTestOutcome, TestRun};
+use raft_play_labs::golab::{failure, finding};
+use raft_simulator::explain::phrases::format_count;
 use serde_json::{Value, json};
 
 use super::{GoFieldNameHints, format_show_command};

@@ -7,14 +7,13 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_labs::__private::golab::finding::FailureExplanation;
-use raft_play_labs::__private::golab::output::GoHookObservation;
-use raft_play_labs::__private::golab::run::{GoTestOutcome, TestRun};
-use raft_play_labs::__private::golab::{CompiledGoLab, GoFieldProbeReport, GoLabError, failure, finding};
-use raft_play_labs::__private::replay::{ParsedLogs, parse_log_texts};
+use raft_play_labs::golab::finding::FailureExplanation;
+use raft_play_labs::golab::output::GoHookObservation;
+use raft_play_labs::golab::run::{GoTestOutcome, TestRun};
+use raft_play_labs::golab::{CompiledGoLab, GoFieldProbeReport, GoLabError, failure, finding};
 use raft_play_labs::replay::ReplayError;
-use raft_simulator::__private::{RecordedRaftMistake, with_network};
-use raft_simulator::playground::{RecordedPrint, node_names};
+use raft_play_labs::replay::logs::{ParsedLogs, parse_log_texts};
+use raft_simulator::playground::{RecordedPrint, RecordedRaftMistake, node_names, with_network};
 
 use super::super::Format;
 use super::super::progress::run_showing_elapsed_time;

@@ -14,9 +14,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use raft_play_labs::__private::golab::run::{GoTestOutcome, TestRun};
-use raft_play_labs::__private::golab::{CompiledGoLab, GoFieldProbeReport, GoLabError};
-use raft_simulator::__private::phrases::format_count;
+use raft_play_labs::golab::run::{GoTestOutcome, TestRun};
+use raft_play_labs::golab::{CompiledGoLab, GoFieldProbeReport, GoLabError};
+use raft_simulator::explain::phrases::format_count;
 
 use super::super::Format;
 use super::super::progress::ProgressLine;

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::{PointScore, TaskPointAllocation};
-use raft_play_files::homework;
-use raft_play_files::homework::{Grade, Task};
 use raft_play_files::lesson::Fact;
 use raft_play_files::save::script::Script;
-use raft_play_grading::__private::grade::graded::is_no_better_than_waiting;
+use raft_play_files::teaching::homework;
+use raft_play_files::teaching::homework::score::{PointScore, TaskPointAllocation};
+use raft_play_files::teaching::homework::{Grade, Task};
+use raft_play_grading::grade::graded::is_no_better_than_waiting;
 use raft_simulator::playground::{Command, TimedCommand};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 

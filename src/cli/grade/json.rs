@@ -2,10 +2,10 @@
 
 use std::io::{self, Write};
 
-use raft_play_files::__private::PointScore;
-use raft_play_files::homework::Grade;
-use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow};
-use raft_play_grading::__private::grade::marks::PointTotals;
+use raft_play_files::teaching::homework::Grade;
+use raft_play_files::teaching::homework::score::PointScore;
+use raft_play_grading::grade::graded::{GradedSolution, SubmissionGradeRow};
+use raft_play_grading::grade::marks::PointTotals;
 use serde::Serialize;
 use serde_json::json;
 

@@ -1,8 +1,8 @@
 //! Grades as a table, with a row for each submission.
 
-use raft_play_files::homework::Task;
-use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow};
-use raft_play_grading::__private::grade::marks::{ItemMark, PointTotals};
+use raft_play_files::teaching::homework::Task;
+use raft_play_grading::grade::graded::{GradedSolution, SubmissionGradeRow};
+use raft_play_grading::grade::marks::{ItemMark, PointTotals};
 
 use super::count_unanswered_questions;
 

@@ -2,12 +2,12 @@
 
 use std::io::{self, Write};
 
-use raft_play_files::__private::labels_of_task;
-use raft_play_files::__private::language::format_condition_with_names;
-use raft_play_files::homework::{Grade, Task};
-use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow};
-use raft_play_grading::__private::grade::to_safe_line;
-use raft_simulator::__private::phrases::format_count;
+use raft_play_files::language::format_condition_with_names;
+use raft_play_files::teaching::homework::task::labels_of_task;
+use raft_play_files::teaching::homework::{Grade, Task};
+use raft_play_grading::grade::graded::{GradedSolution, SubmissionGradeRow};
+use raft_play_grading::grade::to_safe_line;
+use raft_simulator::explain::phrases::format_count;
 
 use super::count_unanswered_questions;
 use crate::cli::report::format_trace_hash;

@@ -1,11 +1,11 @@
 //! Opens the file that a question is about, in the same way as `run`.
 
-use raft_play_files::__private::lookup::{find_ambiguous_save_warning, is_included_lecture_or_task};
-use raft_play_files::__private::slides::lecture_names;
-use raft_play_files::possible::State;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::share::Code;
 use raft_play_files::save::{SavedRun, Shelf, shipped};
+use raft_play_files::teaching::lookup::{find_ambiguous_save_warning, is_included_lecture_or_task};
+use raft_play_files::teaching::possible::State;
+use raft_play_files::teaching::slides::lecture_names;
 
 use crate::cli::print_warning;
 use crate::cli::start::{RunStartSpec, RunSubject, StartArgs};

@@ -2,9 +2,10 @@
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
 use raft_consensus::Rule;
-use raft_play_files::__private::drill::{self, DrillCard, DrillCardField, DrillExercise};
-use raft_play_files::possible::{Server, State};
-use raft_play_files::quiz::{Item, Plan};
+use raft_play_files::teaching::drill::card::{DrillCard, DrillCardField};
+use raft_play_files::teaching::drill::exercise::DrillExercise;
+use raft_play_files::teaching::possible::{Server, State};
+use raft_play_files::teaching::quiz::{Item, Plan};
 
 const STYLE: &str =
     "body { font: 11pt/1.4 system-ui, sans-serif; max-width: 44em; margin: 2em auto; padding: 0 1em }
@@ -24,7 +25,10 @@ pub(super) fn render_exam(exercises: &[Item]) -> String {
     const DRILL_INSTRUCTIONS: &str = "<p>If you are a server, follow Figure 2 of the paper. There, a log lists the terms of its entries, from index 1.</p>";
 
     // Give only the instructions that these exercises need.
-    let drill_count = exercises.iter().filter_map(drill::drill_exercise_of_item).count();
+    let drill_count = exercises
+        .iter()
+        .filter_map(raft_play_files::teaching::quiz::item::drill_exercise_of_item)
+        .count();
     let introduction = if drill_count == 0 {
         format!("{NAME_FIELD}\n{LOG_INSTRUCTIONS}")
     } else if drill_count == exercises.len() {
@@ -52,10 +56,11 @@ pub(super) fn render_answer_key(exercises: &[Item], seed: Plan, page_url: &str) 
         exercises.len(),
         encode_text(page_url)
     );
-    let render_answer = |exercise: &Item| match drill::drill_exercise_of_item(exercise) {
-        Some(drill) => render_drill_answer(drill, &exercise.choices[exercise.right], page_url),
-        None => render_answer_with_proof(exercise, page_url),
-    };
+    let render_answer =
+        |exercise: &Item| match raft_play_files::teaching::quiz::item::drill_exercise_of_item(exercise) {
+            Some(drill) => render_drill_answer(drill, &exercise.choices[exercise.right], page_url),
+            None => render_answer_with_proof(exercise, page_url),
+        };
     render_page("Answers", &introduction, exercises, render_answer)
 }
 
@@ -124,7 +129,7 @@ fn render_page(
 ) -> String {
     let has_only_drills = exercises
         .iter()
-        .all(|exercise| drill::drill_exercise_of_item(exercise).is_some());
+        .all(|exercise| raft_play_files::teaching::quiz::item::drill_exercise_of_item(exercise).is_some());
     let topic = if has_only_drills {
         "you are the server"
     } else {
@@ -154,7 +159,7 @@ fn render_figure(exercise: &Item) -> String {
     if let Some((state, _)) = &exercise.logs {
         return render_log_table(state);
     }
-    let Some(drill) = drill::drill_exercise_of_item(exercise) else {
+    let Some(drill) = raft_play_files::teaching::quiz::item::drill_exercise_of_item(exercise) else {
         return String::new();
     };
 

@@ -2,12 +2,12 @@
 
 use std::io::{self, Write};
 
-use raft_play_files::__private::slides::StatusOutputFormat;
+use raft_play_files::teaching::slides::StatusOutputFormat;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::explain::{attribute_commands_to_script, narrate_records_with_facts};
-use raft_simulator::__private::request_ids;
-use raft_simulator::__private::story::add_to_diagram;
-use raft_simulator::playground::{Narrator, Record, Spacetime, TraceEvent, Weight, World};
+use raft_simulator::explain::{attribute_commands_to_script, narrate_records_with_facts};
+use raft_simulator::playground::{
+    Narrator, Record, Spacetime, TraceEvent, Weight, World, add_to_diagram, request_ids,
+};
 
 use super::AddedRunArgs;
 use super::line::{print_story_line, terminal_columns};
@@ -146,7 +146,10 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
             ),
             #[cfg(feature = "tui")]
             StatusOutputFormat::Table => {
-                let status = raft_play_screen::__private::format_cluster_status(world, scene.labels.as_ref());
+                let status = raft_play_screen::draw::plain::status::format_cluster_status(
+                    world,
+                    scene.labels.as_ref(),
+                );
                 write!(self.out, "{}", status.text(self.columns, false))
             }
             #[cfg(not(feature = "tui"))]

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::slides::ScriptStatusRequest;
 use raft_play_files::save::Shelf;
+use raft_play_files::teaching::slides::ScriptStatusRequest;
 use raft_play_labs::programs::{Programs, TimeTravel, interrupt_on_signals};
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{ProgramSource, TimedCommand};

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, PlayerStep, PlayerStopReason};
-use raft_play_labs::__private::programs::check_no_spawn_error;
+use raft_play_files::player::{CommandPlayer, PlayerStep, PlayerStopReason};
 use raft_play_labs::programs::Programs;
+use raft_play_labs::programs::observed::check_no_spawn_error;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::phrases::format_count;
+use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::{Rewind, TimedCommand, World};
 
 use super::output::RunOutputWriter;

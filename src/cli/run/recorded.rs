@@ -36,7 +36,7 @@ pub(super) fn print_recording(
         path: path.to_owned(),
         problem,
     })?;
-    let mut world = raft_play_screen::__private::observed_world_for_printing(recording);
+    let mut world = raft_play_screen::cluster::observed::ObservedWorld::from_recording(recording, true);
     print_all_events(&mut world, added.story, out)?;
 
     let cluster = world.snapshot();
@@ -68,7 +68,7 @@ fn print_all_events(world: &mut ObservedWorld, prints_story: bool, out: &mut imp
     let mut story = prints_story.then(StoryPrinter::new);
 
     while world.step() || world.is_halted() {
-        let lines = raft_play_screen::__private::drain_narrated_lines(world);
+        let lines = raft_play_screen::cluster::details::drain_narrated_lines(world);
         if let Some(story) = &mut story {
             story.add_lines(&lines, out)?;
         } else {

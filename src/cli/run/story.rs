@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use raft_simulator::__private::story::{NarratedLine, StoryRows};
+use raft_simulator::explain::story::{NarratedLine, StoryRows};
 
 use super::line::{print_timestamped_text, terminal_columns};
 

@@ -2,15 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::slides::{SlideAddress, find_included_lesson_text};
-use raft_play_files::__private::{TaskLimitEnforcer, labelled, machine_of_shelf, run_with_machine};
-use raft_play_files::possible::State;
+use raft_play_files::save::run::{labelled, machine_of_shelf, run_with_machine};
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{SavedRun, Shelf};
-use raft_play_screen::__private::ClusterDataFolder;
+use raft_play_files::teaching::homework::referee::TaskLimitEnforcer;
+use raft_play_files::teaching::possible::State;
+use raft_play_files::teaching::slides::{SlideAddress, find_included_lesson_text};
 use raft_play_screen::app::Start;
 use raft_play_screen::hosts::disk::drawn_seed;
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::begin::ClusterDataFolder;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 

@@ -5,9 +5,8 @@ use std::path::Path;
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
-use raft_consensus::__private::{AnyRule, with_plain_figure_2};
-use raft_consensus::RuleSet;
-use raft_play_files::__private::slides::SlideAddress;
+use raft_consensus::{AnyRule, RuleSet, with_plain_figure_2};
+use raft_play_files::teaching::slides::SlideAddress;
 
 use crate::cli::values;
 

@@ -2,27 +2,30 @@
 
 use std::path::PathBuf;
 
-use raft_consensus::__private::with_plain_figure_2;
-use raft_consensus::RuleSet;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{Rehearsal, StoredCommandError};
-use raft_play_files::__private::slides::{ClusterOrigin, RunRecipe, SlideContentProblem, unpack_lesson};
-use raft_play_files::__private::typed::{
-    describe_implied_votes, list_parser_remarks, warn_about_missing_votes, with_implied_votes,
-};
-use raft_play_files::__private::{
-    JoinedCommandPositions, TaskLimitEnforcer, joined_commands_of_pose, labelled, labels_in, labels_of_task,
-    machine_of_shelf,
-};
-use raft_play_files::homework::TaskText;
-use raft_play_files::possible::State;
+use raft_consensus::{RuleSet, with_plain_figure_2};
+use raft_play_files::language::StoredCommandError;
+use raft_play_files::rehearsal::Rehearsal;
 use raft_play_files::save;
+use raft_play_files::save::joined::{JoinedCommandPositions, joined_commands_of_pose};
+use raft_play_files::save::run::{labelled, labels_in, machine_of_shelf};
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::{Code, ShareError, Shared};
 use raft_play_files::save::{Past, SCENES, Save, SavedRun, Shelf, share};
+use raft_play_files::teaching::homework::TaskText;
+use raft_play_files::teaching::homework::referee::TaskLimitEnforcer;
+use raft_play_files::teaching::homework::task::labels_of_task;
+use raft_play_files::teaching::possible::State;
+use raft_play_files::teaching::possible::typed::list_parser_remarks;
+use raft_play_files::teaching::possible::votes::{
+    describe_implied_votes, warn_about_missing_votes, with_implied_votes,
+};
+use raft_play_files::teaching::slides::{ClusterOrigin, RunRecipe, SlideContentProblem, unpack_lesson};
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::{MachineVtable, has_figure_2, restore_world, stored_nodes_of};
-use raft_simulator::playground::{HostKind, ProgramSource, Settings, TimedCommand};
+use raft_simulator::playground::{
+    HostKind, MachineVtable, ProgramSource, Settings, TimedCommand, has_figure_2, restore_world,
+    stored_nodes_of,
+};
 
 use super::script::{RunSchedule, ScriptCommands, ScriptForm};
 use super::{

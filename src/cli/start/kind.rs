@@ -1,9 +1,10 @@
 //! Detects the kind of a file from its content.
 
-use linearizability::syntax::skip_blank;
-use raft_play_files::__private::slides::{ParsedCommandScript, is_lesson};
-use raft_play_files::__private::typed::{has_clashing_names, has_numbered_rows, is_text_of_typed_logs};
+use raft_play_files::language::typed_logs::{has_clashing_names, has_numbered_rows};
 use raft_play_files::save::{Shelf, place_of};
+use raft_play_files::teaching::possible::typed::is_text_of_typed_logs;
+use raft_play_files::teaching::slides::{ParsedCommandScript, is_lesson};
+use raft_play_syntax::skip_blank;
 
 use super::slides::with_compile_host;
 

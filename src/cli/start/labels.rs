@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use raft_play_files::__private::LogTableLabels;
+use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::save;
 use raft_play_files::save::Overwrite;
 use raft_play_files::save::text::read_text;

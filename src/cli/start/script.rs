@@ -3,14 +3,15 @@
 use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{Rehearsal, RunSegment, WrittenScript};
-use raft_play_files::__private::slides::{
-    AuthorFinding, ParsedCommandScript, PlayedScript, ScriptStatusRequest, has_raft_code_block,
-};
+use raft_play_files::rehearsal::{Rehearsal, RunSegment};
 use raft_play_files::save::Shelf;
 use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::script::written::WrittenScript;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script, ScriptError};
 use raft_play_files::save::text::read_text;
+use raft_play_files::teaching::slides::{
+    AuthorFinding, ParsedCommandScript, PlayedScript, ScriptStatusRequest, has_raft_code_block,
+};
 use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 

@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use raft_play_files::__private::labelled;
-use raft_play_files::__private::slides::{CompiledLecture, SlideClusterSetup};
 use raft_play_files::save::SavedRun;
+use raft_play_files::save::run::labelled;
+use raft_play_files::teaching::slides::{CompiledLecture, SlideClusterSetup};
 
 #[cfg(feature = "tui")]
 pub(super) use self::with_screen::{compile_shared_lesson, load_lectures, with_compile_host};
@@ -121,15 +121,14 @@ fn add_or_continue_cluster(clusters: &mut Vec<LectureCluster>, setup: SlideClust
 
 #[cfg(feature = "tui")]
 mod with_screen {
-    use raft_play_files::__private::labels_in;
-    use raft_play_files::__private::lookup::find_ambiguous_scene_files;
-    use raft_play_files::__private::slides::{
+    use raft_play_files::save::Shelf;
+    use raft_play_files::save::run::labels_in;
+    use raft_play_files::teaching::lecture::Lecture;
+    use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
+    use raft_play_files::teaching::slides::{
         CompiledLecture, ExportedLecture, FirstSlideMoment, LectureCompileHost, export_run_as_lesson,
         has_exportable_bookmarks,
     };
-    use raft_play_files::lecture::Lecture;
-    use raft_play_files::save::Shelf;
-    use raft_play_screen::__private::lesson;
 
     use crate::error::CliError;
 
@@ -140,20 +139,24 @@ mod with_screen {
         name: &str,
         callback: impl FnOnce(&dyn LectureCompileHost) -> T,
     ) -> Result<T, CliError> {
-        Ok(lesson::with_compile_host(shelf, name, callback))
+        Ok(raft_play_screen::store::markdown::with_compile_host(
+            shelf, name, callback,
+        ))
     }
 
     /// Compiles the Markdown of a lecture from a share code.
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
     pub(crate) fn compile_shared_lesson(text: &str) -> Result<CompiledLecture, CliError> {
-        Ok(lesson::compile_shared_lesson(text))
+        Ok(raft_play_screen::store::markdown::compile_shared_lesson(text))
     }
 
     /// Loads the lecture `name`. If it is a list of scenes, returns a lecture for each scene.
     pub(crate) fn load_lectures(shelf: &Shelf, name: &str) -> Result<Vec<CompiledLecture>, CliError> {
-        if let Some(text) = lesson::text_of(shelf, name) {
+        if let Some(text) = raft_play_screen::store::markdown::text_of(shelf, name) {
             let text = text.map_err(CliError::Usage)?;
-            return Ok(vec![lesson::read_file(shelf, name, &text)]);
+            return Ok(vec![raft_play_screen::store::markdown::read_file(
+                shelf, name, &text,
+            )]);
         }
 
         let list = Lecture::named(name)?;
@@ -188,7 +191,8 @@ mod with_screen {
             },
         };
 
-        let mut compiled = lesson::compile_exported_lecture(&exported, name).map_err(invalid_scene)?;
+        let mut compiled = raft_play_screen::store::markdown::compile_exported_lecture(&exported, name)
+            .map_err(invalid_scene)?;
         for part in &mut compiled.parts {
             part.title.clone_from(&title);
         }
@@ -199,8 +203,8 @@ mod with_screen {
 /// Stubs that fail, for a build without the screen.
 #[cfg(not(feature = "tui"))]
 mod without_screen {
-    use raft_play_files::__private::slides::{CompiledLecture, LectureCompileHost};
     use raft_play_files::save::Shelf;
+    use raft_play_files::teaching::slides::{CompiledLecture, LectureCompileHost};
 
     use crate::error::CliError;
 

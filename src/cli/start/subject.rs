@@ -5,21 +5,21 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::lookup::{
-    Included, find_ambiguous_name_warning, find_included, is_included_lecture_or_task,
-};
-use raft_play_files::__private::slides::{has_markdown_extension, lecture_names, pack_lesson};
-use raft_play_files::__private::{
-    check_save_name_is_known, machine_of_shelf, parse_piped_save, read_piped_save_text,
-};
-use raft_play_files::homework::TaskText;
-use raft_play_files::lecture::Lecture;
-use raft_play_files::possible::State;
+use raft_play_files::recording;
+use raft_play_files::save::run::machine_of_shelf;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
+use raft_play_files::save::shelf::named::{check_save_name_is_known, parse_piped_save, read_piped_save_text};
 use raft_play_files::save::text::{STDIN, read_text};
 use raft_play_files::save::{SaveError, SavedRun, Shelf};
-use raft_play_files::{homework, recording};
+use raft_play_files::teaching::homework;
+use raft_play_files::teaching::homework::TaskText;
+use raft_play_files::teaching::lecture::Lecture;
+use raft_play_files::teaching::lookup::{
+    Included, find_ambiguous_name_warning, find_included, is_included_lecture_or_task,
+};
+use raft_play_files::teaching::possible::State;
+use raft_play_files::teaching::slides::{has_markdown_extension, lecture_names, pack_lesson};
 
 use super::kind::{FileKind, contains_share_code};
 use super::script::ScriptText;

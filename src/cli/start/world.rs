@@ -3,20 +3,16 @@
 use std::path::{Path, PathBuf};
 
 use raft_consensus::RuleSet;
-use raft_play_files::__private::{
-    JoinedCommandPositions, LogTableLabels, labelled, labels_in, playing, run_with_machine,
-    with_joined_commands,
-};
+use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::lesson::Step;
+use raft_play_files::save::joined::{JoinedCommandPositions, with_joined_commands};
+use raft_play_files::save::run::{labelled, labels_in, playing, run_with_machine};
 use raft_play_files::save::{Overwrite, Past, Save, SavedRun, Shelf};
 use raft_server::machine::Inspect;
-use raft_simulator::__private::explain::with_server_names;
-use raft_simulator::__private::{
-    MachineVtable, ServerNames, begin_world, configure_narrator_for_world, played_in, restore_world,
-    stored_nodes_of,
-};
+use raft_simulator::explain::with_server_names;
 use raft_simulator::playground::{
-    HostKind, Narrator, ProgramSource, Settings, TimedCommand, World, WorldOptions,
+    HostKind, MachineVtable, Narrator, ProgramSource, ServerNames, Settings, TimedCommand, World,
+    WorldOptions, begin_world, configure_narrator_for_world, played_in, restore_world, stored_nodes_of,
 };
 
 use super::DEFAULT_NODES;

@@ -4,12 +4,12 @@ use std::path::Path;
 use raft_play::experiment::Experiment;
 use raft_play::machine::KeyValue;
 use raft_play::playground::{Command, HostKind, TimedCommand, World};
-use raft_play_files::__private::language::verbs;
+use raft_play_files::language::verbs;
 use raft_play_files::save;
 use raft_play_files::save::{Save, SavedRun, Shelf};
-use raft_play_screen::__private::Repl;
-use raft_play_screen::__private::lesson::read_file;
+use raft_play_screen::app::repl::Repl;
 use raft_play_screen::input::palette;
+use raft_play_screen::store::markdown::read_file;
 
 use crate::common::learner::Learner;
 use crate::common::program::{piped, run};

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use raft_play::experiment::Experiment;
 use raft_play::types::VirtualTime;
-use raft_play_files::__private::language::{Rehearsal, WrittenScript};
-use raft_play_files::homework::{COMBINED, CONDITIONS, Task, grade};
+use raft_play_files::rehearsal::Rehearsal;
 use raft_play_files::save::Shelf;
 use raft_play_files::save::script::Script;
-use raft_play_screen::__private::lesson::read_file;
+use raft_play_files::save::script::written::WrittenScript;
+use raft_play_files::teaching::homework::{COMBINED, CONDITIONS, Task, grade};
 use raft_play_screen::state::action::Action;
+use raft_play_screen::store::markdown::read_file;
 
 use crate::common::learner::Learner;
 

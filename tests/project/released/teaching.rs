@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use raft_play_files::__private::slides::SlideAddress;
-use raft_play_screen::__private::show_place;
+use raft_play_files::teaching::slides::SlideAddress;
+use raft_play_screen::app::host_calls::show_place;
 use raft_play_screen::state::opening::Opening;
 use serde_json::Value;
 
@@ -78,8 +78,7 @@ fn the_course_continues_at_its_step() {
     for (file, expected) in stored("course", "tar.gz") {
         let folder = unpacked(&file);
         let mut screen = Learner::with_seed(folder.path(), 0);
-        #[expect(deprecated, reason = "the released way must keep working")]
-        screen.app.begin_course(None).unwrap();
+        screen.app.open(Opening::Course(None)).unwrap();
         let panel = screen.app.scene().view.course.clone().unwrap();
         if let Some(title) = expected.get("title") {
             assert_eq!(panel.title, *title);

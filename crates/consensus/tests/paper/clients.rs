@@ -1,11 +1,11 @@
 //! §8 client interaction: which server answers clients, and linearizable reads.
 
-use raft_consensus::__private::with_plain_figure_2;
 use raft_consensus::types::{
     AppendEntriesResponse, ClientRequest, Envelope, LogIndex, Message, NodeId, Round,
 };
 use raft_consensus::{
     ProposalOutcome, ProposalRefusal, Raft, ReadWay, Reading, Role, RoleName, Rule, RuleSet,
+    with_plain_figure_2,
 };
 
 use crate::common::server::{

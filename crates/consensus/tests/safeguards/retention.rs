@@ -1,9 +1,8 @@
 //! The entries that stay in the log behind a snapshot.
 
 use bytes::Bytes;
-use raft_consensus::__private::compact_through_snapshot;
 use raft_consensus::types::{LogIndex, ProposalId};
-use raft_consensus::{Compaction, Input, Limits};
+use raft_consensus::{Compaction, Input, Limits, compact_through_snapshot};
 
 use super::{TIMEOUT, acknowledge};
 use crate::common::server::{Server, diverged, in_round, matched, of};

@@ -1,8 +1,7 @@
 //! A change of the voters must leave a working majority.
 
-use raft_consensus::__private::LogRoom;
 use raft_consensus::types::{JoinToken, MembershipChange, NodeId};
-use raft_consensus::{ChangeRefusal, Input, ProposalOutcome};
+use raft_consensus::{ChangeRefusal, Input, LogRoom, ProposalOutcome};
 
 use super::{TIMEOUT, acknowledge, settled_leader};
 use crate::common::server::{Server, of};

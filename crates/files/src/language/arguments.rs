@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{ClusterView, CommandError, LinkSettings, Span};
+use raft_simulator::playground::{ClusterView, CommandError, LinkSettings, MachineVtable, Span};
 
 use super::faults::DiskOverrides;
 use super::names::ServerNameResolver;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::explain::is_slower_than_usual;
+use raft_simulator::explain::is_slower_than_usual;
 use raft_simulator::playground::{
     ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView,
 };

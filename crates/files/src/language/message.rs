@@ -1,8 +1,7 @@
 //! Commands for messages in flight. A message is named by its number or by its link.
 
 use raft_consensus::types::{Message, MessageKind, NodeId};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{Command, MessageId, MessageView, Whereabouts};
+use raft_simulator::playground::{Command, MessageId, MessageView, ServerNames, Whereabouts};
 
 use super::arguments::{LinkDirections, LinkEndpoints, ParseContext, require_argument};
 

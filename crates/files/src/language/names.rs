@@ -8,7 +8,7 @@
 mod tests;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::ServerNames;
 
 use super::arguments::{LEADER, parse_node_id};
 use crate::language::typed_logs::to_display_names;

@@ -1,9 +1,8 @@
 //! The names of the rules that can be broken.
 
-use raft_consensus::__private::AnyRule;
-use raft_consensus::Rule;
-use raft_play_syntax::__private::is_same_name;
+use raft_consensus::{AnyRule, Rule};
 use raft_play_syntax::nearest::nearest;
+use raft_play_syntax::spelling::is_same_name;
 
 use crate::notation::scalar::brief;
 

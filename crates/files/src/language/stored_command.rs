@@ -3,8 +3,7 @@
 
 use raft_consensus::types::VirtualTime;
 use raft_play_syntax::position;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{Command, TimedCommand};
+use raft_simulator::playground::{Command, MachineVtable, TimedCommand};
 use ron::error::{Position, Span, SpannedError};
 use ron::value::RawValue;
 use serde::de::Error as _;

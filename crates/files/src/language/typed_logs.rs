@@ -21,8 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
 
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::NODES_MAX;
+use raft_simulator::playground::{NODES_MAX, ServerNames};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::names::{parse_number_in_name, to_display_names};

@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::phrases::Percentage;
-use raft_simulator::playground::{Command, DiskFault, LinkSettings, Load, MessageId, Span, Switch};
+use raft_simulator::explain::phrases::Percentage;
+use raft_simulator::playground::{
+    Command, DiskFault, LinkSettings, Load, MessageId, ServerNames, Span, Switch,
+};
 use ron::Options;
 use ron::extensions::Extensions;
 

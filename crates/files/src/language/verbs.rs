@@ -6,9 +6,8 @@ mod message;
 mod network;
 mod node;
 
-use raft_play_syntax::__private::is_same_name;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::Command;
+use raft_play_syntax::spelling::is_same_name;
+use raft_simulator::playground::{Command, MachineVtable};
 
 use super::arguments::ParseContext;
 use super::normalize::{ArgumentForm, normalize_arguments};

@@ -4,9 +4,9 @@
 
 use std::fmt;
 
-use raft_play_syntax::__private::{is_same_name, name_begins_with, normalize_name};
 use raft_play_syntax::nearest::nearest;
-use raft_simulator::__private::MachineVtable;
+use raft_play_syntax::spelling::{is_same_name, name_begins_with, normalize_name};
+use raft_simulator::playground::MachineVtable;
 
 use super::split_command_and_arguments;
 use super::synonyms::{CommandSynonym, SYNONYMS, SynonymMatch};

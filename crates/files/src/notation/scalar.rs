@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_consensus::types::VirtualTime;
 use raft_server::machine::is_hidden;
-use raft_simulator::__private::phrases::shorten;
+use raft_simulator::explain::phrases::shorten;
 use raft_simulator::playground::COUNT_MAX;
 use ron::value::RawValue;
 use serde::de::{Error as _, MapAccess, SeqAccess, Visitor};

@@ -2,9 +2,8 @@
 
 use raft_consensus::types::ProposalRefusal;
 use raft_server::node::ClientAnswer;
-use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{
-    ClusterView, Condition as NodeCondition, NodeView, Record, RoleView, TraceEvent,
+    ClusterView, Condition as NodeCondition, NodeView, Record, RoleView, ServerNames, TraceEvent,
 };
 
 use super::RehearsalError;

@@ -2,8 +2,7 @@
 
 use raft_consensus::RoleName;
 use raft_consensus::types::{LogIndex, NodeId, Payload, Term};
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{BacklogImage, Condition};
+use raft_simulator::playground::{BacklogImage, Condition, MachineVtable};
 
 use super::format::{EntryFile, NodeCountersFile, NodeFile, NodesFile, PayloadFile};
 use super::scalar::{List, TraceHash};

@@ -15,9 +15,8 @@ mod snapshot;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use raft_consensus::__private::with_plain_figure_2;
 use raft_consensus::types::{JoinToken, NodeId, ProposalId, VirtualTime};
-use raft_consensus::{Compaction, InFlightLimit, Limits, Protections, RuleSet};
+use raft_consensus::{Compaction, InFlightLimit, Limits, Protections, RuleSet, with_plain_figure_2};
 use raft_simulator::check::Violation;
 use raft_simulator::playground::{
     AskingImage, DiskSettings, LinkImage, LinkSettings, MessageId, NodeImage, Settings, Span, Switch,

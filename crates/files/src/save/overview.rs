@@ -3,12 +3,12 @@
 //! A typed line only has a meaning in a particular cluster, and its syntax can change. So a save
 //! stores the exact commands as data. The summary is a comment, which no program parses.
 
-use raft_consensus::__private::AnyRule;
-use raft_consensus::RoleName;
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::phrases::{format_count, shorten};
-use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::{Command, Condition, LinkSettings, TimedCommand};
+use raft_consensus::{AnyRule, RoleName};
+use raft_simulator::explain::phrases::{format_count, shorten};
+use raft_simulator::playground::{
+    Command, Condition, LinkSettings, MachineVtable, ServerNames, TimedCommand,
+};
 
 use super::format::{NodeFile, NodesFile, SaveFile};
 use super::joined::JoinedCommandPositions;

@@ -3,8 +3,7 @@
 //! A run depends only on these, so replaying it restores the Story panel and time travel. A later
 //! simulator may produce another run. So a past is always stored with the state that it led to.
 
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{Moment, TimedCommand};
+use raft_simulator::playground::{MachineVtable, Moment, TimedCommand};
 
 use super::joined::JoinedCommandPositions;
 use super::script::Script;

@@ -11,8 +11,7 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use raft_server::__private::{create_folders, inherit_owner, sync_new_name};
-use raft_server::storage::Syncing;
+use raft_server::storage::{Syncing, create_folders, inherit_owner, sync_new_name};
 use tempfile::NamedTempFile;
 
 use super::Overwrite;

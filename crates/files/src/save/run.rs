@@ -4,7 +4,7 @@
 //! A parsed run has the state machine that its parser was given. A run from a released constructor
 //! has the key-value store. Writers take the state machine from the run.
 
-use raft_simulator::__private::MachineVtable;
+use raft_simulator::playground::MachineVtable;
 
 use super::{BYTES_MAX, SaveError, SavedRun, Shelf, check_text_size};
 use crate::language::typed_logs::LogTableLabels;

@@ -2,15 +2,15 @@
 
 mod automatic;
 mod listing;
-pub(crate) mod named;
-pub(crate) mod speaker;
+pub mod named;
+pub mod speaker;
 mod writing;
 
 use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use raft_simulator::__private::MachineVtable;
+use raft_simulator::playground::MachineVtable;
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 

@@ -1,6 +1,6 @@
 //! The names of the servers and the first index in the start of a task or an experiment.
 
-use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::ServerNames;
 use serde::Deserialize;
 
 use super::Template;

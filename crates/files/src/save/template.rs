@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use raft_simulator::__private::MachineVtable;
+use raft_simulator::playground::MachineVtable;
 use ron::value::RawValue;
 
 use super::format::SaveFile;

@@ -1,15 +1,16 @@
 //! Converts a world to the serde types of the save format. A field whose default may change in a
 //! later release is always written.
 
-use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_consensus::types::{Configuration, LogPosition, NodeId, SessionCommand, Term};
-use raft_consensus::{Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, State};
+use raft_consensus::{
+    AnyRule, Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, State,
+    is_plain_figure_2,
+};
 use raft_server::node;
 use raft_server::storage::simulated::SimulatedDisk;
-use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{
-    AskingImage, CLUSTER, Clients, Condition, DiskSettings, LinkImage, LinkSettings, MessageImage, NodeImage,
-    ProcessImage, Settings, Span, TRACE_VERSION, WorldImage,
+    AskingImage, CLUSTER, Clients, Condition, DiskSettings, LinkImage, LinkSettings, MachineVtable,
+    MessageImage, NodeImage, ProcessImage, Settings, Span, TRACE_VERSION, WorldImage,
 };
 
 use super::Save;

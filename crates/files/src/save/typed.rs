@@ -4,8 +4,9 @@
 //! to concrete commands by simulating the run up to that point.
 
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{Command, HostKind, ImageError, TimedCommand, World, WorldImage};
+use raft_simulator::playground::{
+    Command, HostKind, ImageError, ServerNames, TimedCommand, World, WorldImage,
+};
 use ron::error::SpannedError;
 
 use super::format::SaveFile;

@@ -1,7 +1,6 @@
 //! Turns a parsed file into a save, if its cluster, notes and scheduled commands are possible.
 
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{Command, CommandError, NODES_MAX};
+use raft_simulator::playground::{Command, CommandError, MachineVtable, NODES_MAX};
 
 use super::format::SaveFile;
 use super::from_file::LocatedSaveProblem;

@@ -9,8 +9,8 @@
 //! A text introduces a glossary word by writing it as `*word*`. The screen hides the details that
 //! belong to a word until it has been introduced.
 
-pub(crate) mod lesson;
-pub(crate) mod level;
+pub mod lesson;
+pub mod level;
 mod places;
 mod progress;
 

@@ -4,13 +4,13 @@
 //! case on the Raft implementation, and [`figure`] explains the outcome step by step. Each [`kind`]
 //! of [`exercise`] generates a random case, and each [`mistake`] adds a wrong choice.
 
-pub(crate) mod card;
-pub(crate) mod case;
-pub(crate) mod exercise;
-pub(crate) mod figure;
-pub(crate) mod glossary;
+pub mod card;
+pub mod case;
+pub mod exercise;
+pub mod figure;
+pub mod glossary;
 mod in_flight;
-pub(crate) mod kind;
+pub mod kind;
 mod mistake;
 mod names;
 pub(crate) mod parse;

@@ -4,7 +4,7 @@
 //! are [`Condition`](crate::lesson::Condition)s:
 //!
 //! ```
-//! # raft_play_files::homework::Task::parse(r#"
+//! # crate::teaching::homework::Task::parse(r#"
 //! (
 //!     title: "A lost entry",
 //!     notes: ["A leader appends x=lost, but in the end no server has it. How is that possible?"],
@@ -40,20 +40,20 @@
 //! goals after every event. Apart from its commands and answers, nothing in the script can improve
 //! the grade.
 
-pub(crate) mod answer;
-pub(crate) mod goal;
-mod grade;
+pub mod answer;
+pub mod goal;
+pub mod grade;
 mod handout;
 mod own_start;
-pub(crate) mod permit;
-pub(crate) mod question;
-pub(crate) mod referee;
-pub(crate) mod score;
+pub mod permit;
+pub mod question;
+pub mod referee;
+pub mod score;
 mod shipped;
-pub(crate) mod solution;
-pub(crate) mod task;
+pub mod solution;
+pub mod task;
 mod variant;
-mod words;
+pub mod words;
 
 pub use self::goal::{Aim, Goal};
 pub use self::grade::{EVENTS_MOST, GoalGrade, Grade, QuestionGrade, grade, grade_while};
@@ -65,9 +65,6 @@ pub use self::solution::{Solution, parse_solution, read_solution};
 pub use self::task::{Task, file_name, is_task};
 pub use self::variant::{Variant, plain_name};
 pub use self::words::{COMBINED, COMMANDS, CONDITIONS, words};
-
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::renamed::TaskError;
 
 /// Maximum size of a solution, in bytes. People write it by hand or record it on the screen.
 pub const SUBMISSION_BYTES_MAX: u64 = 1 << 20;

@@ -5,8 +5,8 @@
 //! draws must not change, in this module or its submodules.
 
 mod forms;
-pub(crate) mod item;
-pub(crate) mod plan;
+pub mod item;
+pub mod plan;
 mod printed;
 
 use raft_simulator::fuzz::Random;

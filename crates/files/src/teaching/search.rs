@@ -11,7 +11,7 @@
 //! There are fewer than a thousand passages, so a search scans the terms of all of them, without an
 //! index. That lets the screen add articles for its current keys and commands.
 
-mod glossary;
+pub mod glossary;
 mod material;
 mod question;
 mod ranking;

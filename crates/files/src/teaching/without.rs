@@ -5,15 +5,14 @@
 //! with a note for each action. A second branch repeats the actions with the rule switched on.
 //! `steps` turns that scene into the steps that the screen plays.
 
-pub(crate) mod any;
-pub(crate) mod steps;
+pub mod any;
+pub mod steps;
 
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use raft_consensus::__private::{AnyRule, Pitfall};
-use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, VirtualTime};
+use raft_consensus::{AnyRule, Pitfall, Rule};
 use raft_simulator::playground::{Command, MessageId, Moment, TimedCommand};
 use serde::{Deserialize, Serialize};
 

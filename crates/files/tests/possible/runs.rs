@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term};
-use raft_play_files::course::Course;
-use raft_play_files::homework;
-use raft_play_files::possible::{self, Answer, Entry, Outlook, Question, State, Verdict};
 use raft_play_files::save::{self, Save};
+use raft_play_files::teaching::course::Course;
+use raft_play_files::teaching::possible::{Answer, Entry, Outlook, Question, State, Verdict};
+use raft_play_files::teaching::{homework, possible};
 use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{ClusterView, Command, DiskSettings, NodeView, Span, Switch, World};

@@ -6,11 +6,13 @@ use std::time::Duration;
 
 use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::typed::{
-    describe_implied_votes, fill_unknown_logs, warn_about_missing_votes, with_implied_votes,
-};
-use raft_play_files::possible::{self, Question, State, Verdict};
 use raft_play_files::save::{self, Save};
+use raft_play_files::teaching::possible;
+use raft_play_files::teaching::possible::typed::fill_unknown_logs;
+use raft_play_files::teaching::possible::votes::{
+    describe_implied_votes, warn_about_missing_votes, with_implied_votes,
+};
+use raft_play_files::teaching::possible::{Question, State, Verdict};
 use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{Command, Switch, World};

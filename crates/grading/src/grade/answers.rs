@@ -7,12 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::{PointScore, PointScoreParseError, is_unambiguous_answer};
 use raft_play_files::digest::digest;
-use raft_play_files::homework::plain_name;
 use raft_play_files::save;
 use raft_play_files::save::Overwrite;
-use raft_simulator::__private::phrases::format_count;
+use raft_play_files::teaching::homework::answer::is_unambiguous_answer;
+use raft_play_files::teaching::homework::plain_name;
+use raft_play_files::teaching::homework::score::{PointScore, PointScoreParseError};
+use raft_simulator::explain::phrases::format_count;
 
 use super::graded::{GradedSolution, SubmissionGradeRow, TeacherMark};
 use super::spreadsheet::{Spreadsheet, SpreadsheetError};

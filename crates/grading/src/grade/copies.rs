@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_play_files::homework::plain_name;
+use raft_play_files::teaching::homework::plain_name;
 
 use super::graded::{GradedSolution, SubmissionGradeRow};
 use super::roster::Roster;

@@ -5,11 +5,10 @@ mod fill;
 
 use std::path::Path;
 
-use super::GradeError;
 use super::roster::{NormalizedName, Roster, RosterPerson};
 use super::spreadsheet::{RowPosition, Spreadsheet, SpreadsheetError, is_blank_row};
 use super::students::LearningPlatform;
-use super::to_safe_line;
+use super::{GradeError, to_safe_line};
 
 /// The header of the group column in the supported languages. In other languages, group submissions
 /// get no grade.

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use raft_play_files::__private::{PointScore, TaskPointAllocation};
 use raft_play_files::digest::digest;
-use raft_play_files::homework;
-use raft_play_files::homework::{Grade, Solution, Task, TaskText, plain_name};
 use raft_play_files::save::script::Script;
+use raft_play_files::teaching::homework;
+use raft_play_files::teaching::homework::score::{PointScore, TaskPointAllocation};
+use raft_play_files::teaching::homework::{Grade, Solution, Task, TaskText, plain_name};
 
 use super::roster::AuthorNameMatch;
 use super::students::SubmissionOwner;

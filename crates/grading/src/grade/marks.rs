@@ -4,8 +4,8 @@ use std::fmt;
 use std::io::{self, Write};
 
 use html_escape::encode_double_quoted_attribute;
-use raft_play_files::__private::PointScore;
 use raft_play_files::save::scalar::neutralised;
+use raft_play_files::teaching::homework::score::PointScore;
 use serde::Serialize;
 use serde_json::json;
 

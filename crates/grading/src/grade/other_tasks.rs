@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::SolutionTaskFit;
-use raft_play_files::homework::plain_name;
+use raft_play_files::teaching::homework::plain_name;
+use raft_play_files::teaching::homework::solution::fit::SolutionTaskFit;
 
 use super::submissions::Submission;
 

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_play_files::homework::plain_name;
+use raft_play_files::teaching::homework::plain_name;
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::students::{LearningPlatform, SubmissionOwner};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::LazyLock;
 
-use raft_play_files::__private::SolutionTaskFit;
+use raft_play_files::teaching::homework::solution::fit::SolutionTaskFit;
 use regex::Regex;
 
 use super::other_tasks::{describe_skipped, find_worse_fitting_solutions, may_fit_task};

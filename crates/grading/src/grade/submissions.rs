@@ -5,9 +5,9 @@ use std::fs;
 use std::io::{Cursor, Read, Seek};
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::{SolutionTaskFit, rate_task_fit};
-use raft_play_files::homework::{SUBMISSION_BYTES_MAX, Solution, TaskText, is_task};
 use raft_play_files::save::text::{bytes_of, read_bytes, text_of};
+use raft_play_files::teaching::homework::solution::fit::{SolutionTaskFit, rate_task_fit};
+use raft_play_files::teaching::homework::{SUBMISSION_BYTES_MAX, Solution, TaskText, is_task};
 use zip::ZipArchive;
 
 use super::other_tasks;

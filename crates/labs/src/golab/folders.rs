@@ -2,10 +2,9 @@
 //! as under `go test`, but can't change the originals.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
+use std::{fs, io};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
 use tempfile::TempDir;

@@ -1,8 +1,8 @@
 //! Runs a program in a situation, and finds its first mistake.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::lesson::{Condition, Watch};
+use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::save::script::Script;
 use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;

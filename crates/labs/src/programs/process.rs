@@ -14,7 +14,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded};
 use raft_consensus::types::NodeId;
 use raft_play_system::process::ProcessGroup;
 use raft_play_system::shell::{PYTHONS, SHELL, python};
-use raft_simulator::__private::phrases::shorten;
+use raft_simulator::explain::phrases::shorten;
 
 use super::Programs;
 use crate::environment::command_without_secrets;

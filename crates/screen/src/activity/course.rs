@@ -13,12 +13,13 @@ mod tools;
 
 use std::collections::BTreeMap;
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::slides::LecturePart;
-use raft_play_files::__private::{CourseLevel, story_of};
-use raft_play_files::course::{Chapter, Course, CourseStep, Progress};
-use raft_play_files::quiz::Plan;
+use raft_play_files::teaching::course::level::CourseLevel;
+use raft_play_files::teaching::course::{Chapter, Course, CourseStep, Progress};
+use raft_play_files::teaching::quiz::Plan;
+use raft_play_files::teaching::slides::LecturePart;
+use raft_play_files::teaching::without::any::story_of;
 
 use self::lists::CourseListKind;
 pub(crate) use self::tools::restore_default_rules_and_timers;
@@ -647,7 +648,6 @@ impl CourseActivity {
 
         if self.should_store_progress {
             cx.files
-                .get_mut()
                 .save_course_progress(&self.progress.text())
                 .map_err(|reason| format!("Your stored progress is not reset: {reason}"))?;
         }
@@ -660,14 +660,14 @@ impl CourseActivity {
         }
 
         // Another window may have finished other chapters, so merge with the stored progress.
-        if let Some(Ok(stored_text)) = cx.files.get_mut().load_course_progress()
+        if let Some(Ok(stored_text)) = cx.files.load_course_progress()
             && let Ok(stored) = Progress::parse(&stored_text)
         {
             self.progress.finished.extend(stored.finished);
             self.progress.solved.extend(stored.solved);
         }
 
-        let result = cx.files.get_mut().save_course_progress(&self.progress.text());
+        let result = cx.files.save_course_progress(&self.progress.text());
         if let Err(reason) = result {
             self.should_store_progress = false;
             cx.show_error(format!("Your progress is not stored: {reason}"));

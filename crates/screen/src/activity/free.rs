@@ -137,7 +137,7 @@ impl FreePlay {
         // A save has only one list of notes. It gets an answer's notes only if the cluster has none.
         cx.autosave.note_to_save = None;
         if cluster_notes.steps.is_empty() {
-            cx.files.get_mut().replace_notes(&cx.view.notes.steps);
+            cx.files.replace_notes(&cx.view.notes.steps);
         } else if answer_index.is_some() {
             cx.autosave.note_to_save = Some((cluster_notes.current, cluster_notes.is_answered));
         }

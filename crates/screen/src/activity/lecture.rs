@@ -5,8 +5,8 @@ mod showing;
 
 use std::time::Duration;
 
-use raft_play_files::__private::slides::{AuthorFinding, SlideAddress, SlideContentProblem};
-use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::teaching::slides::{AuthorFinding, SlideAddress, SlideContentProblem};
 
 use self::editing::WatchedFile;
 pub(crate) use self::showing::play_and_visit_each_slide;
@@ -270,7 +270,7 @@ impl LectureActivity {
         }
 
         let speaker_notes = self.playback.build_speaker_notes(self.elapsed);
-        let result = cx.files.get_mut().send_speaker_notes(&speaker_notes);
+        let result = cx.files.send_speaker_notes(&speaker_notes);
 
         // Show a failure only once, because the audience sees it.
         if let Err(error) = result

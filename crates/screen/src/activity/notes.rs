@@ -4,9 +4,9 @@ mod plan;
 mod playback;
 mod step;
 
-use raft_play_files::__private::language::awaited_clock_time;
-use raft_play_files::__private::player::{awaited_condition, watch_step};
+use raft_play_files::language::awaited_clock_time;
 use raft_play_files::lesson::Guide;
+use raft_play_files::lesson::guide::{awaited_condition, watch_step};
 
 pub(crate) use self::playback::NotePlayback;
 pub(super) use self::playback::can_go_forward;

@@ -49,9 +49,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::WAIT_MAX;
-use raft_play_files::__private::slides::{ClusterVisibility, LecturePart, LectureSlide};
+use raft_play_files::language::WAIT_MAX;
 use raft_play_files::lesson::LectureNote;
+use raft_play_files::teaching::slides::{ClusterVisibility, LecturePart, LectureSlide};
 use raft_simulator::playground::CommandError;
 use serde::Serialize;
 
@@ -543,7 +543,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         let closed_work = cx.capture_work_being_closed();
         let opened = open_cluster_of_lecture_part(
             &self.source,
-            cx.files.get_mut(),
+            cx.files.as_mut(),
             &self.scenes,
             (scene, played_count),
         )?;

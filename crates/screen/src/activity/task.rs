@@ -60,7 +60,6 @@ impl TaskActivity {
         self.time_since_grading = Duration::ZERO;
         cx.view.assignment = cx
             .files
-            .get_mut()
             .grade_for_task_panel(cx.session.run_so_far())
             .map(Box::new);
 

@@ -7,7 +7,7 @@
 //!    parsed line. Key bindings, search results and programs send text in an `Action::Words`.
 //! 3. A window or the mouse can return a [`FollowUp`], such as a save to open.
 
-use raft_play_files::__private::language::build_heal_all_commands;
+use raft_play_files::language::build_heal_all_commands;
 use raft_simulator::playground::Command;
 
 use super::activity_handlers::{lecture, recovery, refresh, sharing, slides, time};

@@ -1,8 +1,8 @@
 //! Exports a lecture as a printable page, and as pictures for a teacher's slides.
 
-use raft_play_files::__private::slides::find_included_lesson_text;
-use raft_play_files::lecture::Lecture;
 use raft_play_files::save::shipped_text;
+use raft_play_files::teaching::lecture::Lecture;
+use raft_play_files::teaching::slides::find_included_lesson_text;
 use raft_server::machine::KeyValue;
 
 use super::start::showing;
@@ -44,7 +44,7 @@ pub fn handout<S: Store + 'static>(
         opened,
         activity: ActivityAfterOpen::Lecture(prepared),
         ..
-    } = cx.files.get_mut().open_cluster_and_choose_activity(opening)?
+    } = cx.files.open_cluster_and_choose_activity(opening)?
     else {
         return Err("Only a lecture has slides".to_owned().into());
     };

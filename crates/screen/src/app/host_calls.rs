@@ -1,6 +1,6 @@
-//! The calls on an [`App`] that only our own hosts need. `__private` exports them.
+//! The calls on an [`App`] that only our own hosts need.
 
-use raft_play_files::__private::slides::SlideAddress;
+use raft_play_files::teaching::slides::SlideAddress;
 use serde::Serialize;
 
 use super::App;

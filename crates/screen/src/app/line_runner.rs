@@ -5,14 +5,12 @@
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::__private::language::{
-    CanonicalLine, WaitCommand, awaited_clock_time, find_verb_by_name,
-};
-use raft_play_files::__private::player::{
+use raft_play_files::language::{CanonicalLine, WaitCommand, awaited_clock_time, find_verb_by_name};
+use raft_play_files::rehearsal::{
     CommandPrerequisite, effect_includes_elections, must_finish_before_next, refers_to_missing_leader,
 };
-use raft_play_files::__private::slides::strip_colon_and_comment;
 use raft_play_files::save::scalar::{brief, neutralised};
+use raft_play_files::teaching::slides::strip_colon_and_comment;
 use raft_simulator::playground::{BranchId, Command, Moment};
 
 use super::App;

@@ -8,9 +8,8 @@ mod topic;
 
 use std::time::Duration;
 
-use raft_play_files::__private::language::format_redirected_request;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::Command;
+use raft_play_files::language::format_redirected_request;
+use raft_simulator::playground::{Command, ServerNames};
 
 use self::printed::PrintedSoFar;
 use self::topic::{PrintedPane, ReplReplyKind};

@@ -4,8 +4,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_play_files::__private::{LogTableLabels, plan_with_latest_generator};
-use raft_play_files::possible::State;
+use raft_play_files::language::typed_logs::LogTableLabels;
+use raft_play_files::teaching::possible::State;
+use raft_play_files::teaching::quiz::plan::plan_with_latest_generator;
 use raft_server::machine::{Inspect, KeyValue};
 
 use super::activity_handlers::refresh;
@@ -24,7 +25,7 @@ use crate::state::opening::Opening;
 use crate::state::servers::Servers;
 use crate::state::view::{Notes, Pace, View};
 use crate::store::begin::ClusterDataFolder;
-use crate::store::files::{OpenedCluster, ScreenFilesOwner};
+use crate::store::files::{OpenedCluster, ScreenFiles};
 use crate::store::history::Slots;
 use crate::store::markdown::apply_view_command;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
@@ -66,7 +67,7 @@ impl App<NarratedWorld<KeyValue>> {
 
 impl<W: Playable> App<W> {
     /// Creates an application for a cluster that is open already.
-    pub(crate) fn from_open_cluster(world: W, files: ScreenFilesOwner<W>, start: Start) -> Self {
+    pub(crate) fn from_open_cluster(world: W, files: Box<dyn ScreenFiles<W>>, start: Start) -> Self {
         let mut app = Self::new_without_activity(world, files, start);
         let cx = &mut app.workspace;
         app.navigator.begin_free_play_or_task(cx, None);
@@ -75,9 +76,9 @@ impl<W: Playable> App<W> {
     }
 
     /// Creates an application that shows `world`. The caller must then begin an activity.
-    fn new_without_activity(world: W, files: ScreenFilesOwner<W>, start: Start) -> Self {
+    fn new_without_activity(world: W, files: Box<dyn ScreenFiles<W>>, start: Start) -> Self {
         let mut session = Session::new(world);
-        session.end_at(files.get().task_end_time());
+        session.end_at(files.task_end_time());
 
         let servers = if session.is_live() {
             Servers::Live
@@ -111,7 +112,7 @@ impl<W: Playable> App<W> {
             motion: start.motion,
             violation: session.violation(),
             servers,
-            permitted: files.get().permitted_command_kinds(),
+            permitted: files.permitted_command_kinds(),
             welcomes: first_steps.is_some(),
             ..View::default()
         };
@@ -159,7 +160,7 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
 
     if !start.notes.is_empty() {
         notes.append(&mut start.notes);
-        files.get_mut().replace_notes(&notes);
+        files.replace_notes(&notes);
     }
 
     let should_run = match &pose {
@@ -191,7 +192,7 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
 }
 
 /// The application's files, and the first cluster that was opened with them.
-type FirstCluster<W> = (ScreenFilesOwner<W>, ResolvedOpenRequest<W>);
+type FirstCluster<W> = (Box<dyn ScreenFiles<W>>, ResolvedOpenRequest<W>);
 
 /// Opens the cluster that the application starts with. Only this cluster can have a data folder.
 fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
@@ -204,7 +205,7 @@ fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
         let seed = seed.unwrap_or_else(|| desk.store.seed());
         let opened = desk.open_or_create_cluster_in_folder(folder.clone(), nodes, seed)?;
         let resolved = ResolvedOpenRequest::for_play(opened, Opening::New(nodes, Some(seed)));
-        return Ok((ScreenFilesOwner::new(desk), resolved));
+        return Ok((Box::new(desk), resolved));
     }
 
     // A quiz without a plan gets its seed from the store.
@@ -215,8 +216,8 @@ fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
         opening => opening,
     };
 
-    let mut files = ScreenFilesOwner::<NarratedWorld<M>>::new(desk);
-    let mut resolved = files.get_mut().open_cluster_and_choose_activity(opening)?;
+    let mut files: Box<dyn ScreenFiles<NarratedWorld<M>>> = Box::new(desk);
+    let mut resolved = files.open_cluster_and_choose_activity(opening)?;
     if let Some(folder) = data_dir {
         resolved.opened.world.move_to_data_folder(folder.path)?;
     }
@@ -230,7 +231,7 @@ pub fn new_observer_app<S: Store + 'static>(
     desk: crate::store::observed::ObservedDesk<S>,
     start: Start,
 ) -> App<crate::cluster::observed::ObservedWorld> {
-    App::from_open_cluster(world, ScreenFilesOwner::new(desk), start)
+    App::from_open_cluster(world, Box::new(desk), start)
 }
 
 /// Treats the first cluster as the typed logs in `state`, even if its seed or its rules differ.

@@ -12,7 +12,7 @@ mod why;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_simulator::__private::story::{StoryRow, unstyled_sentence_text};
+use raft_simulator::explain::story::{StoryRow, unstyled_sentence_text};
 use raft_simulator::playground::{Command, Condition};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;

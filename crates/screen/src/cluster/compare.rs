@@ -1,7 +1,7 @@
 //! Comparison of two branches at the same time.
 
 use raft_consensus::types::VirtualTime;
-use raft_simulator::__private::story::StoryRow;
+use raft_simulator::explain::story::StoryRow;
 use raft_simulator::playground::{BranchId, ClientBar, ClusterView, StoryLine};
 
 use super::story::Story;

@@ -1,12 +1,11 @@
 //! Extra information that raft-play's clusters provide. [`Playable`] is released, so it can't get
 //! new required methods.
 
-use raft_play_files::__private::LogTableLabels;
-use raft_play_files::__private::language::DiskOverrides;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::__private::explain::{LineFacts, TraceFacts};
-use raft_simulator::__private::story::NarratedLine;
-use raft_simulator::playground::{ClusterView, Requests};
+use raft_play_files::language::DiskOverrides;
+use raft_play_files::language::typed_logs::LogTableLabels;
+use raft_simulator::explain::story::NarratedLine;
+use raft_simulator::explain::{LineFacts, TraceFacts};
+use raft_simulator::playground::{ClusterView, MachineVtable, Requests};
 
 use super::machine::StateMachineFacts;
 use super::session::Playable;

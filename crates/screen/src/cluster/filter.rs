@@ -1,8 +1,7 @@
 //! The story filter. It can select lines by server, by kind and by text.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{Mark, StoryLine};
+use raft_simulator::playground::{Mark, ServerNames, StoryLine};
 
 /// A filter for lines of the story. A line must match every word of the filter.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! If the user has switched a rule off, time stops only at the first violation that a client can notice.
 
-use raft_simulator::__private::explain::describe_harm;
 use raft_simulator::check::{Property, Violation};
+use raft_simulator::explain::describe_harm;
 
 /// Describes the harm of violating a property, e.g. `A client has got a wrong answer`. Returns
 /// `None` if the title is unknown, or if no client can notice the violation.

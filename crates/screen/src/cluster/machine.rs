@@ -5,11 +5,10 @@ use std::sync::Arc;
 
 use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::{
-    AppliedStateChange, StateComparisonSide, StateMachineFinding, find_state_machine_mistake, last_change_in,
-    played_in,
+use raft_simulator::playground::{
+    AppliedStateChange, ClusterView, NodeView, StateComparisonSide, StateMachineFinding, World,
+    find_state_machine_mistake, last_change_in, played_in,
 };
-use raft_simulator::playground::{ClusterView, NodeView, World};
 
 /// The latest changes and the detected mistake of a user's state machine. Empty for the key-value
 /// store, whose values fit on the cards.

@@ -14,8 +14,8 @@ use raft_consensus::RoleName;
 use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
 use raft_play_files::recording::{Observation, Observed};
 use raft_server::{NodeState, Summary};
-use raft_simulator::__private::story::NarratedLine;
 use raft_simulator::check::Property;
+use raft_simulator::explain::story::NarratedLine;
 use raft_simulator::playground::{
     ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind, NodeView, Rewind, RoleView,
     StoryLine,
@@ -64,7 +64,7 @@ impl ObservedWorld {
     }
 
     /// Shows a recording. If `is_printed`, the story keeps the released notation that `run` prints.
-    pub(crate) fn from_recording(recorded: Vec<Observation>, is_printed: bool) -> Self {
+    pub fn from_recording(recorded: Vec<Observation>, is_printed: bool) -> Self {
         let known_until = recorded.last().map(|last| last.at).unwrap_or_default();
         let mut world = Self {
             recorded,

@@ -29,13 +29,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::__private::language::DiskOverrides;
-use raft_play_files::__private::player::CommandPlayer;
+use raft_play_files::language::DiskOverrides;
 use raft_play_files::lesson::Guide;
-use raft_play_files::possible;
+use raft_play_files::player::CommandPlayer;
 use raft_play_files::save::Fingerprint;
-use raft_simulator::__private::explain::attribute_commands_to_script;
-use raft_simulator::__private::story::{LINES_MAX, StoryHistory};
+use raft_play_files::teaching::possible;
+use raft_simulator::explain::attribute_commands_to_script;
+use raft_simulator::explain::story::{LINES_MAX, StoryHistory};
 use raft_simulator::playground::{
     Branch, BranchId, ClientBar, ClientsView, ClusterView, DiskRecords, Moment, StoryLine, Timeline,
 };

@@ -4,25 +4,22 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use raft_consensus::types::{Envelope, NodeId, VirtualTime};
-use raft_play_files::__private::LogTableLabels;
-use raft_play_files::__private::language::DiskOverrides;
-use raft_play_files::__private::player::CommandSchedule;
+use raft_play_files::language::DiskOverrides;
+use raft_play_files::language::typed_logs::LogTableLabels;
+use raft_play_files::player::CommandSchedule;
 use raft_play_files::save::Past;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::explain::{
+use raft_simulator::check::Property;
+use raft_simulator::explain::story::NarratedLine;
+use raft_simulator::explain::{
     TraceFacts, attribute_commands_to_script, narrate_records_with_facts, trace_facts_of, with_server_names,
 };
-use raft_simulator::__private::story::{NarratedLine, add_to_diagram};
-use raft_simulator::__private::{
-    MachineVtable, ServerNames, begin_world, earlier_and_latest_violations, error_with_names,
-    list_latest_attempts, new_diagram, own_disks, played_in, request_ids, restore_world,
-    view_clients_for_display,
-};
-use raft_simulator::check::Property;
 use raft_simulator::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind,
-    ImageError, Loss, MessageId, Narrator, Record, Requests, Rewind, Settings, Spacetime, StoryLine,
-    TimedCommand, TraceEvent, World, WorldOptions,
+    ImageError, Loss, MachineVtable, MessageId, Narrator, Record, Requests, Rewind, ServerNames, Settings,
+    Spacetime, StoryLine, TimedCommand, TraceEvent, World, WorldOptions, add_to_diagram, begin_world,
+    earlier_and_latest_violations, error_with_names, list_latest_attempts, new_diagram, own_disks, played_in,
+    request_ids, restore_world, view_clients_for_display,
 };
 
 use super::details::ClusterDetails;
@@ -115,7 +112,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         let client_history_error = world.keep_calls().err().map(|error| error.to_string());
         Self {
             client_history_error,
-            narrator: raft_simulator::__private::configure_narrator_for_world(&world, narrator),
+            narrator: raft_simulator::playground::configure_narrator_for_world(&world, narrator),
             world,
             schedule: CommandSchedule::default(),
             user_commands: Vec::new(),
@@ -448,7 +445,7 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
     }
 
     fn view_without_contents(&mut self) -> Option<ClusterView> {
-        Some(raft_simulator::__private::view_without_contents(&mut self.world))
+        Some(raft_simulator::playground::view_without_contents(&mut self.world))
     }
 
     fn disk_overrides(&self) -> DiskOverrides {

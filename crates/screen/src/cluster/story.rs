@@ -6,11 +6,10 @@
 use std::ops::{Deref, Range};
 use std::sync::LazyLock;
 
-use raft_play_files::__private::LogTableLabels;
-use raft_simulator::__private::explain::{ClusterOutlook, LineFacts, TraceFacts};
-use raft_simulator::__private::story::{NarratedLine, StoryHistory, StoryRows};
-use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::{ClusterView, StoryLine};
+use raft_play_files::language::typed_logs::LogTableLabels;
+use raft_simulator::explain::story::{NarratedLine, StoryHistory, StoryRows};
+use raft_simulator::explain::{ClusterOutlook, LineFacts, TraceFacts};
+use raft_simulator::playground::{ClusterView, MachineVtable, ServerNames, StoryLine};
 
 use super::filter::Filter;
 use super::start::InitialClusterFacts;

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 
 use raft_consensus::Rule;
 use raft_consensus::types::{AppendEntriesResponse, Envelope, Message, NodeId, Payload};
-use raft_simulator::__private::explain::format_server_list;
-use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView};
+use raft_simulator::explain::format_server_list;
+use raft_simulator::playground::{
+    ClusterView, Condition, MachineVtable, NodeView, Place, RoleView, ServerNames,
+};
 use serde::Serialize;
 
 use super::word::CourseWord;

@@ -1,7 +1,7 @@
 //! The texts on a server's card. They only say what that server knows. In the course, they only use
 //! words that have been introduced.
 
-use raft_simulator::__private::phrases::Wordings;
+use raft_simulator::explain::Wordings;
 use raft_simulator::playground::{ClusterView, NodeView};
 
 use super::beginner::{IntroducedVocabulary, ServerActivity, find_refused_candidate};

@@ -3,12 +3,10 @@
 use raft_consensus::Log;
 use raft_consensus::types::{Entry, LogIndex, LogPosition, Payload};
 use raft_server::machine::{KeyValueCommand, plain};
-use raft_simulator::__private::explain::{
-    format_entry_content, format_membership_change, format_range_with_terms,
+use raft_simulator::explain::{
+    Wordings, format_entry_content, format_membership_change, format_range_with_terms,
 };
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::NodeView;
+use raft_simulator::playground::{MachineVtable, NodeView, ServerNames};
 
 use super::values::EMPTY_MAP;
 use crate::cluster::story::Story;

@@ -5,12 +5,11 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Payload, Term};
-use raft_simulator::__private::ServerName;
-use raft_simulator::__private::explain::{
-    ConsistencyCheck, ConsistencyCheckResult, ServerDecision, format_range_with_terms,
+use raft_simulator::explain::phrases::format_entry_range;
+use raft_simulator::explain::{
+    ConsistencyCheck, ConsistencyCheckResult, ServerDecision, Wordings, format_range_with_terms,
 };
-use raft_simulator::__private::phrases::{Wordings, format_entry_range};
-use raft_simulator::playground::{ClusterView, NodeView, RoleView};
+use raft_simulator::playground::{ClusterView, NodeView, RoleView, ServerName};
 use serde::Serialize;
 
 use super::content;

@@ -5,10 +5,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{Message, NodeId};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::phrases::Wordings;
+use raft_simulator::explain::Wordings;
 use raft_simulator::playground::{
-    ClusterView, MessageId, MessageView, NodeView, Place, RoleView, Whereabouts,
+    ClusterView, MessageId, MessageView, NodeView, Place, RoleView, ServerNames, Whereabouts,
 };
 use serde::Serialize;
 

@@ -1,14 +1,13 @@
 //! Labels for the active faults of links, disks and clocks. Unlike a crash or a cut link, these
 //! faults have no symbol in the picture.
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::DiskOverrides;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::is_slower_than_usual;
-use raft_simulator::__private::phrases::{Percentage, Wordings};
+use raft_play_files::language::DiskOverrides;
+use raft_simulator::explain::phrases::Percentage;
+use raft_simulator::explain::{Wordings, is_slower_than_usual};
 use raft_simulator::playground::{
-    ClusterView, DiskSettings, LinkSettings, NodeView, Settings, Span, Whereabouts,
+    ClusterView, DiskSettings, LinkSettings, NodeView, ServerNames, Settings, Span, Whereabouts,
 };
 use serde::Serialize;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::phrases::Wordings;
+use raft_simulator::explain::Wordings;
 use raft_simulator::playground::{ClusterView, NodeView};
 use serde::Serialize;
 

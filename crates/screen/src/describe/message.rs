@@ -6,13 +6,9 @@ use raft_consensus::types::{
     AppendEntriesResponse, ClientRequest, Entry, Forward, ForwardResponse, Gossip, InstallSnapshotResponse,
     LogIndex, Message, ProposalOutcome, RequestPreVoteResponse, RequestVoteResponse, VirtualTime,
 };
-use raft_play_files::__private::language;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::phrases::format_entry_range;
-use raft_simulator::playground::{ClusterView, MessageId, MessageView, Whereabouts};
-
-#[expect(deprecated, reason = "released paths stay")]
-pub use crate::released::words::{label, state};
+use raft_play_files::language;
+use raft_simulator::explain::phrases::format_entry_range;
+use raft_simulator::playground::{ClusterView, MessageId, MessageView, ServerNames, Whereabouts};
 
 /// Maximum length of an entry in a message's label. A longer label would hide the link.
 pub(super) const MAX_LABEL_LENGTH: usize = 8;

@@ -10,13 +10,10 @@ pub(crate) use self::count::QuorumCount;
 pub use self::reads::{ReadOutlook, Round, reads};
 
 use raft_consensus::types::{Entry, LogIndex, NodeId, Payload};
-use raft_simulator::__private::explain;
-use raft_simulator::__private::explain::ClusterOutlook;
+use raft_simulator::explain::ClusterOutlook;
 use raft_simulator::playground::{ClusterView, NodeView};
 
 use crate::cluster::story::Story;
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::released::prediction::{CommitOutlook, ElectionOutlook, Missing, commit, election};
 
 /// Returns the first entry of the log that the server doesn't know to be committed.
 pub fn first_uncommitted(node: &NodeView) -> Option<LogIndex> {
@@ -78,5 +75,5 @@ pub(crate) fn count_acknowledged_copies(leader: &NodeView, index: LogIndex, clus
 /// Returns the servers that have acknowledged an entry, as far as the leader knows. Includes the
 /// leader if the entry is on its disk.
 pub fn acknowledged(leader: &NodeView, index: LogIndex) -> BTreeSet<NodeId> {
-    explain::find_acknowledging_servers(leader, index)
+    raft_simulator::explain::find_acknowledging_servers(leader, index)
 }

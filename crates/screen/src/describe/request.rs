@@ -1,8 +1,8 @@
 //! Describes client requests for the picture.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::explain::RequestContent;
-use raft_simulator::__private::story::TrackedRequest;
+use raft_simulator::explain::RequestContent;
+use raft_simulator::explain::story::TrackedRequest;
 use raft_simulator::playground::{BarEnd, ClientBar};
 
 /// Number of requests in the picture. Two show a write with its retry, or with a later read.

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term, VirtualTime};
-use raft_simulator::__private::explain::strip_log_file_name;
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::{ServerName, ServerNames};
-use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView};
+use raft_simulator::explain::{Wordings, strip_log_file_name};
+use raft_simulator::playground::{
+    ClusterView, Condition, NodeView, Place, RoleView, ServerName, ServerNames,
+};
 use serde::Serialize;
 
 use super::election::VoteTally;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::explain::{LifelineRole, LifelineServerState};
-use raft_simulator::__private::story::{
+use raft_simulator::explain::story::{
     RowContent, RowEventKind, StoryHistory, TrackedRequest, command_verb_and_server,
 };
+use raft_simulator::explain::{LifelineRole, LifelineServerState};
 use raft_simulator::playground::Command;
 use serde::Serialize;
 

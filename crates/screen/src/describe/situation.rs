@@ -5,16 +5,15 @@ mod trouble;
 
 use raft_consensus::types::{LogPosition, NodeId, Term};
 use raft_consensus::{ReplicationState, Rule};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::{
+use raft_simulator::explain::phrases::choose_form;
+use raft_simulator::explain::story::{
+    RequestStatus, SentencePart, SentenceTone, StyledSentence, plain_part, styled_part,
+};
+use raft_simulator::explain::{
     ClusterOutlook, ElectionFailureKind, LeadershipSituation, LostContactDirection, NoLeaderReason,
     ReachableVoters, format_server_list,
 };
-use raft_simulator::__private::phrases::choose_form;
-use raft_simulator::__private::story::{
-    RequestStatus, SentencePart, SentenceTone, StyledSentence, plain_part, styled_part,
-};
-use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView};
+use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, ServerNames};
 
 use super::content;
 use super::prediction::Count;

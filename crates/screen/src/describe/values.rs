@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_server::__private::{CompoundValuePart, CompoundValueText};
+use raft_server::machine::{CompoundValuePart, CompoundValueText};
 
 /// The value of an empty map in a state. For any other map, the state lists the entries instead.
 pub(crate) const EMPTY_MAP: &str = "{}";

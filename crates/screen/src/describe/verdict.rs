@@ -1,9 +1,10 @@
 //! Remarks on facts that the user can see, but the server or client concerned does not know. A card
 //! only says what its owner knows, so these remarks appear outside the cards, in parentheses.
 
-use raft_simulator::__private::ServerName;
-use raft_simulator::__private::story::RequestStatus;
-use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, Condition, NodeView, Place, RoleView};
+use raft_simulator::explain::story::RequestStatus;
+use raft_simulator::playground::{
+    BarEnd, ClientBar, ClusterView, Condition, NodeView, Place, RoleView, ServerName,
+};
 use serde::Serialize;
 
 use super::request;

@@ -16,13 +16,11 @@ mod violations;
 
 use std::time::Duration;
 
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::{ClusterOutlook, WaitReason, WaitReasonKind};
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::story::{
+use raft_simulator::explain::story::{
     RequestStatus, RowContent, RowEventKind, StoryRow, TrackedRequest, unstyled_sentence_text,
 };
-use raft_simulator::playground::Why;
+use raft_simulator::explain::{ClusterOutlook, WaitReason, WaitReasonKind, Wordings};
+use raft_simulator::playground::{ServerNames, Why};
 
 use self::chain::CauseChain;
 use crate::cluster::story::Story;

@@ -46,7 +46,7 @@ impl CourseWord {
 
 #[cfg(test)]
 mod tests {
-    use raft_play_files::course::Course;
+    use raft_play_files::teaching::course::Course;
 
     use super::*;
 

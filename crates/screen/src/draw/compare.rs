@@ -1,7 +1,6 @@
 //! The comparison of two branches: the picture of each one, and the outcomes in which they differ.
 
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{ClusterView, NodeView};
+use raft_simulator::playground::{ClusterView, NodeView, ServerNames};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::{LogIndex, Message, NodeId, Term};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, PeerView, RoleView};
+use raft_simulator::playground::{
+    ClusterView, Condition, MessageView, NodeView, PeerView, RoleView, ServerNames,
+};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 

@@ -1,9 +1,9 @@
 //! The header: time, speed, leaders, settings, and whether all safety properties hold.
 
-use raft_consensus::__private::{AnyRule, is_plain_figure_2};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::phrases::{Wordings, format_count};
-use raft_simulator::playground::{ClusterView, Condition, NodeView};
+use raft_consensus::{AnyRule, is_plain_figure_2};
+use raft_simulator::explain::Wordings;
+use raft_simulator::explain::phrases::format_count;
+use raft_simulator::playground::{ClusterView, Condition, NodeView, ServerNames};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;

@@ -4,8 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::pane;
-use super::text::fill;
-use super::text::{Pen, width, wrap};
+use super::text::{Pen, fill, width, wrap};
 use crate::draw::theme::Theme;
 use crate::input::keymap::{KeyGroup, KeyHint, is_beginner_key};
 

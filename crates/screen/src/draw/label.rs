@@ -1,7 +1,7 @@
 //! The name, the symbol and the colour of a server.
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::ServerNames;
 use ratatui::style::{Modifier, Style};
 
 use crate::describe::server::ServerStatus;

@@ -12,8 +12,8 @@
 
 mod explained;
 
-use raft_play_files::__private::slides::ClusterVisibility;
-use raft_simulator::__private::StateComparisonSide;
+use raft_play_files::teaching::slides::ClusterVisibility;
+use raft_simulator::playground::StateComparisonSide;
 use ratatui::layout::{Rect, Size};
 
 use super::logs::table;

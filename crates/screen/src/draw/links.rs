@@ -4,9 +4,8 @@
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::phrases::Percentage;
-use raft_simulator::playground::{ClusterView, LinkSettings};
+use raft_simulator::explain::phrases::Percentage;
+use raft_simulator::playground::{ClusterView, LinkSettings, ServerNames};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;

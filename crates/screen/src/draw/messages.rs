@@ -1,8 +1,9 @@
 //! The list of messages in flight. In manual mode it contains all events that can happen next. It
 //! covers the lower part of the screen. The ring stays visible and highlights the selected message.
 
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{Choice, ClusterView, MessageView, NodeView, RoleView, Whereabouts};
+use raft_simulator::playground::{
+    Choice, ClusterView, MessageView, NodeView, RoleView, ServerNames, Whereabouts,
+};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 

@@ -1,9 +1,9 @@
 //! The notes: the current step, and how to continue.
 
-use raft_play_files::__private::language::format_condition_with_names;
-use raft_play_files::__private::slides::CHOICE_GAP;
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::story::unstyled_sentence_text;
+use raft_play_files::language::format_condition_with_names;
+use raft_play_files::teaching::slides::CHOICE_GAP;
+use raft_simulator::explain::Wordings;
+use raft_simulator::explain::story::unstyled_sentence_text;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 

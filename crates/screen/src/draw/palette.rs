@@ -1,6 +1,6 @@
 //! The palette: the typed line and the matching commands.
 
-use raft_simulator::__private::MachineVtable;
+use raft_simulator::playground::MachineVtable;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 

@@ -3,7 +3,7 @@
 
 pub(crate) mod help;
 pub(crate) mod panes;
-pub(crate) mod status;
+pub mod status;
 pub(crate) mod story;
 
 use raft_consensus::types::VirtualTime;

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
 use raft_server::machine::plain;
-use raft_simulator::__private::explain::format_server_list;
-use raft_simulator::__private::{MachineVtable, ServerName, ServerNames};
+use raft_simulator::explain::format_server_list;
+use raft_simulator::playground::{MachineVtable, ServerName, ServerNames};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Clear, Widget};

@@ -4,9 +4,8 @@
 mod rows;
 mod table;
 
-use raft_simulator::__private::phrases::choose_form;
-use raft_simulator::__private::{AppliedStateChange, StateComparisonSide};
-use raft_simulator::playground::{Condition, NodeView};
+use raft_simulator::explain::phrases::choose_form;
+use raft_simulator::playground::{AppliedStateChange, Condition, NodeView, StateComparisonSide};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Rect, Size};
 

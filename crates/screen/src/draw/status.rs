@@ -1,8 +1,8 @@
 //! The requests of clients in a line of text, for places without room for the client's card.
 
 use raft_consensus::types::LogPosition;
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::story::RequestStatus;
+use raft_simulator::explain::Wordings;
+use raft_simulator::explain::story::RequestStatus;
 use raft_simulator::playground::{BarEnd, ClientBar};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

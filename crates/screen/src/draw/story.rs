@@ -7,11 +7,10 @@ mod window;
 
 use std::ops::Range;
 
-use raft_simulator::__private::explain::LifelineServerState;
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::story::{
+use raft_simulator::explain::story::{
     RowContent, SentencePart, SentenceTone, StoryRow, StyledSentence, line_sentence_variants, plain_part,
 };
+use raft_simulator::explain::{LifelineServerState, Wordings};
 use raft_simulator::playground::{Mark, Weight};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};

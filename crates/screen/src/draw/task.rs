@@ -1,6 +1,6 @@
 //! The goals and questions of a task, and which of them are done.
 
-use raft_simulator::__private::phrases::format_count;
+use raft_simulator::explain::phrases::format_count;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::ServerNames;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};

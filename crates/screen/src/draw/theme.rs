@@ -14,8 +14,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, Term};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{ClusterView, NodeView};
+use raft_simulator::playground::{ClusterView, NodeView, ServerNames};
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier, Style};
 

@@ -2,8 +2,8 @@
 //! the clusters and a link to each slide.
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
-use raft_play_files::__private::slides::{ClusterVisibility, SlideAddress};
-use raft_play_syntax::__private::quote_for_shell;
+use raft_play_files::teaching::slides::{ClusterVisibility, SlideAddress};
+use raft_play_syntax::shell::quote_for_shell;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};

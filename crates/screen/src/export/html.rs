@@ -6,7 +6,7 @@
 use std::fmt::Write as _;
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
-use raft_play_files::__private::slides::{
+use raft_play_files::teaching::slides::{
     ChoiceVerdict, ColumnAlignment, ListItem, QuestionChoice, RichText, SlidePicture, TextBlock, TextSpan,
     TextStyle,
 };

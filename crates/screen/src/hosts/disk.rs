@@ -8,19 +8,21 @@ use std::time::Duration;
 
 use crossbeam_channel::RecvTimeoutError;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::slides::{
-    LECTURE_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, has_markdown_extension, is_lesson,
-    parse_path_within_folder,
-};
-use raft_play_files::__private::{OutputKind, machine_of_shelf};
 use raft_play_files::digest::digest;
-use raft_play_files::homework::{SUBMISSION_BYTES_MAX, TaskText};
-use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::save;
+use raft_play_files::save::output::OutputKind;
+use raft_play_files::save::run::machine_of_shelf;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::text::{STDIN, read_text};
 use raft_play_files::save::{DocumentError, Save, SaveError, SavedRun, Shelf};
-use raft_play_files::{homework, save};
-use raft_simulator::__private::MachineVtable;
+use raft_play_files::teaching::homework;
+use raft_play_files::teaching::homework::{SUBMISSION_BYTES_MAX, TaskText};
+use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::teaching::slides::{
+    LECTURE_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, has_markdown_extension, is_lesson,
+    parse_path_within_folder,
+};
+use raft_simulator::playground::MachineVtable;
 
 use crate::cluster::progress::{Watcher, Work};
 use crate::state::view::OpenRow;

@@ -5,7 +5,8 @@ use std::fs;
 use std::path::Path;
 use std::time::SystemTime;
 
-use raft_play_files::__private::{description_of, machine_of_shelf};
+use raft_play_files::save::overview::description_of;
+use raft_play_files::save::run::machine_of_shelf;
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::{Listed, Origin, Shelf, shipped_text};
 use time::{OffsetDateTime, UtcOffset};

@@ -19,10 +19,9 @@ mod verbs;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{ClusterView, MessageId, NodeView};
+use raft_consensus::{AnyRule, is_plain_figure_2};
+use raft_simulator::playground::{ClusterView, MessageId, NodeView, ServerNames};
 use serde::{Serialize, Serializer};
 
 pub use self::branches::{Branch, Branches};

@@ -15,8 +15,8 @@ use std::time::Instant;
 
 use crossbeam_channel::{Receiver, after, never, select_biased};
 use raft_play_files::save::scalar::neutralised;
-use raft_play_system::__private::TerminalModes;
 use raft_play_system::signals::{Signal, is_hang_up_ignored};
+use raft_play_system::terminal::TerminalModes;
 
 use self::input::{LineReaderThread, PROMPT, ReplInput};
 use super::event_loop::{

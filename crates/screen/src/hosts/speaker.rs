@@ -4,10 +4,10 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use raft_play_files::__private::own_speaker_notes_file;
-use raft_play_files::lecture::SpeakerNotes;
+use raft_play_files::save::shelf::speaker::own_speaker_notes_file;
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::{self, Shelf};
+use raft_play_files::teaching::lecture::SpeakerNotes;
 use raft_play_system::process::memory_of;
 use serde::{Deserialize, Serialize};
 

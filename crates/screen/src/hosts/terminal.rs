@@ -18,9 +18,9 @@ use crossterm::terminal::{
     LeaveAlternateScreen, disable_raw_mode, enable_raw_mode,
 };
 use crossterm::{cursor, execute, style};
-use raft_play_system::__private::{can_shell_resume_job, stop_job};
+use raft_play_system::job::{can_shell_resume_job, stop_job};
 use raft_play_system::signals::SUSPEND;
-use raft_simulator::__private::record_panic_if_caught;
+use raft_simulator::playground::record_panic_if_caught;
 use ratatui::backend::{Backend, CrosstermBackend};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -10,7 +10,7 @@ mod table;
 mod user;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::MachineVtable;
+use raft_simulator::playground::MachineVtable;
 
 use self::table::rows;
 pub use self::user::{UserKeys, UserLine, check_own, install, knows, parse_key, words_and_keys};

@@ -23,16 +23,14 @@ pub(crate) use self::search::{
     describe_misspelled_query_words, is_command_list_query, list_commands_by_topic, search_help,
 };
 
-use raft_play_files::__private::language::{CanonicalLine, split_command_and_arguments};
-use raft_simulator::__private::MachineVtable;
+use raft_play_files::language::{CanonicalLine, split_command_and_arguments};
+use raft_simulator::playground::MachineVtable;
 
 use self::commands::{NOTE, PaletteCommand, STORY_SUFFIX, iter_commands};
 use self::lookup::{build_vocabulary, find_command_by_name, find_command_by_prefix, identify_command};
 use self::scope::commands_for_machine;
 use super::keymap;
 use crate::cluster::story::Step;
-#[expect(deprecated, reason = "released paths stay")]
-pub use crate::released::palette::{Context, Entered, complete, enter, open, parse, refresh};
 use crate::state::action::{Action, Question};
 use crate::state::intent::{PaletteIntent, TypedLine};
 use crate::state::prompt::{LINE_BREAK_MARK, SEVERAL_LINES_ERROR};
@@ -630,7 +628,7 @@ pub fn reference() -> impl Iterator<Item = (&'static str, Vec<[String; 4]>)> {
 }
 
 /// Returns the syntax and the example of the command with this name.
-pub(crate) fn find_syntax_and_example(name: &str) -> Option<[&'static str; 2]> {
+pub fn find_syntax_and_example(name: &str) -> Option<[&'static str; 2]> {
     let command = find_command_by_name(name, MachineVtable::key_value())?;
     Some([command.syntax, command.example])
 }

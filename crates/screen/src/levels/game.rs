@@ -9,10 +9,10 @@ use std::fmt;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
-use raft_play_files::__private::language::RunSegment;
-use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
-use raft_play_files::__private::{CourseLevel, RaftGuarantee, TurnEndTrigger};
-use raft_play_files::course::Chapter;
+use raft_play_files::player::{CommandPlayer, PlayerStopReason};
+use raft_play_files::rehearsal::RunSegment;
+use raft_play_files::teaching::course::Chapter;
+use raft_play_files::teaching::course::level::{CourseLevel, RaftGuarantee, TurnEndTrigger};
 use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{

@@ -8,9 +8,9 @@ use std::slice::from_ref;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, Term};
-use raft_play_files::__private::RaftGuarantee;
-use raft_simulator::__private::explain::{ClusterOutlook, ElectionAttempt, UnreachableReason};
-use raft_simulator::__private::phrases::{choose_form, join_with_and};
+use raft_play_files::teaching::course::level::RaftGuarantee;
+use raft_simulator::explain::phrases::{choose_form, join_with_and};
+use raft_simulator::explain::{ClusterOutlook, ElectionAttempt, UnreachableReason};
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Place};
 
 use super::game::{LevelMove, LevelTurn, has_stuck_message};

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::slice::from_ref;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::RaftGuarantee;
-use raft_simulator::__private::explain::{ClusterOutlook, ElectionAttempt, VoterDecision};
-use raft_simulator::__private::phrases::join_with_and;
+use raft_play_files::teaching::course::level::RaftGuarantee;
 use raft_simulator::check::Property;
+use raft_simulator::explain::phrases::join_with_and;
+use raft_simulator::explain::{ClusterOutlook, ElectionAttempt, VoterDecision};
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, RoleView};
 
 use super::report::SentenceWithLogMarks;

@@ -1,9 +1,9 @@
 //! Explains the move that a hint suggests, by what that move does in the win that the search found.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::RaftGuarantee;
-use raft_simulator::__private::explain::{ElectionAttempt, VoteExchange, VoterDecision};
-use raft_simulator::__private::phrases::{choose_form, join_with_and};
+use raft_play_files::teaching::course::level::RaftGuarantee;
+use raft_simulator::explain::phrases::{choose_form, join_with_and};
+use raft_simulator::explain::{ElectionAttempt, VoteExchange, VoterDecision};
 use raft_simulator::playground::{ClusterView, NodeView};
 
 use super::game::{LevelMove, LevelTurn, has_rare_heartbeats, has_stuck_message};

@@ -8,11 +8,11 @@ use std::slice::from_ref;
 
 use raft_consensus::VoteRefusal;
 use raft_consensus::types::{LogPosition, NodeId};
-use raft_play_files::__private::RaftGuarantee;
-use raft_simulator::__private::explain::{
+use raft_play_files::teaching::course::level::RaftGuarantee;
+use raft_simulator::explain::phrases::{choose_form, join_with_and};
+use raft_simulator::explain::{
     ClusterOutlook, ElectionAttempt, UnreachableReason, VoteExchange, VoterDecision,
 };
-use raft_simulator::__private::phrases::{choose_form, join_with_and};
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Whereabouts};
 
 use super::game::{LevelMove, LevelTurn, has_long_election_timeouts, has_rare_heartbeats};

@@ -5,7 +5,7 @@ mod reader;
 use std::collections::BTreeMap;
 
 use raft_consensus::types::{AppendEntriesResponse, Envelope, LogPosition, Message, NodeId, Term};
-use raft_simulator::__private::explain::{ElectionAttempt, ServerEffectExtractor, UnreachableReason};
+use raft_simulator::explain::{ElectionAttempt, ServerEffectExtractor, UnreachableReason};
 use raft_simulator::playground::{ClientBar, ClusterView, Record};
 
 use super::wording::{CourseLogEntry, summarize_entries};

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Display};
 
 use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
-use raft_simulator::__private::explain::UnreachableReason;
-use raft_simulator::__private::phrases::{choose_form, join_with_and};
+use raft_simulator::explain::UnreachableReason;
+use raft_simulator::explain::phrases::{choose_form, join_with_and};
 use raft_simulator::playground::NodeView;
 
 use crate::describe::beginner::IntroducedVocabulary;

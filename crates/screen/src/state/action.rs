@@ -1,8 +1,8 @@
 //! User actions. Keys, the palette, the mouse and tests all produce them.
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::possible;
-use raft_play_files::possible::State;
+use raft_play_files::teaching::possible;
+use raft_play_files::teaching::possible::State;
 use raft_simulator::playground::{Command, Condition, MessageId, NodeView};
 use tui_input::InputRequest;
 

@@ -1,6 +1,6 @@
 //! The homework task that the user is solving. The terminal and the web page show it in a panel.
 
-use raft_play_files::homework::Question;
+use raft_play_files::teaching::homework::Question;
 use serde::Serialize;
 
 use super::overlay::{ProgressRow, TaskProgress};

@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::drill::{self, DrillCard, DrillCardValue, DrillGlossaryEntry};
+use raft_play_files::teaching::drill::card::{DrillCard, DrillCardValue};
+use raft_play_files::teaching::drill::glossary::DrillGlossaryEntry;
 use raft_simulator::playground::{ClusterView, Command, MessageId, NodeView, Place, Whereabouts};
 use serde::Serialize;
 
@@ -303,7 +304,7 @@ pub(crate) struct DrillPanel {
     /// The index of the learner's choice. `None` until the learner answers.
     pub(crate) chosen: Option<usize>,
     /// The steps of Figure 2 that lead to the right choice. Empty until the learner answers.
-    pub(crate) steps: Vec<drill::Figure2Step>,
+    pub(crate) steps: Vec<raft_play_files::teaching::drill::figure::Figure2Step>,
     /// The names of Figure 2 that no earlier question has used. Empty after the answer.
     pub(crate) names: Vec<DrillGlossaryEntry>,
     /// For each question, whether its first answer was right.

@@ -5,16 +5,14 @@
 //! line caused the state, a sentence explains it.
 
 use raft_consensus::types::{AppendEntriesResponse, LogIndex, Message, NodeId, VirtualTime};
-use raft_play_files::__private::drill::{DrillCase, Figure2Step};
-use raft_simulator::__private::ServerNames;
+use raft_play_files::teaching::drill::case::DrillCase;
+use raft_play_files::teaching::drill::figure::Figure2Step;
 use raft_simulator::playground::{
-    Choice, ClusterView, Condition, Made, MessageId, MessageView, NodeView, RoleView, StoryLine,
+    Choice, ClusterView, Condition, Made, MessageId, MessageView, NodeView, RoleView, ServerNames, StoryLine,
 };
 
 use super::message_list::MessageList;
 use crate::describe::message;
-#[expect(deprecated, reason = "released paths stay")]
-pub use crate::released::words::find;
 
 /// A time after every line of the Story, for searches without a time limit.
 const END_OF_TIME: VirtualTime = VirtualTime::from_nanos(u64::MAX);

@@ -1,8 +1,8 @@
 //! The input for drawing one frame. The terminal, the web page, `:export` and recordings all draw a
 //! [`FrameInput`].
 
-use raft_play_files::__private::language::DiskOverrides;
-use raft_simulator::__private::StateComparisonSide;
+use raft_play_files::language::DiskOverrides;
+use raft_simulator::playground::StateComparisonSide;
 
 use super::explanation::MessageArrivalPreview;
 use super::search::SearchSession;

@@ -4,8 +4,8 @@
 //! of [`PaletteIntent`] and a palette command. Keys and other programs reach it through
 //! [`Action::Words`].
 
-use raft_play_files::__private::language::WaitCommand;
-use raft_play_files::__private::slides::SlideAddress;
+use raft_play_files::language::WaitCommand;
+use raft_play_files::teaching::slides::SlideAddress;
 use raft_simulator::playground::Command;
 
 use super::action::Action;

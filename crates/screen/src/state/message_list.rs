@@ -1,8 +1,7 @@
 //! The list of messages in flight. In manual mode it lists all events that can happen next.
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{Choice, ClusterView, MessageView, Whereabouts};
+use raft_simulator::playground::{Choice, ClusterView, MessageView, ServerNames, Whereabouts};
 
 use super::prompt;
 use crate::cluster::speed::is_routine;

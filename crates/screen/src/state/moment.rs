@@ -1,8 +1,7 @@
 //! Finds the event at which time is stopped, and the headline and marks that describe it.
 
-use raft_simulator::__private::explain::{EventReason, StoryEvent};
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::story::{StyledSentence, line_sentence_variants, plain_part};
+use raft_simulator::explain::story::{StyledSentence, line_sentence_variants, plain_part};
+use raft_simulator::explain::{EventReason, StoryEvent, Wordings};
 
 use super::view::{Overlay, Pace, PaneInput};
 use crate::cluster::session::Banner;

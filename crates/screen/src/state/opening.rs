@@ -1,12 +1,11 @@
 //! A request to open something, from a command line, a link or the palette.
 
-use raft_consensus::__private::AnyRule;
-use raft_consensus::Rule;
-use raft_play_files::__private::lookup::TASK_NAME_PREFIX;
-use raft_play_files::homework::TaskText;
-use raft_play_files::possible::{Question, State};
-use raft_play_files::quiz::Plan;
+use raft_consensus::{AnyRule, Rule};
 use raft_play_files::save::SavedRun;
+use raft_play_files::teaching::homework::TaskText;
+use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
+use raft_play_files::teaching::possible::{Question, State};
+use raft_play_files::teaching::quiz::Plan;
 
 /// Something that replaces the cluster on the screen.
 #[derive(Clone, Debug)]
@@ -45,14 +44,17 @@ pub(crate) type UrlFragmentParams = Vec<(&'static str, String)>;
 impl Opening {
     /// Returns a quiz with its usual number of questions.
     pub(crate) fn quiz_with_default_length(plan: Plan) -> Self {
-        Self::Quiz(Some(plan), raft_play_files::__private::usual_count(plan))
+        Self::Quiz(
+            Some(plan),
+            raft_play_files::teaching::quiz::plan::usual_count(plan),
+        )
     }
 
     /// Returns the missing rule, if this opens the story of what goes wrong without a rule.
     pub(crate) fn disabled_rule(&self) -> Option<AnyRule> {
         match self {
             Self::Without(rule) => Some(AnyRule::Whole(*rule)),
-            Self::Story(name) => raft_play_files::__private::language::parse_rule_or_part(name).ok(),
+            Self::Story(name) => raft_play_files::language::parse_rule_or_part(name).ok(),
             _ => None,
         }
     }
@@ -105,7 +107,9 @@ impl Opening {
         match self {
             Self::Course(_) => Some("raft-play learn".to_owned()),
             Self::Story(rule_name) => Some(format!("raft-play without {rule_name}")),
-            Self::Quiz(Some(plan), count) if *count == raft_play_files::__private::usual_count(*plan) => {
+            Self::Quiz(Some(plan), count)
+                if *count == raft_play_files::teaching::quiz::plan::usual_count(*plan) =>
+            {
                 Some(format!("raft-play quiz --seed {plan}"))
             }
             Self::Quiz(Some(plan), count) => {

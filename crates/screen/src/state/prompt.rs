@@ -3,15 +3,12 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::format_server_list;
-use raft_simulator::playground::{ClusterView, Command};
+use raft_simulator::explain::format_server_list;
+use raft_simulator::playground::{ClusterView, Command, ServerNames};
 use tui_input::Input;
 
 use super::view::{OpenDialog, OpenRow, PartitionDraft};
 use crate::cluster::story::Step;
-#[expect(deprecated, reason = "released paths stay")]
-pub use crate::released::words::{link, no_such_node};
 
 /// Returns a partition draft that isolates `selected` from all other servers.
 pub fn partition_draft(cluster: &ClusterView, selected: NodeId) -> PartitionDraft {

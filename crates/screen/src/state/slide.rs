@@ -2,7 +2,7 @@
 
 use raft_consensus::Log;
 use raft_consensus::types::{LogIndex, Payload};
-use raft_play_files::__private::slides::{
+use raft_play_files::teaching::slides::{
     ChoiceVerdict, ClusterVisibility, LecturePart, PartHeading, QuestionChoice, TextBlock, TextSpan,
     TextStyle, parse_scene_note,
 };

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_simulator::__private::phrases::Percentage;
+use raft_simulator::explain::phrases::Percentage;
 use raft_simulator::playground::{Command, LinkSettings, Settings, Span};
 
 use crate::cluster::story::Step;

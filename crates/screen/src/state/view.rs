@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_play_files::__private::language::awaited_clock_time;
-use raft_play_files::__private::slides::{INCLUDED_MARKDOWN_LECTURES, find_included_lecture_title};
+use raft_play_files::language::awaited_clock_time;
 use raft_play_files::lesson::{self, CommandKind};
 use raft_play_files::save::topic;
 use raft_play_files::save::topic::About;
+use raft_play_files::teaching::slides::{INCLUDED_MARKDOWN_LECTURES, find_included_lecture_title};
 use raft_simulator::playground::{ClientBar, ClientsView, ClusterView, DiskRecords};
 use tui_input::Input;
 
@@ -23,8 +23,6 @@ use crate::cluster::session::Banner;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::{Step, Story};
 use crate::describe::beginner::IntroducedVocabulary;
-#[expect(deprecated, reason = "released names stay")]
-pub use crate::released::renamed::Scene;
 
 /// The cluster, its story and the view: the main part of a picture.
 #[derive(Clone, Copy, Debug)]

@@ -5,13 +5,14 @@ use std::path::PathBuf;
 
 use raft_consensus::RuleSet;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::LogTableLabels;
+use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::save;
 use raft_play_files::save::Save;
 use raft_play_files::save::share::Begun;
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::{MachineVtable, begin_world, restore_world};
-use raft_simulator::playground::{HostKind, Program, Settings, WorldOptions};
+use raft_simulator::playground::{
+    HostKind, MachineVtable, Program, Settings, WorldOptions, begin_world, restore_world,
+};
 
 use super::error::FileError;
 use super::files::OpenedCluster;

@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
-use raft_play_files::__private::WrongExtensionError;
-use raft_play_files::__private::slides::LectureExportError;
+use raft_play_files::save::export::WrongExtensionError;
 use raft_play_files::save::script::FormatError;
 use raft_play_files::save::share::ShareError;
 use raft_play_files::save::{DocumentError, SaveError};
-use raft_simulator::__private::phrases::format_count;
+use raft_play_files::teaching::slides::LectureExportError;
+use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::{ImageError, WorldError};
 
 use super::host::Refusal;

@@ -8,18 +8,19 @@
 
 use std::path::PathBuf;
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::slides::{AuthorFinding, CompiledLecture, ExportedLecture};
-use raft_play_files::__private::{AttemptedCommands, LogTableLabels, labelled};
-use raft_play_files::homework::TaskText;
-use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::lesson::{CommandKind, Step};
 use raft_play_files::save::past::Pose;
+use raft_play_files::save::run::labelled;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::TimedCommand;
+use raft_play_files::teaching::homework::TaskText;
+use raft_play_files::teaching::homework::permit::AttemptedCommands;
+use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::teaching::slides::{AuthorFinding, CompiledLecture, ExportedLecture};
+use raft_simulator::playground::{MachineVtable, TimedCommand};
 
 use super::error::{FileError, TaskActionError, UnsupportedError};
 use super::host::Overwrite;
@@ -27,14 +28,11 @@ use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::export::animation::Shot;
-/// Owns the files of a screen, and lends them as `dyn Files`.
-pub(crate) use crate::released::owner::ScreenFilesOwner;
-use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::opening::Opening;
 use crate::state::overlay::TaskProgress;
 use crate::state::slide::ShownSlide;
-use crate::state::view::{OpenRow, PaneInput};
+use crate::state::view::OpenRow;
 
 /// All files of a screen that shows clusters of the type `W`.
 pub(crate) trait ScreenFiles<W>: SaveFiles<W> + TaskFiles + ExportFiles<W> {}
@@ -352,13 +350,11 @@ pub(crate) struct RunToReplay<'a> {
     pub(crate) slide: Option<&'a ShownSlide>,
 }
 
-/// A picture of the screen, and what it shows.
+/// A picture of the screen.
 pub(crate) struct Screenshot<'a> {
     pub(crate) svg: &'a str,
     /// True if the host converts the SVG to a PNG file. Only a browser can.
     pub(crate) becomes_png: bool,
-    pub(crate) pane_input: PaneInput<'a>,
-    pub(crate) size: Size,
 }
 
 /// A recorded run that must be repeated.

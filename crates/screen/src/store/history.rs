@@ -9,8 +9,8 @@
 
 use std::any::Any;
 
-use raft_play_files::__private::{machine_of_run, parse_run};
 use raft_play_files::digest::digest;
+use raft_play_files::save::run::{machine_of_run, parse_run};
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::shelf::{LAST, PREVIOUS, SPARE};
 use raft_play_files::save::{SavedRun, ron_options};

@@ -2,15 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::slides::PictureError;
-use raft_play_files::__private::{ExportKind, OutputKind};
-use raft_play_files::homework::TaskText;
-use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::save;
+use raft_play_files::save::export::ExportKind;
+use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::shelf::{LAST, PREVIOUS};
 use raft_play_files::save::{DocumentError, Save, SavedRun, Shelf};
-use raft_simulator::__private::MachineVtable;
+use raft_play_files::teaching::homework::TaskText;
+use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::teaching::slides::PictureError;
+use raft_simulator::playground::MachineVtable;
 
 use super::error::FileError;
 use crate::cluster::progress::Watcher;

@@ -3,10 +3,11 @@
 //! [`lookup`] decides what a built-in name means, here and on the command line. The command line
 //! also accepts scripts, lists such as `election,figure-8`, and logs that begin like a save.
 
-use raft_play_files::__private::lookup::{self, Included, TASK_NAME_PREFIX};
-use raft_play_files::__private::slides::ParsedCommandScript;
-use raft_play_files::__private::typed::is_text_of_typed_logs;
 use raft_play_files::save::text::read_text;
+use raft_play_files::teaching::lookup;
+use raft_play_files::teaching::lookup::{Included, TASK_NAME_PREFIX};
+use raft_play_files::teaching::possible::typed::is_text_of_typed_logs;
+use raft_play_files::teaching::slides::ParsedCommandScript;
 
 use super::host::Store;
 use super::markdown::with_compile_host;

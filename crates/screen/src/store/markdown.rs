@@ -3,18 +3,17 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::language::CanonicalLine;
-use raft_play_files::__private::lookup::find_distant_save_warning;
-use raft_play_files::__private::slides::{
-    AuthorFinding, CompiledLecture, ExportedLecture, LectureCompileHost, PictureError, SlideContentProblem,
-    find_included_lesson_text,
-};
-use raft_play_files::__private::{SharedMaterial, encode_for_students};
+use raft_play_files::language::CanonicalLine;
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::share::ShareError;
-use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::ClusterView;
+use raft_play_files::teaching::lookup::find_distant_save_warning;
+use raft_play_files::teaching::sharing::{SharedMaterial, encode_for_students};
+use raft_play_files::teaching::slides::{
+    AuthorFinding, CompiledLecture, ExportedLecture, LectureCompileHost, PictureError, SlideContentProblem,
+    find_included_lesson_text,
+};
+use raft_simulator::playground::{ClusterView, MachineVtable, ServerNames};
 use ratatui::layout::Rect;
 
 use super::error::FileError;

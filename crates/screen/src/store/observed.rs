@@ -2,9 +2,10 @@
 
 use std::path::PathBuf;
 
-use raft_play_files::__private::{ExportKind, OutputKind};
 use raft_play_files::recording::Recorder;
 use raft_play_files::save::Fingerprint;
+use raft_play_files::save::export::ExportKind;
+use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::past::Pose;
 
 use super::error::{FileError, UnsupportedError};

@@ -2,15 +2,17 @@
 
 pub(crate) mod lecture;
 
-use raft_play_files::__private::language::parse_rule_or_part;
-use raft_play_files::__private::slides::unpack_lesson;
-use raft_play_files::__private::typed::{fill_unknown_logs, table_labels_of, with_implied_votes};
-use raft_play_files::__private::{story_as_course, story_of};
-use raft_play_files::course::{Course, Progress};
-use raft_play_files::lecture::Lecture;
+use raft_play_files::language::parse_rule_or_part;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::{Code, Shared};
-use raft_play_files::{possible, quiz};
+use raft_play_files::teaching::course::{Course, Progress};
+use raft_play_files::teaching::lecture::Lecture;
+use raft_play_files::teaching::possible::typed::{fill_unknown_logs, table_labels_of};
+use raft_play_files::teaching::possible::votes::with_implied_votes;
+use raft_play_files::teaching::slides::unpack_lesson;
+use raft_play_files::teaching::without::any::story_of;
+use raft_play_files::teaching::without::steps::story_as_course;
+use raft_play_files::teaching::{possible, quiz};
 use raft_simulator::playground::{ImageError, WorldError};
 
 use self::lecture::PreparedLecture;

@@ -1,12 +1,12 @@
 //! The preview of the save that is selected in the list of saves.
 
-use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::{LogTableLabels, labels_in};
+use raft_consensus::AnyRule;
+use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::save::SavedRun;
+use raft_play_files::save::run::labels_in;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::phrases::format_count;
-use raft_simulator::playground::{ClusterView, HostKind, World};
+use raft_simulator::explain::phrases::format_count;
+use raft_simulator::playground::{ClusterView, HostKind, ServerNames, World};
 
 /// Describes a save with a line of facts, followed by its first note. The facts are e.g.
 /// `5 nodes · term 3 · S1 leads · at 1.500 s · 2 notes`.

@@ -16,8 +16,7 @@ use raft_play_files::lesson::Step;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::Begun;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{HostKind, ProgramSource, TRACE_VERSION};
+use raft_simulator::playground::{HostKind, MachineVtable, ProgramSource, TRACE_VERSION};
 
 pub use self::homework::Homework;
 use super::begin::{create_cluster_at_start, format_start_arguments};
@@ -27,8 +26,6 @@ pub use super::host::Store;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
-#[expect(deprecated, reason = "released paths stay")]
-pub use crate::released::desk::{begin, headless};
 
 /// Opens, saves and exports simulated clusters, in any [`Store`]. Remembers where the current cluster
 /// came from.

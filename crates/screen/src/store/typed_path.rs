@@ -1,6 +1,6 @@
 //! Paths as a user types them on the screen, where no shell expands them.
 
-use raft_play_syntax::__private::quote_for_shell;
+use raft_play_syntax::shell::quote_for_shell;
 
 /// Expands a path as a shell would, e.g. `~/a.ron` to `/home/anna/a.ron`. Also removes the quoting
 /// that a terminal adds when a file is dragged into it.

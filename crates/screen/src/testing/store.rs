@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use raft_play_files::__private::slides::has_markdown_extension;
 use raft_play_files::save;
 use raft_play_files::save::{BYTES_MAX, Save, SavedRun};
+use raft_play_files::teaching::slides::has_markdown_extension;
 
 use crate::cluster::progress::Watcher;
 use crate::state::view::OpenRow;

@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use raft_play_files::__private::{joined_commands_of_pose, with_joined_commands};
+use raft_play_files::save::joined::{joined_commands_of_pose, with_joined_commands};
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::{Past, SavedRun};
-use raft_simulator::__private::phrases::format_count;
+use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::ClusterView;
 
 use super::Workspace;
@@ -81,9 +81,7 @@ impl<W: Playable> Workspace<W> {
         let (past, mut pose) = if let Some(recovery) = &self.recovery {
             (recovery.past().clone(), recovery.saved_undo_state())
         } else {
-            self.files
-                .get_mut()
-                .update_progress(self.session.whole_run(), note);
+            self.files.update_progress(self.session.whole_run(), note);
             (self.session.to_saved_past(), self.session.to_saved_undo_state())
         };
 
@@ -108,7 +106,7 @@ impl<W: Playable> Workspace<W> {
     /// Returns the run with its past and the state of the screen, or `None` if it can't be saved.
     pub(crate) fn capture_run_for_save(&mut self) -> Option<SavedRun> {
         let pose = self.prepare_save();
-        let mut run = self.files.get_mut().capture_run(self.session.world_mut())?;
+        let mut run = self.files.capture_run(self.session.world_mut())?;
         run.pose = pose;
         Some(run)
     }
@@ -123,7 +121,7 @@ impl<W: Playable> Workspace<W> {
             self.start_autosave();
         }
 
-        if self.has_work() && self.recovery.is_none() && self.files.get().can_save_last() {
+        if self.has_work() && self.recovery.is_none() && self.files.can_save_last() {
             let fingerprint = self.current_fingerprint();
             self.autosave.saver.schedule_if_changed(fingerprint);
         }
@@ -150,7 +148,7 @@ impl<W: Playable> Workspace<W> {
         // If the host has no history of saves, the files write `last` directly.
         let Some(slots) = self.autosave.saver.slots.clone() else {
             let pose = self.prepare_plain_save();
-            let path = self.files.get_mut().save_last(self.session.world_mut(), pose);
+            let path = self.files.save_last(self.session.world_mut(), pose);
             let failure = path.err().map(String::from);
             self.autosave.saver.record_direct_save(failure, started_at);
             return;
@@ -216,7 +214,7 @@ impl<W: Playable> Workspace<W> {
             return false;
         }
 
-        saver.failure.is_some() || !self.files.get().can_save_last()
+        saver.failure.is_some() || !self.files.can_save_last()
     }
 
     /// Saves the work before its cluster is closed.
@@ -229,7 +227,7 @@ impl<W: Playable> Workspace<W> {
         if self.autosave.saver.slots.is_none() || !self.has_work() {
             return Ok(());
         }
-        let can_save = self.files.get().can_save_last();
+        let can_save = self.files.can_save_last();
         if !can_save && leave_reason == LeaveReason::Quitting {
             return Ok(());
         }
@@ -295,7 +293,6 @@ impl<W: Playable> Workspace<W> {
             (WorkBeingClosed::Saved(_), None) => Ok(()),
             (WorkBeingClosed::Run(run), _) => self
                 .files
-                .get_mut()
                 .save_previous(run)
                 .map_err(|reason| format!("The cluster that you left was not saved: {reason}")),
         }

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_play_files::__private::with_own_speaker_notes_file;
 use raft_play_files::save::Shelf;
 use raft_play_files::save::share::Begun;
+use raft_play_files::save::shelf::speaker::with_own_speaker_notes_file;
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::cluster::progress::Watcher;

@@ -2,12 +2,14 @@
 
 use std::fs;
 
-use raft_play_files::__private::slides::{ClusterVisibility, SlideContentProblem, TextBlock};
-use raft_play_files::__private::with_own_speaker_notes_file;
 use raft_play_files::save::Shelf;
-use raft_play_screen::__private::lesson::{compile_shared_lesson, read_file};
-use raft_play_screen::__private::{blank_desk, handout, slide_html};
+use raft_play_files::save::shelf::speaker::with_own_speaker_notes_file;
+use raft_play_files::teaching::slides::{ClusterVisibility, SlideContentProblem, TextBlock};
+use raft_play_screen::app::handout::handout;
+use raft_play_screen::app::host_calls::slide_html;
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::begin::blank_desk;
+use raft_play_screen::store::markdown::{compile_shared_lesson, read_file};
 use raft_simulator::playground::HostKind;
 
 use super::{compile_markdown, present_markdown};

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use raft_play_files::__private::slides::{find_included_lesson_text, lecture_names};
-use raft_play_files::__private::with_own_speaker_notes_file;
 use raft_play_files::save::Shelf;
-use raft_play_screen::__private::lesson::find_overflowing_slides;
-use raft_play_screen::__private::{blank_desk, handout};
+use raft_play_files::save::shelf::speaker::with_own_speaker_notes_file;
+use raft_play_files::teaching::slides::{find_included_lesson_text, lecture_names};
 use raft_play_screen::app::NextTurn;
+use raft_play_screen::app::handout::handout;
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::begin::blank_desk;
+use raft_play_screen::store::markdown::find_overflowing_slides;
 use raft_simulator::playground::HostKind;
 
 use super::{compile_markdown, current_slide, go_to_next_slide, present_lecture, present_markdown};

@@ -1,10 +1,10 @@
 //! Each mistake in a lecture is reported with its line, and an untrusted lecture can do no harm.
 
-use raft_play_files::__private::language::{CommandVocabulary, verbs};
-use raft_play_files::__private::slides::pack_lesson;
-use raft_play_screen::__private::lesson::find_overflowing_slides;
+use raft_play_files::language::{CommandVocabulary, verbs};
+use raft_play_files::teaching::slides::pack_lesson;
 use raft_play_screen::input::palette;
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::markdown::find_overflowing_slides;
 
 use super::{compile_markdown, current_slide, present_markdown};
 use crate::learner::Learner;
@@ -132,7 +132,7 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
     assert!(verbs().all(|verb| commands.contains(&(verb.name, verb.name))));
 
     let file_vocabulary =
-        CommandVocabulary::for_cluster_commands(raft_simulator::__private::MachineVtable::key_value());
+        CommandVocabulary::for_cluster_commands(raft_simulator::playground::MachineVtable::key_value());
     let find = |word| {
         file_vocabulary
             .find_by_name_or_prefix(word)

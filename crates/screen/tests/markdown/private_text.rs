@@ -1,10 +1,10 @@
 //! Hidden text is on no slide and in no share code, and all slides keep their numbers.
 
-use raft_play_files::__private::slides::{
+use raft_play_files::teaching::sharing::{SharedMaterial, encode_for_students};
+use raft_play_files::teaching::slides::{
     CompiledLecture, INCLUDED_MARKDOWN_LECTURES, TextBlock, TextSpan, unpack_lesson,
 };
-use raft_play_files::__private::{SharedMaterial, encode_for_students};
-use raft_play_screen::__private::lesson::compile_shared_lesson;
+use raft_play_screen::store::markdown::compile_shared_lesson;
 use raft_simulator::fuzz::Random;
 
 /// Blocks that the audience sees, or that run.

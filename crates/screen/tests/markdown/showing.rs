@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use raft_play_files::__private::slides::{SlideAddress, pack_lesson};
-use raft_play_screen::__private::show_place;
+use raft_play_files::teaching::slides::{SlideAddress, pack_lesson};
 use raft_play_screen::app::NextTurn;
+use raft_play_screen::app::host_calls::show_place;
 use raft_play_screen::export::picture;
 use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::opening::Opening;
-use raft_play_syntax::__private::quote_for_shell;
+use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::fuzz::Random;
 
 use super::{THURSDAY, current_slide, go_to_next_slide, present_markdown};

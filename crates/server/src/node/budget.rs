@@ -40,7 +40,7 @@ impl MemoryBudgetShare {
     /// Larger than the leader's share. So if all snapshots fail, the leader refuses writes before they
     /// have any effect.
     pub(super) const FOLLOWERS_LOG: Self = Self(14);
-    /// A follower's log with the [reserve](raft_consensus::__private::LogRoom::Reserve). It borrows from
+    /// A follower's log with the [reserve](raft_consensus::LogRoom::Reserve). It borrows from
     /// the waiting writes.
     pub(super) const LOG_WITH_RESERVE: Self = Self(22);
     pub(super) const WAITING_WRITES: Self = Self(8);

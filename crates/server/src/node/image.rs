@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use raft_consensus::__private::{
-    peek_held_value, restore_driver, restore_held_value, restore_pending_write, resume_simulated_server,
+use raft_consensus::durable::simulation::{
+    peek_held_value, restore_driver, restore_held_value, restore_pending_write,
 };
 use raft_consensus::durable::{Pending, Store};
 use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{
     Caller, Envelope, LocalTime, LogIndex, LogPosition, ProposalId, Term, WriteSequence,
 };
-use raft_consensus::{Output, Persistent, Role, State};
+use raft_consensus::{Output, Persistent, Role, State, resume_simulated_server};
 
 use super::proposals::OpenProposals;
 use super::snapshot::{self, SnapshotInProgress, SnapshotPieceBacklog};

@@ -4,10 +4,9 @@
 //! snapshot frees it, so slow or failing snapshots have the same effect. Then a leader lets writers wait, and
 //! a follower lets its leader wait. They do the same if their [volume](super::volume) is nearly full.
 
-use raft_consensus::__private::LogRoom;
-use raft_consensus::Role;
 use raft_consensus::durable::Store;
 use raft_consensus::types::ProposalRefusal;
+use raft_consensus::{LogRoom, Role};
 
 use super::Node;
 use super::budget::{MemoryBudget, MemoryBudgetShare, OVERHEAD};

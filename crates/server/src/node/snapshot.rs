@@ -33,12 +33,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 
 use bytes::{BufMut, Bytes, BytesMut};
-use raft_consensus::__private::take_failing_follower;
 use raft_consensus::durable::{SnapshotWriter, Store};
 use raft_consensus::types::{
     InstallSnapshot, LocalTime, LogIndex, LogPosition, Message, Snapshot, SnapshotData,
 };
-use raft_consensus::{Input, Observer};
+use raft_consensus::{Input, Observer, take_failing_follower};
 
 pub(crate) use self::format::restore_if_behind;
 use self::format::{MACHINE_SECTION, TO_THE_END, write_sessions};

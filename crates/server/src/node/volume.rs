@@ -1,6 +1,6 @@
 //! Limits for the writes of a node to [its volume](crate::storage::space).
 
-use raft_consensus::__private::compact_through_snapshot;
+use raft_consensus::compact_through_snapshot;
 use raft_consensus::durable::Store;
 use raft_consensus::types::{LocalTime, LogIndex, Message, ProposalRefusal};
 

@@ -112,11 +112,13 @@ use self::header::SegmentHeader;
 pub use self::image::WalImage;
 pub use self::listing::{ListedBatch, ListedRecord, Listing, Says};
 pub(crate) use self::locations::StoredEntriesReader;
+pub use self::lost::is_log_lost;
 use self::mark::SyncMark;
 use self::outline::WalStateSummary;
 use self::record::ChecksumSeed;
 use self::removal::BackgroundFileRemoval;
 use self::repair::{repair, write_header};
+pub use self::retention::is_log_file;
 use self::scan::{ScanScope, WalScan};
 pub use self::segment::SegmentNumber;
 use self::snapshot_file::{

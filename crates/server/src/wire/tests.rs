@@ -7,7 +7,7 @@ mod sizes;
 mod strategies;
 
 use bytes::Bytes;
-use raft_consensus::__private::restore_held_value;
+use raft_consensus::durable::simulation::restore_held_value;
 use raft_consensus::durable::{Driver, Outbound};
 use raft_consensus::memory::MemoryStore;
 use raft_consensus::types::{ClusterId, Envelope, Incarnation, Message, NodeId, Term, WriteSequence};

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use raft_consensus::__private::restore_held_value;
 use raft_consensus::RoleName;
+use raft_consensus::durable::simulation::restore_held_value;
 use raft_consensus::durable::{Driver, Outbound};
 use raft_consensus::memory::MemoryStore;
 use raft_consensus::types::{

@@ -1,8 +1,8 @@
 //! An application that tries to bypass the durability rule.
 
-use raft_server::consensus::durable::{Driver, DurabilityProof, PendingSend, Pending, Store};
+use raft_server::consensus::durable::{Driver, DurabilityProof, PendingSend, Pending, Store, simulation};
 use raft_server::machine::KeyValue;
-use raft_server::node::{Node, NodeSettings};
+use raft_server::node::{Node, NodeSettings, export_node, restore_node, restore_sync};
 use raft_server::storage::real::RealDisk;
 use raft_server::storage::wal::Wal;
 use raft_server::types::{Incarnation, NodeId, WriteSequence};
@@ -13,32 +13,32 @@ const WRITE: WriteSequence = WriteSequence::new(1);
 
 /// Reads a message that must wait for a write.
 fn read(held: &PendingSend<u8>) -> &u8 {
-    held.sealed()
+    simulation::peek_held_value(held)
 }
 
 /// Creates a message that waits for a write of another value.
 fn hold(value: u8) -> Option<PendingSend<u8>> {
-    PendingSend::reseal(NODE, INCARNATION, WRITE, WRITE, value)
+    simulation::restore_held_value(NODE, INCARNATION, WRITE, WRITE, value)
 }
 
 /// Copies a write that was not synced.
 fn copy<S: Store<Sync: Clone>>(driver: &Driver<S>, pending: &Pending<S>) -> Pending<S> {
-    let sync = pending.sync_handle().clone();
-    driver.resume_pending(WRITE, sync)
+    let sync = simulation::peek_sync_handle(pending).clone();
+    simulation::restore_pending_write(driver, WRITE, sync)
 }
 
 /// Creates a proof without a sync.
 fn prove<S: Store>(store: S) -> DurabilityProof {
-    Driver::resume(store, NODE, INCARNATION, WRITE, WRITE).1
+    simulation::restore_driver(store, NODE, INCARNATION, WRITE, WRITE).1
 }
 
 type RealNode = Node<KeyValue, Wal<RealDisk>>;
 
 /// Does the same through a node.
 fn clone_node(node: &RealNode, settings: NodeSettings, disk: RealDisk, sync: <Wal<RealDisk> as Store>::Sync) {
-    let image = node.image().unwrap();
-    drop(node.resume_sync(WRITE, sync));
-    drop(RealNode::resume(settings, disk, image));
+    let image = export_node(node).unwrap();
+    drop(restore_sync(node, WRITE, sync));
+    drop(restore_node::<KeyValue, _>(settings, disk, image));
 }
 
 fn main() {}

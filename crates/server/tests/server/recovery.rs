@@ -12,14 +12,15 @@ use raft_consensus::types::{
     Address, ClusterId, ClusterTime, Configuration, Entries, Entry, JoinToken, LogIndex, NodeId, Payload,
     SerialNumber, SessionCommand, SessionId, Snapshot, Term,
 };
-use raft_server::__private::found_beyond;
 use raft_server::machine::{
     KeyValue, MachineSnapshot, RestoreError, SessionTable, SnapshotError, SnapshotTask, StateMachine,
 };
 use raft_server::node::snapshot;
 use raft_server::storage::real::RealDisk;
 use raft_server::storage::wal::{Identity, Recovered, Wal};
-use raft_server::{Begin, LocalNetwork, Recovery, Server, ServerError, ServerOptions, unix_time};
+use raft_server::{
+    Begin, LocalNetwork, Recovery, Server, ServerError, ServerOptions, found_beyond, unix_time,
+};
 use tempfile::TempDir;
 
 use super::PATIENCE;

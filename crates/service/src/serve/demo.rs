@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use raft_play_system::__private::format_command;
+use raft_play_syntax::shell::format_command;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use tempfile::TempDir;
 

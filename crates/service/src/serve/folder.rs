@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use raft_server::__private::is_server_file;
+use raft_server::is_server_file;
 
 use super::{DATA_FOLDER, join, stored};
 

@@ -10,9 +10,8 @@ use std::time::Duration;
 
 use raft_consensus::types::{Address, NodeId};
 use raft_play_files::save;
-use raft_play_system::__private::format_command;
-use raft_server::__private::is_same_socket;
-use raft_server::{PlainTcp, StreamLayer, check_link_address};
+use raft_play_syntax::shell::format_command;
+use raft_server::{PlainTcp, StreamLayer, check_link_address, is_same_socket};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use ureq::http::StatusCode;

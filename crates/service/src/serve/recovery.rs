@@ -5,11 +5,10 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use raft_consensus::types::{Configuration, LogIndex, NodeId};
-use raft_server::__private::{describe_alarm, found_beyond};
 use raft_server::storage::Syncing;
 use raft_server::storage::real::RealDisk;
 use raft_server::storage::wal::Identity;
-use raft_server::{Begin, Recovery};
+use raft_server::{Begin, Recovery, describe_alarm, found_beyond};
 use tokio::sync::watch;
 
 use super::stored::{MemberOrigin, StoredOptions};

@@ -9,7 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use raft_consensus::types::{Address, Configuration, LogIndex};
-use raft_play_system::__private::{format_command, quote_for_shell};
+use raft_play_syntax::shell::{format_command, quote_for_shell};
 use raft_server::{
     AskError, Begin, BeginError, PlainTcp, Server, ServerError, ServerOptions, StreamLayer, TcpLinks,
     TrustedNetwork,

@@ -11,9 +11,9 @@ use std::time::{Duration, SystemTime};
 use raft_consensus::types::{ClusterId, NodeId};
 use raft_play_files::save;
 use raft_play_files::save::{Overwrite, TextError};
-use raft_server::__private::{create_folders, require_distinct_addresses};
-use raft_server::ServerOptions;
+use raft_server::storage::create_folders;
 use raft_server::storage::real::{DirectoryError, RealDisk};
+use raft_server::{ServerOptions, require_distinct_addresses};
 use serde::{Deserialize, Serialize};
 
 use super::{DATA_FOLDER, ServeError, ServerRunError, SetupError, parse_link_address};

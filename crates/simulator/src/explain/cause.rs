@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_consensus::types::{LogPosition, NodeId, Term, VirtualTime};
 
 use super::faults::reach::LostContactDirection;

@@ -8,12 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{
     AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, LogPosition, Message,
     MessageKind, NodeId, Payload, ProposalId, SessionCommand, Term, VirtualTime,
 };
-use raft_consensus::{Event, IgnoredInput, RoleName, Rule, RuleSet};
+use raft_consensus::{AnyRule, Event, IgnoredInput, RoleName, Rule, RuleSet};
 use raft_server::node::RouteEvent;
 
 pub(super) use self::node::{NarratorNodeMemory, RoleDetails};

@@ -41,7 +41,7 @@ use super::words::{
 };
 use super::{decision, story_events};
 use crate::playground::machine_vtable::MachineVtable;
-use crate::playground::names::released_texts::configuration_with_names;
+use crate::playground::names::texts::configuration_with_names;
 use crate::playground::names::{ServerName, ServerNames};
 use crate::playground::{ClusterView, Command, Record, Settings, Stop, Switch, Timer, TraceEvent};
 

@@ -17,6 +17,19 @@ pub(crate) mod row_content;
 pub(crate) mod rows;
 pub(crate) mod sentence;
 
+pub use self::history::summary::LINES_MAX;
+pub use self::history::{NarratedLine, StoryHistory};
+pub use self::row::StoryRow;
+pub use self::row_content::{
+    ElectionSummary, ElectionWinner, LogRepairSummary, RequestStatus, RequestStoryLineIds, RowContent,
+    RowEventKind, TrackedRequest, command_verb_and_server,
+};
+pub use self::rows::StoryRows;
+pub use self::sentence::{
+    SentencePart, SentenceTone, StyledSentence, line_sentence_variants, plain_part, styled_part,
+    unstyled_sentence_text,
+};
+
 use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
 
 /// One line of the Story.

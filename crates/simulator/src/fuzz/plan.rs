@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use raft_consensus::__private::{AnyRule, is_plain_figure_2, with_plain_figure_2};
-use raft_consensus::RuleSet;
 use raft_consensus::types::{NodeId, VirtualTime};
+use raft_consensus::{AnyRule, RuleSet, is_plain_figure_2, with_plain_figure_2};
 use raft_server::machine::Inspect;
 
 use crate::playground::{HostKind, Program, Settings, TimedCommand, World, WorldOptions};

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
-use raft_consensus::__private::is_plain_figure_2;
+use raft_consensus::is_plain_figure_2;
 use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 
 use super::Workload;

@@ -10,8 +10,7 @@ use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
-use raft_server::__private::{MachineCallMonitor, RunningMachineCall};
-use raft_server::machine::{Inspect, KeyValue, plain};
+use raft_server::machine::{Inspect, KeyValue, MachineCallMonitor, RunningMachineCall, plain};
 
 /// Time between two checks of the running call.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);

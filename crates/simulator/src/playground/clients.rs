@@ -9,8 +9,7 @@ use std::collections::BTreeMap;
 use linearizability::{Limits, Verdict, judge, tell_briefly};
 use raft_consensus::ReadWay;
 use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
-use raft_server::__private::without_field_names;
-use raft_server::machine::{Inspect, plain, readable};
+use raft_server::machine::{Inspect, plain, readable, without_field_names};
 use raft_server::node::ClientAnswer;
 
 use super::history::build_operation_history;

@@ -8,9 +8,8 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use raft_consensus::__private::is_plain_figure_2;
-use raft_consensus::RuleSet;
 use raft_consensus::types::NodeId;
+use raft_consensus::{RuleSet, is_plain_figure_2};
 use raft_server::storage::Syncing;
 use serde::{Deserialize, Serialize};
 

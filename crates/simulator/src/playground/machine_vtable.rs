@@ -6,8 +6,7 @@
 use std::error::Error;
 
 use bytes::Bytes;
-use raft_server::__private::without_field_names;
-use raft_server::machine::{Inspect, KeyValue, plain};
+use raft_server::machine::{Inspect, KeyValue, plain, without_field_names};
 
 use super::{Command, CommandError, HostKind, ImageError, World, WorldImage};
 

@@ -9,10 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use raft_consensus::types::disk::Disk;
-use raft_server::__private::is_log_file;
 use raft_server::storage;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use raft_server::storage::simulated::SimulatedDisk;
+use raft_server::storage::wal::is_log_file;
 use raft_server::storage::{DiskOp, Syncing};
 
 /// Returns the name and the content of each of the log's files in a node's folder.

@@ -1,6 +1,6 @@
 //! A lecturer's custom names for the servers, such as `S0`, `P1` or `(a)`.
 
-pub(crate) mod released_texts;
+pub(crate) mod texts;
 
 use std::collections::BTreeSet;
 use std::fmt;

@@ -3,8 +3,7 @@
 
 use raft_consensus::Rule;
 use raft_consensus::types::NodeId;
-use raft_simulator::playground::Command;
-use raft_simulator::playground::Switch;
+use raft_simulator::playground::{Command, Switch};
 
 /// A small random number generator.
 pub struct Choices(pub u64);

@@ -2,7 +2,7 @@
 
 use raft_consensus::types::{Message, NodeId, RequestVoteResponse, Term};
 use raft_consensus::{Event, Rule, Verdict};
-use raft_simulator::__private::explain::{CampaignObstacle, Feasibility, UncertaintyFactor, VoteProspect};
+use raft_simulator::explain::{CampaignObstacle, Feasibility, UncertaintyFactor, VoteProspect};
 use raft_simulator::playground::{Command, NodeView, Record, RoleView, Timer, TraceEvent};
 
 use super::Court;

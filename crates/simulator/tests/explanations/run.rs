@@ -4,19 +4,16 @@ use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use raft_consensus::__private::with_plain_figure_2;
 use raft_consensus::types::{Configuration, NodeId, VirtualTime};
-use raft_consensus::{Event, ReadWay, Rule};
+use raft_consensus::{Event, ReadWay, Rule, with_plain_figure_2};
 use raft_server::machine::{Inspect as _, KeyValue};
-use raft_simulator::__private::explain::{
-    ClusterOutlook, StoryLineId, narrate_records_with_facts, trace_facts_of,
-};
-use raft_simulator::__private::story::{RequestStatus, StoryHistory, TrackedRequest};
-use raft_simulator::__private::{ServerNames, configure_narrator_for_world, request_ids};
+use raft_simulator::explain::story::{RequestStatus, StoryHistory, TrackedRequest};
+use raft_simulator::explain::{ClusterOutlook, StoryLineId, narrate_records_with_facts, trace_facts_of};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
     ClusterView, Command, DiskFault, DiskSettings, HostKind, LinkSettings, Loss, Narrator, NodeView, Record,
-    Settings, Span, Switch, TraceEvent, World, WorldImage, WorldOptions,
+    ServerNames, Settings, Span, Switch, TraceEvent, World, WorldImage, WorldOptions,
+    configure_narrator_for_world, request_ids,
 };
 
 const RULES: [Rule; 7] = [

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
 use raft_consensus::{Event, ReadWay};
-use raft_simulator::__private::explain::{
+use raft_simulator::explain::{
     Feasibility, LeadershipSituation, LostContactDirection, NoLeaderReason, ReachableVoters,
 };
 use raft_simulator::playground::{Command, Condition, NodeView, Record, TraceEvent};

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{Envelope, Message, NodeId, Term};
-use raft_consensus::{Event, IgnoreReason, Rule, VoteRefusal};
-use raft_simulator::__private::explain::{
+use raft_consensus::{AnyRule, Event, IgnoreReason, Rule, VoteRefusal};
+use raft_simulator::explain::{
     ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, EventReason, LostContactDirection,
     MissedHeartbeatReason,
 };

@@ -2,10 +2,10 @@
 
 use raft_consensus::types::{Envelope, LogIndex, Message, NodeId};
 use raft_consensus::{Event, Rule};
-use raft_simulator::__private::explain::{
+use raft_simulator::explain::story::{RequestStatus, RowContent, TrackedRequest};
+use raft_simulator::explain::{
     NextCommitStatus, ReplicationDelayReason, ReplicationStage, RequestContent, WaitReason, WaitReasonKind,
 };
-use raft_simulator::__private::story::{RequestStatus, RowContent, TrackedRequest};
 use raft_simulator::playground::{
     Command, Condition, DiskSettings, LinkSettings, Loss, MessageView, NodeView, Record, RoleView,
     TraceEvent, Whereabouts,

@@ -8,7 +8,7 @@ use std::fmt;
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term};
-use raft_play_syntax::__private::is_same_name;
+use raft_play_syntax::spelling::is_same_name;
 use raft_simulator::check::Property;
 use raft_simulator::playground::Condition as NodeCondition;
 

@@ -1,7 +1,7 @@
 //! Finds and renames the servers in the text of a condition. Keys and values can look like server
 //! names, so the neighbouring words decide.
 
-use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::ServerNames;
 
 use super::Condition;
 use crate::language::{parse_node_id, parse_server_word};

@@ -1,7 +1,7 @@
 //! Matches a typed line against the pattern of a synonym, and rewrites it as a standard command.
 
-use raft_play_syntax::__private::is_same_name;
-use raft_simulator::__private::MachineVtable;
+use raft_play_syntax::spelling::is_same_name;
+use raft_simulator::playground::MachineVtable;
 
 use crate::language::arguments::{LEADER, parse_node_id, parse_server_word};
 

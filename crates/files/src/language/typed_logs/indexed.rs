@@ -3,9 +3,8 @@
 
 use super::indices::LogTableIndexHeader;
 use super::label::{ServerAttributeToken, split_label};
-use super::pieces;
 use super::row::LogRowParseError;
-use super::{ENTRIES_MAX, LogNotationAmbiguity, TypedLogsError};
+use super::{ENTRIES_MAX, LogNotationAmbiguity, TypedLogsError, pieces};
 use crate::notation::scalar::brief;
 
 const INDEX_LABELS: [&str; 5] = ["", "#", "i", "idx", "index"];

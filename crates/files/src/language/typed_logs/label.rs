@@ -1,7 +1,7 @@
 //! Parses the words of a row that describe its server: a name before the log, and attributes on
 //! either side of it.
 
-use raft_simulator::__private::is_name;
+use raft_simulator::playground::is_name;
 
 use super::pieces::{self, is_number};
 use super::row::LogRowParseError;

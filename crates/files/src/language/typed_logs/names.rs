@@ -1,7 +1,7 @@
 //! Converts the names of rows into the names that their servers have in a run.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::ServerNames;
 
 use super::LogTableLabels;
 use super::label::is_attribute;

@@ -6,8 +6,9 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{ClusterView, Command, DiskFault, LinkSettings, NODES_MAX, WorldImage};
+use raft_simulator::playground::{
+    ClusterView, Command, DiskFault, LinkSettings, NODES_MAX, ServerNames, WorldImage,
+};
 
 use super::{
     find_shape_arguments, format_client_command, format_cluster_command, format_link_setting_lines,

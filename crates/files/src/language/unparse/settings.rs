@@ -1,8 +1,7 @@
 //! Formats the settings of a cluster as the commands that would set them.
 
-use raft_consensus::__private::is_plain_figure_2;
-use raft_consensus::Limits;
-use raft_simulator::__private::explain::is_slower_than_usual;
+use raft_consensus::{Limits, is_plain_figure_2};
+use raft_simulator::explain::is_slower_than_usual;
 use raft_simulator::playground::{Command, Settings, Span, Switch};
 
 use super::{format_cluster_command, format_millis_range, format_workload};

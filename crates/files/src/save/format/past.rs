@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{Moment, TimedCommand};
+use raft_simulator::playground::{MachineVtable, Moment, TimedCommand};
 use ron::value::RawValue;
 use serde::{Deserialize, Serialize};
 

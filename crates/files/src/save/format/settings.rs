@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_simulator::playground::{DiskSettings, LinkSettings, Load, Settings, Switch};
 use serde::{Deserialize, Serialize};
 

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use raft_simulator::__private::phrases::choose_form;
+use raft_simulator::explain::phrases::choose_form;
 use raft_simulator::playground::node_names;
 use serde::Serialize;
 

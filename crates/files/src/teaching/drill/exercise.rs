@@ -1,6 +1,6 @@
 //! A question about a case, with its choices.
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_simulator::fuzz::Random;
 
 use super::card::DrillCardValue;

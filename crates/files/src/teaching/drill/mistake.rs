@@ -1,7 +1,6 @@
 //! The wrong choices of an exercise. Each is the outcome of the same case with one rule broken.
 
-use raft_consensus::__private::{AnyRule, Pitfall};
-use raft_consensus::{Rule, RuleSet};
+use raft_consensus::{AnyRule, Pitfall, Rule, RuleSet};
 
 use super::case::{DrillCase, DrillMessageBody, DrillOutcome, DrillRole};
 

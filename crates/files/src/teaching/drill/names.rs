@@ -1,8 +1,7 @@
 //! Resolves the server names in a typed case, which may be custom names such as `P1` or `alice`.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::{ServerNames, is_name};
-use raft_simulator::playground::NODES_MAX;
+use raft_simulator::playground::{NODES_MAX, ServerNames, is_name};
 
 use crate::language::typed_logs::parse_number_in_name;
 

@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::NODES_MAX;
+use raft_simulator::playground::{NODES_MAX, ServerNames};
 
 use super::case::{
     DrillAppendEntries, DrillCase, DrillFollowerProgress, DrillMessage, DrillMessageBody, DrillRole,

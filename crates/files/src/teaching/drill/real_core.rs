@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_consensus::__private::{peek_held_value, with_plain_figure_2};
+use raft_consensus::durable::simulation::peek_held_value;
 use raft_consensus::durable::{Inbound, Metadata};
 use raft_consensus::types::{
     AppendEntries, AppendEntriesResponse, Configuration, ElectionOrigin, Entries, Entry, Envelope,
@@ -10,6 +10,7 @@ use raft_consensus::types::{
 };
 use raft_consensus::{
     Input, NoopObserver, Output, Probe, Progress, Raft, ReplicationState, RuleSet, TimerChange, types,
+    with_plain_figure_2,
 };
 
 use super::case::{

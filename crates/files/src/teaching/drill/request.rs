@@ -1,6 +1,6 @@
 //! The requests that a server sends after a case.
 
-use raft_consensus::__private::peek_held_value;
+use raft_consensus::durable::simulation::peek_held_value;
 use raft_consensus::types::NodeId;
 use raft_consensus::{RuleSet, types};
 use raft_simulator::playground::node_names;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::ServerNames;
 use serde::de::value::StrDeserializer;
 use serde::de::{Error as _, value};
 use serde::{Deserialize, Deserializer};

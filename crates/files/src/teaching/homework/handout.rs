@@ -1,6 +1,6 @@
 //! Removes the answers from the text of a task.
 
-use raft_play_syntax::__private::{is_comment, split_into_tokens};
+use raft_play_syntax::scanner::{is_comment, split_into_tokens};
 use raft_play_syntax::{past, skip_blank};
 
 use super::answer;

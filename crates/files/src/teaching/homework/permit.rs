@@ -1,8 +1,7 @@
 //! Checks which commands a task allows, and explains why it refuses the others.
 
 use raft_consensus::Rule;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::Command;
+use raft_simulator::playground::{Command, ServerNames};
 
 use super::Task;
 use crate::language::{RunCommandFormatter, find_verb_by_name, verbs};

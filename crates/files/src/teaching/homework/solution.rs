@@ -13,7 +13,7 @@
 //! Its history begins at the start of the task. If that history can't be replayed, the state opens
 //! without the task, because grading could not replay it either.
 
-pub(crate) mod fit;
+pub mod fit;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -21,8 +21,7 @@ use std::path::Path;
 use raft_consensus::types::VirtualTime;
 use raft_play_syntax::skip_blank;
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{HostKind, ImageError, TimedCommand, World};
+use raft_simulator::playground::{HostKind, ImageError, MachineVtable, TimedCommand, World};
 
 use super::permit::AttemptedCommands;
 use super::{Grade, Question, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};

@@ -5,8 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_consensus::Rule;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{NODES_MAX, TRACE_VERSION};
+use raft_simulator::playground::{MachineVtable, NODES_MAX, TRACE_VERSION};
 use ron::value::RawValue;
 use serde::de::{Error as _, IgnoredAny};
 use serde::{Deserialize, Deserializer};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_play_syntax::__private::{is_comment, split_into_tokens};
+use raft_play_syntax::scanner::{is_comment, split_into_tokens};
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::digest::number_below;

@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use raft_consensus::__private::is_plain_figure_2;
+use raft_consensus::is_plain_figure_2;
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::phrases::choose_form;
+use raft_simulator::explain::phrases::choose_form;
 use raft_simulator::playground::{
     ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView, RoleView, Settings,
     Span, Switch, TimedCommand, World, node_names,

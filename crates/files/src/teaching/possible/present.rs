@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_consensus::types::{ClientRequest, LogIndex, LogPosition, Message, NodeId};
+use raft_consensus::{AnyRule, is_plain_figure_2};
 use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, Place, RoleView};
 
 use super::log::{Entry, Log};

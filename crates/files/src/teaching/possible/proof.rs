@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use raft_simulator::__private::phrases::choose_form;
+use raft_simulator::explain::phrases::choose_form;
 
 use super::SearchBudget;
 use super::future::ElectionSearchGoal;

@@ -2,7 +2,7 @@
 //! because that would make them part of the public API.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::ServerNames;
 
 use super::log::Log;
 use super::question::ParsedPossibilityQuestion;

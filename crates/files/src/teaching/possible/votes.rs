@@ -10,9 +10,8 @@
 use std::sync::Arc;
 
 use raft_consensus::types::{LogIndex, NodeId, Term};
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::__private::phrases::choose_form;
-use raft_simulator::playground::ClusterView;
+use raft_simulator::explain::phrases::choose_form;
+use raft_simulator::playground::{ClusterView, MachineVtable};
 
 use super::log::Entry;
 use super::obstacle::find_obstacle;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_simulator::check::Property;
 
 use super::terms::to_search_term;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use raft_simulator::__private::phrases::format_count;
+use raft_simulator::explain::phrases::format_count;
 
 use crate::save::scalar::neutralised;
 

@@ -1,6 +1,6 @@
 //! Builds the slides of a scene or a story that a lecture opens.
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 
 use super::compile::{ClusterSlideSource, LectureCompiler};
 use super::content::TextSpan;

@@ -1,6 +1,6 @@
 //! The lines that start a cluster: `nodes`, `logs` or `open`, with `seed` and `figure-2`.
 
-use raft_consensus::__private::{is_plain_figure_2, with_plain_figure_2};
+use raft_consensus::{is_plain_figure_2, with_plain_figure_2};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{ClusterView, HostKind, Settings, World, WorldOptions};
 

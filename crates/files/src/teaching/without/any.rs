@@ -1,6 +1,6 @@
 //! Looks up the stories of all rules, including those that the released `Rule` enum lacks.
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 
 use super::Story;
 use crate::save::Save;

@@ -1,11 +1,12 @@
 //! The drill: exercises about one server and one message. After each exercise, the learner can
 //! watch a story about the harm of its most tempting mistake.
 
-use raft_play_files::__private::drill::{
-    DrillExercise, DrillGlossaryEntry, ExerciseKind, drill_exercise_of_step,
-};
-use raft_play_files::__private::to_drill_plan;
-use raft_play_files::quiz::Plan;
+use raft_play_files::teaching::drill::exercise::DrillExercise;
+use raft_play_files::teaching::drill::glossary::DrillGlossaryEntry;
+use raft_play_files::teaching::drill::kind::ExerciseKind;
+use raft_play_files::teaching::quiz::Plan;
+use raft_play_files::teaching::quiz::item::drill_exercise_of_step;
+use raft_play_files::teaching::quiz::plan::to_drill_plan;
 
 use super::{CourseActivity, CourseActivityKind, CourseStepPhase};
 use crate::state::course::{Button, DrillPanel, Panel, ParagraphKind};

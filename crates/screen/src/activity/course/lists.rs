@@ -2,8 +2,9 @@
 
 use std::ops::Range;
 
-use raft_play_files::__private::{CourseLesson, CourseLevel};
-use raft_play_files::course::Chapter;
+use raft_play_files::teaching::course::Chapter;
+use raft_play_files::teaching::course::lesson::CourseLesson;
+use raft_play_files::teaching::course::level::CourseLevel;
 
 use super::CourseActivity;
 use crate::describe::beginner::IntroducedVocabulary;

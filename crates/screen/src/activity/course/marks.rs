@@ -1,7 +1,7 @@
 //! Marks the log entries that a step of a lesson points at.
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_play_files::__private::{LogFocus, should_highlight_decision};
+use raft_play_files::teaching::course::lesson::{LogFocus, should_highlight_decision};
 use raft_simulator::playground::{ClusterView, RoleView};
 
 use super::{CourseActivity, CourseStepPhase};

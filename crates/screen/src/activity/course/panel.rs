@@ -5,7 +5,7 @@ mod level;
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::course::CourseStep;
+use raft_play_files::teaching::course::CourseStep;
 
 use super::lists::CourseListKind;
 use super::{CourseActivity, CourseActivityKind, CourseStepPhase, required_tool};

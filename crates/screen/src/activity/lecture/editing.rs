@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use raft_play_files::__private::slides::{AuthorFinding, LecturePart, LectureSlide};
+use raft_play_files::teaching::slides::{AuthorFinding, LecturePart, LectureSlide};
 
 use super::LectureActivity;
 use crate::activity::playback::SlidePosition;
@@ -94,7 +94,7 @@ impl LectureActivity {
         let Some(watched_file) = &mut self.watched_file else {
             return;
         };
-        let Some(content) = watched_file.poll_for_change(cx.files.get(), wall_time) else {
+        let Some(content) = watched_file.poll_for_change(cx.files.as_ref(), wall_time) else {
             return;
         };
 
@@ -112,7 +112,6 @@ impl LectureActivity {
         };
         let prepared = cx
             .files
-            .get_mut()
             .prepare_markdown_lecture(OpenMarkdownLecture { text, ..markdown })?;
 
         let changed_slide = find_first_changed_slide(&self.playback.scenes, &prepared.parts);

@@ -1,7 +1,7 @@
 //! Keeps the slide on the screen in sync with the playback.
 
-use raft_play_files::__private::slides::{ClusterVisibility, SlideAddress};
-use raft_play_files::lecture::Lecture;
+use raft_play_files::teaching::lecture::Lecture;
+use raft_play_files::teaching::slides::{ClusterVisibility, SlideAddress};
 
 use super::{LectureActivity, is_same_slide};
 use crate::activity::playback::ScenePlayback;

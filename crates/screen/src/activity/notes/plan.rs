@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use raft_play_files::__private::slides::step_of_note;
 use raft_play_files::lesson::{LectureNote, Step as Note};
+use raft_play_files::teaching::slides::step_of_note;
 
 use crate::activity::playback::execute_note_and_set_goal;
 use crate::cluster::session::{Playable, TimelinePoint};

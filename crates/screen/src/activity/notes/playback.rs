@@ -4,10 +4,11 @@
 //! after that step. So `PgDn` plays the step before it turns the note, unless the user has done it.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::format_condition_with_names;
-use raft_play_files::__private::player::{create_player_for_current_step, restart_step};
-use raft_play_files::__private::slides::step_of_note;
+use raft_play_files::language::format_condition_with_names;
+use raft_play_files::lesson::guide::restart_step;
 use raft_play_files::lesson::{Guide, LectureNote, Step as Note};
+use raft_play_files::rehearsal::create_player_for_current_step;
+use raft_play_files::teaching::slides::step_of_note;
 
 use super::plan::ScenePlan;
 use super::step::{has_user_done_step, is_condition_met};

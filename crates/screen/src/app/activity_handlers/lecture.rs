@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use raft_play_files::__private::slides::{
+use raft_play_files::save::scalar::brief;
+use raft_play_files::teaching::slides::{
     ExportedLecture, FirstSlideMoment, export_run_as_lesson, is_saved_as_lecture,
 };
-use raft_play_files::save::scalar::brief;
 
 use crate::activity::UserActivity;
 use crate::app::handlers::saving;
@@ -64,7 +64,7 @@ fn save_lecture<W: Playable>(
         },
         None => convert_run_to_lecture(cx, name)?,
     };
-    cx.files.get_mut().write_lecture(name, &exported, overwrite)
+    cx.files.write_lecture(name, &exported, overwrite)
 }
 
 /// Converts the current branch and its slides to a lecture, and checks that it can be read back.

@@ -65,7 +65,7 @@ pub(crate) fn begin_recovering_past<W: Playable>(
         free_play.playback.start_within_run();
     }
 
-    match cx.files.get().create_cluster_at_start_of_past(&past) {
+    match cx.files.create_cluster_at_start_of_past(&past) {
         Ok(mut initial_world) => {
             label(&mut initial_world, cx.session.story().labels().cloned());
             cx.recovery = Some(Box::new(SessionHistoryRecovery::new(initial_world, past, pose)));
@@ -166,17 +166,17 @@ fn apply_recovery_result<W: Playable>(
     recovery_result: Result<Past, String>,
 ) {
     // Check for a task first, because a task is dropped together with its past.
-    let had_task = cx.files.get().task_end_time().is_some();
+    let had_task = cx.files.task_end_time().is_some();
     let has_failed = recovery_result.is_err();
 
-    cx.files.get_mut().adopt_past(recovery_result.as_ref().ok());
+    cx.files.adopt_past(recovery_result.as_ref().ok());
     if has_failed {
         detach_from_save_and_task(cx, activity);
     }
 
     // Refresh everything that depends on the task or on the past.
-    cx.view.permitted = cx.files.get().permitted_command_kinds();
-    cx.session.end_at(cx.files.get().task_end_time());
+    cx.view.permitted = cx.files.permitted_command_kinds();
+    cx.session.end_at(cx.files.task_end_time());
     cx.view.violation = cx.session.violation();
     refresh::refresh_view_and_notes(cx, activity);
     if has_failed {

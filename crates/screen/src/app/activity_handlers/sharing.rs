@@ -1,8 +1,8 @@
 //! Encodes the run or the open Markdown lecture as a share code.
 
-use raft_play_files::__private::ExportKind;
-use raft_play_files::__private::slides::SlideAddress;
+use raft_play_files::save::export::ExportKind;
 use raft_play_files::save::share::ShareError;
+use raft_play_files::teaching::slides::SlideAddress;
 
 use crate::activity::UserActivity;
 use crate::activity::lecture::LectureActivity;
@@ -44,7 +44,7 @@ pub(crate) fn export_share_code<W: Playable>(
 
 /// Encodes the run. If it is too long, encodes only its state.
 fn encode_run_or_state<W: Playable>(cx: &mut Workspace<W>) -> Result<ShareCode, String> {
-    let task_caveat = if cx.files.get_mut().has_private_answers() {
+    let task_caveat = if cx.files.has_private_answers() {
         Some("You share only the task's handout, without any answers or commands.")
     } else if cx.view.assignment.is_some() {
         Some("You share the task with your commands and answers.")
@@ -61,7 +61,7 @@ fn encode_run_or_state<W: Playable>(cx: &mut Workspace<W>) -> Result<ShareCode, 
         Err(message) => message,
     };
 
-    match cx.files.get_mut().share_state(cx.session.world_mut()) {
+    match cx.files.share_state(cx.session.world_mut()) {
         Ok(text) => Ok(ShareCode {
             text,
             caveat: task_caveat.or(Some(
@@ -75,7 +75,7 @@ fn encode_run_or_state<W: Playable>(cx: &mut Workspace<W>) -> Result<ShareCode, 
 /// Encodes the whole run as a share code. Falls back to its commands, if they can be replayed.
 fn encode_run_for_sharing<W: Playable>(cx: &mut Workspace<W>) -> Result<String, String> {
     let pose = cx.prepare_plain_save();
-    let run_code = cx.files.get_mut().share_run(cx.session.world_mut(), pose);
+    let run_code = cx.files.share_run(cx.session.world_mut(), pose);
     if let Some(code) = run_code {
         return Ok(code);
     }
@@ -86,7 +86,7 @@ fn encode_run_for_sharing<W: Playable>(cx: &mut Workspace<W>) -> Result<String, 
             cx.toast_state.key_or_command_for("save")
         ));
     }
-    let code = cx.files.get_mut().share_commands(cx.session.run_so_far());
+    let code = cx.files.share_commands(cx.session.run_so_far());
     code.map_err(|error| error.describe_with_hint(cx.toast_state.command_prefix()))
 }
 
@@ -100,7 +100,7 @@ fn write_share_code<W: Playable>(
         Some(address) => format!("{}&from={address}\n", code.text),
         None => format!("{}\n", code.text),
     };
-    let write_result = cx.files.get_mut().write_text(file, &line);
+    let write_result = cx.files.write_text(file, &line);
 
     let message_prefix = match code.caveat {
         Some(caveat) => format!("{caveat} The share code is in"),

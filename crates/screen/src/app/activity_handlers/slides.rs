@@ -1,6 +1,6 @@
 //! Moves between the slides of a lecture or the notes of a scene.
 
-use raft_play_files::__private::slides::SlideAddress;
+use raft_play_files::teaching::slides::SlideAddress;
 
 use crate::activity::UserActivity;
 use crate::cluster::session::Playable;

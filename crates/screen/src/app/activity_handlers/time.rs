@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::WaitCommand;
+use raft_play_files::language::WaitCommand;
 use raft_simulator::playground::NodeView;
 
 use super::{refresh, slides};

@@ -3,10 +3,9 @@
 use std::slice;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::AttemptedCommands;
-use raft_play_files::__private::language::find_verb_for_command;
-use raft_simulator::__private::error_with_names;
-use raft_simulator::playground::{Command, CommandError, Load};
+use raft_play_files::language::find_verb_for_command;
+use raft_play_files::teaching::homework::permit::AttemptedCommands;
+use raft_simulator::playground::{Command, CommandError, Load, error_with_names};
 
 use super::travel;
 use crate::cluster::session::Playable;
@@ -61,7 +60,7 @@ pub(crate) fn check_task_permits_or_show_error<W: Playable>(
     };
 
     let earlier_command_count = cx.session.commands().len();
-    let files = cx.files.get();
+    let files = cx.files.as_ref();
     if let Err(refusal) = files.check_commands_permitted(attempt, earlier_command_count) {
         cx.show_file_error(&refusal);
         return false;

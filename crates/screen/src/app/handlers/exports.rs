@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::{ExportKind, RunStretch, RunStretchError};
+use raft_play_files::notation::typed_time::{RunStretch, RunStretchError};
 use raft_play_files::save::Fingerprint;
+use raft_play_files::save::export::ExportKind;
 
 use crate::cluster::session::Playable;
 use crate::export::animation::Shot;
-use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{Host, View};
 use crate::store::error::FileError;
@@ -23,11 +23,11 @@ const DEFAULT_DIAGRAM_NANOS: u64 = 300_000_000;
 pub(crate) fn export_script<W: Playable>(cx: &mut Workspace<W>, file: &str) {
     let final_state = Fingerprint::of(cx.session.snapshot());
     let recording = cx.session.run_so_far();
-    let files = cx.files.get_mut();
+    let files = cx.files.as_mut();
     let write_result = files.write_script(file, recording, Some(final_state));
 
     // If the cluster can't be saved automatically, the script counts as the save of the work.
-    if write_result.is_ok() && !cx.files.get().can_save_last() {
+    if write_result.is_ok() && !cx.files.can_save_last() {
         cx.autosave.saver.settled_work = Some(cx.session.user_action_count());
     }
 
@@ -66,7 +66,7 @@ pub(crate) fn export_lamport_diagram<W: Playable>(
         labels: cx.session.story().labels(),
         slide: None,
     };
-    let write_result = cx.files.get_mut().write_diagram(file, run, (from, to));
+    let write_result = cx.files.write_diagram(file, run, (from, to));
 
     let message_prefix = format!("The diagram of {from} to {to} is in");
     report_export(cx, write_result, ExportKind::Picture, &message_prefix);
@@ -102,7 +102,7 @@ pub(crate) fn export_animation<W: Playable>(
         labels: cx.session.story().labels(),
         slide,
     };
-    let write_result = cx.files.get_mut().write_animation(file, run, shot);
+    let write_result = cx.files.write_animation(file, run, shot);
 
     let message_prefix = format!("The recording of {from} to {to} is in");
     report_export(cx, write_result, ExportKind::Picture, &message_prefix);
@@ -116,10 +116,8 @@ pub(crate) fn write_screenshot<W: Playable>(cx: &mut Workspace<W>, file: &str, s
     let screenshot = Screenshot {
         svg,
         becomes_png: is_png && cx.view.host == Host::Page,
-        pane_input: FrameInput::from_session(&cx.session, &cx.view).pane_input,
-        size: cx.size,
     };
-    let write_result = cx.files.get_mut().write_screenshot(file, &screenshot);
+    let write_result = cx.files.write_screenshot(file, &screenshot);
 
     cx.host_output.exported_file = match &write_result {
         Ok(path) => path.file_name().map(|name| name.to_string_lossy().into_owned()),

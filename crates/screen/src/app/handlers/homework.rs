@@ -11,7 +11,7 @@ use crate::workspace::Workspace;
 /// Grades the run so far, and shows the result in the task panel.
 pub(crate) fn grade_task<W: Playable>(cx: &mut Workspace<W>) {
     let colon = cx.toast_state.command_prefix();
-    match cx.files.get_mut().grade_run(cx.session.run_so_far(), colon) {
+    match cx.files.grade_run(cx.session.run_so_far(), colon) {
         Ok(progress) => {
             cx.show_notice(progress.summary.clone());
             cx.view.overlay = Some(Overlay::Task(Box::new(progress)));

@@ -16,7 +16,7 @@ pub(crate) fn save_last<W: Playable>(cx: &mut Workspace<W>) -> Result<PathBuf, S
     cx.session.sync_files();
 
     let pose = cx.prepare_plain_save();
-    Ok(cx.files.get_mut().save_last(cx.session.world_mut(), pose)?)
+    Ok(cx.files.save_last(cx.session.world_mut(), pose)?)
 }
 
 /// Asks the host to exit, unless the user must first be warned that work would be lost.
@@ -53,5 +53,5 @@ pub(crate) fn save_and_suspend<W: Playable>(cx: &mut Workspace<W>) {
 
 /// True if the host keeps a history of automatic saves, and this cluster can be saved in it.
 pub(crate) fn has_autosave_history<W: Playable>(cx: &Workspace<W>) -> bool {
-    cx.autosave.saver.slots.is_some() && cx.files.get().can_save_last()
+    cx.autosave.saver.slots.is_some() && cx.files.can_save_last()
 }

@@ -1,9 +1,8 @@
 //! Tells the user whether Raft can reach the state that was opened or typed.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::typed;
-use raft_play_files::possible;
-use raft_play_files::possible::{Question, State, Verdict};
+use raft_play_files::teaching::possible;
+use raft_play_files::teaching::possible::{Question, State, Verdict};
 
 use crate::cluster::session::Playable;
 use crate::workspace::Workspace;
@@ -23,13 +22,13 @@ pub(crate) fn warn_if_start_is_unreachable<W: Playable>(cx: &mut Workspace<W>) {
 /// Returns `state` with the labels of the current run, such as its server names.
 pub(crate) fn apply_current_labels<W: Playable>(cx: &Workspace<W>, state: State) -> State {
     let labels = cx.session.story().labels().cloned().unwrap_or_default();
-    typed::with_labels(state, labels)
+    raft_play_files::teaching::possible::typed::with_labels(state, labels)
 }
 
 /// Runs a short search, and tells the user whether Raft can reach the typed logs.
 pub(crate) fn check_and_show_reachability<W: Playable>(cx: &mut Workspace<W>, state: &State) {
     // The answer must use the names on the screen, which are not always the typed ones.
-    let unnamed_state = typed::without_custom_names(state.clone());
+    let unnamed_state = raft_play_files::teaching::possible::typed::without_custom_names(state.clone());
     let mut may_search_longer = || false;
     let Ok(answer) = possible::ask_of_logs(&unnamed_state, Question::Occurs, &mut may_search_longer) else {
         return;
@@ -45,7 +44,9 @@ pub(crate) fn check_and_show_reachability<W: Playable>(cx: &mut Workspace<W>, st
             );
             store_verdict(cx, "This state is possible.", remarks.trim_start());
         }
-        Verdict::Never if typed::can_occur_in_larger_cluster(&unnamed_state) => {
+        Verdict::Never
+            if raft_play_files::teaching::possible::typed::can_occur_in_larger_cluster(&unnamed_state) =>
+        {
             const HEADLINE: &str = "These logs occur only in a larger cluster.";
             let advice = format!("`/ ?` adds a server.{remarks}");
             cx.show_notice(format!("{HEADLINE} {advice}"));
@@ -65,15 +66,17 @@ pub(crate) fn check_and_show_reachability<W: Playable>(cx: &mut Workspace<W>, st
 
 /// Returns the remarks on typed logs, each after a space, e.g. ` The key 1 picks S0.`
 fn format_state_remarks<W: Playable>(cx: &Workspace<W>, state: &State) -> String {
-    let mut remarks = typed::list_parser_remarks(state);
-    if let Some(legend) = typed::describe_fill_ins_for_unknown_logs(state) {
+    let mut remarks = raft_play_files::teaching::possible::typed::list_parser_remarks(state);
+    if let Some(legend) =
+        raft_play_files::teaching::possible::typed::describe_fill_ins_for_unknown_logs(state)
+    {
         remarks.push(legend);
     }
 
     // Ask the cluster and not `state`, because an edit keeps the votes of a run.
     if let Ok(opened_state) = possible::plain_state(cx.session.snapshot()) {
         let labelled_state = apply_current_labels(cx, opened_state);
-        remarks.extend(typed::describe_implied_votes(&labelled_state));
+        remarks.extend(raft_play_files::teaching::possible::votes::describe_implied_votes(&labelled_state));
     }
 
     // The keys count servers from 1, even if their names count from 0.

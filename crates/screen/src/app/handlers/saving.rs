@@ -30,7 +30,7 @@ pub(crate) enum SaveOutcome {
 /// True if the cluster was last saved or opened under `name`, and neither another window nor an
 /// editor has changed that file since.
 pub(crate) fn is_unmodified_named_save<W: Playable>(cx: &Workspace<W>, name: &str) -> bool {
-    let stored_save = cx.files.get().find_user_save(name);
+    let stored_save = cx.files.find_user_save(name);
     stored_save.is_some() && stored_save == cx.autosave.user_named_save
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn save_cluster_as<W: Playable>(cx: &mut Workspace<W>, name: &str, ov
 /// Saves the cluster without a background thread, and reports the result.
 fn save_on_current_thread<W: Playable>(cx: &mut Workspace<W>, name: &str, overwrite: Overwrite) {
     let pose = cx.prepare_save();
-    let files = cx.files.get_mut();
+    let files = cx.files.as_mut();
     let save_result = files.write_named_save(cx.session.world_mut(), pose, name, overwrite);
 
     if save_result.is_ok() {
@@ -149,7 +149,7 @@ pub(crate) fn report_save<W: Playable>(
         Ok(path) => {
             if saved_work.is_some() {
                 cx.autosave.saver.settled_work = saved_work;
-                let stored_save = cx.files.get().find_user_save(name);
+                let stored_save = cx.files.find_user_save(name);
                 let named_save = stored_save.unwrap_or_else(|| UserNamedSave {
                     name: name.to_owned(),
                     stamp: None,
@@ -174,7 +174,7 @@ fn ask_to_overwrite<W: Playable>(cx: &mut Workspace<W>, name: &str, path: &Path)
 /// Lists the saves in display order: the user's named saves, recent automatic saves, the
 /// included scenes, and older automatic saves.
 pub(crate) fn list_saves<W: Playable>(cx: &Workspace<W>) -> Vec<OpenRow> {
-    let mut file_rows = cx.files.get().list_saves();
+    let mut file_rows = cx.files.list_saves();
     let mut autosaves = match &cx.autosave.saver.slots {
         Some(slots) => slots.list_autosaves_as_open_dialog_rows(),
         None => Vec::new(),

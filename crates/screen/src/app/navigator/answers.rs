@@ -24,7 +24,7 @@ impl Navigator {
         answer: &str,
     ) {
         let previous_answer = current_answer(cx, question_number);
-        match cx.files.get_mut().store_answer(question_number, answer) {
+        match cx.files.store_answer(question_number, answer) {
             Ok(confirmation) => {
                 self.replaced_answers.push(ReplacedAnswer {
                     question_number,
@@ -54,7 +54,7 @@ impl Navigator {
         let question_number = replaced.question_number;
 
         let undone_answer = current_answer(cx, question_number);
-        match cx.files.get_mut().store_answer(question_number, &replaced.answer) {
+        match cx.files.store_answer(question_number, &replaced.answer) {
             Ok(_) => {
                 cx.session.count_user_action();
                 cx.show_notice(format!("Took back: answer {question_number} {undone_answer}"));

@@ -1,7 +1,7 @@
 //! Opens the course, a quiz or a drill, passes the learner's actions to it, and leaves it.
 
-use raft_play_files::__private::{plan_with_latest_generator, to_drill_plan};
-use raft_play_files::quiz;
+use raft_play_files::teaching::quiz;
+use raft_play_files::teaching::quiz::plan::{plan_with_latest_generator, to_drill_plan};
 
 use super::Navigator;
 use crate::activity::UserActivity;

@@ -45,7 +45,7 @@ impl Navigator {
 
         // Without a history, an untouched cluster must not overwrite the earlier work in `last`.
         let is_untouched = !has_work && self.action_count == 0;
-        if is_untouched && cx.files.get().can_save_last() && cx.files.get().has_last_save() {
+        if is_untouched && cx.files.can_save_last() && cx.files.has_last_save() {
             return Ok(format_unchanged_farewell(cx));
         }
 
@@ -68,7 +68,7 @@ impl Navigator {
         match resume_hint {
             Some(hint) if has_work => format!("Your own actions: {load_command}\n{hint}"),
             Some(hint) => hint,
-            None if matches!(self.activity, UserActivity::Task(_)) => cx.files.get().farewell_message(),
+            None if matches!(self.activity, UserActivity::Task(_)) => cx.files.farewell_message(),
             None if save_name == SPARE => {
                 format!("`{LAST}` can't be read, and stays as it is. To continue: {load_command}")
             }
@@ -79,7 +79,7 @@ impl Navigator {
     /// Returns the message to print after the program exits, e.g. `To continue: raft-play learn`.
     pub(crate) fn format_farewell<W: Playable>(&self, cx: &Workspace<W>) -> String {
         self.format_resume_hint()
-            .unwrap_or_else(|| cx.files.get().farewell_message())
+            .unwrap_or_else(|| cx.files.farewell_message())
     }
 
     /// Says how to resume the lecture, the course or the quiz, e.g. `To continue: raft-play learn`.

@@ -6,10 +6,10 @@
 
 use std::time::Duration;
 
-use raft_play_files::__private::plan_with_latest_generator;
-use raft_play_files::quiz::Plan;
 use raft_play_files::save::BYTES_MAX;
 use raft_play_files::save::past::Pose;
+use raft_play_files::teaching::quiz::Plan;
+use raft_play_files::teaching::quiz::plan::plan_with_latest_generator;
 
 use super::look_up::SearchResultVisitStage;
 use super::{Navigator, notices};
@@ -88,7 +88,7 @@ impl Navigator {
             opening => opening,
         };
         let warning = match &opening {
-            Opening::Name(name) => cx.files.get().warning_about_name(name),
+            Opening::Name(name) => cx.files.warning_about_name(name),
             _ => None,
         };
 
@@ -132,7 +132,7 @@ impl Navigator {
             mut opened,
             opening,
             activity: purpose,
-        } = resolve(cx.files.get_mut())?;
+        } = resolve(cx.files.as_mut())?;
         let pose = opened.pose.take();
         let saved_version = match (kind, &cx.autosave.saver.slots, &opening) {
             (Some(NavigationKind::NextEdit), ..) => cx.autosave.saver.continued_version,
@@ -219,7 +219,7 @@ impl Navigator {
             && matches!(purpose, ActivityAfterOpen::Play)
             && let Opening::Name(name) = &opening
         {
-            cx.autosave.user_named_save = cx.files.get().find_user_save(name);
+            cx.autosave.user_named_save = cx.files.find_user_save(name);
         }
 
         match purpose {
@@ -264,7 +264,7 @@ impl Navigator {
 
     /// Begins the homework task if the opened file has one, and free play otherwise.
     pub(crate) fn begin_free_play_or_task<W: Playable>(&mut self, cx: &mut Workspace<W>, pose: Option<Pose>) {
-        let files = cx.files.get_mut();
+        let files = cx.files.as_mut();
         let is_task =
             files.task_end_time().is_some() || files.grade_for_task_panel(cx.session.run_so_far()).is_some();
         if is_task {

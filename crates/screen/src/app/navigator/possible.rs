@@ -4,11 +4,12 @@
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, Term, VirtualTime};
-use raft_play_files::__private::{EditedServer, labelled, typed};
-use raft_play_files::possible;
-use raft_play_files::possible::{Answer, Question, State};
 use raft_play_files::save::SavedRun;
-use raft_simulator::__private::ServerNames;
+use raft_play_files::save::edit::EditedServer;
+use raft_play_files::save::run::labelled;
+use raft_play_files::teaching::possible;
+use raft_play_files::teaching::possible::{Answer, Question, State};
+use raft_simulator::playground::ServerNames;
 
 use super::Navigator;
 use super::opening::NavigationKind;
@@ -173,10 +174,14 @@ impl Navigator {
         server: &EditedServer,
         state: State,
     ) -> Result<(), String> {
-        let current_run = cx.files.get_mut().capture_run(cx.session.world_mut());
+        let current_run = cx.files.capture_run(cx.session.world_mut());
         let current_run = current_run.ok_or("The logs of your own programs can't be edited")?;
-        let mut save = typed::edit_with_implied_votes(&current_run.save, server, cx.machine_vtable())
-            .map_err(|error| error.to_string())?;
+        let mut save = raft_play_files::teaching::possible::votes::edit_with_implied_votes(
+            &current_run.save,
+            server,
+            cx.machine_vtable(),
+        )
+        .map_err(|error| error.to_string())?;
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
@@ -185,7 +190,8 @@ impl Navigator {
         let previous_notes = cx.view.notes.clone();
         let has_labels = cx.session.story().labels().is_some();
         let resolve = |files: &mut dyn ScreenFiles<W>| {
-            let labels = has_labels.then(|| typed::table_labels_of(&state));
+            let labels =
+                has_labels.then(|| raft_play_files::teaching::possible::typed::table_labels_of(&state));
             let cluster = files.open_cluster(ClusterSource::from_state(save, labels))?;
             Ok(ResolvedOpenRequest::for_play(cluster, Opening::Logs(state, None)))
         };
@@ -233,7 +239,7 @@ impl Navigator {
     /// names.
     pub(crate) fn answer_typed_question<W: Playable>(&mut self, cx: &mut Workspace<W>, text: &str) {
         let labelled_state = reachability::apply_current_labels(cx, State::default());
-        match typed::parse_question_about(&labelled_state, text) {
+        match raft_play_files::teaching::possible::typed::parse_question_about(&labelled_state, text) {
             Ok(parsed) => self.search_and_show_answer(cx, parsed.question, parsed.fallback_notice()),
             Err(error) => cx.show_error(error),
         }
@@ -284,7 +290,7 @@ impl Navigator {
         question: Question,
     ) -> Result<SearchOutcome, String> {
         self.activity.check_may_ask_possibility(&cx.view)?;
-        let run = cx.files.get_mut().capture_run(cx.session.world_mut());
+        let run = cx.files.capture_run(cx.session.world_mut());
         let save = run.ok_or("This can't be asked about your own programs")?.save;
 
         let time_limit = match cx.view.host {
@@ -312,7 +318,11 @@ impl Navigator {
         question: Question,
         can_branch: bool,
     ) -> Result<(), String> {
-        let Some(save) = typed::answer_to_scene(answer, question, cx.session.story().names()) else {
+        let Some(save) = raft_play_files::teaching::possible::typed::answer_to_scene(
+            answer,
+            question,
+            cx.session.story().names(),
+        ) else {
             return Ok(());
         };
 

@@ -1,12 +1,12 @@
 //! Changes the seed, or switches between plain Figure 2 and the whole algorithm. Neither can change
 //! during a run, so the run restarts.
 
-use raft_consensus::__private::{is_plain_figure_2, with_plain_figure_2};
-use raft_play_files::__private::slides::reseed_initial_cluster;
-use raft_play_files::__private::typed::with_labels;
-use raft_play_files::possible;
+use raft_consensus::{is_plain_figure_2, with_plain_figure_2};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Save, SavedRun};
+use raft_play_files::teaching::possible;
+use raft_play_files::teaching::possible::typed::with_labels;
+use raft_play_files::teaching::slides::reseed_initial_cluster;
 
 use super::Navigator;
 use crate::cluster::session::Playable;
@@ -126,7 +126,7 @@ fn initial_state_of_run<W: Playable>(cx: &mut Workspace<W>) -> Result<Save, Stri
     // A run without a past is still in its initial state.
     let Some(past) = past else { return Ok(save) };
 
-    let files = cx.files.get_mut();
+    let files = cx.files.as_mut();
     let mut initial_world = files.create_cluster_at_start_of_past(&past)?;
     let initial_run = files.capture_run(&mut initial_world).ok_or(NO_SAVE_ERROR)?;
     Ok(initial_run.save)

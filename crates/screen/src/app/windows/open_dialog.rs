@@ -60,7 +60,7 @@ impl WindowStates {
         // An automatic save renames the older ones, which must not happen while the user chooses.
         // So save first. A failure can be ignored here, because the header shows it.
         let is_autosave_on = cx.autosave.saver.clock.is_some();
-        if is_autosave_on && cx.has_work() && cx.files.get().can_save_last() {
+        if is_autosave_on && cx.has_work() && cx.files.can_save_last() {
             let _ = cx.flush_autosave();
         }
         let mut rows = saving::list_saves(cx);
@@ -83,7 +83,7 @@ impl WindowStates {
             rows,
             ..OpenDialog::default()
         };
-        self.open_dialog.load_preview(&mut dialog, cx.files.get());
+        self.open_dialog.load_preview(&mut dialog, cx.files.as_ref());
         dialog
     }
 
@@ -125,7 +125,7 @@ impl WindowStates {
     /// Updates the preview of the selected save, if the list of saves is on the screen.
     pub(super) fn refresh_preview<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         if let Some(Overlay::Open(dialog)) = &mut cx.view.overlay {
-            self.open_dialog.load_preview(dialog, cx.files.get());
+            self.open_dialog.load_preview(dialog, cx.files.as_ref());
         }
     }
 }

@@ -207,7 +207,7 @@ impl WindowStates {
             return false;
         }
         let name = dialog.filter.value().trim();
-        let files = cx.files.get_mut();
+        let files = cx.files.as_mut();
         files.load_lecture(name).is_some()
             || files.load_markdown_text(name).is_some()
             || files.peek_save(name).is_ok()

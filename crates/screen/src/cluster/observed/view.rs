@@ -13,11 +13,11 @@ use raft_play_files::recording::{CONNECTION_REFUSED, CallEnd, ClientCall, Observ
 use raft_server::machine::{Inspect, KeyValue, SessionTable};
 use raft_server::node::Routes;
 use raft_server::{JournalWrite, NodeState, Step, Summary};
-use raft_simulator::__private::explain::{
+use raft_simulator::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
+use raft_simulator::explain::story::NarratedLine;
+use raft_simulator::explain::{
     enable_compact_notation, narrate_command_with_facts, narrate_records_with_facts, standalone_line_facts,
 };
-use raft_simulator::__private::story::NarratedLine;
-use raft_simulator::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
 use raft_simulator::playground::{
     Clock, ClusterView, Command, Condition, DiskView, Mark, Narrator, NodeView, PeerView, Record, RoleView,
     Settings, SnapshotView, StoryLine, TraceEvent, Unknown, Weight, Why,

@@ -1,7 +1,7 @@
 //! Gives commands to the cluster, records them, and repeats a recorded run.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
+use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_simulator::playground::{Command, CommandError, PORTION, TimedCommand};
 
 use super::{Playable, REPLAY_MOST, Session};

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{RunSegment, WAIT_MAX, awaited_clock_time};
-use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
+use raft_play_files::language::{WAIT_MAX, awaited_clock_time};
 use raft_play_files::lesson::Condition;
+use raft_play_files::player::{CommandPlayer, PlayerStopReason};
+use raft_play_files::rehearsal::RunSegment;
 
 use super::play::SessionPlayerAdapter;
 use super::{Playable, Session, Ticked};

@@ -3,12 +3,10 @@
 //! Each lookahead restores the whole cluster, so its cost grows with the logs.
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::__private::language::WaitCommand;
-use raft_play_files::__private::player::{
-    CommandPlayer, PlayableCluster, PlayerStopReason, default_effect_duration, run_ahead_to_find_last_change,
-};
-use raft_simulator::__private::replay_world_to_record;
-use raft_simulator::playground::{ClusterView, Command, CommandError, TimedCommand};
+use raft_play_files::language::WaitCommand;
+use raft_play_files::player::{CommandPlayer, PlayableCluster, PlayerStopReason};
+use raft_play_files::rehearsal::{default_effect_duration, run_ahead_to_find_last_change};
+use raft_simulator::playground::{ClusterView, Command, CommandError, TimedCommand, replay_world_to_record};
 
 use super::moment_preview::with_scratch_world;
 use super::{Playable, Session, WaitOutcome};

@@ -2,10 +2,9 @@
 //!
 //! The session stays where it is. So saves, the data folder, tasks and notes never see that moment.
 
-use raft_play_files::__private::language::DiskOverrides;
-use raft_simulator::__private::explain::StoryEvent;
-use raft_simulator::__private::replay_world_to_record;
-use raft_simulator::playground::{ClientBar, ClusterView};
+use raft_play_files::language::DiskOverrides;
+use raft_simulator::explain::StoryEvent;
+use raft_simulator::playground::{ClientBar, ClusterView, replay_world_to_record};
 
 use super::{Playable, Session, disk_overrides_of, machine_facts_of};
 use crate::cluster::details::{ClusterDetails, as_cluster_details};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::{joined_commands_of_pose, with_joined_commands};
+use raft_play_files::save::joined::{joined_commands_of_pose, with_joined_commands};
 use raft_play_files::save::past::{PastBranch, Pose, Position};
 use raft_play_files::save::{Fingerprint, Past};
 use raft_simulator::playground::{Branch, BranchId, HostKind, Moment};

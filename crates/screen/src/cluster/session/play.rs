@@ -1,10 +1,9 @@
 //! Lets the player run a session, along its timeline.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{
-    CommandPlayer, PlayableCluster, PlayerStopReason, awaited_condition, check_step_finished,
-};
 use raft_play_files::lesson::Guide;
+use raft_play_files::lesson::guide::{awaited_condition, check_step_finished};
+use raft_play_files::player::{CommandPlayer, PlayableCluster, PlayerStopReason};
 use raft_simulator::playground::{ClusterView, Command, CommandError, HostKind, TimedCommand};
 
 use super::{Playable, Session};

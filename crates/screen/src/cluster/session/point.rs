@@ -1,6 +1,6 @@
 //! Points of the timeline, to which the notes of a scene return.
 
-use raft_play_files::__private::player::CommandPlayer;
+use raft_play_files::player::CommandPlayer;
 use raft_simulator::playground::{BranchId, Moment};
 
 use super::{Playable, Session};

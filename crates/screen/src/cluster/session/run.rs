@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
+use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_simulator::playground::Timeline;
 
 use super::{LiveClusterState, Playable, Session};

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason, default_effect_duration};
+use raft_play_files::player::{CommandPlayer, PlayerStopReason};
+use raft_play_files::rehearsal::default_effect_duration;
 use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, Whereabouts};
 
 use super::{Playable, Session, WaitOutcome};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_simulator::__private::story::{NarratedLine, StoryHistory};
+use raft_simulator::explain::story::{NarratedLine, StoryHistory};
 use raft_simulator::playground::{Branch, BranchId, Moment, ReturnPoint, TimedCommand, Weight};
 
 use super::{Playable, Session};

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::__private::language::{RehearsalError, WaitCommand, find_awaited_responder};
-use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason, explain_unmet_condition};
+use raft_play_files::language::{WaitCommand, find_awaited_responder};
+use raft_play_files::player::{CommandPlayer, PlayerStopReason};
+use raft_play_files::rehearsal::{RehearsalError, explain_unmet_condition};
 use raft_simulator::playground::Moment;
 
 use super::{Playable, Session};

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{Configuration, NodeId, majority_of};
-use raft_simulator::__private::explain::ClusterOutlook;
+use raft_simulator::explain::ClusterOutlook;
 use raft_simulator::playground::{ClusterView, NodeView};
 use serde::Serialize;
 
@@ -147,7 +147,6 @@ impl Count {
 }
 
 #[cfg(test)]
-#[expect(deprecated, reason = "the released forms must stay as they are")]
 mod tests {
     use raft_consensus::Log;
     use raft_consensus::types::{Configuration, Entries, Entry, LogIndex, Term};
@@ -176,8 +175,9 @@ mod tests {
         };
         let cluster = cluster_with_configuration(&configuration);
         let count = Count::of(&ids([1, 4, 5]), &cluster.nodes[0], &cluster);
-        assert_eq!(count.short(), "1/3");
-        assert_eq!(count.full("vote", "votes"), "1 vote, needs 2");
+        assert_eq!(count.format_compact(), "1/3");
+        assert_eq!(count.format_with_noun("vote", "votes"), "1 vote");
+        assert_eq!(count.format_needed_majority(), "needs 2");
         assert!(!count.is_enough());
     }
 
@@ -189,7 +189,8 @@ mod tests {
         let smaller = cluster_with_configuration(&Configuration::of_voters(ids([1, 2, 3])));
         cluster.nodes[0].log = smaller.nodes[0].log.clone();
 
-        let count_at = |position: usize| Count::of(&ids([1, 2]), &cluster.nodes[position], &cluster).short();
+        let count_at =
+            |position: usize| Count::of(&ids([1, 2]), &cluster.nodes[position], &cluster).format_compact();
         assert_eq!(count_at(0), "2/3");
         assert_eq!(count_at(1), "2/5");
     }
@@ -203,18 +204,18 @@ mod tests {
         let cluster = cluster_with_configuration(&configuration);
 
         for (nodes, short_text, is_majority) in [
-            (ids([1, 2]), "2/3>0/3", false),
-            (ids([3, 4, 5]), "1/3>3/3", false),
-            (ids([1, 3, 4]), "2/3>2/3", true),
+            (ids([1, 2]), "2 old, 0 new", false),
+            (ids([3, 4, 5]), "1 old, 3 new", false),
+            (ids([1, 3, 4]), "2 old, 2 new", true),
         ] {
             let count = Count::of(&nodes, &cluster.nodes[0], &cluster);
             assert_eq!(
-                (count.short().as_str(), count.is_enough()),
+                (count.format_compact().as_str(), count.is_enough()),
                 (short_text, is_majority)
             );
         }
 
         let count = Count::of(&ids([1, 3, 4]), &cluster.nodes[0], &cluster);
-        assert_eq!(count.full("vote", "votes"), "2/3 of old, 2/3 of new");
+        assert_eq!(count.format_out_of_total(), "2 of 3 old and 2 of 3 new");
     }
 }

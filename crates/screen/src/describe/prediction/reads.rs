@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raft_consensus::Rule;
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_simulator::__private::explain::ClusterOutlook;
+use raft_simulator::explain::ClusterOutlook;
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use super::Count;

@@ -4,10 +4,8 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::VirtualTime;
-use raft_simulator::__private::explain::{
-    ClusterOutlook, MissedHeartbeatReason, RequestContent, WaitReasonKind,
-};
-use raft_simulator::__private::story::{RequestStatus, RowContent, StoryRow};
+use raft_simulator::explain::story::{RequestStatus, RowContent, StoryRow};
+use raft_simulator::explain::{ClusterOutlook, MissedHeartbeatReason, RequestContent, WaitReasonKind};
 
 use crate::cluster::story::Story;
 use crate::describe::why::USUAL_COMMIT_TIME;

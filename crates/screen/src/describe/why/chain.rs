@@ -36,17 +36,13 @@
 
 use std::collections::BTreeSet;
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::{
-    AppendPurpose, EventReason, LifelineRole, StoryEvent, StoryLineId, format_server_list,
+use raft_simulator::explain::story::{RowContent, StoryRow, line_sentence_variants, unstyled_sentence_text};
+use raft_simulator::explain::{
+    AppendPurpose, EventReason, LifelineRole, StoryEvent, StoryLineId, Wordings, format_server_list,
 };
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::story::{
-    RowContent, StoryRow, line_sentence_variants, unstyled_sentence_text,
-};
-use raft_simulator::playground::{Mark, Why};
+use raft_simulator::playground::{Mark, ServerNames, Why};
 
 use super::subject::find_last_membership_change;
 use super::{CauseStep, strip_section_reference};

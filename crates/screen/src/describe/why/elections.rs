@@ -1,12 +1,9 @@
 //! Explains why an election has begun, and why it has a winner or none.
 
 use raft_consensus::Rule;
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::{
-    ClusterOutlook, ElectionFailure, ElectionFailureKind, FaultKind, StoryEvent,
-};
-use raft_simulator::__private::story::{ElectionSummary, StoryRow};
-use raft_simulator::playground::RoleView;
+use raft_simulator::explain::story::{ElectionSummary, StoryRow};
+use raft_simulator::explain::{ClusterOutlook, ElectionFailure, ElectionFailureKind, FaultKind, StoryEvent};
+use raft_simulator::playground::{RoleView, ServerNames};
 
 use super::chain::CauseChain;
 use crate::cluster::story::Story;

@@ -4,11 +4,11 @@ use std::ops::Range;
 
 use raft_consensus::Rule;
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::explain::{
+use raft_simulator::explain::story::{ElectionWinner, RequestStatus, TrackedRequest};
+use raft_simulator::explain::{
     ConsistencyCheckResult, EventReason, FaultKind, LabelledLogEntry, RequestAnswer, ServerDecision,
     StoryEvent,
 };
-use raft_simulator::__private::story::{ElectionWinner, RequestStatus, TrackedRequest};
 use raft_simulator::playground::Mark;
 
 use super::chain::CauseChain;

@@ -5,12 +5,12 @@ use std::ops::Range;
 
 use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_simulator::__private::explain::{
+use raft_simulator::explain::phrases::format_count;
+use raft_simulator::explain::story::{StoryRow, TrackedRequest};
+use raft_simulator::explain::{
     ClusterOutlook, FaultKind, LabelledLogEntry, LifelineRole, LifelineServerState, ReplicationDelayReason,
     StoryEvent, StoryLineId, WaitReason, WaitReasonKind, format_server_list,
 };
-use raft_simulator::__private::phrases::format_count;
-use raft_simulator::__private::story::{StoryRow, TrackedRequest};
 
 use super::chain::{CauseChain, id_of_line};
 use super::requests::{entry_term, find_request_steps, find_stalling_faults, has_won_later_term};

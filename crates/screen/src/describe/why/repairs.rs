@@ -1,8 +1,8 @@
 //! Explains why a follower was behind, and how its leader has repaired its log.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::explain::StoryEvent;
-use raft_simulator::__private::story::{LogRepairSummary, StoryRow};
+use raft_simulator::explain::StoryEvent;
+use raft_simulator::explain::story::{LogRepairSummary, StoryRow};
 use raft_simulator::playground::Made;
 
 use super::chain::CauseChain;

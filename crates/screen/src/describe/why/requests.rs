@@ -3,13 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{NodeId, Term, VirtualTime};
-use raft_consensus::{ReadWay, Rule};
-use raft_simulator::__private::explain::{
+use raft_consensus::{AnyRule, ReadWay, Rule};
+use raft_simulator::explain::story::{ElectionWinner, RequestStatus, RowContent, StoryRow, TrackedRequest};
+use raft_simulator::explain::{
     ClusterOutlook, EventReason, FaultKind, LabelledLogEntry, RequestContent, StoryEvent, StoryLineId,
 };
-use raft_simulator::__private::story::{ElectionWinner, RequestStatus, RowContent, StoryRow, TrackedRequest};
 
 use super::chain::CauseChain;
 use super::subject::election_wins_before;

@@ -2,8 +2,8 @@
 
 use raft_consensus::ReadWay;
 use raft_consensus::types::Term;
-use raft_simulator::__private::explain::{FaultKind, RequestAnswer, RequestContent, StoryEvent};
-use raft_simulator::__private::story::TrackedRequest;
+use raft_simulator::explain::story::TrackedRequest;
+use raft_simulator::explain::{FaultKind, RequestAnswer, RequestContent, StoryEvent};
 
 use super::chain::CauseChain;
 use super::subject::election_wins_before;

@@ -1,9 +1,9 @@
 //! Finds the row of the Story that the user most likely wants explained.
 
-use raft_simulator::__private::explain::{LifelineRole, RequestContent};
-use raft_simulator::__private::story::{
+use raft_simulator::explain::story::{
     ElectionWinner, RequestStatus, RowContent, RowEventKind, StoryRow, TrackedRequest,
 };
+use raft_simulator::explain::{LifelineRole, RequestContent};
 
 use crate::cluster::story::{Step, Story};
 

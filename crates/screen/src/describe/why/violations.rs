@@ -5,10 +5,10 @@ use std::ops::Range;
 
 use raft_consensus::Rule;
 use raft_consensus::types::{LogPosition, NodeId, Term};
-use raft_simulator::__private::explain::{
+use raft_simulator::check::Property;
+use raft_simulator::explain::{
     AppendPurpose, ExplainedViolation, FaultKind, LabelledLogEntry, StoryEvent, UnsafeStep,
 };
-use raft_simulator::check::Property;
 use raft_simulator::playground::{Command, Mark, Switch};
 
 use super::chain::CauseChain;

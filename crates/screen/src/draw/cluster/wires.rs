@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{Message, NodeId};
-use raft_simulator::__private::phrases::Wordings;
+use raft_simulator::explain::Wordings;
 use raft_simulator::playground::MessageView;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};

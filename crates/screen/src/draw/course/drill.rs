@@ -1,7 +1,7 @@
 //! A server and a message, the question about them, and Figure 2 after the answer.
 
 use raft_consensus::types::Term;
-use raft_play_files::__private::drill::{DrillCard, DrillCardValue};
+use raft_play_files::teaching::drill::card::{DrillCard, DrillCardValue};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;

@@ -5,10 +5,11 @@ use std::cmp::Reverse;
 
 use raft_consensus::ReadWay;
 use raft_consensus::types::VirtualTime;
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::{ServerNames, detail_with_names};
 use raft_simulator::check::Property;
-use raft_simulator::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
+use raft_simulator::explain::Wordings;
+use raft_simulator::playground::{
+    BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView, ServerNames, detail_with_names,
+};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;

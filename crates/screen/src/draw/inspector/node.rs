@@ -6,13 +6,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::{
-    ClusterOutlook, FaultKind, format_server_list, is_slower_than_usual,
-};
-use raft_simulator::__private::phrases::Percentage;
+use raft_simulator::explain::phrases::Percentage;
+use raft_simulator::explain::{ClusterOutlook, FaultKind, format_server_list, is_slower_than_usual};
 use raft_simulator::playground::{
-    ClusterView, Condition, LinkSettings, NodeView, Place, RoleView, TimerView, Unknown,
+    ClusterView, Condition, LinkSettings, NodeView, Place, RoleView, ServerNames, TimerView, Unknown,
 };
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

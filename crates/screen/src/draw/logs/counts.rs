@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_simulator::__private::explain::format_server_list;
+use raft_simulator::explain::format_server_list;
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

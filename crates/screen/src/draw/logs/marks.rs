@@ -2,7 +2,7 @@
 //! are brackets and text, so they work without colours.
 
 use raft_consensus::types::LogIndex;
-use raft_simulator::__private::phrases::Wordings;
+use raft_simulator::explain::Wordings;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;

@@ -1,7 +1,7 @@
 //! The inspector, the notes and the windows as plain text.
 
 use raft_consensus::types::LogIndex;
-use raft_play_files::__private::language::format_condition_with_names;
+use raft_play_files::language::format_condition_with_names;
 use raft_play_files::lesson::Step;
 use raft_simulator::playground::{NodeView, RoleView};
 

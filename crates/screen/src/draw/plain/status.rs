@@ -1,13 +1,12 @@
 //! The whole cluster as plain text: a row for each server, the faults, and the changed settings.
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_consensus::types::{LogIndex, Payload};
-use raft_play_files::__private::LogTableLabels;
-use raft_play_files::__private::language::{ParseContext, ServerNameResolver, format_changed_settings};
+use raft_play_files::language::typed_logs::LogTableLabels;
+use raft_play_files::language::{ParseContext, ServerNameResolver, format_changed_settings};
 use raft_server::machine::Inspect;
-use raft_simulator::__private::explain::format_server_list;
-use raft_simulator::__private::{own_disks, played_in};
-use raft_simulator::playground::{NodeView, Place, World};
+use raft_simulator::explain::format_server_list;
+use raft_simulator::playground::{NodeView, Place, World, own_disks, played_in};
 
 use super::{GAP, PlainPrintout};
 use crate::cluster::position::PRESENT;

@@ -3,11 +3,11 @@
 use std::ops::Range;
 
 use raft_consensus::types::{Message, VirtualTime};
-use raft_simulator::__private::explain::{
-    AppendPurpose, ConsistencyCheckResult, ServerDecision, StoryEvent, format_server_list,
-};
-use raft_simulator::__private::story::{
+use raft_simulator::explain::story::{
     RequestStatus, RowContent, StoryRow, TrackedRequest, line_sentence_variants, unstyled_sentence_text,
+};
+use raft_simulator::explain::{
+    AppendPurpose, ConsistencyCheckResult, ServerDecision, StoryEvent, format_server_list,
 };
 use raft_simulator::playground::{MessageId, MessageView, Weight};
 

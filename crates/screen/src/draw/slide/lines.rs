@@ -1,6 +1,6 @@
 //! Wraps running text, and keeps the style of each word.
 
-use raft_play_files::__private::slides::{ChoiceVerdict, TextSpan, TextStyle};
+use raft_play_files::teaching::slides::{ChoiceVerdict, TextSpan, TextStyle};
 use ratatui::style::Modifier;
 use textwrap::core::Fragment;
 use textwrap::wrap_algorithms::wrap_first_fit;

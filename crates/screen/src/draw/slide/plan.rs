@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use raft_play_files::__private::slides::{ClusterVisibility, TextBlock, TextSpan};
+use raft_play_files::teaching::slides::{ClusterVisibility, TextBlock, TextSpan};
 use ratatui::layout::{Margin, Rect};
 
 use super::lines::{ColourRole, SlideTextRow, wrap_spans};

@@ -1,6 +1,6 @@
 //! Typesets the blocks of a slide into rows of a given width.
 
-use raft_play_files::__private::slides::{
+use raft_play_files::teaching::slides::{
     CHOICE_GAP, ChoiceVerdict, ColumnAlignment, ListItem, QuestionChoice, RichText, TextBlock, TextSpan,
 };
 

@@ -2,7 +2,7 @@
 //! while the server leads, and absent while it is down. Signs mark the servers involved in a row.
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::explain::{LifelineRole, LifelineServerState};
+use raft_simulator::explain::{LifelineRole, LifelineServerState};
 use raft_simulator::playground::ClusterView;
 use ratatui::layout::Rect;
 use ratatui::style::Style;

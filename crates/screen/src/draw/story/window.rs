@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use raft_simulator::__private::story::unstyled_sentence_text;
+use raft_simulator::explain::story::unstyled_sentence_text;
 use raft_simulator::playground::Weight;
 
 use super::REASON_INDENT;

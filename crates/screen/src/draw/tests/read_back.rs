@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use raft_consensus::types::LogIndex;
-use raft_play_files::course::Course;
 use raft_play_files::save::shipped_names;
+use raft_play_files::teaching::course::Course;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{ClusterView, Condition, NodeView, RoleView};
 use ratatui::buffer::Buffer;

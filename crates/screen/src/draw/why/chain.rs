@@ -9,8 +9,8 @@
 use std::cmp::Reverse;
 use std::ops::Range;
 
-use raft_simulator::__private::phrases::choose_form;
-use raft_simulator::__private::story::RowContent;
+use raft_simulator::explain::phrases::choose_form;
+use raft_simulator::explain::story::RowContent;
 use raft_simulator::playground::Weight;
 
 use super::sheet::{ExplanationLine, ExplanationTextRole, lay_out_rule_and_values, wrap_paragraph};

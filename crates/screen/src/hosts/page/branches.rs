@@ -1,7 +1,7 @@
 //! Two branches of a run at the same time, for a page that shows them side by side.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::ServerNames;
 use serde::Serialize;
 
 use super::{

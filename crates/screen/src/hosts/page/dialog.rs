@@ -1,7 +1,6 @@
 //! Dialogs, for a web page that shows them.
 
-use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::{ClusterView, Settings};
+use raft_simulator::playground::{ClusterView, MachineVtable, ServerNames, Settings};
 use serde::Serialize;
 use tui_input::Input;
 

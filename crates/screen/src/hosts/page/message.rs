@@ -6,8 +6,7 @@ use raft_consensus::types::{
     AppendEntriesResponse, Entries, Envelope, Gossip, InstallSnapshotResponse, LogPosition, Message, NodeId,
     RequestPreVoteResponse, RequestVoteResponse,
 };
-use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{ClusterView, Loss, MessageId, MessageView, Whereabouts};
+use raft_simulator::playground::{ClusterView, Loss, MessageId, MessageView, ServerNames, Whereabouts};
 use serde::Serialize;
 
 use super::Millis;

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{Configuration, NodeId};
-use raft_simulator::__private::{ServerNames, configuration_with_names};
+use raft_simulator::playground::{ServerNames, configuration_with_names};
 
 /// Returns e.g. `{1-5}+6` for five voters and a learner, or `{1-3}>{3-5}` during joint consensus.
 pub(super) fn format_configuration(configuration: &Configuration, names: &ServerNames) -> String {

@@ -1,11 +1,10 @@
 //! The rows of the Story with their lifelines, for a web page that draws them.
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::explain::{LifelineRole, LifelineServerState, StoryEvent};
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::story::{
+use raft_simulator::explain::story::{
     RowContent, StyledSentence, line_sentence_variants, plain_part, unstyled_sentence_text,
 };
+use raft_simulator::explain::{LifelineRole, LifelineServerState, StoryEvent, Wordings};
 use raft_simulator::playground::{Mark, StoryLine, Weight};
 use serde::Serialize;
 

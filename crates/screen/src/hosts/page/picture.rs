@@ -4,12 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{Entry, LogIndex, NodeId, Payload, Term};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::phrases::Wordings;
-use raft_simulator::__private::story::{
-    RequestStatus, SentenceTone, StyledSentence, plain_part, styled_part,
+use raft_simulator::explain::Wordings;
+use raft_simulator::explain::story::{RequestStatus, SentenceTone, StyledSentence, plain_part, styled_part};
+use raft_simulator::playground::{
+    BarEnd, ClientBar, ClusterView, MessageId, NodeView, RoleView, ServerNames,
 };
-use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, MessageId, NodeView, RoleView};
 use serde::Serialize;
 
 use super::last_visible_column;

@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{Configuration, LogIndex, NodeId, Payload, VirtualTime};
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::phrases::shorten;
-use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView};
+use raft_simulator::explain::phrases::shorten;
+use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView, ServerNames};
 use serde::Serialize;
 
 use super::notation::format_configuration;

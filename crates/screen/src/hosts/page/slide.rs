@@ -1,7 +1,7 @@
 //! The slide of a lecture, as data for a page.
 
-use raft_play_files::__private::slides::ClusterVisibility;
 use raft_play_files::digest::digest;
+use raft_play_files::teaching::slides::ClusterVisibility;
 use serde::Serialize;
 
 use crate::draw::layout::effective_cluster_visibility;

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crossbeam_channel::{Sender, bounded};
 use raft_play_files::save::scalar::neutralised;
-use raft_play_system::__private::{disable_echo_and_line_buffering, set_resize_signal_accepted};
+use raft_play_system::terminal::{disable_echo_and_line_buffering, set_resize_signal_accepted};
 use rustyline::completion::Completer;
 use rustyline::error::ReadlineError;
 use rustyline::highlight::Highlighter;

@@ -1,8 +1,8 @@
 //! Feedback on a typed line: its canonical form, or the command that a newcomer may have meant.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::{CanonicalLine, split_command_and_arguments};
-use raft_play_syntax::__private::normalize_name;
+use raft_play_files::language::{CanonicalLine, split_command_and_arguments};
+use raft_play_syntax::spelling::normalize_name;
 use raft_simulator::playground::NodeView;
 
 use super::commands::PaletteCommand;

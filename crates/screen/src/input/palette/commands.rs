@@ -8,10 +8,9 @@ mod screen;
 mod table;
 mod time;
 
-use raft_play_files::__private::language;
-use raft_play_files::__private::language::{ClusterCommandSpec, CommandLookupEntry};
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::{Command, Condition};
+use raft_play_files::language;
+use raft_play_files::language::{ClusterCommandSpec, CommandLookupEntry};
+use raft_simulator::playground::{Command, Condition, MachineVtable};
 
 pub(super) use self::complete::STORY_SUFFIX;
 use self::complete::suggest_nothing;

@@ -1,14 +1,13 @@
 //! The vocabulary of the screen: its commands, and the synonyms that only it has.
 
-use raft_play_files::__private::language::{
+use raft_play_files::language::{
     CanonicalLine, CommandLookupError, CommandSynonym, CommandVocabulary, means, split_at_prepositions,
     unclear_phrase,
 };
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::shipped_names;
-use raft_play_syntax::__private::normalize_name;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::NodeView;
+use raft_play_syntax::spelling::normalize_name;
+use raft_simulator::playground::{MachineVtable, NodeView};
 
 use super::commands::PaletteCommand;
 use super::scope::{CommandScope, commands_for_machine};

@@ -2,10 +2,9 @@
 //!
 //! The log accepts any text, so these requests still run. The hint follows their result.
 
-use raft_play_files::__private::language::{compact_spaced_assignment, split_at_prepositions};
+use raft_play_files::language::{compact_spaced_assignment, split_at_prepositions};
 use raft_server::machine::KeyValueCommand;
-use raft_simulator::__private::begins_with_store_verb;
-use raft_simulator::playground::Command;
+use raft_simulator::playground::{Command, begins_with_store_verb};
 
 use super::{CommandScope, parse_action};
 use crate::state::action::Action;

@@ -1,11 +1,8 @@
 //! The state of the screen that a command can depend on.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::{
-    DiskOverrides, ParseContext, ServerNameResolver, correct_typed_request,
-};
-use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::{ClusterView, Command};
+use raft_play_files::language::{DiskOverrides, ParseContext, ServerNameResolver, correct_typed_request};
+use raft_simulator::playground::{ClusterView, Command, MachineVtable, ServerNames};
 
 use super::commands::{PaletteCommand, iter_commands};
 use crate::cluster::position::Journey;

@@ -2,11 +2,11 @@
 
 use std::sync::LazyLock;
 
-use raft_play_files::__private::search::{
+use raft_play_files::save::shipped_names;
+use raft_play_files::teaching::search::{
     SearchArticle, SearchHit, SearchTarget, format_spelling_notice, search_articles, teaching_articles,
 };
-use raft_play_files::save::shipped_names;
-use raft_simulator::__private::MachineVtable;
+use raft_simulator::playground::MachineVtable;
 
 use super::commands::{PaletteCommand, TOPICS};
 use super::lookup::build_vocabulary;

@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use raft_play_files::__private::{CourseLevel, RaftGuarantee};
-use raft_play_files::course::{Chapter, Course};
+use raft_play_files::teaching::course::level::{CourseLevel, RaftGuarantee};
+use raft_play_files::teaching::course::{Chapter, Course};
 use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{

@@ -1,6 +1,6 @@
 //! Compares each fact of a report with the cluster, after random moves in all levels.
 
-use raft_play_files::course::Course;
+use raft_play_files::teaching::course::Course;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::RoleView;
 

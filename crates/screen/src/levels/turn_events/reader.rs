@@ -4,7 +4,7 @@
 use std::ops::RangeInclusive;
 
 use raft_consensus::types::{Entries, Envelope, LogIndex, NodeId, Payload};
-use raft_simulator::__private::explain::{
+use raft_simulator::explain::{
     ClusterOutlook, ElectionAttempt, ServerEffect, ServerEffectExtractor, UnreachableReason,
 };
 use raft_simulator::playground::{BarEnd, MessageId, NodeView, Record, Stop, Whereabouts};

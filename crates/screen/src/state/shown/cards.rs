@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::explain::{StoryEvent, format_server_list};
-use raft_simulator::__private::phrases::Wordings;
+use raft_simulator::explain::{StoryEvent, Wordings, format_server_list};
 use raft_simulator::playground::{Condition, NodeView, RoleView};
 
 use crate::describe::beginner::{IntroducedVocabulary, ServerActivity};

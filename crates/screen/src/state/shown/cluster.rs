@@ -1,9 +1,9 @@
 //! Texts about the whole cluster: its groups, its situation and its violation.
 
-use raft_simulator::__private::detail_with_names;
-use raft_simulator::__private::explain::{ClusterOutlook, UnsafeStep};
-use raft_simulator::__private::story::{RowContent, StyledSentence};
 use raft_simulator::check::Property;
+use raft_simulator::explain::story::{RowContent, StyledSentence};
+use raft_simulator::explain::{ClusterOutlook, UnsafeStep};
+use raft_simulator::playground::detail_with_names;
 
 use crate::cluster::harm;
 use crate::cluster::session::Banner;

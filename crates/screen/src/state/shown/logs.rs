@@ -1,6 +1,6 @@
 //! Which entries the logs show, and their labels.
 
-use raft_consensus::__private::is_plain_figure_2;
+use raft_consensus::is_plain_figure_2;
 use raft_consensus::types::{Entry, LogIndex, Payload};
 use raft_simulator::playground::{Condition, NodeView};
 

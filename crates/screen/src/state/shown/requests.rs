@@ -1,8 +1,8 @@
 //! Texts about client requests in the picture.
 
 use raft_consensus::types::{LogPosition, NodeId};
-use raft_simulator::__private::story::{RequestStatus, TrackedRequest};
 use raft_simulator::check::Property;
+use raft_simulator::explain::story::{RequestStatus, TrackedRequest};
 use raft_simulator::playground::{BarEnd, ClientBar, NodeView};
 
 use crate::describe::request;

@@ -1,6 +1,6 @@
 //! The results that the Story keeps back, because they would answer a question or mislead.
 
-use raft_simulator::__private::story::{RequestStatus, RowContent};
+use raft_simulator::explain::story::{RequestStatus, RowContent};
 use raft_simulator::playground::Mark;
 
 use crate::describe::why::requests::is_retried;

@@ -1,10 +1,10 @@
 //! Turns a list of scenes, a Markdown lecture or a save with bookmarks into slides.
 
-use raft_play_files::__private::slides::{
+use raft_play_files::teaching::lecture::{Lecture, LectureScene};
+use raft_play_files::teaching::slides::{
     AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem, export_run_as_lesson,
     has_exportable_bookmarks, lecture_names,
 };
-use raft_play_files::lecture::{Lecture, LectureScene};
 
 use super::{ActivityAfterOpen, LectureClusterOpener, ResolvedOpenRequest};
 use crate::cluster::details::log_table_labels_of;

@@ -3,15 +3,17 @@
 use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::slides::ExportedLecture;
-use raft_play_files::__private::{ExportKind, OutputKind, SharedMaterial, encode_for_students};
-use raft_play_files::homework::Solution;
-use raft_play_files::lecture::SpeakerNotes;
+use raft_play_files::save::export::ExportKind;
+use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
 use raft_play_files::save::share::{Begun, Shared};
 use raft_play_files::save::{BYTES_MAX, Fingerprint, SCENES, Save, revision};
-use raft_play_syntax::__private::quote_for_shell;
+use raft_play_files::teaching::homework::Solution;
+use raft_play_files::teaching::lecture::SpeakerNotes;
+use raft_play_files::teaching::sharing::{SharedMaterial, encode_for_students};
+use raft_play_files::teaching::slides::ExportedLecture;
+use raft_play_syntax::shell::quote_for_shell;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::HostKind;
 

@@ -2,14 +2,15 @@
 
 use std::path::Path;
 
-use raft_play_files::__private::{describe_goal, labels_of_task};
-use raft_play_files::homework;
-use raft_play_files::homework::{Task, TaskText};
 use raft_play_files::lesson::Step;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{DocumentError, Save, UNFINISHED};
-use raft_play_syntax::__private::quote_for_shell;
+use raft_play_files::teaching::homework;
+use raft_play_files::teaching::homework::goal::describe_goal;
+use raft_play_files::teaching::homework::task::labels_of_task;
+use raft_play_files::teaching::homework::{Task, TaskText};
+use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::ImageError;
 
 use super::{Store, recording_to_script};
@@ -311,8 +312,8 @@ impl Homework {
                 expects: question.expects(),
                 choices: question.choices.clone(),
                 answer: answer.trim().to_owned(),
-                is_number: raft_play_files::__private::asks_for_number(question),
-                has_letters: raft_play_files::__private::has_lettered_choices(question),
+                is_number: raft_play_files::teaching::homework::question::asks_for_number(question),
+                has_letters: raft_play_files::teaching::homework::question::has_lettered_choices(question),
                 question: question.clone(),
             })
             .collect()

@@ -2,18 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use raft_play_files::__private::lookup::TASK_NAME_PREFIX;
-use raft_play_files::__private::{labels_in, labels_of_task};
-use raft_play_files::homework as tasks;
-use raft_play_files::homework::TaskText;
+use raft_play_files::save::run::labels_in;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::check_student;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Save, SavedRun};
-use raft_play_syntax::__private::quote_for_shell;
+use raft_play_files::teaching::homework as tasks;
+use raft_play_files::teaching::homework::TaskText;
+use raft_play_files::teaching::homework::task::labels_of_task;
+use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
+use raft_play_syntax::shell::quote_for_shell;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::{begin_world, stored_nodes_of};
-use raft_simulator::playground::{Settings, WorldError, WorldOptions};
+use raft_simulator::playground::{Settings, WorldError, WorldOptions, begin_world, stored_nodes_of};
 
 use super::runs::continued;
 use super::{Desk, Homework, Store};

@@ -1,7 +1,7 @@
 //! Turns a saved run into the current cluster, and back.
 
-use raft_play_files::__private::{labelled, run_with_machine};
 use raft_play_files::save;
+use raft_play_files::save::run::{labelled, run_with_machine};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 use raft_server::machine::Inspect;

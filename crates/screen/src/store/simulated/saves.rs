@@ -3,21 +3,20 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::identify_story_rule;
-use raft_play_files::__private::lookup::{self, TASK_NAME_PREFIX};
-use raft_play_files::__private::slides::{AuthorFinding, CompiledLecture};
-use raft_play_files::homework as tasks;
-use raft_play_files::lecture::Lecture;
+use raft_consensus::AnyRule;
 use raft_play_files::lesson::Step;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::shelf::LAST;
 use raft_play_files::save::{Past, Save, SavedRun};
-use raft_play_syntax::__private::quote_for_shell;
+use raft_play_files::teaching::lecture::Lecture;
+use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
+use raft_play_files::teaching::slides::{AuthorFinding, CompiledLecture};
+use raft_play_files::teaching::without::any::identify_story_rule;
+use raft_play_files::teaching::{homework as tasks, lookup};
+use raft_play_syntax::shell::quote_for_shell;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::MachineVtable;
-use raft_simulator::playground::HostKind;
+use raft_simulator::playground::{HostKind, MachineVtable};
 
 use super::homework::build_task_notes;
 use super::{Desk, Homework, Store, recording_to_script};

@@ -1,9 +1,9 @@
 //! How a [`Desk`] applies the rules of the current task.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::AttemptedCommands;
 use raft_play_files::lesson::CommandKind;
 use raft_play_files::save::script::Script;
+use raft_play_files::teaching::homework::permit::AttemptedCommands;
 
 use super::{Desk, Homework, Store};
 use crate::cluster::session::Recording;
@@ -100,7 +100,9 @@ impl<S: Store> TaskFiles for Desk<S> {
         question.check(text).map_err(FileError::Invalid)?;
 
         // A letter can select a choice by its position, even if the question shows no letters.
-        if let Some(choice) = raft_play_files::__private::find_choice_by_hidden_letter(question, text) {
+        if let Some(choice) =
+            raft_play_files::teaching::homework::question::find_choice_by_hidden_letter(question, text)
+        {
             choice.clone_into(&mut homework.answers[index]);
             return Ok(format!(
                 "`{text}` is not a choice, so it counts as a position in the list. Answer {number} is stored as `{choice}`"

@@ -4,9 +4,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::homework::TaskText;
 use raft_play_files::save::share::Shared;
 use raft_play_files::save::{Shelf, UNFINISHED};
+use raft_play_files::teaching::homework::TaskText;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::Command;
 

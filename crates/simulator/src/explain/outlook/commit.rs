@@ -3,9 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use raft_consensus::__private::is_plain_figure_2;
-use raft_consensus::Rule;
 use raft_consensus::types::{AppendEntriesResponse, Envelope, LogIndex, Message, NodeId};
+use raft_consensus::{Rule, is_plain_figure_2};
 
 use super::ClusterOutlook;
 use crate::explain::cause::StoryLineId;

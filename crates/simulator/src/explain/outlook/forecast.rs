@@ -7,9 +7,8 @@ mod race;
 
 use std::collections::BTreeMap;
 
-use raft_consensus::__private::{AnyRule, Pitfall};
-use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, Term};
+use raft_consensus::{AnyRule, Pitfall, Rule};
 
 use self::race::VoteForecaster;
 use super::ClusterOutlook;

@@ -13,7 +13,7 @@ use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::explain::story::Mark;
 use crate::playground::names::ServerName;
-use crate::playground::names::released_texts::detail_with_names;
+use crate::playground::names::texts::detail_with_names;
 use crate::playground::{Loss, RecordedPrint, Stop};
 
 /// Describes a server's first start or a restart: `S2 restarts: term 3, last entry 7`.

@@ -6,7 +6,7 @@ use raft_consensus::{CatchUpVerdict, ChangeCause, ChangeRefusal, Rule};
 use super::line_draft::LineDraft;
 use super::{format_nanos, format_servers_or_count};
 use crate::explain::narrator::Wording;
-use crate::playground::names::released_texts::configuration_with_names;
+use crate::playground::names::texts::configuration_with_names;
 use crate::playground::names::{ServerName, ServerNames};
 
 /// Describes that a leader appended a configuration entry: `S1 appends entry 5: add S6`.

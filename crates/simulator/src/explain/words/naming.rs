@@ -10,7 +10,7 @@ use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::explain::phrases::format_entry_range;
 use crate::playground::label::describe_answer_to_label;
-use crate::playground::names::released_texts::configuration_with_names;
+use crate::playground::names::texts::configuration_with_names;
 
 /// Maximum number of entries of a range that are all named.
 pub(crate) const NAMED_MAX: usize = 3;

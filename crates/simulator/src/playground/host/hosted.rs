@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use raft_consensus::__private::peek_sync_handle;
+use raft_consensus::durable::simulation::peek_sync_handle;
 use raft_consensus::durable::{Inbound, Pending, Write};
 use raft_consensus::types::{
     Address, ClientRequest, ClusterId, Envelope, LocalTime, LogIndex, NodeId, Payload, ProposalId, RouteNews,
     Term, VirtualTime, WriteSequence,
 };
 use raft_consensus::{Event, ReadWay, Role, RoleName, Settings as RaftSettings, TimerChange};
-use raft_server::__private::{export_node, restore_sync};
 use raft_server::machine::Inspect;
 use raft_server::node::{
-    Applied, ClientAnswer, Effects, Node, NodeImage, NodeInput, RouteEvent, Routes, Sent,
+    Applied, ClientAnswer, Effects, Node, NodeImage, NodeInput, RouteEvent, Routes, Sent, export_node,
+    restore_sync,
 };
 use raft_server::storage::simulated::{SimulatedDisk, SimulatedSync};
 use raft_server::storage::wal::{Wal, WalSync};

@@ -21,11 +21,10 @@ use raft_server::machine::{Inspect, SerialCheck, Sessions};
 use raft_server::node::{Applied, ClientAnswer};
 
 use super::disk::{PersistedProgramState, ProgramDisk};
-use super::events;
 use super::state::{OutgoingMessage, PendingIncomingRpc, ProgramServerState};
 use super::translation::{RawProgramMessage, to_rpc};
 use super::tutor::Difference;
-use super::{MessageBody, Program, ProgramAnswer, ProgramEvent, ProgramFailure, Rpc, snapshots};
+use super::{MessageBody, Program, ProgramAnswer, ProgramEvent, ProgramFailure, Rpc, events, snapshots};
 use crate::playground::recording::{RecordedPrint, Recording};
 
 /// Maximum number of messages in one answer. A program that sends more would flood the simulator.

@@ -4,12 +4,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use raft_consensus::__private::resume_simulated_server;
 use raft_consensus::types::{
     ClientRequest, Configuration, Incarnation, JoinToken, LogIndex, MembershipChange, NodeId, Payload,
     ProposalId,
 };
-use raft_consensus::{ChangeRefusal, Input, NoopObserver, Output, ProposalOutcome};
+use raft_consensus::{ChangeRefusal, Input, NoopObserver, Output, ProposalOutcome, resume_simulated_server};
 use raft_server::machine::Inspect;
 use raft_server::node::ClientAnswer;
 

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
-use raft_server::__private::is_log_lost;
 use raft_server::storage;
 use raft_server::storage::real::RealDisk;
 use raft_server::storage::simulated::SimulatedDisk;
-use raft_server::storage::wal::Identity;
+use raft_server::storage::wal::{Identity, is_log_lost};
 
 use super::super::data_dir::{ClusterFoundingInfo, DataDir, DataDirError};
 use super::super::mirror::{DiskFileMirror, read_log_files};

@@ -1,6 +1,6 @@
 //! Parses the lines of a command block, and starts the cluster that its first lines describe.
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_simulator::playground::{Command, NODES_MAX};
 
 use super::LectureCompiler;

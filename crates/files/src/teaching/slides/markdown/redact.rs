@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use pulldown_cmark::{Event, Parser, RefDefs, Tag, TagEnd};
-use raft_play_syntax::__private::{is_comment, split_into_tokens};
+use raft_play_syntax::scanner::{is_comment, split_into_tokens};
 use raft_simulator::playground::Command;
 
 use super::deck::{BlockquoteRole, DeckSection, SlideDeck};

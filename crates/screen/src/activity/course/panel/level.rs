@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::course::CourseStep;
+use raft_play_files::teaching::course::CourseStep;
 use raft_simulator::playground::ClusterView;
 
 use crate::activity::course::CourseActivity;

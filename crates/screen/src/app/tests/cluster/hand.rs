@@ -22,7 +22,7 @@ fn has_message_titled(keyboard: &Keyboard, is_wanted: impl Fn(&str) -> bool) -> 
     let labels = input.snapshot.messages.iter().map(|message| {
         crate::describe::message::format_kind_and_route(
             message,
-            raft_simulator::__private::ServerNames::usual(),
+            raft_simulator::playground::ServerNames::usual(),
         )
     });
     labels.into_iter().any(|label| is_wanted(&label))

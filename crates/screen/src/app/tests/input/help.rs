@@ -1,6 +1,6 @@
 //! The help, its search, and the initial lists that `:` and `b` show.
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 
 use crate::app::tests::render_screen;
 use crate::input::palette;

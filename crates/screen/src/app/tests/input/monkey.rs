@@ -1,7 +1,7 @@
 //! A user who presses random keys and uses the mouse at random. Nothing may panic.
 
-use raft_play_files::__private::slides::INCLUDED_MARKDOWN_LECTURES;
-use raft_play_files::{homework, lecture};
+use raft_play_files::teaching::slides::INCLUDED_MARKDOWN_LECTURES;
+use raft_play_files::teaching::{homework, lecture};
 use raft_simulator::fuzz::Random;
 
 use crate::app::tests::*;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use raft_play_files::__private::search::{SearchTarget, glossary, teaching_articles};
-use raft_play_files::__private::slides::INCLUDED_MARKDOWN_LECTURES;
-use raft_play_files::course::Course;
+use raft_play_files::teaching::course::Course;
+use raft_play_files::teaching::search::{SearchTarget, glossary, teaching_articles};
+use raft_play_files::teaching::slides::INCLUDED_MARKDOWN_LECTURES;
 use raft_simulator::check::Property;
 
 use crate::app::tests::render_screen;

@@ -1,10 +1,10 @@
 //! The links of the search must open runs that show their subject.
 
-use raft_play_files::__private::language::WaitCommand;
-use raft_play_files::__private::search::{SearchTarget, glossary, teaching_articles};
-use raft_play_files::__private::slides::{ClusterVisibility, INCLUDED_MARKDOWN_LECTURES, SlideAddress};
+use raft_play_files::language::WaitCommand;
 use raft_play_files::lesson::Watch;
 use raft_play_files::save::shipped_names;
+use raft_play_files::teaching::search::{SearchTarget, glossary, teaching_articles};
+use raft_play_files::teaching::slides::{ClusterVisibility, INCLUDED_MARKDOWN_LECTURES, SlideAddress};
 
 use crate::input::palette;
 use crate::state::opening::Opening;
@@ -92,7 +92,7 @@ fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
 
             let word = entry.names[0].as_str();
             let app = &mut keyboard.app;
-            crate::__private::show_place(app, SlideAddress::unplayed(numbers)).unwrap();
+            crate::app::host_calls::show_place(app, SlideAddress::unplayed(numbers)).unwrap();
             app.catch_up();
             assert_eq!(
                 app.frame_input().slide.unwrap().visibility,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, LogPosition, Message, NodeId, Term};
-use raft_simulator::__private::explain::{ConsistencyCheckResult, ServerDecision};
+use raft_simulator::explain::{ConsistencyCheckResult, ServerDecision};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 

@@ -1,8 +1,8 @@
 //! Plays the guide's "Things to try" key by key, and finds each result on a screen of 80×24.
 
-use raft_play_files::__private::slides::INCLUDED_MARKDOWN_LECTURES;
 use raft_play_files::save::shipped_names;
-use raft_play_files::{homework, lecture};
+use raft_play_files::teaching::slides::INCLUDED_MARKDOWN_LECTURES;
+use raft_play_files::teaching::{homework, lecture};
 
 use crate::app::tests::render_screen;
 use crate::testing::Keyboard;

@@ -1,6 +1,6 @@
 //! A long Story drops routine events, and keeps its actions and outcomes.
 
-use raft_simulator::__private::story::{LINES_MAX, RowContent};
+use raft_simulator::explain::story::{LINES_MAX, RowContent};
 
 use crate::app::tests::{play_script, render_screen, story_row_texts};
 use crate::state::action::Action;

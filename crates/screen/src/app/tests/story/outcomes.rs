@@ -8,10 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{LogPosition, NodeId, ProposalId};
-use raft_simulator::__private::explain::{LifelineRole, LifelineServerState, RequestAnswer, RequestContent};
-use raft_simulator::__private::story::{
+use raft_simulator::explain::story::{
     RequestStatus, RowContent, StoryHistory, TrackedRequest, unstyled_sentence_text,
 };
+use raft_simulator::explain::{LifelineRole, LifelineServerState, RequestAnswer, RequestContent};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
     BarEnd, ClusterView, Command, Condition, NodeView, Rewind as _, RoleView, TimedCommand,

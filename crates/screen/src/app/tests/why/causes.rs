@@ -6,8 +6,8 @@ use std::time::Duration;
 use raft_consensus::Event;
 use raft_consensus::types::{NodeId, Term, VirtualTime};
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::explain::{RequestContent, StoryEvent};
-use raft_simulator::__private::story::{RequestStatus, RowContent, RowEventKind};
+use raft_simulator::explain::story::{RequestStatus, RowContent, RowEventKind};
+use raft_simulator::explain::{RequestContent, StoryEvent};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{ClusterView, Record, Rewind as _, TimedCommand, TraceEvent, World};
 
@@ -123,7 +123,7 @@ fn has_outcome(story: &Story, outcome: &Outcome, since: VirtualTime) -> bool {
         let mut requests = rows.iter().rev().flat_map(|row| row.latest_content().requests());
         requests
             .find(|request| request.content == *content)
-            .map(raft_simulator::__private::story::TrackedRequest::status)
+            .map(raft_simulator::explain::story::TrackedRequest::status)
     };
 
     match outcome {

@@ -1,7 +1,7 @@
 //! `Enter` traces a row of the Story back to a command. Stuck requests and failing elections show
 //! their reason.
 
-use raft_simulator::__private::story::unstyled_sentence_text;
+use raft_simulator::explain::story::unstyled_sentence_text;
 
 use crate::app::tests::story::rows::render_story_rows;
 use crate::app::tests::{

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::explain::StoryEvent;
-use raft_simulator::__private::story::RequestStatus;
+use raft_simulator::explain::StoryEvent;
+use raft_simulator::explain::story::RequestStatus;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
     Command, DiskSettings, HostKind, LinkSettings, Span, TraceEvent, World, WorldImage,

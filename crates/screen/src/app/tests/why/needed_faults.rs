@@ -5,14 +5,14 @@
 
 use std::time::Duration;
 
-use raft_consensus::__private::AnyRule;
+use raft_consensus::AnyRule;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::{all_stories, rule_of};
 use raft_play_files::save::{shipped, shipped_names};
-use raft_play_files::without::Harm;
+use raft_play_files::teaching::without::Harm;
+use raft_play_files::teaching::without::any::{all_stories, rule_of};
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::explain::StoryEvent;
-use raft_simulator::__private::story::RowContent;
+use raft_simulator::explain::StoryEvent;
+use raft_simulator::explain::story::RowContent;
 use raft_simulator::playground::{
     ClusterView, Command, DiskSettings, HostKind, Rewind as _, TimedCommand, World, WorldImage,
 };

@@ -4,12 +4,11 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_simulator::__private::ServerNames;
-use raft_simulator::__private::explain::{
+use raft_simulator::explain::{
     CampaignObstacle, ClusterOutlook, Feasibility, NextCommitStatus, ReplicationStage, UncertaintyFactor,
     VoteProspect, format_server_list,
 };
-use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView};
+use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, ServerNames};
 
 use super::{QuestionAndAnswer, format_duration};
 use crate::describe::prediction::{Count, count_acknowledged_copies};

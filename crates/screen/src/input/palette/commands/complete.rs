@@ -1,9 +1,9 @@
 //! Completions for command arguments, with explanations.
 
-use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::language::LEADER;
-use raft_play_files::__private::slides::{find_included_lecture_title, lecture_names};
-use raft_play_files::__private::{all_stories, rule_of};
+use raft_consensus::AnyRule;
+use raft_play_files::language::LEADER;
+use raft_play_files::teaching::slides::{find_included_lecture_title, lecture_names};
+use raft_play_files::teaching::without::any::{all_stories, rule_of};
 use raft_simulator::playground::Condition;
 
 use super::Completion;

@@ -1,10 +1,10 @@
 //! Argument parsers for the commands that change the view or export it.
 
 use raft_consensus::types::{LogIndex, VirtualTime};
-use raft_play_files::__private::language::require_argument;
-use raft_play_files::__private::slides::SlideAddress;
-use raft_play_files::__private::{DefaultTimeUnit, RunStretch, parse_time_range};
-use raft_play_files::course::parse_place;
+use raft_play_files::language::require_argument;
+use raft_play_files::notation::typed_time::{DefaultTimeUnit, RunStretch, parse_time_range};
+use raft_play_files::teaching::course::parse_place;
+use raft_play_files::teaching::slides::SlideAddress;
 use raft_simulator::playground::MessageId;
 
 use super::form::parse_choice;

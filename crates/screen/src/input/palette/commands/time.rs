@@ -1,8 +1,8 @@
 //! Parsers and completions for times, bookmarks and branches.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::require_argument;
-use raft_play_files::__private::{DefaultTimeUnit, parse_time};
+use raft_play_files::language::require_argument;
+use raft_play_files::notation::typed_time::{DefaultTimeUnit, parse_time};
 
 use super::Completion;
 use crate::cluster::speed::parse_speed;

@@ -1,7 +1,7 @@
 //! Tests for the commands that newcomers guess before they read the help.
 
-use raft_play_files::__private::language::{parse_verb_and_arguments, verbs};
-use raft_simulator::__private::ServerNames;
+use raft_play_files::language::{parse_verb_and_arguments, verbs};
+use raft_simulator::playground::ServerNames;
 
 use super::super::lookup::build_vocabulary;
 use super::*;

@@ -1,8 +1,8 @@
 //! Each prefix that has meant a command in a release keeps its meaning.
 
-use raft_play_files::__private::language::{CommandVocabulary, verbs};
-use raft_play_syntax::__private::normalize_name;
-use raft_simulator::__private::MachineVtable;
+use raft_play_files::language::{CommandVocabulary, verbs};
+use raft_play_syntax::spelling::normalize_name;
+use raft_simulator::playground::MachineVtable;
 
 use super::super::lookup::{build_vocabulary, find_command_by_name};
 use super::with_scope;

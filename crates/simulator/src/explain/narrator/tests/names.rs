@@ -10,7 +10,7 @@ use super::*;
 use crate::check::Property;
 use crate::explain::story::history::StoryHistory;
 use crate::explain::story::sentence::{line_sentence_variants, unstyled_sentence_text};
-use crate::playground::names::released_texts::{detail_with_names, error_with_names};
+use crate::playground::names::texts::{detail_with_names, error_with_names};
 use crate::playground::spacetime::{add_to_diagram, new_diagram};
 use crate::playground::world::request_ids;
 use crate::playground::{CommandError, DiskFault, HostKind, Settings, Switch, World, WorldOptions};

@@ -4,8 +4,7 @@ use std::io;
 
 use bytes::Bytes;
 use raft_consensus::types::{ClusterTime, LogIndex, Payload};
-use raft_server::__private::{advance_time, apply_command};
-use raft_server::machine::{Inspect, StateMachine};
+use raft_server::machine::{Inspect, StateMachine, advance_time, apply_command};
 
 /// A command that a server executes, or an advance of the cluster's time.
 #[derive(Clone, Debug)]

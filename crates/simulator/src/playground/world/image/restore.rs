@@ -4,10 +4,9 @@ use std::collections::VecDeque;
 use std::path::PathBuf;
 
 use raft_consensus::types::{LocalTime, NodeId, VirtualTime};
-use raft_server::__private::restore_node;
 use raft_server::machine::Inspect;
 use raft_server::node;
-use raft_server::node::NodeSettings;
+use raft_server::node::{NodeSettings, restore_node};
 use raft_server::storage::Syncing;
 use raft_server::storage::simulated::SimulatedDisk;
 

@@ -1,6 +1,6 @@
 //! Client commands.
 
-use raft_play_files::__private::language::reject_arguments;
+use raft_play_files::language::reject_arguments;
 
 use super::super::complete::suggest_workloads;
 use super::super::{PaletteCommand, action_command, cluster_command};

@@ -1,6 +1,6 @@
 //! Cluster commands: timers, limits, membership, options and rules.
 
-use raft_play_files::__private::language::{parse_rule_or_part, require_argument};
+use raft_play_files::language::{parse_rule_or_part, require_argument};
 
 use super::super::complete::{
     STORY_SUFFIX, suggest_broken_rules, suggest_compaction_settings, suggest_known_routes,

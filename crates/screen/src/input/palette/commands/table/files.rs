@@ -1,9 +1,9 @@
 //! Commands for files, homework and quitting.
 
-use raft_play_files::__private::language::{
+use raft_play_files::language::{
     optional_argument, parse_count, parse_seed, parse_switch, reject_arguments, require_argument,
 };
-use raft_play_files::course::{Course, parse_place};
+use raft_play_files::teaching::course::{Course, parse_place};
 use raft_simulator::playground::Switch;
 
 use super::super::{NOTE, PaletteCommand, action_command, intent_command, screen};

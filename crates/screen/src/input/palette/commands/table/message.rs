@@ -1,6 +1,6 @@
 //! Commands for messages in flight, and for manual mode.
 
-use raft_play_files::__private::language::reject_arguments;
+use raft_play_files::language::reject_arguments;
 
 use super::super::complete::{suggest_on_and_off, suggest_servers, suggest_servers_with_pending_writes};
 use super::super::message::{

@@ -1,6 +1,6 @@
 //! Network commands: links and partitions.
 
-use raft_play_files::__private::language::reject_arguments;
+use raft_play_files::language::reject_arguments;
 
 use super::super::complete::{suggest_network_shapes, suggest_servers};
 use super::super::{Completion, PaletteCommand, action_command, cluster_command};

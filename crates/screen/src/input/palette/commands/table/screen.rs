@@ -1,6 +1,6 @@
 //! View commands.
 
-use raft_play_files::__private::language::reject_arguments;
+use raft_play_files::language::reject_arguments;
 
 use super::super::complete::{
     suggest_inspector_tabs, suggest_lectures, suggest_motion_settings, suggest_panes_to_zoom, suggest_themes,

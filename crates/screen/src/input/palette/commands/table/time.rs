@@ -1,6 +1,6 @@
 //! Commands for moving through time, and for the speed.
 
-use raft_play_files::__private::language::{WaitCommand, reject_arguments, require_argument};
+use raft_play_files::language::{WaitCommand, reject_arguments, require_argument};
 
 use super::super::complete::suggest_speeds;
 use super::super::time::{

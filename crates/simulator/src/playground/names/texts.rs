@@ -1,4 +1,4 @@
-//! Puts custom server names into texts whose released forms must keep `S1`.
+//! Puts custom server names into texts that are written with the usual ones, such as `S1`.
 
 use std::collections::BTreeSet;
 
