@@ -86,7 +86,7 @@ impl BrowserStore {
                 None => describe_undated_save(&name),
             };
             let text = browser::read_item(&storage_key_for_save(&name)).unwrap_or_default();
-            let description = description_of(&text, &name, self.__private_played());
+            let description = description_of(&text, &name, self.machine_vtable());
             let title = description.unwrap_or_else(|error| error.to_string());
             rows.push(OpenRow {
                 name,
@@ -179,7 +179,7 @@ impl Store for BrowserStore {
     }
 
     /// Returns the text of the uploaded file with this name, if it is a Markdown lecture.
-    fn __private_lesson(&self, name: &str) -> Option<Result<String, String>> {
+    fn read_markdown_lecture(&self, name: &str) -> Option<Result<String, String>> {
         self.read_upload(name)
             .filter(|text| is_lesson(name, text))
             .map(Ok)
@@ -187,14 +187,14 @@ impl Store for BrowserStore {
 
     /// Returns the bytes of an uploaded picture. The folders in `path` are ignored, because a
     /// browser reveals only the name of an upload.
-    fn __private_picture(&self, path: &Path) -> Result<Vec<u8>, PictureError> {
+    fn read_picture(&self, path: &Path) -> Result<Vec<u8>, PictureError> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let data_url = self.read_upload(&name).ok_or(PictureError::NotDropped)?;
         data_in(&data_url)
     }
 
     /// Returns the name and a hash of the content, if `name` opens a save that the user has named.
-    fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
+    fn stamp_save(&self, name: &str) -> Option<(String, u128)> {
         // An upload hides the save with the same name.
         if is_automatic_save(name) || self.read_upload(name).is_some() {
             return None;
@@ -494,10 +494,10 @@ mod tests {
         );
         assert_eq!((&*rows[3].title, &*rows[3].origin), ("3 servers", "this browser"));
 
-        let stamp = store.__private_stamp("ancient");
+        let stamp = store.stamp_save("ancient");
         browser::write_item(&storage_key_for_save("ancient"), "(nodes: 4)");
-        assert_ne!(store.__private_stamp("ancient"), stamp);
-        assert_eq!(store.__private_stamp(LAST), None);
+        assert_ne!(store.stamp_save("ancient"), stamp);
+        assert_eq!(store.stamp_save(LAST), None);
     }
 
     #[test]

@@ -135,32 +135,32 @@ impl Log {
         for run in self.runs.iter().take_while(|run| run.last_index() <= index) {
             self.evicted.record_evicted_run(run);
         }
-        self.runs.drop_through(self.__private_last_evicted());
+        self.runs.drop_through(self.last_evicted());
     }
 
-    /// Returns the last entry that is only in the store, or the base. This is not public API.
+    /// Returns the last entry that is only in the store, or the base.
     #[doc(hidden)]
-    pub fn __private_last_evicted(&self) -> LogIndex {
+    pub fn last_evicted(&self) -> LogIndex {
         self.evicted.last_index().unwrap_or(self.base.index)
     }
 
-    /// Returns the weight of the entries that are not evicted, in bytes. This is not public API.
+    /// Returns the weight of the entries that are not evicted, in bytes.
     #[doc(hidden)]
-    pub fn __private_weight_in_memory(&self) -> u64 {
+    pub fn weight_in_memory(&self) -> u64 {
         self.runs.weight() + self.tail_weight
     }
 
     /// True if the log has this entry, and it need not be read from the store.
     #[inline]
     pub(crate) fn has_in_memory(&self, index: LogIndex) -> bool {
-        let is_evicted = index <= self.__private_last_evicted() && self.evicted.loaded_run(index).is_none();
+        let is_evicted = index <= self.last_evicted() && self.evicted.loaded_run(index).is_none();
         index <= self.last.index && !is_evicted
     }
 
     /// Makes evicted entries available again. Returns false if they do not match this log.
     pub(crate) fn load_evicted_entries(&mut self, entries: &Entries) -> bool {
         // Later entries may have been replaced since they were read.
-        let entries = entries.ending_before(self.__private_last_evicted().next());
+        let entries = entries.ending_before(self.last_evicted().next());
         let matches_log = entries.first_index() > self.base.index
             && !entries.is_empty()
             && entries.last_position() == self.position_at(entries.last_index());
@@ -251,7 +251,7 @@ impl Log {
 
     /// Returns the total weight of the entries in bytes.
     pub fn weight(&self) -> u64 {
-        self.evicted.weight() + self.__private_weight_in_memory()
+        self.evicted.weight() + self.weight_in_memory()
     }
 
     /// Returns the weight of the entries after `after`, up to and including `through`. The cost
@@ -387,7 +387,7 @@ impl Log {
     /// Returns the last index before the tail.
     fn last_sealed_index(&self) -> LogIndex {
         let last = self.runs.last_index();
-        last.unwrap_or_else(|| self.__private_last_evicted())
+        last.unwrap_or_else(|| self.last_evicted())
     }
 }
 

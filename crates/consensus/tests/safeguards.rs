@@ -120,13 +120,13 @@ fn leader_pauses_snapshot_that_follower_loses_twice() {
 #[test]
 fn follower_with_full_log_acknowledges_no_further_command() {
     let mut follower = of(2, 3).in_term(1).with_log(&[1]).start().with_safeguards();
-    follower.raft.__private_throttle(LogRoom::Reserve);
+    follower.raft.set_log_room(LogRoom::Reserve);
     assert_eq!(
         messages(&follower.receive(1, 1, append((1, 1), &[1], 0))),
         [matched(1)]
     );
 
-    follower.raft.__private_throttle(LogRoom::Enough);
+    follower.raft.set_log_room(LogRoom::Enough);
     assert_eq!(
         messages(&follower.receive(1, 1, append((2, 1), &[], 0))),
         [matched(2)]

@@ -118,9 +118,9 @@ pub trait StateMachine: Send + 'static {
     fn release_snapshot(&mut self) {}
 
     /// True if leaders must write the time even without sessions. This and the next two methods connect a
-    /// [`Typed`] to the cluster's time. They are not public API.
+    /// [`Typed`] to the cluster's time.
     #[doc(hidden)]
-    fn __private_uses_time() -> bool
+    fn uses_cluster_time() -> bool
     where
         Self: Sized,
     {
@@ -128,16 +128,16 @@ pub trait StateMachine: Send + 'static {
     }
 
     #[doc(hidden)]
-    fn __private_apply(&mut self, index: LogIndex, _time: ClusterTime, command: &[u8]) -> io::Result<Bytes> {
+    fn apply_at_time(&mut self, index: LogIndex, _time: ClusterTime, command: &[u8]) -> io::Result<Bytes> {
         self.try_apply(index, command)
     }
 
     #[doc(hidden)]
-    fn __private_advance_time(&mut self, _index: LogIndex, _time: ClusterTime) {}
+    fn advance_cluster_time(&mut self, _index: LogIndex, _time: ClusterTime) {}
 
-    /// Tells a [`Typed`] that a real server runs it. This is not public API.
+    /// Tells a [`Typed`] that a real server runs it.
     #[doc(hidden)]
-    fn __private_host(&mut self) {}
+    fn mark_as_hosted(&mut self) {}
 }
 
 /// A state machine that the playground can display.

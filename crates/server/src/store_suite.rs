@@ -75,7 +75,7 @@ pub fn check_store<S: GroupSync, E: Display>(
 /// Completes the content of a store with the entries that the store has left on the disk.
 fn load_evicted_entries(mut content: Persistent, store: &impl GroupSync) -> Result<Persistent, String> {
     let base = content.log.base();
-    let evicted = content.log.__private_last_evicted();
+    let evicted = content.log.last_evicted();
     if evicted == base.index {
         return Ok(content);
     }

@@ -11,9 +11,9 @@ use crate::state::Role;
 use crate::types::{Entries, LogIndex};
 
 impl Raft {
-    /// Evicts entries up to `through`, which must be applied and durable. This is not public API.
+    /// Evicts entries up to `through`, which must be applied and durable.
     #[doc(hidden)]
-    pub fn __private_evict(&mut self, through: LogIndex) {
+    pub fn evict_entries(&mut self, through: LogIndex) {
         let volatile = &self.state.volatile;
         assert!(through <= volatile.applied, "evicted entries must be applied");
         assert!(
@@ -24,11 +24,11 @@ impl Raft {
     }
 
     /// Returns the indices of the evicted entries that the host must read back, for the state machine or
-    /// for a follower. Also evicts the loaded entries that are no longer needed. This is not public API.
+    /// for a follower. Also evicts the loaded entries that are no longer needed.
     #[doc(hidden)]
-    pub fn __private_missing_entries(&mut self) -> Vec<LogIndex> {
+    pub fn find_missing_entries(&mut self) -> Vec<LogIndex> {
         let log = &self.state.persistent.log;
-        let evicted = log.first_index()..=log.__private_last_evicted();
+        let evicted = log.first_index()..=log.last_evicted();
         if evicted.is_empty() {
             return Vec::new();
         }
@@ -53,9 +53,8 @@ impl Raft {
     }
 
     /// Accepts evicted entries that the host has read back. Returns false if they do not match the log.
-    /// This is not public API.
     #[doc(hidden)]
-    pub fn __private_load(&mut self, entries: &Entries) -> bool {
+    pub fn load_entries(&mut self, entries: &Entries) -> bool {
         self.state.persistent.log.load_evicted_entries(entries)
     }
 }

@@ -111,7 +111,7 @@ impl Raft {
     }
 
     /// Returns how much of the current snapshot the furthest follower has, of those that answer and make
-    /// progress. Returns `None` if there is no such follower. This is not public API.
+    /// progress. Returns `None` if there is no such follower.
     #[doc(hidden)]
     pub fn most_snapshot_bytes_received(&self, now: LocalTime) -> Option<u64> {
         let Role::Leader(leader) = &self.state.role else {

@@ -60,9 +60,9 @@ impl FullLogThrottle {
 }
 
 impl Raft {
-    /// Sets how much room the log has, and so which further entries this server acknowledges. This is not public API.
+    /// Sets how much room the log has, and so which further entries this server acknowledges.
     #[doc(hidden)]
-    pub fn __private_throttle(&mut self, room: LogRoom) {
+    pub fn set_log_room(&mut self, room: LogRoom) {
         let last = self.state.persistent.log.last_index();
         if let Some(safeguards) = &mut self.safeguards {
             let throttle = &mut safeguards.throttle;

@@ -611,7 +611,7 @@ fn snapshot_waits_longer_for_restore_than_for_stuck_transfer() {
 #[test]
 fn snapshot_waits_for_any_restore_if_host_keeps_entries_for_followers() {
     let mut leader = leader_with_postponed_snapshot().with_safeguards();
-    leader.raft.__private_keep_for_followers(1_000);
+    leader.raft.keep_entries_for_followers(1_000);
     assert!(!is_snapshot_due_after(&mut leader, 0, 24));
 
     assert!(!is_snapshot_due_after(&mut leader, 3_600_000, 24));

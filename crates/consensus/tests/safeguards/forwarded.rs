@@ -35,14 +35,14 @@ fn leader_without_room_refuses_only_new_forwarded_requests() {
     assert_eq!(answer_to_command(&mut leader, 7), appended(2));
 
     let refusal = ProposalRefusal::TooMuchUncommitted { weight: 2, limit: 1 };
-    leader.raft.__private_refuse_forwarded(Some(refusal));
+    leader.raft.refuse_forwarded_requests(Some(refusal));
     assert_eq!(answer_to_command(&mut leader, 7), appended(2));
     assert_eq!(
         answer_to_command(&mut leader, 8),
         Some(ProposalOutcome::Refused(refusal))
     );
 
-    leader.raft.__private_refuse_forwarded(None);
+    leader.raft.refuse_forwarded_requests(None);
     assert_eq!(answer_to_command(&mut leader, 9), appended(3));
 }
 

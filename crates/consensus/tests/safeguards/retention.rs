@@ -31,7 +31,7 @@ fn leader_with(compaction: Compaction) -> Server {
 /// Returns a leader that keeps up to `weight` bytes for followers. Entries 5 to 9 are in flight to S3.
 fn leader_with_lagging_follower(weight: u64) -> Server {
     let mut leader = leader_with(Compaction::default());
-    leader.raft.__private_keep_for_followers(weight);
+    leader.raft.keep_entries_for_followers(weight);
     leader.receive(3, 1, in_round(1, matched(4)));
     leader
 }
@@ -92,7 +92,7 @@ fn keeps_unacknowledged_entries_for_follower_up_to_weight_limit() {
 fn keeps_entries_for_slowest_follower_and_at_least_those_of_policy() {
     for (retain, kept) in [(0, 5), (7, 7)] {
         let mut leader = leader_with(Compaction::of(None, None, retain));
-        leader.raft.__private_keep_for_followers(1_000);
+        leader.raft.keep_entries_for_followers(1_000);
         leader.receive(2, 1, in_round(1, matched(9)));
         leader.receive(3, 1, in_round(1, matched(4)));
 
@@ -118,7 +118,7 @@ fn keeps_entries_for_follower_whose_match_index_is_unknown() {
         .start()
         .with_safeguards()
         .elected_by(&[2]);
-    leader.raft.__private_keep_for_followers(1_000);
+    leader.raft.keep_entries_for_followers(1_000);
     acknowledge(&mut leader, &[2], 4);
 
     leader.receive(3, 2, in_round(1, diverged(3, (2, 1))));
@@ -138,7 +138,7 @@ fn keeps_no_entries_for_follower_that_is_silent_for_an_election_timeout() {
 #[test]
 fn keeps_no_entries_for_follower_that_never_answered() {
     let mut leader = leader_with(Compaction::default());
-    leader.raft.__private_keep_for_followers(1_000);
+    leader.raft.keep_entries_for_followers(1_000);
 
     assert_eq!(kept_after_snapshot(&mut leader), 0);
 }
@@ -161,8 +161,8 @@ fn short_disk_keeps_only_entries_that_follower_needs() {
         let mut leader = leader_with(Compaction::of(None, None, 5));
         leader.receive(3, 1, in_round(1, matched(stored)));
 
-        leader.raft.__private_keep_for_followers(1_000);
-        leader.raft.__private_note_short_disk(true);
+        leader.raft.keep_entries_for_followers(1_000);
+        leader.raft.set_disk_short(true);
         assert_eq!(kept_after_snapshot(&mut leader), kept);
     }
 }

@@ -15,13 +15,11 @@ fn wait_between_heartbeats(leader: &mut Server, millis: u64) {
 }
 
 fn lacks_majority(leader: &Server) -> bool {
-    leader.raft.__private_lacks_storing_majority(leader.now())
+    leader.raft.lacks_storing_majority(leader.now())
 }
 
 fn is_disk_stalled(leader: &Server) -> bool {
-    leader
-        .raft
-        .__private_is_disk_stalled(leader.now(), Duration::from_secs(1))
+    leader.raft.is_disk_stalled(leader.now(), Duration::from_secs(1))
 }
 
 #[test]

@@ -111,7 +111,7 @@ fn refuses_removal_if_needed_voter_stores_nothing_for_an_election_timeout() {
 #[test]
 fn leader_with_full_log_counts_as_failed() {
     let mut leader = settled_leader(of(1, 3));
-    leader.raft.__private_throttle(LogRoom::Reserve);
+    leader.raft.set_log_room(LogRoom::Reserve);
 
     assert_eq!(remove(&mut leader, 2), Err(lags_behind(1, 0)));
     assert_eq!(remove(&mut leader, 1), Ok(()), "S2 and S3 have room");

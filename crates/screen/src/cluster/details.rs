@@ -69,7 +69,7 @@ pub trait ClusterDetails {
 
 /// Returns the cluster as [`ClusterDetails`], or `None` if another program implements the cluster.
 pub(crate) fn as_cluster_details<W: Playable>(world: &mut W) -> Option<&mut dyn ClusterDetails> {
-    world.__private_details()
+    world.details()
 }
 
 /// Returns the view of any cluster, for a caller that does not read the contents of the state machines.

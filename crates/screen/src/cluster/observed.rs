@@ -293,7 +293,7 @@ impl Playable for ObservedWorld {
             .collect()
     }
 
-    fn __private_details(&mut self) -> Option<&mut dyn ClusterDetails> {
+    fn details(&mut self) -> Option<&mut dyn ClusterDetails> {
         Some(self)
     }
 

@@ -499,11 +499,11 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
             .collect()
     }
 
-    fn __private_details(&mut self) -> Option<&mut dyn ClusterDetails> {
+    fn details(&mut self) -> Option<&mut dyn ClusterDetails> {
         Some(self)
     }
 
-    fn __private_spare(&self) -> Option<Self> {
+    fn create_spare(&self) -> Option<Self> {
         // The processes of a student can serve only one cluster.
         if self.world.has_programs() {
             return None;

@@ -171,7 +171,7 @@ impl Store for Shelf {
         Lecture::in_file(&expand_typed_path(name))
     }
 
-    fn __private_lesson(&self, name: &str) -> Option<Result<String, String>> {
+    fn read_markdown_lecture(&self, name: &str) -> Option<Result<String, String>> {
         let name = expand_typed_path(name);
         let path = Path::new(&name);
 
@@ -192,7 +192,7 @@ impl Store for Shelf {
         }
     }
 
-    fn __private_picture(&self, path: &Path) -> Result<Vec<u8>, PictureError> {
+    fn read_picture(&self, path: &Path) -> Result<Vec<u8>, PictureError> {
         let metadata = path.metadata().map_err(|_| PictureError::Missing)?;
 
         // Reading a pipe or a device could take forever.
@@ -206,7 +206,7 @@ impl Store for Shelf {
         std::fs::read(path).map_err(|_| PictureError::Missing)
     }
 
-    fn __private_leaves(&self, folder: &Path, path: &Path) -> bool {
+    fn leaves_folder(&self, folder: &Path, path: &Path) -> bool {
         // Compare the real locations, with symbolic links resolved.
         if let Ok(real_folder) = folder.join(".").canonicalize()
             && let Ok(real_path) = path.canonicalize()
@@ -221,15 +221,15 @@ impl Store for Shelf {
         parse_path_within_folder(&relative_path.to_string_lossy()).is_none()
     }
 
-    fn __private_shelf(&self) -> Option<&Shelf> {
+    fn shelf(&self) -> Option<&Shelf> {
         Some(self)
     }
 
-    fn __private_played(&self) -> &'static MachineVtable {
+    fn machine_vtable(&self) -> &'static MachineVtable {
         machine_of_shelf(self)
     }
 
-    fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
+    fn stamp_save(&self, name: &str) -> Option<(String, u128)> {
         let path = self
             .file_of(&expand_typed_path(name))
             .or_else(|| find_file_replaced_by_saving(self, name))?;

@@ -107,40 +107,40 @@ pub trait Store {
         None
     }
 
-    /// Returns the Markdown lecture in this file, or `None` if it is something else. Not public API.
+    /// Returns the Markdown lecture in this file, or `None` if it is something else.
     #[doc(hidden)]
-    fn __private_lesson(&self, _name: &str) -> Option<Result<String, String>> {
+    fn read_markdown_lecture(&self, _name: &str) -> Option<Result<String, String>> {
         None
     }
 
-    /// Reads a picture of a lecture. Not public API.
+    /// Reads a picture of a lecture.
     #[doc(hidden)]
-    fn __private_picture(&self, _path: &Path) -> Result<Vec<u8>, PictureError> {
+    fn read_picture(&self, _path: &Path) -> Result<Vec<u8>, PictureError> {
         Err(PictureError::Missing)
     }
 
-    /// True if `path` leads out of `folder`, directly or through a symbolic link. Not public API.
+    /// True if `path` leads out of `folder`, directly or through a symbolic link.
     #[doc(hidden)]
-    fn __private_leaves(&self, _folder: &Path, _path: &Path) -> bool {
+    fn leaves_folder(&self, _folder: &Path, _path: &Path) -> bool {
         false
     }
 
-    /// Returns the folders of the saves, if they are on a disk. Not public API.
+    /// Returns the folders of the saves, if they are on a disk.
     #[doc(hidden)]
-    fn __private_shelf(&self) -> Option<&Shelf> {
+    fn shelf(&self) -> Option<&Shelf> {
         None
     }
 
-    /// Returns the state machine that the saves belong to. Not public API.
+    /// Returns the state machine that the saves belong to.
     #[doc(hidden)]
-    fn __private_played(&self) -> &'static MachineVtable {
+    fn machine_vtable(&self) -> &'static MachineVtable {
         MachineVtable::key_value()
     }
 
     /// If `name` opens a save of the user, returns the name under which saving replaces it, and a hash
-    /// that changes whenever the save does. Not public API.
+    /// that changes whenever the save does.
     #[doc(hidden)]
-    fn __private_stamp(&self, _name: &str) -> Option<(String, u128)> {
+    fn stamp_save(&self, _name: &str) -> Option<(String, u128)> {
         None
     }
 
@@ -204,7 +204,7 @@ pub(super) fn write_new_export(
 
 /// Checks that an output may replace the file at `path`. A store without a shelf has no files on a disk.
 pub(super) fn check_replaceable(store: &impl Store, path: &Path, kind: OutputKind) -> Result<(), FileError> {
-    if store.__private_shelf().is_some() {
+    if store.shelf().is_some() {
         kind.check_replaceable(path)?;
     }
     Ok(())

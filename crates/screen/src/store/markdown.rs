@@ -141,7 +141,7 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
 
 /// Returns the Markdown lecture with this name, or `None` if the name means something else.
 pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>> {
-    if let Some(file_text) = store.__private_lesson(name) {
+    if let Some(file_text) = store.read_markdown_lecture(name) {
         return Some(file_text);
     }
 
@@ -159,10 +159,10 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
     let folder = find_lecture_folder(store, name);
     let read_picture = |relative_path: &Path| {
         let path = folder.join(relative_path);
-        if store.__private_leaves(&folder, &path) {
+        if store.leaves_folder(&folder, &path) {
             return Err(PictureError::Outside);
         }
-        store.__private_picture(&path)
+        store.read_picture(&path)
     };
 
     let environment = LectureCompileEnvironment {
@@ -202,7 +202,7 @@ fn resolve_save_path(store: &impl Store, folder: &Path, save_name: &str) -> Stri
 
 /// Returns a warning if the save is not in `folder`, and is only found among the recent files.
 fn check_save_location(store: &impl Store, folder: &Path, save_name: &str) -> Option<String> {
-    let shelf = store.__private_shelf()?;
+    let shelf = store.shelf()?;
     find_distant_save_warning(shelf, &resolve_save_path(store, folder, save_name))
 }
 

@@ -66,7 +66,7 @@ fn recording_to_script(recording: Recording<'_>) -> Script {
 
 impl<S: Store> Desk<S> {
     fn machine_vtable(&self) -> &'static MachineVtable {
-        self.store.__private_played()
+        self.store.machine_vtable()
     }
 
     /// Creates the cluster at `start`, without making it the current one. A new cluster runs the user's

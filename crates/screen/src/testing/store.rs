@@ -70,14 +70,14 @@ impl Store for MemoryStore {
             .map(|_| self.load_run(name, &Watcher::default()))
     }
 
-    fn __private_lesson(&self, name: &str) -> Option<Result<String, String>> {
+    fn read_markdown_lecture(&self, name: &str) -> Option<Result<String, String>> {
         if !has_markdown_extension(name) {
             return None;
         }
         self.read_file(name).map(Ok)
     }
 
-    fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
+    fn stamp_save(&self, name: &str) -> Option<(String, u128)> {
         let is_automatic = name == "last" || name.starts_with("previous");
         if is_automatic {
             return None;

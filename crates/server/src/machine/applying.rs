@@ -20,19 +20,19 @@ pub fn apply_command<M: StateMachine>(
     #[cfg(feature = "simulation")]
     if is_monitored() {
         return run_monitored(index, Some(command), || {
-            machine.__private_apply(index, time, command)
+            machine.apply_at_time(index, time, command)
         });
     }
-    machine.__private_apply(index, time, command)
+    machine.apply_at_time(index, time, command)
 }
 
 /// Applies an entry that advances the cluster time, if the state machine uses the time.
 pub fn advance_time<M: StateMachine>(machine: &mut M, index: LogIndex, time: ClusterTime) {
-    if M::__private_uses_time() {
+    if M::uses_cluster_time() {
         #[cfg(feature = "simulation")]
         if is_monitored() {
-            return run_monitored(index, None, || machine.__private_advance_time(index, time));
+            return run_monitored(index, None, || machine.advance_cluster_time(index, time));
         }
-        machine.__private_advance_time(index, time);
+        machine.advance_cluster_time(index, time);
     }
 }

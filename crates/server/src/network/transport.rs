@@ -54,9 +54,9 @@ pub trait Transport: Send + 'static {
         Ok(())
     }
 
-    /// Returns when this server's certificate expires, as the time since 1970. This is not public API.
+    /// Returns when this server's certificate expires, as the time since 1970.
     #[doc(hidden)]
-    fn __private_certificate_expiry(&self) -> Option<std::time::Duration> {
+    fn certificate_expiry(&self) -> Option<std::time::Duration> {
         None
     }
 }

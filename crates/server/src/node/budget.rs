@@ -127,7 +127,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.budget = budget;
         self.cache = cache;
         self.raft
-            .__private_keep_for_followers(self.max_bytes_kept_for_followers());
+            .keep_entries_for_followers(self.max_bytes_kept_for_followers());
     }
 
     /// Returns a share of the current limit, in bytes.

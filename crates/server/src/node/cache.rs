@@ -54,7 +54,7 @@ pub(crate) struct MissingEntryError {
 
 /// Returns what the entries in memory count towards the limit.
 pub(crate) fn bytes_in_memory(log: &Log) -> u64 {
-    log.__private_weight_in_memory() + OVERHEAD * log.last_index().since(log.__private_last_evicted())
+    log.weight_in_memory() + OVERHEAD * log.last_index().since(log.last_evicted())
 }
 
 /// Returns the index up to which entries must be evicted, so that at most `max_bytes` stay in memory.
@@ -64,7 +64,7 @@ pub(crate) fn last_to_evict(log: &Log, max_bytes: u64, last_evictable: LogIndex)
     let mut through = None;
     // Evict whole runs of entries, oldest first.
     while excess_bytes > 0 {
-        let next_index = through.unwrap_or(log.__private_last_evicted()).next();
+        let next_index = through.unwrap_or(log.last_evicted()).next();
         let run = log.run_from(next_index);
         if run.is_empty() || run.last_index() > last_evictable {
             break;
@@ -87,7 +87,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let last_evictable = state.volatile.applied.min(state.volatile.durability.through);
         let cache_bytes = self.share_bytes(MemoryBudgetShare::PART_OF_LOG);
         if let Some(through) = last_to_evict(&state.persistent.log, cache_bytes, last_evictable) {
-            self.raft.__private_evict(through);
+            self.raft.evict_entries(through);
         }
     }
 
@@ -112,7 +112,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return Vec::new();
         };
 
-        let mut missing = self.raft.__private_missing_entries();
+        let mut missing = self.raft.find_missing_entries();
         // Record the new reads, and leave out the reads that are already running.
         missing.retain(|index| match cache.pending_reads.entry(*index) {
             Entry::Vacant(slot) => {
@@ -146,7 +146,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         let entries = read_result.map_err(|source| MissingEntryError { index, source })?;
         if entries.first_index() == index {
-            let is_loaded = self.raft.__private_load(&entries);
+            let is_loaded = self.raft.load_entries(&entries);
             if is_loaded {
                 return Ok(());
             }

@@ -46,9 +46,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             }
             NodeInput::Receive { message, .. } => {
                 // The algorithm responds to the other server, so it must refuse this one message.
-                self.raft.__private_refuse_forwarded(Some(reason));
+                self.raft.refuse_forwarded_requests(Some(reason));
                 self.raft.absorb(now, Input::Receive(message), observer);
-                self.raft.__private_refuse_forwarded(None);
+                self.raft.refuse_forwarded_requests(None);
             }
             _ => unreachable!("other inputs are no requests"),
         }

@@ -34,13 +34,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             < snapshot_bytes
                 .max(compaction_weight)
                 .saturating_add(in_flight_bytes);
-        self.raft.__private_note_short_disk(is_short);
+        self.raft.set_disk_short(is_short);
 
         let mut kept_bytes = self.max_bytes_kept_for_followers().min(capacity);
         if is_short {
             kept_bytes = kept_bytes.max(in_flight_bytes);
         }
-        self.raft.__private_keep_for_followers(kept_bytes);
+        self.raft.keep_entries_for_followers(kept_bytes);
     }
 
     /// Drops the entries behind the snapshot that no follower needs any more, if that can free a file.

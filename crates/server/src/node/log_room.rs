@@ -63,7 +63,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         } else {
             LogRoom::Enough
         };
-        self.raft.__private_throttle(room);
+        self.raft.set_log_room(room);
     }
 
     /// True if not even a command of one byte fits on the disk.

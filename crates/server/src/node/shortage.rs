@@ -30,7 +30,7 @@ pub enum Shortage {
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// True if this leader's disk has stored nothing for `duration`, while that of a follower works.
     pub(crate) fn is_disk_stalled(&self, now: LocalTime, duration: Duration) -> bool {
-        self.raft.__private_is_disk_stalled(now, duration)
+        self.raft.is_disk_stalled(now, duration)
     }
 
     /// Returns why the server can't take writes, or `None` if it can.
@@ -38,7 +38,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         // A full disk or a stalled majority also fills the memory, so name these causes first.
         if self.is_volume_short() || self.is_log_stuck() || self.has_dropped_next_entries() {
             Some(Shortage::Disk)
-        } else if self.raft.__private_lacks_storing_majority(now) {
+        } else if self.raft.lacks_storing_majority(now) {
             Some(Shortage::Majority)
         } else if self.room_in_memory() == 0 {
             Some(Shortage::Memory)

@@ -36,7 +36,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             log,
             snapshot,
         } = persistent;
-        let has_evicted_entries = log.__private_last_evicted() > log.base().index;
+        let has_evicted_entries = log.last_evicted() > log.base().index;
         if has_evicted_entries && store.log_reader().is_none() {
             return Err(StartError::Image(
                 "the log has evicted entries, but its store has no `log_reader`",
@@ -96,13 +96,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Tells the state machine that a real server runs it. Must be called before the first step.
     pub(crate) fn mark_machine_as_hosted(&mut self) {
-        self.machine.expect_here_mut().machine_mut().__private_host();
+        self.machine.expect_here_mut().machine_mut().mark_as_hosted();
     }
 
-    /// Returns the entry at which the state machine has panicked, if it has. This is not public API.
+    /// Returns the entry at which the state machine has panicked, if it has.
     #[cfg(feature = "simulation")]
     #[doc(hidden)]
-    pub fn __private_panicked_at(&mut self) -> Option<LogIndex> {
+    pub fn panicked_at(&mut self) -> Option<LogIndex> {
         self.machine.if_here_mut()?.panicked_at()
     }
 

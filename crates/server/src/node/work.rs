@@ -65,7 +65,7 @@ impl<M: StateMachine> StateMachineLocation<M> {
     pub(super) fn cluster_time_if_needed(&self) -> Option<ClusterTime> {
         match self {
             Self::Here(machine) => {
-                let is_needed = M::__private_uses_time() || !machine.table().is_empty();
+                let is_needed = M::uses_cluster_time() || !machine.table().is_empty();
                 is_needed.then(|| machine.table().time())
             }
             Self::OtherThread(time) => *time,

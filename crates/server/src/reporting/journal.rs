@@ -312,7 +312,7 @@ impl NodeState {
 
         // Take only the last entries, and only those that are in memory.
         let base_index = log.last_index().number().saturating_sub(MAX_LOG_LEN);
-        let base_index = LogIndex::new(base_index).max(log.__private_last_evicted());
+        let base_index = LogIndex::new(base_index).max(log.last_evicted());
         let base = log.position_at(base_index).unwrap_or(log.base());
         let indices = (base.index.number() + 1..=log.last_index().number()).map(LogIndex::new);
         Self {

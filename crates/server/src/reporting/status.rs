@@ -151,7 +151,7 @@ impl Status {
             commit: state.volatile.commit,
             applied: state.volatile.applied,
             snapshot: snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index),
-            log_weight: log.__private_weight_in_memory(),
+            log_weight: log.weight_in_memory(),
             open,
             peers,
             link_errors: links.error_count,

@@ -183,7 +183,7 @@ fn refuses_values_that_move_within_a_hash_table() {
 #[test]
 fn snapshot_of_a_changed_state_fails_at_every_read() {
     let mut machine = Typed::<Cell<Misread<u8>>>::default();
-    machine.__private_host();
+    machine.mark_as_hosted();
     COPY.set("1");
     machine.try_apply(LogIndex::new(1), b"1").unwrap();
 

@@ -9,11 +9,11 @@ use crate::types::{NodeId, ProposalRefusal};
 const LINK_BYTES_PER_SECOND: u64 = 1 << 20;
 
 impl Raft {
-    /// Refuses new forwarded requests, until it is called with `None`. This is not public API.
+    /// Refuses new forwarded requests, until it is called with `None`.
     ///
     /// The host can't answer them itself, because it does not know if a copy was accepted before.
     #[doc(hidden)]
-    pub fn __private_refuse_forwarded(&mut self, refusal: Option<ProposalRefusal>) {
+    pub fn refuse_forwarded_requests(&mut self, refusal: Option<ProposalRefusal>) {
         if let Some(safeguards) = &mut self.safeguards {
             safeguards.forward_refusal = refusal;
         }

@@ -14,27 +14,27 @@ use crate::types::{LocalTime, LogIndex, Round};
 const RETAINED_WEIGHT_MAX: u64 = 32 << 20;
 
 impl Raft {
-    /// Keeps up to `weight` bytes of entries behind a snapshot, for followers that answer. This is not public API.
+    /// Keeps up to `weight` bytes of entries behind a snapshot, for followers that answer.
     #[doc(hidden)]
-    pub fn __private_keep_for_followers(&mut self, weight: u64) {
+    pub fn keep_entries_for_followers(&mut self, weight: u64) {
         if let Some(safeguards) = &mut self.safeguards {
             safeguards.kept_weight = weight;
         }
     }
 
-    /// Sets whether disk space is short. This is not public API.
+    /// Sets whether disk space is short.
     ///
     /// If it is, entries stay behind a snapshot only for a follower that needs them. A single entry can keep a
     /// whole log file from being deleted.
     #[doc(hidden)]
-    pub fn __private_note_short_disk(&mut self, is_short: bool) {
+    pub fn set_disk_short(&mut self, is_short: bool) {
         if let Some(safeguards) = &mut self.safeguards {
             safeguards.is_disk_short = is_short;
         }
     }
 
     /// Removes the entries behind the snapshot that no follower needs any more, if they weigh at least
-    /// `min_weight` bytes. Returns the weight of the removed entries. This is not public API.
+    /// `min_weight` bytes. Returns the weight of the removed entries.
     #[doc(hidden)]
     pub fn drop_unneeded_entries(&mut self, now: LocalTime, min_weight: u64) -> u64 {
         self.batch.now = now;

@@ -74,10 +74,9 @@ impl Raft {
         Err(ChangeRefusal::LagsBehind { server, entries })
     }
 
-    /// True if this leader's disk has stored nothing for `time`, and another voter is ahead of it. This is
-    /// not public API.
+    /// True if this leader's disk has stored nothing for `time`, and another voter is ahead of it.
     #[doc(hidden)]
-    pub fn __private_is_disk_stalled(&self, now: LocalTime, time: Duration) -> bool {
+    pub fn is_disk_stalled(&self, now: LocalTime, time: Duration) -> bool {
         let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
             return false;
         };
@@ -94,9 +93,9 @@ impl Raft {
     }
 
     /// True if this leader can commit nothing, because too many voters have stored nothing for an election
-    /// timeout. This is not public API.
+    /// timeout.
     #[doc(hidden)]
-    pub fn __private_lacks_storing_majority(&self, now: LocalTime) -> bool {
+    pub fn lacks_storing_majority(&self, now: LocalTime) -> bool {
         let Some(safeguards) = &self.safeguards else {
             return false;
         };

@@ -28,7 +28,7 @@ pub(crate) struct MomentPreview {
 pub(super) fn with_scratch_world<W: Playable, T>(world: &mut W, work: impl FnOnce(&mut W) -> T) -> Option<T> {
     // Prefer a spare world. Returning to a checkpoint restores each state machine from a snapshot,
     // which a user's faulty state machine may not survive.
-    if let Some(mut spare) = world.__private_spare() {
+    if let Some(mut spare) = world.create_spare() {
         return Some(work(&mut spare));
     }
 

@@ -22,15 +22,15 @@ pub trait Playable: Rewind + Sized {
     /// Returns the lines of the story since the last call. They leave out heartbeats.
     fn drain_story(&mut self) -> Vec<StoryLine>;
 
-    /// Returns the extra information that only raft-play's clusters provide. This is not public API.
+    /// Returns the extra information that only raft-play's clusters provide.
     #[doc(hidden)]
-    fn __private_details(&mut self) -> Option<&mut dyn ClusterDetails> {
+    fn details(&mut self) -> Option<&mut dyn ClusterDetails> {
         None
     }
 
-    /// Returns a cluster without files, which can return to the checkpoints of this one. This is not public API.
+    /// Returns a cluster without files, which can return to the checkpoints of this one.
     #[doc(hidden)]
-    fn __private_spare(&self) -> Option<Self> {
+    fn create_spare(&self) -> Option<Self> {
         None
     }
 

@@ -174,7 +174,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn find_user_save(&self, name: &str) -> Option<UserNamedSave> {
-        let (name, stamp) = self.store.__private_stamp(name)?;
+        let (name, stamp) = self.store.stamp_save(name)?;
         Some(UserNamedSave {
             name,
             stamp: Some(stamp),
@@ -229,11 +229,11 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn warning_about_name(&self, name: &str) -> Option<String> {
-        lookup::find_ambiguous_name_warning(self.store.__private_shelf()?, name)
+        lookup::find_ambiguous_name_warning(self.store.shelf()?, name)
     }
 
     fn check_scene_files(&self, lecture: &Lecture) -> Vec<AuthorFinding> {
-        match self.store.__private_shelf() {
+        match self.store.shelf() {
             Some(folders) => lookup::find_ambiguous_scene_files(folders, lecture),
             None => Vec::new(),
         }

@@ -40,9 +40,9 @@ pub trait StreamLayer: Send + Sync + 'static {
         false
     }
 
-    /// Returns when this server's certificate expires, as the time since 1970. This is not public API.
+    /// Returns when this server's certificate expires, as the time since 1970.
     #[doc(hidden)]
-    fn __private_certificate_expiry(&self) -> Option<Duration> {
+    fn certificate_expiry(&self) -> Option<Duration> {
         None
     }
 }

@@ -272,7 +272,7 @@ impl StreamLayer for MutualTls {
         true
     }
 
-    fn __private_certificate_expiry(&self) -> Option<Duration> {
+    fn certificate_expiry(&self) -> Option<Duration> {
         self.expiry
     }
 }

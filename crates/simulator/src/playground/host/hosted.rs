@@ -248,7 +248,7 @@ impl<M: Inspect + Default> HostedNode<M> {
 
     /// Returns the entry at which the state machine has panicked.
     fn entry_that_panicked(&mut self) -> Option<(LogIndex, Payload)> {
-        let index = self.node.__private_panicked_at()?;
+        let index = self.node.panicked_at()?;
         let entry = self.node.state().persistent.log.entry(index)?;
         Some((index, entry.payload.clone()))
     }

@@ -120,7 +120,7 @@ impl<M: StateMachine + Default> MachineReplay<M> {
 
     /// Returns the entry that was just applied, if it reached the state machine. A repeated command does not.
     fn last_machine_input(&self, payload: &Payload, execution: &Execution) -> Option<StateMachineInputEntry> {
-        let is_time_input = M::__private_uses_time() && matches!(payload, Payload::ClusterTime(_));
+        let is_time_input = M::uses_cluster_time() && matches!(payload, Payload::ClusterTime(_));
         (is_time_input || matches!(execution, Execution::Executed(_))).then(|| StateMachineInputEntry {
             index: self.applied,
             time: self.machine.table().time(),
