@@ -93,7 +93,6 @@ Manual: manual/index.html beside the program, or docs/SUMMARY.md in the source."
 
 /// The arguments of a subcommand that this build lacks.
 #[derive(Clone, Debug, Args)]
-#[non_exhaustive]
 pub struct IgnoredArgs {
     #[arg(trailing_var_arg = true, allow_hyphen_values = true, hide = true)]
     arguments: Vec<std::ffi::OsString>,

@@ -42,15 +42,14 @@ pub use self::trial::{Sample, TrialError};
 
 use std::time::Duration;
 
+use raft_consensus::AnyRule;
 use raft_consensus::types::VirtualTime;
-use raft_consensus::{AnyRule, with_plain_figure_2};
 use raft_play_files::digest::number_below;
 use raft_play_files::language::{StoredCommand, TimedStoredCommand};
 use raft_play_files::lesson::Condition;
 use raft_play_files::rehearsal::Rehearsal;
 use raft_play_files::save::start_labels::StartStateLabels;
 use raft_play_files::save::{Save, SaveError, Template};
-use raft_play_files::teaching::possible::votes::warn_about_missing_votes;
 use raft_simulator::playground::TimedCommand;
 use serde::Deserialize;
 
@@ -176,7 +175,7 @@ impl Experiment {
         for case in &self.cases {
             let labels = case.labels().to_run_labels();
             if let Ok(start) = case.start.save()
-                && let Some(warning) = warn_about_missing_votes(&start, labels.as_ref())
+                && let Some(warning) = start.warn_about_missing_votes(labels.as_ref())
                 && !warnings.contains(&warning)
             {
                 warnings.push(warning);
@@ -227,7 +226,7 @@ impl Experiment {
             *rules = broken_rule.removed_from(*rules);
         }
         if self.is_figure_2 {
-            *rules = with_plain_figure_2(*rules, true);
+            *rules = rules.with_plain_figure_2(true);
         }
 
         // A rehearsal is needed only if the meaning of a command depends on the cluster's state.

@@ -10,14 +10,12 @@ use clap::Args;
 use raft_play_files::language::describe_ambiguous_claims;
 use raft_play_files::lesson::Step;
 use raft_play_files::save;
-use raft_play_files::save::run::{labelled, labels_in};
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::start_labels::StartStateLabels;
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::{BYTES_MAX, Past, SavedRun, Shelf, Template};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
-use raft_play_files::teaching::possible::votes::warn_about_missing_votes;
 use raft_play_files::teaching::slides::{
     AuthorFinding, FirstSlideMoment, SlideContentProblem, export_run_as_lesson, find_notes_without_slides,
     find_scene_nodes_line, find_scene_note_line, has_exportable_bookmarks, rehearse_scene_for_findings,
@@ -145,7 +143,7 @@ fn check_prepared_scenes(shelf: &Shelf, mut start: RunStartSpec) -> Result<Vec<D
     let mut documents = Vec::new();
     for PreparedCluster { source, name, .. } in start.prepare_clusters::<KeyValue>(shelf)? {
         if let WorldSource::Save(save, labels) = source {
-            let run = labelled(SavedRun::from(*save), labels);
+            let run = SavedRun::from(*save).with_labels(labels);
             documents.push(check_saved_scene(shelf, &run, &name, false)?);
         }
     }
@@ -223,7 +221,7 @@ fn check_saved_scene(
     }
 
     let mut findings = rehearse_scene_for_findings(&run.save, &file_text, is_in_lecture)?;
-    if let Some(warning) = warn_about_missing_votes(&run.save, labels_in(run)) {
+    if let Some(warning) = run.save.warn_about_missing_votes(run.labels()) {
         findings.push(AuthorFinding::remark(find_scene_nodes_line(&file_text), warning));
     }
     if let Ok(template) = Template::parse(&file_text, &name)
@@ -254,7 +252,7 @@ fn check_saved_scene(
 
 /// Turns the bookmarks of a run into slides, and returns a finding for each text that doesn't fit.
 fn find_overlong_bookmarks(run: &SavedRun, past: &Past, name: &str) -> Result<Vec<AuthorFinding>, CliError> {
-    let exported_lecture = export_run_as_lesson(past, labels_in(run), name, FirstSlideMoment::Start)
+    let exported_lecture = export_run_as_lesson(past, run.labels(), name, FirstSlideMoment::Start)
         .map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
     let lecture = raft_play_screen::store::markdown::compile_exported_lecture(&exported_lecture, name)
         .map_err(CliError::Usage)?;

@@ -38,7 +38,6 @@ use super::{check, config, learn, notes};
 #[derive(Clone, Debug, Parser)]
 #[command(version, about, after_help = with_python(EXAMPLES), args_conflicts_with_subcommands = true)]
 #[command(with_grouped_help())]
-#[non_exhaustive]
 pub struct CommandLine {
     #[command(flatten)]
     pub(super) file: FileArg,

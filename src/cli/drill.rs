@@ -87,14 +87,13 @@ pub(super) fn run_drill_command(args: &DrillArgs, out: &mut impl Write) -> Resul
 
 #[cfg(feature = "tui")]
 fn open_drill_screen(args: &DrillArgs) -> Result<ExitCode, CliError> {
-    use raft_play_files::teaching::quiz::plan::{plan_with_latest_generator, to_drill_plan, usual_count};
     use raft_play_screen::state::opening::Opening;
 
     let seed = args
         .seed
-        .unwrap_or_else(|| plan_with_latest_generator(super::quiz::random_seed()));
-    let plan = to_drill_plan(seed, &[]);
-    let question_count = usual_count(plan);
+        .unwrap_or_else(|| Plan::with_latest_generator(super::quiz::random_seed()));
+    let plan = seed.to_drill(&[]);
+    let question_count = plan.usual_count();
     super::screen::open_screen_on(&args.look, Opening::Quiz(Some(plan), question_count))
 }
 

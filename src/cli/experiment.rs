@@ -10,7 +10,6 @@ use std::thread;
 
 use clap::Args;
 use raft_play_files::save;
-use raft_play_files::save::run::labelled;
 use raft_play_files::save::{Overwrite, SavedRun};
 use raft_play_labs::programs::interrupt_on_signals;
 use serde::{Serialize, Serializer};
@@ -134,7 +133,7 @@ pub(super) fn load_trial(
     };
 
     let save = experiment.trial(case, seed)?;
-    Ok(labelled(save.into(), case.labels().to_run_labels()))
+    Ok(SavedRun::from(save).with_labels(case.labels().to_run_labels()))
 }
 
 /// Parses e.g. `150-155/17` into a case of the experiment and a seed.

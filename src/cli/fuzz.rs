@@ -21,7 +21,7 @@ use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
 use raft_simulator::explain::phrases::format_count;
-use raft_simulator::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload, examined_in};
+use raft_simulator::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload};
 use raft_simulator::playground::{MachineVtable, ProgramSource, StateMachineCheckCounts};
 
 pub(crate) use self::broken::RulesToBreak;
@@ -386,7 +386,7 @@ impl FuzzTally {
 
     /// True if no command has reached the user's state machine.
     fn has_tested_nothing(&self) -> bool {
-        self.machine_vtable.is_custom_machine() && examined_in(&self.coverage).commands == 0
+        self.machine_vtable.is_custom_machine() && self.coverage.state_machine_checks().commands == 0
     }
 
     #[expect(clippy::cast_precision_loss, reason = "the rate is only displayed")]
@@ -482,7 +482,7 @@ fn print_summary(
         ),
         0 => {
             if is_custom_machine {
-                print_state_machine_checks(examined_in(&tally.coverage), out)?;
+                print_state_machine_checks(tally.coverage.state_machine_checks(), out)?;
             }
             writeln!(out, "no guarantee was violated")
         }

@@ -15,9 +15,7 @@ use raft_play_files::language::describe_ambiguous_claims;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::score::TaskPointAllocation;
-use raft_play_files::teaching::homework::task::labels_of_task;
 use raft_play_files::teaching::homework::{Grade, Task, TaskText, plain_name};
-use raft_play_files::teaching::possible::votes::warn_about_missing_votes;
 use raft_play_grading::grade::answers::MarkingTable;
 use raft_play_grading::grade::gradebook::Gradebook;
 use raft_play_grading::grade::graded::{SubmissionGradeRow, replay_and_grade_solution};
@@ -113,12 +111,12 @@ pub(super) fn report_task_weaknesses(
 ) -> Result<ExitCode, CliError> {
     let task = task_text.task(student)?;
 
-    let labels = labels_of_task(&task);
+    let labels = task.labels();
     let mut remarks = labels.remarks();
-    remarks.extend(warn_about_missing_votes(
-        &task.start,
-        labels.to_run_labels().as_ref(),
-    ));
+    remarks.extend(
+        task.start
+            .warn_about_missing_votes(labels.to_run_labels().as_ref()),
+    );
     let goal_conditions = task.goals.iter().map(|goal| goal.aim.condition());
     let note_conditions = task.notes.iter().flat_map(|note| &note.until);
     for condition in goal_conditions.chain(note_conditions) {

@@ -17,7 +17,6 @@ Examples:
 
 /// Options of the course.
 #[derive(Clone, Debug, Args)]
-#[non_exhaustive]
 pub struct LearnArgs {
     /// The lesson (`core`), level (`who-may-win`) or step (`core-log.committed`) to open [default: the step at
     /// which you left off]

@@ -8,14 +8,9 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::language::typed_logs::LogTableLabels;
-use raft_play_files::save::run::{labelled, labels_in};
 use raft_play_files::save::scalar::neutralised;
-use raft_play_files::save::{BYTES_MAX, Overwrite, Save, Shelf};
+use raft_play_files::save::{BYTES_MAX, Overwrite, Save, SavedRun, Shelf};
 use raft_play_files::teaching::possible::question::ParsedPossibilityQuestion;
-use raft_play_files::teaching::possible::typed::{
-    answer_to_scene, apply_custom_names, list_parser_remarks, parse_question_about, table_labels_of,
-    with_labels,
-};
 use raft_play_files::teaching::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::MachineVtable;
@@ -45,7 +40,6 @@ Exit codes:
 
 /// Options of a question.
 #[derive(Clone, Debug, Args)]
-#[non_exhaustive]
 pub struct PossibleArgs {
     /// A scene or a saved run (not needed with --logs or --load), followed by an optional question.
     /// `S2 leads next`, `entry 2 of term 4 lost` and `entry 2 of term 4 committed` ask what can still happen.
@@ -121,12 +115,12 @@ pub(super) fn run_possible_command(args: &PossibleArgs, out: &mut impl Write) ->
     // For a saved run, `state` has no logs. It only supplies the names of the servers.
     let (state, labels, saved_run) = match cluster {
         PossibilityQueryCluster::Logs(state) => {
-            let labels = table_labels_of(&state);
+            let labels = state.table_labels();
             (state, labels, None)
         }
         PossibilityQueryCluster::Saved(run) => {
-            let labels = labels_in(&run).cloned().unwrap_or_default();
-            (with_labels(State::default(), labels.clone()), labels, Some(run))
+            let labels = run.labels().cloned().unwrap_or_default();
+            (State::default().with_labels(labels.clone()), labels, Some(run))
         }
     };
     let is_typed_logs = saved_run.is_none();
@@ -134,7 +128,7 @@ pub(super) fn run_possible_command(args: &PossibleArgs, out: &mut impl Write) ->
     let parsed = parse_question(args, &state).map_err(CliError::Usage)?;
     let question = parsed.question;
     let mut remarks = if is_typed_logs {
-        list_parser_remarks(&state)
+        state.list_parser_remarks()
     } else {
         Vec::new()
     };
@@ -209,7 +203,7 @@ fn search_for_answer(save: Option<&Save>, state: &State, question: Question) -> 
         return ask_of_logs(state, question, &mut show_progress_and_continue);
     };
     match ask(save, question, &mut show_progress_and_continue) {
-        Ok(answer) => Ok(apply_custom_names(answer, state)),
+        Ok(answer) => Ok(answer.with_custom_names(state)),
         Err(error) => Err(state.named(&error)),
     }
 }
@@ -235,7 +229,7 @@ fn save_proof_run(
     path: &Path,
     shelf: &Shelf,
 ) -> Result<(), CliError> {
-    let Some(save) = answer_to_scene(answer, question, &labels.display_names()) else {
+    let Some(save) = answer.to_scene(question, &labels.display_names()) else {
         super::print_warning(&format!(
             "{} is not written, because this answer has no run",
             path.display()
@@ -249,7 +243,11 @@ fn save_proof_run(
     } else {
         Some(labels)
     };
-    shelf.write_run(path, &labelled(save.into(), custom_labels), Overwrite::Replace)?;
+    shelf.write_run(
+        path,
+        &SavedRun::from(save).with_labels(custom_labels),
+        Overwrite::Replace,
+    )?;
     Ok(())
 }
 
@@ -270,7 +268,7 @@ fn parse_question(args: &PossibleArgs, state: &State) -> Result<ParsedPossibilit
     } else {
         question_words.join(" ")
     };
-    let mut parsed = parse_question_about(state, &question_text)?;
+    let mut parsed = state.parse_question_or_ask_all(&question_text)?;
     if args.stay_down {
         parsed.question = parsed.question.while_down()?;
     }

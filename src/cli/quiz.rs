@@ -12,7 +12,6 @@ use raft_play_files::save;
 use raft_play_files::save::export::ExportKind;
 use raft_play_files::save::{Overwrite, SaveError};
 use raft_play_files::teaching::quiz::Plan;
-use raft_play_files::teaching::quiz::plan::{plan_with_latest_generator, usual_count};
 
 use crate::error::CliError;
 
@@ -25,7 +24,6 @@ Examples:
 
 /// Options of a quiz.
 #[derive(Clone, Debug, Args)]
-#[non_exhaustive]
 pub struct QuizArgs {
     /// The same seed and number give the same questions: g4-7, as on an answer sheet. A plain number has only
     /// four forms, unless --forms or --level is given [default: random]
@@ -67,11 +65,11 @@ pub(super) fn random_seed() -> u64 {
 pub(super) fn run_quiz_command(args: &QuizArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let mut plan = args
         .seed
-        .unwrap_or_else(|| plan_with_latest_generator(random_seed()));
+        .unwrap_or_else(|| Plan::with_latest_generator(random_seed()));
     for level_or_form in args.level.iter().chain(&args.forms) {
         plan = plan.with(level_or_form).map_err(CliError::Usage)?;
     }
-    let question_count = args.questions.unwrap_or(usual_count(plan));
+    let question_count = args.questions.unwrap_or(plan.usual_count());
 
     match &args.sheet {
         Some(path) => write_exam_and_key(path, plan, question_count, &args.page, out),

@@ -18,16 +18,13 @@ use linearizability::{History, json_text, ron_text};
 use raft_consensus::types::VirtualTime;
 use raft_play_files::notation::typed_time::RunStretch;
 use raft_play_files::save;
-use raft_play_files::save::run::machine_of_shelf;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::{Overwrite, Shelf};
 use raft_play_files::teaching::possible;
 use raft_play_labs::programs::NamedProgram;
 use raft_server::machine::Inspect;
 use raft_simulator::check::Property;
-use raft_simulator::playground::{
-    MachineVtable, ServerNames, Spacetime, World, error_with_names, history_in, new_diagram,
-};
+use raft_simulator::playground::{MachineVtable, ServerNames, Spacetime, World};
 
 pub(super) use self::line::{print_story_line, terminal_columns};
 use self::long_notes::warn_about_long_notes;
@@ -220,7 +217,7 @@ fn run_cluster<M: Inspect + Default>(
     out: &mut impl Write,
     stderr: &mut impl Write,
 ) -> Result<RunOutcome, CliError> {
-    let vtable = machine_of_shelf(shelf);
+    let vtable = shelf.machine_vtable();
     let stretch = clip_stretch_to_run(args, plan.timeline.end)?;
     #[cfg(feature = "tui")]
     if let Some(path) = &args.record {
@@ -266,7 +263,7 @@ fn run_cluster<M: Inspect + Default>(
     configure_event_recording(&mut world, args)?;
     let diagram = args.lamport.as_ref().map(|_| {
         let (from, to) = stretch.unwrap_or((world.now(), timeline.end));
-        new_diagram::<M>(&world.snapshot(), from, to, vtable, scene.server_names())
+        Spacetime::with_vtable_and_names::<M>(&world.snapshot(), from, to, vtable, scene.server_names())
     });
     let output = RunOutputWriter::new(args, added, narrator, diagram, out);
     let mut run = HeadlessRun::new(output, &timeline, &scheduled, programs, interrupted, args.format);
@@ -287,7 +284,7 @@ fn run_cluster<M: Inspect + Default>(
     if let Err(CliError::Command { path, at, source }) = &play_result
         && !names.is_empty()
     {
-        let reason = error_with_names(source, &names);
+        let reason = names.format_error(source);
         writeln!(stderr, "{}: the command at {at}: {reason}", path.display())?;
         return Ok(RunOutcome {
             has_failed: true,
@@ -411,7 +408,7 @@ fn finish_run<M: Inspect + Default>(
     out: &mut impl Write,
     stderr: &mut impl Write,
 ) -> Result<RunOutcome, CliError> {
-    if let (Some(path), Some(history)) = (&args.history, history_in(&world)) {
+    if let (Some(path), Some(history)) = (&args.history, world.key_value_history()) {
         write_history(path, &history, stderr)?;
     }
 

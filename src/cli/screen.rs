@@ -10,14 +10,10 @@ use std::sync::Arc;
 use clap::Args;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::recording;
-use raft_play_files::save::run::{machine_of_shelf, playing};
 use raft_play_files::save::{BYTES_MAX, SavedRun, Shelf};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
-use raft_play_screen::app::line_runner::run_startup_lines;
-use raft_play_screen::app::start::{
-    apply_view_commands, cluster_labels, mirror_to_temporary, new_observer_app, showing, treat_as_typed_logs,
-};
+use raft_play_screen::app::start::new_observer_app;
 use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable;
@@ -30,7 +26,6 @@ use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::Exit;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{self, ThemeName};
-use raft_play_screen::store::begin::blank_desk;
 use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::observed::ObservedDesk;
 use raft_play_screen::store::open::OpenError;
@@ -251,18 +246,19 @@ fn run_app<M: Inspect + Default>(
     let temp_dir = args.data_dir.is_none().then(tempfile::tempdir);
     let desk = build_desk(args, shelf.clone(), replayed);
     let slots: Arc<dyn Slots> = Arc::new(shelf);
-    let mut app = showing::<M, _>(plan.opening, desk, Some(slots), plan.data_folder, start_options)
-        .map_err(convert_open_error)?;
+    let mut app =
+        App::<NarratedWorld<M>>::showing(plan.opening, desk, Some(slots), plan.data_folder, start_options)
+            .map_err(convert_open_error)?;
 
     // Apply the options to the opened cluster.
     if let Some(slide) = slide {
-        raft_play_screen::app::host_calls::show_place(&mut app, slide).map_err(CliError::Usage)?;
+        app.show_slide(slide).map_err(CliError::Usage)?;
     }
     if let Some(folder) = &args.data_dir {
-        start::labels::write_labels(folder, cluster_labels(&app))?;
+        start::labels::write_labels(folder, app.cluster_labels())?;
     }
     if let Some(state) = plan.typed_logs {
-        treat_as_typed_logs(&mut app, state);
+        app.treat_as_typed_logs(state);
     }
     warn_about_wide_symbols(&mut app);
     if !plan.remarks.is_empty() {
@@ -278,7 +274,7 @@ fn run_app<M: Inspect + Default>(
     // Queue the part of the run that is played before the user takes over.
     if let Some(rehearsed) = rehearsed {
         app.repeat_script(rehearsed.script);
-        apply_view_commands(&mut app, &rehearsed.view_commands);
+        app.apply_view_commands(&rehearsed.view_commands);
     }
     if let Some(replayed) = replayed {
         schedule_fast_forward_to_failure(&mut app, replayed)?;
@@ -296,7 +292,7 @@ fn run_app<M: Inspect + Default>(
     } else {
         // A line can wait for a long time.
         app.save_automatically(CLOCK);
-        run_startup_lines(&mut app, &plan.do_lines)
+        app.run_startup_lines(&plan.do_lines)
             .map_err(|mistake| CliError::Usage(format!("--do {mistake}")))?;
         play(&mut app, &screen_options).map(Exit::code)
     };
@@ -336,7 +332,7 @@ fn mirror_disks_or_warn<M: Inspect + Default>(
     temp_dir: &io::Result<TempDir>,
 ) {
     let result = match temp_dir {
-        Ok(folder) => mirror_to_temporary(app, folder.path().to_owned()),
+        Ok(folder) => app.mirror_to_temporary(folder.path().to_owned()),
         Err(error) => Err(error.to_string()),
     };
 
@@ -353,7 +349,7 @@ fn schedule_fast_forward_to_failure<W: Playable>(
     replayed: &ReplayedCluster,
 ) -> Result<(), CliError> {
     let stop_time = if let Some(failure_time) = replayed.fails_at {
-        raft_play_screen::app::start::mark_run_as_failed(app);
+        app.mark_run_as_failed();
         failure_time
     } else {
         let (violation_or_end_time, _) = replayed.run_to_first_violation()?;
@@ -398,13 +394,13 @@ fn validate_opening<M: Inspect + Default>(
         // All others get a store without the user's data folder.
         _ => {
             let current_dir = std::env::current_dir().unwrap_or_default();
-            playing(Shelf::new(current_dir, None), machine_of_shelf(&shelf))
+            Shelf::new(current_dir, None).with_machine_vtable(shelf.machine_vtable())
         }
     };
 
     // Open it in an app that is dropped at once.
     let desk = build_desk(args, shelf, None);
-    showing::<M, _>(opening, desk, None, None, start_options).map_err(convert_open_error)?;
+    App::<NarratedWorld<M>>::showing(opening, desk, None, None, start_options).map_err(convert_open_error)?;
     Ok(())
 }
 
@@ -416,7 +412,7 @@ fn build_desk(args: &ScreenArgs, shelf: Shelf, replayed: Option<&ReplayedCluster
             Some(replayed) => Some(Arc::clone(&replayed.source)),
             None => programs_with_time_travel(&args.programs).into_source(),
         },
-        ..blank_desk(shelf, HostKind::Threads)
+        ..Desk::blank(shelf, HostKind::Threads)
     }
 }
 
@@ -459,7 +455,7 @@ fn choose_mouse_mode(no_mouse: bool, config: &ScreenConfig) -> Mouse {
 /// Returns the closest command that needs no screen, e.g. `raft-play run --seed 42 --for 10s`.
 fn suggest_headless_command(args: &ScreenArgs, plan: &ScreenStartupPlan, shelf: &Shelf) -> String {
     let program_options = programs_with_time_travel(&args.programs).options();
-    let executable = &machine_of_shelf(shelf).program;
+    let executable = &shelf.machine_vtable().program;
     if let Some(run_options) = &plan.run_options {
         return format!("{executable} run {run_options}{program_options} --for 10s");
     }

@@ -20,7 +20,6 @@ mod world;
 use std::path::{Path, PathBuf};
 
 use raft_play_files::save::Shelf;
-use raft_play_files::save::run::machine_of_shelf;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::teaching::homework::{Solution, TaskText};
 use raft_play_files::teaching::slides::{
@@ -347,7 +346,7 @@ impl RunStartSpec {
         };
 
         let problem = match self.subject {
-            _ if machine_of_shelf(save_store).is_custom_machine() && !supports_custom_machine => {
+            _ if save_store.machine_vtable().is_custom_machine() && !supports_custom_machine => {
                 "only raft-play itself opens typed logs, included scenes, tasks, lectures and share codes"
             }
             RunSubject::New if has_programs && self.data_dir.is_some() => {

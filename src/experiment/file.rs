@@ -8,7 +8,6 @@ use raft_play_files::language::{StoredCommand, StoredCommands, locate_and_check_
 use raft_play_files::lesson::{CommandKind, ConditionError};
 use raft_play_files::save;
 use raft_play_files::save::scalar::{List, Seconds, neutralised};
-use raft_play_files::save::start::start_after;
 use raft_play_files::save::start_labels::ConditionWithServerNames;
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::wrong_kind::RonFileKind;
@@ -337,7 +336,8 @@ impl<'a> ExperimentFile<'a> {
             let mut inherited = Vec::new();
             let mut earlier_starts = vec![self.start];
             for value_start in values.iter().filter_map(|value| value.start) {
-                (start, inherited) = start_after(&earlier_starts, value_start, text, file_name)?;
+                (start, inherited) =
+                    Template::parse_start_after(&earlier_starts, value_start, text, file_name)?;
                 earlier_starts.push(value_start);
             }
 

@@ -3,7 +3,7 @@
 use std::fs;
 
 use raft_play_files::save::SavedRun;
-use raft_play_files::save::run::labels_in;
+use raft_simulator::playground::MachineVtable;
 
 use crate::common::program::{folder_with, run};
 
@@ -48,9 +48,10 @@ fn a_save_keeps_the_names_and_the_first_index() {
     assert_eq!(run(&folder, "run board.ron --for 1s --save later.ron").code, 0);
 
     let text = fs::read_to_string(folder.path().join("later.ron")).unwrap();
-    let [before, after] = [BOARD, &text].map(|text| SavedRun::parse(text, "save").unwrap());
-    assert_eq!(labels_in(&after), labels_in(&before));
-    assert_eq!(labels_in(&after).map(|labels| labels.unwritten), Some(9));
+    let [before, after] =
+        [BOARD, &text].map(|text| SavedRun::parse(text, "save", MachineVtable::key_value()).unwrap());
+    assert_eq!(after.labels(), before.labels());
+    assert_eq!(after.labels().map(|labels| labels.unwritten), Some(9));
 }
 
 #[test]
@@ -73,9 +74,9 @@ fn run_saved_by_possible_keeps_custom_names() {
     );
 
     let text = fs::read_to_string(folder.path().join("proof.ron")).unwrap();
-    let proof = SavedRun::parse(&text, "proof").unwrap();
+    let proof = SavedRun::parse(&text, "proof", MachineVtable::key_value()).unwrap();
     assert_eq!(proof.save.title.as_deref(), Some("Can Bob be the next leader?"));
-    assert_eq!(labels_in(&proof).map(|labels| labels.unwritten), Some(9));
+    assert_eq!(proof.labels().map(|labels| labels.unwritten), Some(9));
 
     let report = &run(&folder, "run proof.ron --for 1s --format json").json()[0];
     assert_eq!(

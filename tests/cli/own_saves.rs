@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 use raft_play_files::save::{BYTES_MAX, SavedRun, shipped_text};
 use raft_play_screen::state::action::{Action, Question};
 use raft_play_screen::state::view::Overlay;
+use raft_simulator::playground::MachineVtable;
 
 use crate::common::learner::Learner;
 use crate::common::program::{folder_with, piped};
@@ -27,7 +28,13 @@ fn top_after(lines: &str) -> String {
     );
 
     let text = text(folder.path(), "mine");
-    assert_eq!(SavedRun::parse(&text, "").unwrap().text(BYTES_MAX).unwrap(), text);
+    assert_eq!(
+        SavedRun::parse(&text, "", MachineVtable::key_value())
+            .unwrap()
+            .text(BYTES_MAX)
+            .unwrap(),
+        text
+    );
     text[..text.find("\n    version:").unwrap()].to_owned()
 }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
 use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::state::action::Action;
+use raft_simulator::playground::MachineVtable;
 
 use crate::common::learner::Learner;
 use crate::common::program::run;
@@ -144,7 +145,10 @@ fn diverging_replay_falls_back_to_the_stored_state_with_a_warning() {
     edit(&path, "trace: 18", "trace: 99");
     assert_eq!(seen(&Learner::load(folder.path(), "mine")), seen(&original));
     let text = edit(&path, "            seed: 42", "seed: 43");
-    let code = SavedRun::parse(&text, "").unwrap().code().unwrap();
+    let code = SavedRun::parse(&text, "", MachineVtable::key_value())
+        .unwrap()
+        .code()
+        .unwrap();
     assert!(code.len() < 450, "{code}");
     let copies = vec![
         Learner::load(folder.path(), "mine"),
@@ -422,7 +426,13 @@ fn assert_damaged_digits_cause_no_panic(step: usize) {
     Learner::with_nodes(folder.path(), 2, 1)
         .does("300; crash 2; bookmark a; 100; undo; crash 1; 50; undo; save mine");
     let text = fs::read_to_string(folder.path().join("mine.ron")).unwrap();
-    assert_eq!(SavedRun::parse(&text, "").unwrap().text(BYTES_MAX).unwrap(), text);
+    assert_eq!(
+        SavedRun::parse(&text, "", MachineVtable::key_value())
+            .unwrap()
+            .text(BYTES_MAX)
+            .unwrap(),
+        text
+    );
     let past = text.find("past:").unwrap();
     for (place, _) in text
         .match_indices(char::is_numeric)

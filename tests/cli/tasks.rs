@@ -6,9 +6,9 @@ use raft_play::experiment::Experiment;
 use raft_play::playground::Command;
 use raft_play::types::NodeId;
 use raft_play_files::save::SavedRun;
-use raft_play_files::save::run::labels_in;
 use raft_play_screen::state::action::{Action, Question};
 use raft_play_screen::state::view::Overlay;
+use raft_simulator::playground::MachineVtable;
 
 use crate::common::learner::Learner;
 use crate::common::program::{folder_with, piped, run};
@@ -87,8 +87,8 @@ fn the_screen_and_the_saves_of_a_task_keep_its_labels() {
         .does(&format!("save {}", work.display()));
 
     let text = fs::read_to_string(&work).unwrap();
-    let saved = SavedRun::parse(&text, "work").unwrap();
-    assert_eq!(labels_in(&saved).map(|labels| labels.unwritten), Some(9));
+    let saved = SavedRun::parse(&text, "work", MachineVtable::key_value()).unwrap();
+    assert_eq!(saved.labels().map(|labels| labels.unwritten), Some(9));
 
     Learner::load(folder.path(), "work.ron")
         .does("crash Ann")

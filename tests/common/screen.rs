@@ -6,13 +6,11 @@ use std::time::Duration;
 
 use raft_play::playground::HostKind;
 use raft_play_files::save::Shelf;
-use raft_play_files::save::shelf::speaker::with_own_speaker_notes_file;
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::begin::blank_desk;
 use raft_play_screen::store::simulated::Desk;
 
 use super::learner::Learner;
@@ -41,11 +39,11 @@ impl Learner {
 
     /// Starts the screen as the program does, paused.
     fn showing(folder: &Path, opening: Opening) -> Self {
-        let shelf = with_own_speaker_notes_file(Shelf::new(folder, Some(folder.join("raft-play/last.ron"))));
+        let shelf = Shelf::new(folder, Some(folder.join("raft-play/last.ron"))).with_own_speaker_notes_file();
         let history = Arc::new(shelf.clone());
         let desk = Desk {
             student: Some("student-1".to_owned()),
-            ..blank_desk(shelf, HostKind::Inline)
+            ..Desk::blank(shelf, HostKind::Inline)
         };
         let start = Start {
             is_paused: true,
@@ -56,7 +54,7 @@ impl Learner {
             ..Start::default()
         };
 
-        let mut app = App::showing(opening, (desk, Some(history)), None, start).unwrap();
+        let mut app = App::showing(opening, desk, Some(history), None, start).unwrap();
         app.save_automatically(Clock::STOPPED);
         Self { app }
     }

@@ -15,10 +15,11 @@ use raft_play_files::save;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{Save, Shelf};
 use raft_play_screen::app::{App, Start};
+use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::begin::blank_desk;
+use raft_play_screen::store::simulated::Desk;
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::{Identity, Wal, WalOptions};
 use raft_server::wire::{Decoder, Hello, Limits, PROTOCOL_VERSION, Versions};
@@ -257,9 +258,10 @@ pub fn text_on_screen(data: &[u8]) {
     let run = save::parse(&save, "text").expect("the field accepts any text");
 
     // Nothing is saved, so the folder stays as it is.
-    let desk = blank_desk(Shelf::new(".", None), HostKind::Inline);
+    let desk = Desk::blank(Shelf::new(".", None), HostKind::Inline);
     let opening = Opening::Run(Box::new(run.into()));
-    let mut app = App::showing(opening, (desk, None), None, Start::default()).expect("parsing has tried it");
+    let mut app = App::<NarratedWorld<KeyValue>>::showing(opening, desk, None, None, Start::default())
+        .expect("parsing has tried it");
     app.update(Action::Do(Command::Propose { to: None, command }));
     app.update(Action::Words("wait 60ms".to_owned()));
 

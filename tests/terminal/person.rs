@@ -12,16 +12,17 @@ use std::time::{Duration, Instant};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use portable_pty::{Child, CommandBuilder, ExitStatus, MasterPty, PtySize, SlavePty, native_pty_system};
+use raft_play::machine::KeyValue;
 use raft_play::playground::HostKind;
 use raft_play_files::save::Save;
 use raft_play_screen::app::{App, Start};
+use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::hosts::event_loop::{ScreenOptions, play};
 use raft_play_screen::hosts::terminal::Mouse;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
-use raft_play_screen::store::begin::blank_desk;
 use raft_play_screen::store::host::{Overwrite, Refusal};
-use raft_play_screen::store::simulated::Store;
+use raft_play_screen::store::simulated::{Desk, Store};
 use tempfile::TempDir;
 use vt100::{MouseProtocolMode, Parser};
 
@@ -524,12 +525,14 @@ pub fn code_after_closing_the_window(home: &TempDir, arguments: &[&str], text: &
 
 /// Runs the real event loop with a store that panics.
 pub fn play_until_panic() {
-    let desk = blank_desk(Collapsing, HostKind::Threads);
+    let desk = Desk::blank(Collapsing, HostKind::Threads);
     let start = Start {
         is_paused: true,
         ..Start::default()
     };
-    let mut app = App::showing(Opening::New(Some(3), None), (desk, None), None, start).unwrap();
+    let mut app =
+        App::<NarratedWorld<KeyValue>>::showing(Opening::New(Some(3), None), desk, None, None, start)
+            .unwrap();
     let options = ScreenOptions {
         log: None,
         mouse: Mouse::Captured,

@@ -62,9 +62,8 @@ use raft_play_files::save::share::Begun;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::teaching::quiz;
-use raft_play_files::teaching::quiz::plan::usual_count;
 use raft_play_files::teaching::slides::{SlideAddress, is_lesson, unpack_lesson};
-use raft_play_screen::app::host_calls::{NoteJump, show_note, show_place, take_export, visit};
+use raft_play_screen::app::host_calls::NoteJump;
 use raft_play_screen::app::{App, AppRequest, Start};
 use raft_play_screen::cluster::session::Session;
 use raft_play_screen::cluster::simulated::NarratedWorld;
@@ -75,11 +74,11 @@ use raft_play_screen::input::keymap::{self, KeyHint, Mode, UserKeys, UserLine};
 use raft_play_screen::state::action::{Action, Place, Size};
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{Host, ThemeName};
-use raft_play_screen::store::begin::{blank_desk, cluster_at};
+use raft_play_screen::store::begin::cluster_at;
 use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::simulated::Desk;
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::HostKind;
+use raft_simulator::playground::{HostKind, MachineVtable};
 use ratatui::Terminal;
 use ratatui::backend::{Backend as _, TestBackend};
 use serde::{Deserialize, Serialize};
@@ -221,7 +220,7 @@ impl Lab {
         // Create the app.
         let desk = Desk {
             student: options.student.filter(|name| check_student(name).is_ok()),
-            ..blank_desk(store, HostKind::Inline)
+            ..Desk::blank(store, HostKind::Inline)
         };
         let start = Start {
             host: Host::Page,
@@ -237,10 +236,9 @@ impl Lab {
         } else {
             Some(Arc::new(BrowserHistorySlots))
         };
-        let mut app =
-            App::showing(opening, (desk, history), None, start).map_err(|error| error.to_string())?;
+        let mut app = App::showing(opening, desk, history, None, start).map_err(|error| error.to_string())?;
         if let Some(slide) = start_slide {
-            show_place(&mut app, slide)?;
+            app.show_slide(slide)?;
         }
 
         // Set the limit first, because the search for `possible` needs it.
@@ -356,7 +354,7 @@ impl Lab {
         } else {
             NoteJump::WithCluster
         };
-        show_note(&mut self.app, position, jump).is_ok()
+        self.app.show_note(position, jump).is_ok()
     }
 
     /// Returns the current state as JSON, for the graphical view. `first_log_column` scrolls the
@@ -421,7 +419,7 @@ impl Lab {
     /// Goes to an event of the story, and explains it.
     pub fn visit(&mut self, event: u32) {
         if let Some(line) = self.find_story_line(event) {
-            visit(&mut self.app, line);
+            self.app.visit_story_line(line);
         }
     }
 
@@ -521,7 +519,7 @@ impl Lab {
 
     /// Inserts pasted text, if the screen accepts text at the moment.
     pub fn paste(&mut self, text: &str) {
-        if raft_play_screen::app::host_calls::takes_text(&self.app) {
+        if self.app.takes_text() {
             self.app.update(Action::Paste(text.to_owned()));
         }
     }
@@ -569,7 +567,7 @@ impl Lab {
         if let Some(request) = self.requests.borrow_mut().pop_front() {
             // The store queues a screenshot like any other download. The page must know the
             // difference, because it may export its graphical view instead.
-            let screenshot_name = take_export(&mut self.app);
+            let screenshot_name = self.app.take_export();
             let request = match request {
                 PageActionRequest::Download { name, text } if screenshot_name.as_ref() == Some(&name) => {
                     PageActionRequest::Export { name, text }
@@ -620,7 +618,8 @@ impl PageStartOptions {
     /// names, e.g. `scene=figure-8`, or else a new cluster.
     fn parse_opening(&self) -> Result<Opening, String> {
         if let Some(text) = &self.resume {
-            let run = SavedRun::parse(text, "your run").map_err(|error| error.to_string())?;
+            let run = SavedRun::parse(text, "your run", MachineVtable::key_value())
+                .map_err(|error| error.to_string())?;
             return Ok(Opening::Run(Box::new(run)));
         }
         let Some(open) = &self.open else {
@@ -638,7 +637,7 @@ impl PageStartOptions {
             "quiz" if value.is_empty() => Opening::Quiz(None, quiz::EXERCISES),
             "quiz" => {
                 let plan = value.parse()?;
-                Opening::Quiz(Some(plan), usual_count(plan))
+                Opening::Quiz(Some(plan), plan.usual_count())
             }
             "without" => Opening::Story(value.to_owned()),
             "logs" => Opening::Logs(value.parse()?, None),

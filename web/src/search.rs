@@ -1,6 +1,6 @@
 //! Search for the page's menu. These are free functions, because methods of `Lab` would be public.
 
-use raft_play_screen::app::host_calls::{format_search_notice, open_result, results_for};
+use raft_play_screen::app::host_calls::format_search_notice;
 use wasm_bindgen::prelude::*;
 
 use crate::{Lab, to_json};
@@ -8,7 +8,7 @@ use crate::{Lab, to_json};
 /// Returns the search results for a query, as JSON.
 #[wasm_bindgen]
 pub fn search(lab: &Lab, question: &str) -> String {
-    to_json(&results_for(&lab.app, question))
+    to_json(&lab.app.search(question))
 }
 
 /// Returns a notice about the words of a query that were corrected or are unknown.
@@ -20,5 +20,5 @@ pub fn search_notice(question: &str) -> Option<String> {
 /// Opens a search result, given its link.
 #[wasm_bindgen(js_name = lookUp)]
 pub fn look_up(lab: &mut Lab, line: String) {
-    open_result(&mut lab.app, line);
+    lab.app.open_search_result(line);
 }

@@ -3,9 +3,8 @@
 
 use std::rc::Rc;
 
-use raft_play_screen::app::handout::{handout, lecture_on};
-use raft_play_screen::app::host_calls::{lay_out_by_host, slide_html};
-use raft_play_screen::store::begin::blank_desk;
+use raft_play_screen::app::handout::handout;
+use raft_play_screen::store::simulated::Desk;
 use raft_simulator::playground::HostKind;
 use wasm_bindgen::prelude::*;
 
@@ -15,18 +14,18 @@ use crate::store::BrowserStore;
 /// Returns the text of the current slide, as HTML.
 #[wasm_bindgen(js_name = slideText)]
 pub fn slide_text(lab: &Lab) -> String {
-    slide_html(&lab.app)
+    lab.app.render_slide_as_html()
 }
 
 /// Returns the current lecture as a printable HTML handout. Its links point to `page_url`.
 #[wasm_bindgen]
 pub fn printable(lab: &Lab, page_url: &str) -> Result<String, String> {
-    let lecture = lecture_on(&lab.app).ok_or("Open a lecture first.")?;
+    let lecture = lab.app.opening_of_lecture().ok_or("Open a lecture first.")?;
     let store = BrowserStore {
         uploads: Rc::clone(&lab.uploads),
         ..BrowserStore::default()
     };
-    let desk = blank_desk(store, HostKind::Inline);
+    let desk = Desk::blank(store, HostKind::Inline);
 
     let document = handout(lecture, desk, page_url).map_err(|error| error.to_string())?;
     Ok(document.page())
@@ -35,5 +34,5 @@ pub fn printable(lab: &Lab, page_url: &str) -> Result<String, String> {
 /// Sets whether the page lays out the slides. If not, `PgDn` scrolls a long slide screen by screen.
 #[wasm_bindgen(js_name = layOutSlides)]
 pub fn lay_out_slides(lab: &mut Lab, is_by_page: bool) {
-    lay_out_by_host(&mut lab.app, is_by_page);
+    lab.app.set_laid_out_by_host(is_by_page);
 }

@@ -17,6 +17,7 @@ use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::host::{Overwrite, Refusal};
 use raft_play_screen::store::simulated::Store;
+use raft_simulator::playground::MachineVtable;
 
 use crate::{PageActionRequest, browser};
 
@@ -137,7 +138,7 @@ impl Store for BrowserStore {
             .read_upload(name)
             .or_else(|| browser::read_item(&storage_key_for_save(name)));
         let run = match text {
-            Some(text) => SavedRun::parse(&text, name),
+            Some(text) => SavedRun::parse(&text, name, MachineVtable::key_value()),
             None if Path::new(name).extension().is_some() => {
                 return Err(format!(
                     "`{name}` is a file on a computer. Drop it on this page to open it."
@@ -265,7 +266,7 @@ impl Store for BrowserStore {
 
     fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
         let text = browser::read_item(&storage_key_for_save(name))?;
-        Some(SavedRun::parse(&text, name).map_err(|error| error.to_string()))
+        Some(SavedRun::parse(&text, name, MachineVtable::key_value()).map_err(|error| error.to_string()))
     }
 
     fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {

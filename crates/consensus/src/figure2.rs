@@ -84,7 +84,7 @@
 //!   to its own disk in parallel with its followers, and counts its own copy of an entry only when
 //!   it is durable (thesis §10.2.1): [`Raft::own_match`].
 //!
-//! A lecture can run without the no-op and the hints: [`is_plain_figure_2`].
+//! A lecture can run without the no-op and the hints: [`RuleSet::with_plain_figure_2`].
 
 mod all_servers;
 mod commit;
@@ -93,4 +93,4 @@ mod follower;
 mod leader;
 
 #[cfg(doc)]
-use crate::{Log, Output, Progress, Raft, Volatile, rule::plain::is_plain_figure_2};
+use crate::{Log, Output, Progress, Raft, RuleSet, Volatile};

@@ -144,12 +144,6 @@ pub use event::{
     Tally, Verdict, VoteRefusal,
 };
 pub use extensions::forwarding::SeenRequests;
-#[doc(hidden)]
-pub use extensions::safeguards::retention::compact_through_snapshot;
-#[doc(hidden)]
-pub use extensions::safeguards::take_contradicting_leader;
-#[doc(hidden)]
-pub use extensions::setbacks::take_failing_follower;
 pub use extensions::snapshots::Compaction;
 #[doc(hidden)]
 pub use extensions::throttle::LogRoom;
@@ -157,13 +151,8 @@ pub use io::{Answer, Input, Output, TimerChange};
 pub use log::Log;
 pub use progress::{InFlight, InFlightLimit, LostData, Piece, Probe, Progress, ReplicationState, Sending};
 pub use raft::Raft;
-#[cfg(feature = "simulation")]
-#[doc(hidden)]
-pub use raft::resume_simulated_server;
 #[doc(hidden)]
 pub use rule::pitfall::{AnyRule, Pitfall};
-#[doc(hidden)]
-pub use rule::plain::{is_plain_figure_2, with_plain_figure_2};
 pub use rule::{Rule, RuleLabel, RuleSet};
 pub use settings::{Limits, Protections, Settings};
 pub use state::{

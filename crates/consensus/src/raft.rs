@@ -30,17 +30,6 @@ pub struct Raft {
     pub(super) safeguards: Option<OperationalSafeguards>,
 }
 
-/// Like [`Raft::resume`], for a simulated server that may have run with a rule disabled.
-///
-/// # Errors
-///
-/// Fails if no server can reach the state, whichever rules are disabled.
-#[cfg(feature = "simulation")]
-pub fn resume_simulated_server(settings: Settings, state: State) -> Result<Raft, StateError> {
-    state.validate_after_broken_rules(settings.id)?;
-    Ok(Raft::from_valid_state(settings, state))
-}
-
 impl Raft {
     /// Starts a server with the state that was [recovered](State::recovered) from its disk. The first
     /// [`flush`](Self::flush) starts the election timer.
@@ -200,5 +189,17 @@ impl Raft {
             what,
             reason,
         });
+    }
+
+    /// Like [`Raft::resume`], for a simulated server that may have run with a rule disabled.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no server can reach the state, whichever rules are disabled.
+    #[cfg(feature = "simulation")]
+    #[doc(hidden)]
+    pub fn resume_simulated(settings: Settings, state: State) -> Result<Self, StateError> {
+        state.validate_after_broken_rules(settings.id)?;
+        Ok(Self::from_valid_state(settings, state))
     }
 }

@@ -192,7 +192,7 @@ impl Default for RuleSet {
 
 impl fmt::Debug for RuleSet {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if plain::is_plain_figure_2(*self) {
+        if self.is_plain_figure_2() {
             formatter.write_str("plain Figure 2 ")?;
         }
         formatter.write_str("without ")?;

@@ -1,7 +1,7 @@
 //! The precautions of real servers. They are off until `Raft::enable_safeguards` is called.
 
+use raft_consensus::LogRoom;
 use raft_consensus::types::{Message, NodeId};
-use raft_consensus::{LogRoom, take_contradicting_leader, take_failing_follower};
 
 use crate::common::server::{
     Boot, Server, append, heartbeat_round, in_round, matched, messages, of, piece, received,
@@ -36,14 +36,11 @@ fn leader_that_contradicts_committed_entry_is_reported_once() {
     for contradiction in [append((0, 0), &[2], 0), piece((1, 2), 7, 0..24)] {
         let mut follower = of(2, 3).start().with_safeguards();
         follower.receive(1, 1, append((0, 0), &[1], 1));
-        assert_eq!(take_contradicting_leader(&mut follower.raft), None);
+        assert_eq!(follower.raft.take_contradicting_leader(), None);
 
         follower.receive(3, 2, contradiction);
-        assert_eq!(
-            take_contradicting_leader(&mut follower.raft),
-            Some(NodeId::new(3))
-        );
-        assert_eq!(take_contradicting_leader(&mut follower.raft), None);
+        assert_eq!(follower.raft.take_contradicting_leader(), Some(NodeId::new(3)));
+        assert_eq!(follower.raft.take_contradicting_leader(), None);
     }
 }
 
@@ -68,7 +65,7 @@ fn report_after_compaction(message: Message) -> Option<NodeId> {
     assert_eq!(follower.raft.state().persistent.log.base().index.number(), 3);
 
     follower.receive(3, 3, message);
-    take_contradicting_leader(&mut follower.raft)
+    follower.raft.take_contradicting_leader()
 }
 
 #[test]
@@ -109,7 +106,7 @@ fn leader_pauses_snapshot_that_follower_loses_twice() {
 
     assert!(resends_after_loss(&mut leader), "S3 may have restarted");
     assert!(!resends_after_loss(&mut leader));
-    assert_eq!(take_failing_follower(&mut leader.raft), Some(NodeId::new(3)));
+    assert_eq!(leader.raft.take_failing_follower(), Some(NodeId::new(3)));
 
     leader.wait(TIMEOUT);
     let sent = leader.receive(3, 1, received((1, 1), 0));

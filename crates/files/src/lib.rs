@@ -2,7 +2,6 @@
 //!
 //! **This crate is internal to raft-play, and not meant for outside use.**
 
-#[doc(hidden)]
 pub mod digest;
 pub mod language;
 pub mod lesson;

@@ -14,7 +14,6 @@ use raft_consensus::types::{NodeId, Term, VirtualTime};
 use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::playground::{
     Checkpoint, ClusterView, Command, CommandError, MachineVtable, Record, ServerNames, TimedCommand, World,
-    view_without_contents,
 };
 
 pub(crate) use self::effect::has_delayed_effect;
@@ -268,7 +267,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
         callback(&ParseContext {
             cluster: &self.view_without_contents(),
             selected: None,
-            disks: &raft_simulator::playground::own_disks(&self.world),
+            disks: &self.world.disk_overrides(),
             names: ServerNameResolver::for_file(&self.names),
             machine_vtable: self.machine_vtable,
         })
@@ -560,7 +559,7 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
     }
 
     fn view_without_contents(&mut self) -> ClusterView {
-        view_without_contents(&mut self.world)
+        self.world.view_without_contents()
     }
 
     fn executed_commands(&self) -> &[TimedCommand] {
@@ -581,9 +580,11 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
     }
 }
 
-/// Returns a player that runs from `now` until the condition of the guide's step is met, or `None` if
-/// the step has none. What the user has done since the step began counts.
-pub fn create_player_for_current_step(guide: &Guide, now: VirtualTime) -> Option<CommandPlayer> {
-    let (watch, commands_before_step) = current_watch(guide)?;
-    Some(CommandPlayer::for_watch(watch, commands_before_step, now))
+impl Guide {
+    /// Returns a player that runs from `now` until the condition of the guide's step is met, or `None` if
+    /// the step has none. What the user has done since the step began counts.
+    pub fn create_player_for_current_step(&self, now: VirtualTime) -> Option<CommandPlayer> {
+        let (watch, commands_before_step) = current_watch(self)?;
+        Some(CommandPlayer::for_watch(watch, commands_before_step, now))
+    }
 }

@@ -47,7 +47,6 @@
 //! A save does not contain the state of the safety checks. If it has no past, the checks trust the
 //! loaded state. With broken rules, they can then miss a violation that began before the save.
 
-#[doc(hidden)]
 pub mod document;
 pub mod edit;
 mod error;
@@ -63,26 +62,20 @@ mod outline;
 pub mod output;
 pub mod overview;
 mod parse_file;
-#[doc(hidden)]
 pub mod past;
 pub mod place;
 mod recent;
 pub mod render;
-#[doc(hidden)]
 pub mod revision;
-pub mod run;
 mod scenes;
 pub mod script;
 pub mod share;
-#[doc(hidden)]
 pub mod shelf;
 pub mod start;
 pub mod start_labels;
 mod template;
-#[doc(hidden)]
 pub mod text;
 mod to_file;
-#[doc(hidden)]
 pub mod topic;
 mod typed;
 mod validate;
@@ -101,21 +94,17 @@ use self::numbers::reject_oversized_numbers;
 use self::overview::SaveOverview;
 use self::parse_file::{parse_save_file, parse_save_header};
 pub use self::past::{Past, SavedRun};
-use self::run::parse_run;
 use self::scalar::neutralised;
 use self::script::Script;
 pub use self::shelf::{
-    Listed, Origin, Overwrite, Shelf, UNFINISHED, last_path, list, load, resolve_target, write, write_last,
-    write_text,
+    Listed, Origin, Overwrite, SCENES, Shelf, UNFINISHED, last_path, list, load, resolve_target, shipped,
+    shipped_names, shipped_text, write, write_last, write_text,
 };
-#[doc(hidden)]
-pub use self::shelf::{SCENES, shipped, shipped_names, shipped_text};
 pub use self::template::Template;
 pub use self::text::TextError;
 use self::validate::validate_and_build_save;
 use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::Step;
-#[doc(hidden)]
 pub use crate::notation::{ron_options, scalar, seconds};
 
 /// The latest version of the format. This build also reads all earlier ones.
@@ -157,7 +146,7 @@ pub struct Save {
 ///
 /// If the text is not a valid save, or describes an impossible cluster.
 pub fn parse(text: &str, name: &str) -> Result<Save, SaveError> {
-    SavedRun::parse(text, name).map(|run| run.save)
+    SavedRun::parse(text, name, MachineVtable::key_value()).map(|run| run.save)
 }
 
 impl SavedRun {
@@ -167,11 +156,12 @@ impl SavedRun {
     /// # Errors
     ///
     /// The same as [`parse`].
-    pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
-        parse_run(text, name, MachineVtable::key_value())
+    pub fn parse(text: &str, name: &str, vtable: &'static MachineVtable) -> Result<Self, SaveError> {
+        check_text_size(text, name, BYTES_MAX)?;
+        Self::parse_without_size_limit(text, name, vtable)
     }
 
-    /// Like [`parse_run`], for callers that have already checked the size of the text.
+    /// Like [`parse`](Self::parse), for callers that have already checked the size of the text.
     fn parse_without_size_limit(
         text: &str,
         name: &str,
@@ -323,7 +313,6 @@ fn check_text_size(text: &str, name: &str, max_bytes: u64) -> Result<(), SaveErr
 /// Formats the position of a top-level field as the prefix of an error message.
 ///
 /// Returns e.g. `line 3, column 5: `, or an empty string if `text` lacks the field.
-#[doc(hidden)]
 pub fn place_of(text: &str, field: &'static str) -> String {
     format_error_position(text, Some(SaveProblemLocation::Field(field)))
 }

@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use raft_play_files::rehearsal::Rehearsal;
-use raft_play_files::save::run::{machine_of_run, machine_of_shelf, parse_run, playing, run_with_machine};
 use raft_play_files::save::script::written::WrittenScript;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Origin, Overwrite, Past, SavedRun, Shelf};
@@ -39,21 +38,30 @@ fn new_run() -> SavedRun {
 /// Returns two save stores in the same folder: one for `Sum`, and one for the key-value store.
 fn new_shelves(folder: &Path) -> (Shelf, Shelf) {
     let key_value = Shelf::new(folder, Some(folder.join("state/last.ron")));
-    (playing(key_value.clone(), *SUM), key_value)
+    (key_value.clone().with_machine_vtable(*SUM), key_value)
 }
 
 #[test]
 fn a_save_is_read_only_for_its_state_machine() {
-    let custom = run_with_machine(new_run(), *SUM).text(u64::MAX).unwrap();
+    let custom = new_run().with_machine_vtable(*SUM).text(u64::MAX).unwrap();
     let key_value = new_run().text(u64::MAX).unwrap();
 
-    let read = parse_run(&custom, "own", *SUM).unwrap();
-    assert_eq!(machine_of_run(&read), *SUM);
-    assert!(!machine_of_run(&SavedRun::parse(&key_value, "usual").unwrap()).is_custom_machine());
+    let read = SavedRun::parse(&custom, "own", *SUM).unwrap();
+    assert_eq!(read.machine_vtable(), *SUM);
+    assert!(
+        !SavedRun::parse(&key_value, "usual", MachineVtable::key_value())
+            .unwrap()
+            .machine_vtable()
+            .is_custom_machine()
+    );
 
-    let error = SavedRun::parse(&custom, "own").unwrap_err().to_string();
+    let error = SavedRun::parse(&custom, "own", MachineVtable::key_value())
+        .unwrap_err()
+        .to_string();
     assert!(error.contains("belongs to the state machine"), "{error}");
-    let error = parse_run(&key_value, "usual", *SUM).unwrap_err().to_string();
+    let error = SavedRun::parse(&key_value, "usual", *SUM)
+        .unwrap_err()
+        .to_string();
     assert!(error.contains("belongs to the key-value store"), "{error}");
 }
 
@@ -62,7 +70,7 @@ fn state_machines_have_separate_automatic_saves_and_lists() {
     let folder = tempfile::tempdir().unwrap();
     let (custom, key_value) = new_shelves(folder.path());
     assert_eq!(
-        (machine_of_shelf(&custom), machine_of_shelf(&key_value)),
+        (custom.machine_vtable(), key_value.machine_vtable()),
         (*SUM, MachineVtable::key_value())
     );
 
@@ -71,8 +79,14 @@ fn state_machines_have_separate_automatic_saves_and_lists() {
     assert!(custom_path.starts_with(folder.path().join("state/machines")));
     assert_eq!(key_value_path, folder.path().join("state/last.ron"));
 
-    assert_eq!(machine_of_run(&custom.load_run("last").unwrap()), *SUM);
-    assert!(!machine_of_run(&key_value.load_run("last").unwrap()).is_custom_machine());
+    assert_eq!(custom.load_run("last").unwrap().machine_vtable(), *SUM);
+    assert!(
+        !key_value
+            .load_run("last")
+            .unwrap()
+            .machine_vtable()
+            .is_custom_machine()
+    );
 
     let has_scenes = |shelf: &Shelf| shelf.list().iter().any(|save| save.origin == Origin::Shipped);
     assert_eq!((has_scenes(&custom), has_scenes(&key_value)), (false, true));
@@ -83,7 +97,7 @@ fn a_shelf_writes_no_run_that_it_could_not_read() {
     let folder = tempfile::tempdir().unwrap();
     let (custom, key_value) = new_shelves(folder.path());
     let path = folder.path().join("run.ron");
-    let run = run_with_machine(new_run(), *SUM);
+    let run = new_run().with_machine_vtable(*SUM);
 
     key_value.write_run(&path, &run, Overwrite::Ask).unwrap_err();
     custom.write_run(&path, &new_run(), Overwrite::Ask).unwrap_err();

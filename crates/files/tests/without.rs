@@ -1,6 +1,7 @@
 //! Each counterexample story ends in its harm if its rule is broken, and not if the rule is kept.
 //! The tests detect the harm from the logs and from the answers that clients received.
 
+use crate::restore_world;
 use raft_consensus::types::VirtualTime;
 use raft_consensus::{AnyRule, Rule};
 use raft_play_files::save::{Save, SavedRun};
@@ -8,8 +9,6 @@ use raft_play_files::teaching::without::any::story_of;
 use raft_play_files::teaching::without::{Harm, Story};
 use raft_server::node::ClientAnswer;
 use raft_simulator::playground::{ClusterView, Command, NodeView, TraceEvent};
-
-use crate::restore_world;
 
 struct StoryOutcome {
     cluster: ClusterView,
@@ -150,7 +149,6 @@ fn shows_harm(harm: Harm, StoryOutcome { cluster, answers, .. }: &StoryOutcome) 
                     .iter()
                     .all(|leader| leader.commit < leader.log.last_index())
         }
-        _ => unreachable!(),
     }
 }
 

@@ -42,7 +42,6 @@ mod state;
 mod status;
 mod story;
 mod task;
-#[doc(hidden)]
 pub mod text;
 pub mod theme;
 mod timeline;

@@ -5,6 +5,7 @@ use std::path::Path;
 use raft_play_files::save::SavedRun;
 use raft_play_screen::input::key::{KeyCode, KeyPress};
 use raft_play_screen::state::opening::Opening;
+use raft_simulator::playground::MachineVtable;
 
 use crate::learner::Learner;
 
@@ -165,10 +166,13 @@ fn only_new_content_raises_the_version_of_a_save() {
         ("(nodes: 3, settings: (figure_2: On))", 5),
         ("(nodes: \"A: 1 / B: 1\")", 5),
     ] {
-        let run = SavedRun::parse(text, "").unwrap();
+        let run = SavedRun::parse(text, "", MachineVtable::key_value()).unwrap();
         let written = run.text(1 << 20).unwrap();
         assert!(written.contains(&format!("version: {version},")), "{written}");
-        assert_eq!(SavedRun::parse(&written, "").unwrap(), run);
+        assert_eq!(
+            SavedRun::parse(&written, "", MachineVtable::key_value()).unwrap(),
+            run
+        );
     }
 }
 

@@ -2,20 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use raft_play_files::teaching::quiz::item::drill_exercise_of_item;
-use raft_play_files::teaching::quiz::plan::{plan_with_latest_generator, to_drill_plan};
-
 use crate::learner::Learner;
+use raft_play_files::teaching::quiz::Plan;
 
 /// Answers all questions correctly except the one at index `missed`, and asserts that its kind
 /// comes again. Returns the screen after the wrong answer.
 fn play_drill_with_one_mistake(learner: &mut Learner, seed: u64, missed: usize) -> String {
     let mut screen_after_mistake = String::new();
-    let plan = to_drill_plan(plan_with_latest_generator(seed), &[]);
+    let plan = Plan::with_latest_generator(seed).to_drill(&[]);
     learner.send_command(&format!("quiz {plan}"));
     let items = plan.items(12);
     for (place, item) in items.iter().enumerate() {
-        let exercise = drill_exercise_of_item(item).unwrap();
+        let exercise = item.drill_exercise().unwrap();
         assert!(!learner.screen_words().contains("Figure 2"));
 
         let chosen = (item.right + usize::from(place == missed)) % item.choices.len();
@@ -30,11 +28,10 @@ fn play_drill_with_one_mistake(learner: &mut Learner, seed: u64, missed: usize) 
         learner.press("Enter");
     }
 
-    let repeated_item = &to_drill_plan(
-        plan.next(),
-        &[drill_exercise_of_item(&items[missed]).unwrap().kind],
-    )
-    .items(1)[0];
+    let repeated_item = &plan
+        .next()
+        .to_drill(&[items[missed].drill_exercise().unwrap().kind])
+        .items(1)[0];
     learner
         .assert_shows(&["Question 1 of 1", &repeated_item.text])
         .press(&(repeated_item.right + 1).to_string());

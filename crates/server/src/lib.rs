@@ -73,11 +73,7 @@ pub use bytes::Bytes;
 #[doc(hidden)]
 pub use file_names::is_server_file;
 #[doc(hidden)]
-pub use identity::recovery::{describe_alarm, found_beyond};
-#[doc(hidden)]
 pub use network::hosts::{is_same_socket, is_wildcard};
-#[doc(hidden)]
-pub use options::require_distinct_addresses;
 #[doc(no_inline)]
 pub use raft_consensus as consensus;
 #[doc(no_inline)]

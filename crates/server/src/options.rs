@@ -102,12 +102,6 @@ pub struct ServerOptions {
     pub(super) needs_distinct_addresses: bool,
 }
 
-/// Keeps a learner at the address of a voter from catching up. An application's own transport may give all
-/// servers one address, so this is not the default.
-pub fn require_distinct_addresses(options: &mut ServerOptions) {
-    options.needs_distinct_addresses = true;
-}
-
 impl ServerOptions {
     /// Creates options with these defaults:
     ///
@@ -292,6 +286,13 @@ impl ServerOptions {
             wal: self.wal,
             routes,
         }
+    }
+
+    /// Keeps a learner at the address of a voter from catching up. An application's own transport may give all
+    /// servers one address, so this is not the default.
+    #[doc(hidden)]
+    pub fn require_distinct_addresses(&mut self) {
+        self.needs_distinct_addresses = true;
     }
 }
 

@@ -21,7 +21,6 @@ pub(crate) mod syncing;
 pub mod wal;
 
 pub use self::ownership::{create_folders, inherit_owner};
-pub use self::syncing::sync_new_name;
 pub use raft_consensus::memory;
 
 pub use self::contents::{DiskOp, contents, difference, mirror};

@@ -45,14 +45,8 @@ pub use self::line_facts::{
     RequestAnswer, RequestContent, StoryEvent,
 };
 pub use self::memory::traffic::DeliveryProblem;
-pub use self::narrator::{
-    attribute_commands_to_script, enable_compact_notation, narrate_command_with_facts,
-    narrate_records_with_facts, standalone_line_facts, strip_log_file_name, trace_facts_of,
-    with_server_names,
-};
-pub use self::outlook::commit::{
-    NextCommitStatus, ReplicationDelayReason, ReplicationStage, find_acknowledging_servers,
-};
+pub use self::narrator::{attribute_commands_to_script, strip_log_file_name};
+pub use self::outlook::commit::{NextCommitStatus, ReplicationDelayReason, ReplicationStage};
 pub use self::outlook::forecast::{
     CampaignObstacle, ElectionForecast, Feasibility, UncertaintyFactor, VoteProspect,
 };
@@ -61,5 +55,4 @@ pub use self::outlook::wait::{WaitReason, WaitReasonKind};
 pub use self::outlook::{ClusterOutlook, TraceFacts, UnreachableReason};
 pub use self::wordings::Wordings;
 pub use self::words::content::{format_entry_content, format_membership_change};
-pub use self::words::format_server_list;
 pub use self::words::naming::format_range_with_terms;

@@ -29,12 +29,8 @@ mod watchdog;
 pub use self::brink::find_last_good_state_with_rules;
 pub use self::brink::{LastGoodState, brink};
 pub use self::campaign::{Campaign, differs};
-#[doc(hidden)]
-pub use self::coverage::examined_in;
 pub use self::coverage::{Counter, Coverage};
 pub use self::mutants::{budget, is_of_its_kind, notice};
-#[doc(hidden)]
-pub use self::plan::unusual_start;
 pub use self::plan::{Moment, Plan};
 pub use self::random::Random;
 pub use self::recovery::Demand;

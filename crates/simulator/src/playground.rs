@@ -47,8 +47,6 @@ pub(crate) mod world;
 
 pub use self::choice::Choice;
 pub use self::clients::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
-#[doc(hidden)]
-pub use self::clients::{list_latest_attempts, view_clients_for_display};
 pub use self::clock::Clock;
 pub use self::cluster_view::{
     ClusterView, Condition, DiskView, MessageId, MessageView, NodeView, PeerView, Place, RoleView,
@@ -59,16 +57,12 @@ pub use self::data_dir::{DataDirError, stored_nodes};
 #[doc(hidden)]
 pub use self::data_dir::{has_figure_2, stored_nodes_of};
 pub use self::disk_writes::{DiskRecords, Fate, WrittenBatch};
-#[doc(hidden)]
-pub use self::history::history_in;
 pub use self::host::HostKind;
 #[doc(hidden)]
 pub use self::label::begins_with_store_verb;
 pub use self::load::Load;
 #[doc(hidden)]
 pub use self::machine_vtable::{InvalidCommandError, MachineVtable, WrongMachineError};
-#[doc(hidden)]
-pub use self::names::texts::{configuration_with_names, detail_with_names, error_with_names};
 #[doc(hidden)]
 pub use self::names::{ServerName, ServerNames, is_name};
 pub use self::network::CLUSTER;
@@ -79,23 +73,17 @@ pub use self::program::{
     ProgramMessage, ProgramSource, ReportedState, Rpc, StepRule, TimedAnswer, WrongStep,
 };
 pub use self::record::{Handling, Loss, Record, Stop, TRACE_VERSION, Timer, TraceEvent};
+#[doc(hidden)]
+pub use self::recording::RecordedRaftMistake;
 pub use self::recording::{
     Cause, RecordedMessage, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown,
 };
-#[doc(hidden)]
-pub use self::recording::{RecordedRaftMistake, with_network};
 pub use self::settings::{DiskFault, DiskSettings, LinkSettings, Settings, Span, Switch};
 pub use self::spacetime::Spacetime;
-#[doc(hidden)]
-pub use self::spacetime::{add_to_diagram, new_diagram};
-#[doc(hidden)]
-pub use self::timeline::replay_world_to_record;
 pub use self::timeline::{Branch, BranchId, Moment, PORTION, ReturnPoint, Rewind, Timeline};
 #[doc(hidden)]
 pub use self::world::{
     AppliedStateChange, StateComparisonSide, StateContents, StateMachineCheckCounts, StateMachineFinding,
-    begin_world, configure_narrator_for_world, earlier_and_latest_violations, find_state_machine_mistake,
-    last_change_in, own_disks, played_in, request_ids, restore_world, view_without_contents,
 };
 pub use self::world::{
     Asked, AskingImage, BacklogImage, COUNT_MAX, Call, Calls, Checkpoint, ClientSession, Clients, ImageError,

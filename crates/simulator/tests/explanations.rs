@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::ops::Range;
 
-use raft_simulator::explain::{ClusterOutlook, EventReason, trace_facts_of};
+use raft_simulator::explain::{ClusterOutlook, EventReason};
 
 use self::run::{Frame, Run};
 
@@ -53,7 +53,7 @@ fn try_run(seed: u64, court: &mut Court) {
     let (mut run, mut twin) = (Run::new(seed, false), Run::new(seed, true));
     for _ in 0..FRAMES {
         run.advance();
-        let (cluster, trace_facts) = (run.world.snapshot(), trace_facts_of(&run.narrator));
+        let (cluster, trace_facts) = (run.world.snapshot(), run.narrator.trace_facts());
         court.place = format!("seed {seed} at {}", cluster.now);
 
         // Nothing of the twin's extra faults is needed, so its reasons must be the same.

@@ -5,7 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use raft_consensus::{Rule, RuleSet, with_plain_figure_2};
+use raft_consensus::{Rule, RuleSet};
 use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
 use raft_simulator::fuzz::{
@@ -33,7 +33,7 @@ fn no_promise_is_broken_where_every_rule_is_kept() {
 #[test]
 fn plain_figure_2_keeps_all_promises_too() {
     let options = Options {
-        rules: with_plain_figure_2(RuleSet::sound(), true),
+        rules: RuleSet::sound().with_plain_figure_2(true),
         ..Options::default()
     };
     for seed in 1..=20 {

@@ -20,7 +20,7 @@ use raft_server::machine::plain;
 use raft_simulator::fuzz;
 use raft_simulator::fuzz::{
     Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload,
-    find_last_good_state_with_rules, shrink, unusual_start,
+    find_last_good_state_with_rules, shrink,
 };
 use raft_simulator::playground::{HostKind, MachineVtable, TimedCommand, World, WrongStep};
 
@@ -195,7 +195,7 @@ impl FuzzFailureFiles {
             quote_for_shell(&self.script_path)
         );
 
-        let Some(mut world) = unusual_start::<M>(plan, self.rules) else {
+        let Some(mut world) = plan.unusual_start::<M>(self.rules) else {
             let options = format!("--nodes {} --seed {} {script_options}", plan.nodes, plan.seed);
             return Ok(ReproductionCommands {
                 headless: format!("{} run {options}", self.machine_vtable.program),

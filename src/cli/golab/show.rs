@@ -13,7 +13,7 @@ use raft_play_labs::golab::run::{GoTestOutcome, TestRun};
 use raft_play_labs::golab::{CompiledGoLab, GoFieldProbeReport, GoLabError, failure, finding};
 use raft_play_labs::replay::ReplayError;
 use raft_play_labs::replay::logs::{ParsedLogs, parse_log_texts};
-use raft_simulator::playground::{RecordedPrint, RecordedRaftMistake, node_names, with_network};
+use raft_simulator::playground::{RecordedPrint, RecordedRaftMistake, node_names};
 
 use super::super::Format;
 use super::super::progress::run_showing_elapsed_time;
@@ -283,7 +283,7 @@ fn observation_to_print(
                 .map(|(id, group)| (NodeId::new(id), group))
                 .collect();
             let print = new_print(None, format_connected_groups(&reachable));
-            Some(with_network(print, reachable))
+            Some(print.with_network(reachable))
         }
         GoHookObservation::Broken(violation) if !violation.is_doubtful => {
             let wrong_step = violation.step_rule().map(RecordedRaftMistake::WrongStep);

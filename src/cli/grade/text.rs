@@ -3,7 +3,6 @@
 use std::io::{self, Write};
 
 use raft_play_files::language::format_condition_with_names;
-use raft_play_files::teaching::homework::task::labels_of_task;
 use raft_play_files::teaching::homework::{Grade, Task};
 use raft_play_grading::grade::graded::{GradedSolution, SubmissionGradeRow};
 use raft_play_grading::grade::to_safe_line;
@@ -73,7 +72,7 @@ fn print_heading(task: &Task, grade: &Grade, file: &str, out: &mut impl Write) -
 
 /// Prints a line for each goal: whether and when it was met, and its condition.
 fn print_goals(task: &Task, grade: &Grade, out: &mut impl Write) -> io::Result<()> {
-    let server_names = labels_of_task(task).shown_names();
+    let server_names = task.labels().shown_names();
     for (result, goal) in grade.goals.iter().zip(&task.goals) {
         let verdict = format_run_result(grade, result.is_met);
         let when = match result.at {

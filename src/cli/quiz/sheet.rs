@@ -25,10 +25,7 @@ pub(super) fn render_exam(exercises: &[Item]) -> String {
     const DRILL_INSTRUCTIONS: &str = "<p>If you are a server, follow Figure 2 of the paper. There, a log lists the terms of its entries, from index 1.</p>";
 
     // Give only the instructions that these exercises need.
-    let drill_count = exercises
-        .iter()
-        .filter_map(raft_play_files::teaching::quiz::item::drill_exercise_of_item)
-        .count();
+    let drill_count = exercises.iter().filter_map(Item::drill_exercise).count();
     let introduction = if drill_count == 0 {
         format!("{NAME_FIELD}\n{LOG_INSTRUCTIONS}")
     } else if drill_count == exercises.len() {
@@ -56,11 +53,10 @@ pub(super) fn render_answer_key(exercises: &[Item], seed: Plan, page_url: &str) 
         exercises.len(),
         encode_text(page_url)
     );
-    let render_answer =
-        |exercise: &Item| match raft_play_files::teaching::quiz::item::drill_exercise_of_item(exercise) {
-            Some(drill) => render_drill_answer(drill, &exercise.choices[exercise.right], page_url),
-            None => render_answer_with_proof(exercise, page_url),
-        };
+    let render_answer = |exercise: &Item| match exercise.drill_exercise() {
+        Some(drill) => render_drill_answer(drill, &exercise.choices[exercise.right], page_url),
+        None => render_answer_with_proof(exercise, page_url),
+    };
     render_page("Answers", &introduction, exercises, render_answer)
 }
 
@@ -129,7 +125,7 @@ fn render_page(
 ) -> String {
     let has_only_drills = exercises
         .iter()
-        .all(|exercise| raft_play_files::teaching::quiz::item::drill_exercise_of_item(exercise).is_some());
+        .all(|exercise| exercise.drill_exercise().is_some());
     let topic = if has_only_drills {
         "you are the server"
     } else {
@@ -159,7 +155,7 @@ fn render_figure(exercise: &Item) -> String {
     if let Some((state, _)) = &exercise.logs {
         return render_log_table(state);
     }
-    let Some(drill) = raft_play_files::teaching::quiz::item::drill_exercise_of_item(exercise) else {
+    let Some(drill) = exercise.drill_exercise() else {
         return String::new();
     };
 

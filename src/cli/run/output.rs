@@ -4,10 +4,8 @@ use std::io::{self, Write};
 
 use raft_play_files::teaching::slides::StatusOutputFormat;
 use raft_server::machine::Inspect;
-use raft_simulator::explain::{attribute_commands_to_script, narrate_records_with_facts};
-use raft_simulator::playground::{
-    Narrator, Record, Spacetime, TraceEvent, Weight, World, add_to_diagram, request_ids,
-};
+use raft_simulator::explain::attribute_commands_to_script;
+use raft_simulator::playground::{Narrator, Record, Spacetime, TraceEvent, Weight, World};
 
 use super::AddedRunArgs;
 use super::line::{print_story_line, terminal_columns};
@@ -98,20 +96,20 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
         world: &mut World<M>,
         is_scripted: bool,
     ) -> io::Result<()> {
-        let requests = request_ids(world);
+        let requests = world.request_ids();
         let records = world.drain_records();
 
         // Only the diagram and the Story need the meaning of each line.
         let mut narrated_lines = Vec::new();
         if self.diagram.is_some() || matches!(self.printer, EventPrinter::Story(_)) {
-            narrated_lines = narrate_records_with_facts(&mut self.narrator, &records, &requests);
+            narrated_lines = self.narrator.narrate_records(&records, &requests);
         }
         if is_scripted {
             attribute_commands_to_script(&mut narrated_lines);
         }
 
         if let Some(diagram) = &mut self.diagram {
-            add_to_diagram(diagram, &records, &narrated_lines);
+            diagram.add_records(&records, &narrated_lines);
         }
 
         match &mut self.printer {

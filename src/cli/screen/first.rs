@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::save::run::{labelled, machine_of_shelf, run_with_machine};
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{SavedRun, Shelf};
 use raft_play_files::teaching::homework::referee::TaskLimitEnforcer;
@@ -128,8 +127,8 @@ impl ScreenStartupPlan {
             }
             WorldSource::Save(save, labels) => {
                 let run = SavedRun::new((**save).clone(), cluster.past.clone());
-                let run = run_with_machine(run, machine_of_shelf(shelf));
-                Opening::Run(Box::new(labelled(run, labels.clone())))
+                let run = run.with_machine_vtable(shelf.machine_vtable());
+                Opening::Run(Box::new(run.with_labels(labels.clone())))
             }
         };
 

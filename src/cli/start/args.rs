@@ -5,7 +5,7 @@ use std::path::Path;
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
-use raft_consensus::{AnyRule, RuleSet, with_plain_figure_2};
+use raft_consensus::{AnyRule, RuleSet};
 use raft_play_files::teaching::slides::SlideAddress;
 
 use crate::cli::values;
@@ -26,7 +26,7 @@ impl RuleArgs {
     /// Returns `rules`, changed by `--figure-2` and `--break`.
     pub(crate) fn apply_to(&self, mut rules: RuleSet) -> RuleSet {
         if self.is_figure_2 {
-            rules = with_plain_figure_2(rules, true);
+            rules = rules.with_plain_figure_2(true);
         }
         for broken_rule in &self.broken {
             rules = broken_rule.removed_from(rules);

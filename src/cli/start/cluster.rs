@@ -2,29 +2,22 @@
 
 use std::path::PathBuf;
 
+use raft_consensus::RuleSet;
 use raft_consensus::types::VirtualTime;
-use raft_consensus::{RuleSet, with_plain_figure_2};
 use raft_play_files::language::StoredCommandError;
 use raft_play_files::rehearsal::Rehearsal;
 use raft_play_files::save;
-use raft_play_files::save::joined::{JoinedCommandPositions, joined_commands_of_pose};
-use raft_play_files::save::run::{labelled, labels_in, machine_of_shelf};
+use raft_play_files::save::joined::JoinedCommandPositions;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::{Code, ShareError, Shared};
 use raft_play_files::save::{Past, SCENES, Save, SavedRun, Shelf, share};
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::homework::referee::TaskLimitEnforcer;
-use raft_play_files::teaching::homework::task::labels_of_task;
 use raft_play_files::teaching::possible::State;
-use raft_play_files::teaching::possible::typed::list_parser_remarks;
-use raft_play_files::teaching::possible::votes::{
-    describe_implied_votes, warn_about_missing_votes, with_implied_votes,
-};
 use raft_play_files::teaching::slides::{ClusterOrigin, RunRecipe, SlideContentProblem, unpack_lesson};
 use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::playground::{
-    HostKind, MachineVtable, ProgramSource, Settings, TimedCommand, has_figure_2, restore_world,
-    stored_nodes_of,
+    HostKind, MachineVtable, ProgramSource, Settings, TimedCommand, World, has_figure_2, stored_nodes_of,
 };
 
 use super::script::{RunSchedule, ScriptCommands, ScriptForm};
@@ -73,7 +66,7 @@ impl RunStartSpec {
         let mut clusters = match self.subject.clone() {
             RunSubject::New => {
                 self.inherit_figure_2_from_data_dir();
-                vec![self.prepare_new_cluster::<M>(machine_of_shelf(save_store))?]
+                vec![self.prepare_new_cluster::<M>(save_store.machine_vtable())?]
             }
             RunSubject::Logs(state) => vec![self.prepare_typed_logs(state)?],
             RunSubject::Save(name) => vec![self.prepare_saved_cluster(save_store.load_run(&name)?, name)?],
@@ -123,7 +116,7 @@ impl RunStartSpec {
     /// Returns `rules`, changed by `figure-2 off`, `--figure-2` and `--break`.
     fn with_rule_overrides(&self, mut rules: RuleSet) -> RuleSet {
         if self.turns_figure_2_off {
-            rules = with_plain_figure_2(rules, false);
+            rules = rules.with_plain_figure_2(false);
         }
         self.rules.apply_to(rules)
     }
@@ -161,7 +154,11 @@ impl RunStartSpec {
             self.rules.is_figure_2 && self.rules.broken.is_empty() && !self.has_plain_script;
         if has_only_figure_2_option && !vtable.is_custom_machine() && !self.data_dir_has_cluster(vtable)? {
             let nodes = self.nodes.unwrap_or(DEFAULT_NODES);
-            let mut run = SavedRun::parse(&format!("(nodes: {nodes}, seed: {seed})"), "the new cluster")?;
+            let mut run = SavedRun::parse(
+                &format!("(nodes: {nodes}, seed: {seed})"),
+                "the new cluster",
+                MachineVtable::key_value(),
+            )?;
             let settings = &mut run.save.image.settings;
             settings.rules = self.with_rule_overrides(settings.rules);
             return Ok(WorldSource::from_saved_run(run).into());
@@ -191,7 +188,7 @@ impl RunStartSpec {
 
     /// Prepares the cluster of typed logs, and adds what was assumed about them to `remarks`.
     fn prepare_typed_logs(&mut self, state: State) -> Result<PreparedCluster, CliError> {
-        self.remarks.extend(list_parser_remarks(&state));
+        self.remarks.extend(state.list_parser_remarks());
 
         // A script with its own logs must keep its trace hash, so it gets no votes.
         if self.is_subject_from_script && self.commands.is_some() {
@@ -200,8 +197,8 @@ impl RunStartSpec {
             return Ok(cluster);
         }
 
-        self.remarks.extend(describe_implied_votes(&state));
-        self.prepare_with_seed_and_rules(ClusterOrigin::Logs(with_implied_votes(state)))
+        self.remarks.extend(state.describe_implied_votes());
+        self.prepare_with_seed_and_rules(ClusterOrigin::Logs(state.with_implied_votes()))
     }
 
     /// Builds the cluster of `origin` as a lecture would, with the user's seed and rules.
@@ -247,7 +244,7 @@ impl RunStartSpec {
             return Ok(PreparedCluster {
                 name,
                 past,
-                joined_commands: joined_commands_of_pose(&run.pose).clone(),
+                joined_commands: run.pose.joined_commands().clone(),
                 ..WorldSource::from_saved_run(run).into()
             });
         }
@@ -263,7 +260,7 @@ impl RunStartSpec {
         }
 
         // Rebuild the cluster, but keep the labels of the save.
-        let saved_labels = labels_in(&run).cloned();
+        let saved_labels = run.labels().cloned();
         let origin = if is_included_scene {
             ClusterOrigin::Scene(name.clone())
         } else {
@@ -303,7 +300,7 @@ impl RunStartSpec {
             ..task.start.clone()
         };
 
-        let source = WorldSource::Save(Box::new(save), labels_of_task(&task).to_run_labels());
+        let source = WorldSource::Save(Box::new(save), task.labels().to_run_labels());
         Ok(PreparedCluster {
             task_limits: Some(TaskLimitEnforcer::new(task)),
             ..source.into()
@@ -330,7 +327,7 @@ fn prepare_share_code_clusters(code: &str) -> Result<Vec<PreparedCluster>, CliEr
     // A code that contains a saved run can also have labels, and a task.
     let mut labels = None;
     if let Code::Run(run) = Code::parse(code).map_err(to_cli_error)? {
-        labels = labels_in(&run).cloned();
+        labels = run.labels().cloned();
 
         // The past of a solution begins at the start of its task.
         if let Some(solution) = run.save.solution.as_deref()
@@ -347,7 +344,7 @@ fn prepare_share_code_clusters(code: &str) -> Result<Vec<PreparedCluster>, CliEr
             let Some(scene) = save::shipped(&name) else {
                 return Err(to_cli_error(ShareError::Begun(name)));
             };
-            let run = labelled(scene?.into(), labels);
+            let run = SavedRun::from(scene?).with_labels(labels);
             (WorldSource::from_saved_run(run), name)
         }
         share::Begun::Save(save) => (WorldSource::Save(save, labels), String::new()),
@@ -384,7 +381,7 @@ impl PreparedCluster {
     pub(crate) fn warn_about_missing_votes(&self) -> Option<String> {
         match &self.source {
             WorldSource::Fresh { .. } => None,
-            WorldSource::Save(save, labels) => warn_about_missing_votes(save, labels.as_ref()),
+            WorldSource::Save(save, labels) => save.warn_about_missing_votes(labels.as_ref()),
         }
     }
 
@@ -422,7 +419,8 @@ impl PreparedCluster {
         // Detach the copy from the folder before any event, so that the real run finds it
         // unchanged.
         if has_files {
-            started.world = restore_world(vtable, started.world.image()?, HostKind::Inline, None)?;
+            started.world =
+                World::restore_with_vtable(vtable, started.world.image()?, HostKind::Inline, None)?;
         }
         Ok(started)
     }
@@ -495,7 +493,7 @@ impl PreparedCluster {
         // A time limit bounds the rehearsal of timed commands, so it needs no budget of events.
         let is_bounded_by_time = time_limit.is_some() && !matches!(script.form, ScriptForm::Plain(_));
         let start_rehearsal = || {
-            let rehearsal = self.start_rehearsal::<M>(machine_of_shelf(save_store), programs)?;
+            let rehearsal = self.start_rehearsal::<M>(save_store.machine_vtable(), programs)?;
             if is_bounded_by_time {
                 Ok(rehearsal.with_event_budget(u64::MAX))
             } else {

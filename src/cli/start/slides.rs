@@ -4,7 +4,6 @@
 use std::sync::Arc;
 
 use raft_play_files::save::SavedRun;
-use raft_play_files::save::run::labelled;
 use raft_play_files::teaching::slides::{CompiledLecture, SlideClusterSetup};
 
 #[cfg(feature = "tui")]
@@ -35,7 +34,7 @@ impl LectureCluster {
         let has_activity = self.has_activity();
         let SlideClusterSetup { start, run, .. } = self.setup;
 
-        let mut saved_run = labelled(SavedRun::from(start.save.clone()), start.labels.clone());
+        let mut saved_run = SavedRun::from(start.save.clone()).with_labels(start.labels.clone());
         saved_run.save.title = Some(self.title);
 
         let mut cluster = PreparedCluster::from(WorldSource::from_saved_run(saved_run));
@@ -122,7 +121,6 @@ fn add_or_continue_cluster(clusters: &mut Vec<LectureCluster>, setup: SlideClust
 #[cfg(feature = "tui")]
 mod with_screen {
     use raft_play_files::save::Shelf;
-    use raft_play_files::save::run::labels_in;
     use raft_play_files::teaching::lecture::Lecture;
     use raft_play_files::teaching::lookup::find_ambiguous_scene_files;
     use raft_play_files::teaching::slides::{
@@ -181,7 +179,7 @@ mod with_screen {
         let exported = match &run.past {
             // If the save has bookmarks, a lecture shows them in place of the notes.
             Some(past) if has_exportable_bookmarks(past) => {
-                export_run_as_lesson(past, labels_in(&run), name, FirstSlideMoment::Start)
+                export_run_as_lesson(past, run.labels(), name, FirstSlideMoment::Start)
                     .map_err(|error| invalid_scene(error.to_string()))?
             }
             // Otherwise, the lecture only opens the scene.

@@ -6,10 +6,8 @@
 use std::path::{Path, PathBuf};
 
 use raft_play_files::recording;
-use raft_play_files::save::run::machine_of_shelf;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
-use raft_play_files::save::shelf::named::{check_save_name_is_known, parse_piped_save, read_piped_save_text};
 use raft_play_files::save::text::{STDIN, read_text};
 use raft_play_files::save::{SaveError, SavedRun, Shelf};
 use raft_play_files::teaching::homework;
@@ -153,7 +151,7 @@ pub(super) fn warning_about_lecture(shelf: &Shelf, name: &str) -> Option<String>
 /// Reads standard input or a named pipe. It can be read only once, so the result holds its
 /// contents.
 fn resolve_piped_input(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
-    let text = read_piped_save_text(shelf, name)?;
+    let text = shelf.read_piped_save_text(name)?;
 
     let subject = match FileKind::detect(shelf, name, &text) {
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
@@ -163,7 +161,7 @@ fn resolve_piped_input(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument
             RunSubject::Code(code)
         }
         FileKind::Save | FileKind::SceneList | FileKind::Unknown => {
-            RunSubject::Loaded(Box::new(parse_piped_save(shelf, &text, name)?))
+            RunSubject::Loaded(Box::new(shelf.parse_piped_save(&text, name)?))
         }
         kind => {
             let resolved = resolve_file_contents(kind, name.to_owned(), text)?;
@@ -269,23 +267,25 @@ fn resolve_name_without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileAr
 /// Returns true if an included experiment has this name, and no save or scene has it.
 fn names_only_an_experiment(shelf: &Shelf, name: &str) -> bool {
     let is_experiment = experiment::shipped().any(|experiment| experiment == name);
-    is_experiment && check_save_name_is_known(shelf, name, &[]).is_err()
+    is_experiment && shelf.check_name_is_known(name, &[]).is_err()
 }
 
 /// Fails if `name` is not a path, and no save or scene has it. The error suggests similar names.
 fn require_existing_save(shelf: &Shelf, name: &str) -> Result<(), CliError> {
     // A custom state machine can't open tasks or lectures, so they are not suggested for it.
-    let other_names: Vec<&str> = if machine_of_shelf(shelf).is_custom_machine() {
+    let other_names: Vec<&str> = if shelf.machine_vtable().is_custom_machine() {
         Vec::new()
     } else {
         homework::shipped_names().chain(lecture_names()).collect()
     };
 
-    check_save_name_is_known(shelf, name, &other_names).map_err(|error| match error {
-        // `--load` without a value gives an empty name.
-        SaveError::Unknown { hint, shipped, .. } if name.is_empty() => {
-            CliError::Usage(format!("name the save to open.{hint} The scenes are {shipped}"))
-        }
-        error => error.into(),
-    })
+    shelf
+        .check_name_is_known(name, &other_names)
+        .map_err(|error| match error {
+            // `--load` without a value gives an empty name.
+            SaveError::Unknown { hint, shipped, .. } if name.is_empty() => {
+                CliError::Usage(format!("name the save to open.{hint} The scenes are {shipped}"))
+            }
+            error => error.into(),
+        })
 }

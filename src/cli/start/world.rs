@@ -5,14 +5,12 @@ use std::path::{Path, PathBuf};
 use raft_consensus::RuleSet;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::lesson::Step;
-use raft_play_files::save::joined::{JoinedCommandPositions, with_joined_commands};
-use raft_play_files::save::run::{labelled, labels_in, playing, run_with_machine};
+use raft_play_files::save::joined::JoinedCommandPositions;
 use raft_play_files::save::{Overwrite, Past, Save, SavedRun, Shelf};
 use raft_server::machine::Inspect;
-use raft_simulator::explain::with_server_names;
 use raft_simulator::playground::{
     HostKind, MachineVtable, Narrator, ProgramSource, ServerNames, Settings, TimedCommand, World,
-    WorldOptions, begin_world, configure_narrator_for_world, played_in, restore_world, stored_nodes_of,
+    WorldOptions, stored_nodes_of,
 };
 
 use super::DEFAULT_NODES;
@@ -47,7 +45,7 @@ impl WorldSource {
 
     /// Takes the saved state and the labels of `run`, and drops its past.
     pub(crate) fn from_saved_run(run: SavedRun) -> Self {
-        let labels = labels_in(&run).cloned();
+        let labels = run.labels().cloned();
         Self::Save(Box::new(run.save), labels)
     }
 }
@@ -56,7 +54,9 @@ impl WorldSource {
 /// the maximum size of a save.
 pub(crate) fn open_shelf(vtable: &'static MachineVtable, limit_mib: u64) -> Shelf {
     let limit_bytes = limit_mib << 20;
-    playing(Shelf::here(), vtable).reading_up_to(limit_bytes)
+    Shelf::here()
+        .with_machine_vtable(vtable)
+        .reading_up_to(limit_bytes)
 }
 
 /// A running cluster, with everything that is needed to describe its events.
@@ -135,16 +135,16 @@ fn start_fresh_cluster<M: Inspect + Default>(
 
     // The logs in a data folder have entries that no record of this run names.
     let has_data_folder = options.data_dir.is_some();
-    let mut world = begin_world(vtable, options, started_programs)?;
+    let mut world = World::begin_with_vtable(vtable, options, started_programs)?;
     let narrator = if has_data_folder {
         Narrator::from_here::<M>(&world.snapshot())
     } else {
         Narrator::new(M::describe)
     };
-    let narrator = configure_narrator_for_world(&world, narrator);
+    let narrator = world.configure_narrator(narrator);
     Ok(StartedCluster {
         world,
-        narrator: with_server_names(narrator, scene.server_names()),
+        narrator: narrator.with_server_names(scene.server_names()),
         scene,
         scheduled: Vec::new(),
     })
@@ -167,16 +167,15 @@ fn restore_saved_cluster<M: Inspect + Default>(
     } = save;
     let scene = SceneTexts { title, notes, labels };
 
-    let mut world = restore_world(vtable, image, host, data_dir.map(Path::to_owned))?;
+    let mut world = World::restore_with_vtable(vtable, image, host, data_dir.map(Path::to_owned))?;
     if let Some(folder) = data_dir {
         write_labels(folder, scene.labels.as_ref())?;
     }
 
     let narrator = Narrator::from_here::<M>(&world.snapshot());
-    let narrator = with_server_names(
-        configure_narrator_for_world(&world, narrator),
-        scene.server_names(),
-    );
+    let narrator = world
+        .configure_narrator(narrator)
+        .with_server_names(scene.server_names());
     Ok(StartedCluster {
         world,
         narrator,
@@ -203,9 +202,9 @@ pub(crate) fn save_cluster<M: Inspect + Default>(
     };
 
     // Attach the data that `Save` has no fields for.
-    let mut run = run_with_machine(SavedRun::new(save, past), played_in(world));
-    run.pose = with_joined_commands(run.pose, joined_commands);
-    let run = labelled(run, labels);
+    let mut run = SavedRun::new(save, past).with_machine_vtable(world.machine_vtable());
+    run.pose = run.pose.with_joined_commands(joined_commands);
+    let run = run.with_labels(labels);
 
     shelf.write_run(path, &run, Overwrite::Replace)?;
     Ok(())

@@ -10,6 +10,7 @@ use raft_play_files::save::{Save, SavedRun, Shelf};
 use raft_play_screen::app::repl::Repl;
 use raft_play_screen::input::palette;
 use raft_play_screen::store::markdown::read_file;
+use raft_simulator::playground::MachineVtable;
 
 use crate::common::learner::Learner;
 use crate::common::program::{piped, run};
@@ -74,7 +75,14 @@ impl Case<'_> {
         assert_eq!(ran.code, 0, "{}", ran.error);
 
         let end = fs::read_to_string(self.folder.join("end.ron")).unwrap();
-        untimed(&SavedRun::parse(&end, "end").unwrap().past.unwrap().branches[0].commands)
+        untimed(
+            &SavedRun::parse(&end, "end", MachineVtable::key_value())
+                .unwrap()
+                .past
+                .unwrap()
+                .branches[0]
+                .commands,
+        )
     }
 }
 

@@ -5,7 +5,6 @@ use std::fs;
 use std::path::Path;
 
 use raft_play_files::teaching::slides::SlideAddress;
-use raft_play_screen::app::host_calls::show_place;
 use raft_play_screen::state::opening::Opening;
 use serde_json::Value;
 
@@ -159,7 +158,10 @@ fn slide_numbers_of_included_lectures_open_the_same_slides() {
 
         for slide in expected["slides"].as_array().unwrap() {
             let link = format!("&from={}", slide["from"].as_str().unwrap());
-            show_place(&mut screen.app, SlideAddress::in_link(&link).unwrap()).unwrap();
+            screen
+                .app
+                .show_slide(SlideAddress::in_link(&link).unwrap())
+                .unwrap();
             screen.app.catch_up();
 
             let notes = &screen.app.scene().view.notes;
@@ -241,7 +243,10 @@ fn slides_keep_their_words_and_hide_their_notes() {
 fn open_link_at(folder: &Path, link: &str, number: &Value) -> Learner {
     let link = format!("{}&from={}", link.trim(), number.as_str().unwrap());
     let mut screen = Learner::shared(folder, &link);
-    show_place(&mut screen.app, SlideAddress::in_link(&link).unwrap()).unwrap();
+    screen
+        .app
+        .show_slide(SlideAddress::in_link(&link).unwrap())
+        .unwrap();
     screen
 }
 

@@ -90,9 +90,10 @@ impl Raft {
             safeguards.contradicting_leader = self.state.role.leader();
         }
     }
-}
 
-/// Returns a leader whose log has contradicted a committed entry since the last call.
-pub fn take_contradicting_leader(raft: &mut Raft) -> Option<NodeId> {
-    raft.safeguards.as_mut()?.contradicting_leader.take()
+    /// Returns a leader whose log has contradicted a committed entry since the last call.
+    #[doc(hidden)]
+    pub fn take_contradicting_leader(&mut self) -> Option<NodeId> {
+        self.safeguards.as_mut()?.contradicting_leader.take()
+    }
 }

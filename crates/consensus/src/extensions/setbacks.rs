@@ -93,9 +93,10 @@ impl Raft {
             _ => false,
         }
     }
-}
 
-/// Returns a follower that repeatedly fails to store a snapshot. Each series of failures is reported once.
-pub fn take_failing_follower(raft: &mut Raft) -> Option<NodeId> {
-    raft.safeguards.as_mut()?.snapshot_backoffs.unreported.pop()
+    /// Returns a follower that repeatedly fails to store a snapshot. Each series of failures is reported once.
+    #[doc(hidden)]
+    pub fn take_failing_follower(&mut self) -> Option<NodeId> {
+        self.safeguards.as_mut()?.snapshot_backoffs.unreported.pop()
+    }
 }

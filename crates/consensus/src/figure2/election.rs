@@ -14,7 +14,6 @@ use crate::quorum::Election;
 use crate::raft::Raft;
 use crate::rule::Rule;
 use crate::rule::pitfall::Pitfall;
-use crate::rule::plain::is_plain_figure_2;
 use crate::state::{Candidate, Leader, Role};
 use crate::types::{
     ElectionOrigin, LogPosition, Message, MessageKind, NodeId, RequestVote, RequestVoteResponse, Term,
@@ -303,7 +302,7 @@ impl Raft {
         // at once, in place of the first heartbeat. Without it, the first request has no entries.
         self.batch.election = Some(TimerChange::Stop);
         self.batch.heartbeat = Some(TimerChange::Restart);
-        if !is_plain_figure_2(self.rules()) {
+        if !self.rules().is_plain_figure_2() {
             self.append_noop(observer);
         }
         self.on_leader_available(observer);

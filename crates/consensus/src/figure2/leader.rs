@@ -7,7 +7,6 @@ use crate::event::{Event, IgnoreReason, IgnoredInput, Observer, emit};
 use crate::io::TimerChange;
 use crate::progress::{Acknowledged, Progress, ReplicationState};
 use crate::raft::Raft;
-use crate::rule::plain::is_plain_figure_2;
 use crate::state::Role;
 use crate::types::{
     AppendEntries, AppendEntriesResponse, Caller, Entries, Entry, LogIndex, LogPosition, Message,
@@ -82,7 +81,7 @@ impl Raft {
     /// Reads and changes of the members need such an entry. They would otherwise wait until a client writes.
     pub(crate) fn append_late_noop(&mut self, observer: &mut impl Observer) {
         let has_own_entry = self.state.persistent.log.last_position().term == self.term();
-        if is_plain_figure_2(self.rules()) && self.is_leader() && !has_own_entry {
+        if self.rules().is_plain_figure_2() && self.is_leader() && !has_own_entry {
             self.append_noop(observer);
         }
     }
@@ -262,7 +261,7 @@ impl Raft {
     fn on_current_reply(&mut self, from: NodeId, reply: AppendEntriesResponse, observer: &mut impl Observer) {
         let mut ignore =
             |reason| Self::report_ignored_message(from, MessageKind::AppendEntriesResponse, reason, observer);
-        let follows_hints = !is_plain_figure_2(self.rules());
+        let follows_hints = !self.rules().is_plain_figure_2();
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };

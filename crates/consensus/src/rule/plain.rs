@@ -9,19 +9,23 @@ use super::RuleSet;
 /// The bits of whole rules count up from 0, and those of their parts down from 63.
 const PLAIN_FIGURE_2_BIT: u64 = 1 << 47;
 
-/// True if servers with these rules follow plain Figure 2.
-pub const fn is_plain_figure_2(rules: RuleSet) -> bool {
-    rules.broken & PLAIN_FIGURE_2_BIT != 0
-}
+impl RuleSet {
+    /// True if servers with these rules follow plain Figure 2.
+    #[doc(hidden)]
+    pub const fn is_plain_figure_2(self) -> bool {
+        self.broken & PLAIN_FIGURE_2_BIT != 0
+    }
 
-/// Returns the same rules, for plain Figure 2 or for the whole algorithm.
-pub const fn with_plain_figure_2(rules: RuleSet, is_plain: bool) -> RuleSet {
-    let other_bits = rules.broken & !PLAIN_FIGURE_2_BIT;
-    RuleSet {
-        broken: if is_plain {
-            other_bits | PLAIN_FIGURE_2_BIT
-        } else {
-            other_bits
-        },
+    /// Returns the same rules, for plain Figure 2 or for the whole algorithm.
+    #[doc(hidden)]
+    pub const fn with_plain_figure_2(self, is_plain: bool) -> Self {
+        let other_bits = self.broken & !PLAIN_FIGURE_2_BIT;
+        Self {
+            broken: if is_plain {
+                other_bits | PLAIN_FIGURE_2_BIT
+            } else {
+                other_bits
+            },
+        }
     }
 }

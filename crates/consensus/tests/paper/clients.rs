@@ -5,7 +5,6 @@ use raft_consensus::types::{
 };
 use raft_consensus::{
     ProposalOutcome, ProposalRefusal, Raft, ReadWay, Reading, Role, RoleName, Rule, RuleSet,
-    with_plain_figure_2,
 };
 
 use crate::common::server::{
@@ -255,7 +254,7 @@ fn leader_without_majority_refuses_read_after_four_election_timeouts() {
 /// Without the no-op, the read would wait until a client writes.
 #[test]
 fn read_appends_noop_that_plain_figure_2_leaves_out() {
-    let mut leader = new_leader(with_plain_figure_2(RuleSet::sound(), true));
+    let mut leader = new_leader(RuleSet::sound().with_plain_figure_2(true));
     assert_eq!(leader.last_index(), 0);
 
     let sent = leader.read(7, ReadWay::Index);

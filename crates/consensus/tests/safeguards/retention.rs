@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use raft_consensus::types::{LogIndex, ProposalId};
-use raft_consensus::{Compaction, Input, Limits, compact_through_snapshot};
+use raft_consensus::{Compaction, Input, Limits};
 
 use super::{TIMEOUT, acknowledge};
 use crate::common::server::{Server, diverged, in_round, matched, of};
@@ -147,7 +147,7 @@ fn keeps_no_entries_for_follower_that_never_answered() {
 fn keeps_no_entries_for_follower_that_needs_snapshot_anyway() {
     let mut leader = leader_with_lagging_follower(1_000);
     leader.snapshot();
-    compact_through_snapshot(&mut leader.raft);
+    leader.raft.compact_through_snapshot();
     assert!(leader.log_terms().is_empty());
 
     leader.propose(0);

@@ -56,7 +56,7 @@ impl Guide {
             return false;
         }
 
-        watch_step(self, steps, step_index, commands.len());
+        self.watch_step(steps, step_index, commands.len());
         self.finish_step_if_condition_newly_met(cluster, commands);
         std::mem::take(&mut self.is_step_finished)
     }
@@ -87,39 +87,39 @@ impl Guide {
         }
         self.was_met = is_met;
     }
-}
 
-/// Makes `steps[step_index]` the current step without checking it, unless it is the current one.
-/// `command_count` is the number of commands so far.
-pub fn watch_step(guide: &mut Guide, steps: &[Step], step_index: usize, command_count: usize) {
-    if guide.step_index != Some(step_index) {
-        restart_step(guide, steps, step_index, command_count);
+    /// Returns the condition that the current step waits for, unless an event has already met it.
+    pub fn awaited_condition(&self) -> Option<&Condition> {
+        if self.is_step_finished {
+            return None;
+        }
+        self.watch.as_ref().map(Watch::condition)
     }
-}
 
-/// Like [`watch_step`], but also begins the current step again, and forgets what was done for it.
-pub fn restart_step(guide: &mut Guide, steps: &[Step], step_index: usize, command_count: usize) {
-    if let Some(step) = steps.get(step_index) {
-        guide.begin_step(step, step_index, command_count);
+    /// Checks the current step's condition after an event, and returns true if the step is finished. In
+    /// that case, the next call of [`Guide::follow`] returns true as well.
+    pub fn check_step_finished(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
+        self.finish_step_if_condition_newly_met(cluster, commands);
+        self.is_step_finished
+    }
+
+    /// Like [`watch_step`](Self::watch_step), but also begins the current step again, and forgets what was done for it.
+    pub fn restart_step(&mut self, steps: &[Step], step_index: usize, command_count: usize) {
+        if let Some(step) = steps.get(step_index) {
+            self.begin_step(step, step_index, command_count);
+        }
+    }
+
+    /// Makes `steps[step_index]` the current step without checking it, unless it is the current one.
+    /// `command_count` is the number of commands so far.
+    pub fn watch_step(&mut self, steps: &[Step], step_index: usize, command_count: usize) {
+        if self.step_index != Some(step_index) {
+            self.restart_step(steps, step_index, command_count);
+        }
     }
 }
 
 /// Returns the watch of the current step's condition, and the number of commands before that step.
 pub(crate) fn current_watch(guide: &Guide) -> Option<(Watch, usize)> {
     Some((guide.watch.clone()?, guide.commands_before_step))
-}
-
-/// Returns the condition that the current step waits for, unless an event has already met it.
-pub fn awaited_condition(guide: &Guide) -> Option<&Condition> {
-    if guide.is_step_finished {
-        return None;
-    }
-    guide.watch.as_ref().map(Watch::condition)
-}
-
-/// Checks the current step's condition after an event, and returns true if the step is finished. In
-/// that case, the next call of [`Guide::follow`] returns true as well.
-pub fn check_step_finished(guide: &mut Guide, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
-    guide.finish_step_if_condition_newly_met(cluster, commands);
-    guide.is_step_finished
 }

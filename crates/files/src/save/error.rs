@@ -28,7 +28,6 @@ pub struct SyntaxError {
 impl SyntaxError {
     /// Converts an error of the RON parser to a message for the user. `name` identifies the file,
     /// and `example` is the shortest valid text of its kind.
-    #[doc(hidden)]
     pub fn of(error: &SpannedError, text: &str, name: &str, example: &str) -> Self {
         // The message for an unknown field lists the valid ones. Keep only those that help authors.
         let mut error = error.clone();

@@ -24,7 +24,6 @@ impl Fingerprint {
 
     /// Hashes the visible state: the time, and each server's condition, role, term, vote, commit
     /// index, voters and log. Unlike the trace hash, it survives most changes to the simulator.
-    #[doc(hidden)]
     pub fn of(cluster: &ClusterView) -> Self {
         let mut text = cluster.now.nanos().to_string();
         for node in &cluster.nodes {

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{JoinToken, NodeId, ProposalId, VirtualTime};
-use raft_consensus::{Compaction, InFlightLimit, Limits, Protections, RuleSet, with_plain_figure_2};
+use raft_consensus::{Compaction, InFlightLimit, Limits, Protections, RuleSet};
 use raft_simulator::check::Violation;
 use raft_simulator::playground::{
     AskingImage, DiskSettings, LinkImage, LinkSettings, MessageId, NodeImage, Settings, Span, Switch,
@@ -521,7 +521,7 @@ impl TryFrom<SettingsFile> for Settings {
             "heartbeat_ms goes from a microsecond to an hour",
         )?;
 
-        let mut rules = with_plain_figure_2(RuleSet::sound(), figure_2.is_on());
+        let mut rules = RuleSet::sound().with_plain_figure_2(figure_2.is_on());
         for broken_rule in broken {
             rules = broken_rule.0.removed_from(rules);
         }

@@ -3,24 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use super::past::{Past, Pose};
+use super::past::Past;
 
 /// The commands that belong to the same typed line as the command before them.
 ///
 /// Each is a pair of its branch and its index. The index counts from the start of the run, not from
 /// the start of the branch.
 pub type JoinedCommandPositions = BTreeSet<(usize, usize)>;
-
-/// Returns the commands that belong to the same typed line as the command before them.
-pub const fn joined_commands_of_pose(pose: &Pose) -> &JoinedCommandPositions {
-    &pose.joined
-}
-
-/// Returns `pose` with its joined commands replaced.
-#[must_use]
-pub fn with_joined_commands(pose: Pose, joined: JoinedCommandPositions) -> Pose {
-    Pose { joined, ..pose }
-}
 
 /// True if a command can be joined to the one before it: both must have been given in this branch,
 /// at the same time.

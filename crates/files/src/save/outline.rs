@@ -5,7 +5,7 @@
 
 use raft_play_syntax::past;
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{HostKind, World};
+use raft_simulator::playground::{HostKind, MachineVtable, World};
 
 use super::format::{LinkFile, NodeFile, NodesFile, SaveFile};
 use super::{Fingerprint, SaveError, SavedRun, render};
@@ -22,7 +22,7 @@ impl SavedRun {
         let outline_text = render::render_save_file(&outline, None).map_err(SaveError::Unsavable)?;
 
         // With broken rules, servers reach states that an outline can't describe.
-        let preserves_state = Self::parse(&outline_text, "")
+        let preserves_state = Self::parse(&outline_text, "", MachineVtable::key_value())
             .is_ok_and(|reloaded| reloaded.cluster_fingerprint() == self.cluster_fingerprint());
 
         // Without a past, nothing could restore the state that the outline omits.

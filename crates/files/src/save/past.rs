@@ -12,7 +12,6 @@ use crate::language::typed_logs::LogTableLabels;
 
 /// A cluster state and its history. Saves, share codes and unfinished homework all contain one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SavedRun {
     /// The state at the shown moment.
     pub save: Save,
@@ -28,7 +27,6 @@ pub struct SavedRun {
 
 /// The state of the screen that is not part of the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Pose {
     /// True if time was running.
     pub is_running: bool,
@@ -61,48 +59,40 @@ pub enum Begun {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Past {
     /// `None` for the start of the task that the save is a solution of.
-    #[doc(hidden)]
     pub start: Option<Begun>,
-    #[doc(hidden)]
+    /// All branches, oldest first.
     pub branches: Vec<PastBranch>,
-    #[doc(hidden)]
+    /// The moment on the screen.
     pub shown: Position,
     /// True if the user has undone the next command, so that time continues without it.
-    #[doc(hidden)]
     pub is_undone: bool,
-    #[doc(hidden)]
+    /// The named moments.
     pub bookmarks: Vec<(String, Position)>,
     /// The shown note, from 0.
-    #[doc(hidden)]
     pub note: usize,
     /// True if the note shows its answer.
-    #[doc(hidden)]
     pub is_answered: bool,
 }
 
 /// A moment of a branch. Branches are numbered from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Position {
-    #[doc(hidden)]
+    /// An index into [`Past::branches`].
     pub branch: usize,
-    #[doc(hidden)]
+    /// The moment within that branch.
     pub moment: Moment,
 }
 
+/// One course of a run, from its fork to its end.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct PastBranch {
     /// `None` for the first branch.
-    #[doc(hidden)]
     pub from: Option<Position>,
     /// The commands after `from`.
-    #[doc(hidden)]
     pub commands: Vec<TimedCommand>,
-    #[doc(hidden)]
+    /// The latest moment that the branch has reached.
     pub end: Moment,
     /// The state at the end, if that is not the stored state.
-    #[doc(hidden)]
     pub reached: Option<Fingerprint>,
 }
 
@@ -133,6 +123,31 @@ impl SavedRun {
             machine_vtable: MachineVtable::key_value(),
         }
     }
+
+    /// Replaces the labels. `None` removes them.
+    #[must_use]
+    pub fn with_labels(self, labels: Option<LogTableLabels>) -> Self {
+        Self { labels, ..self }
+    }
+
+    /// Returns the labels of a run that began with typed logs.
+    pub const fn labels(&self) -> Option<&LogTableLabels> {
+        self.labels.as_ref()
+    }
+
+    /// Returns the state machine of the run.
+    pub const fn machine_vtable(&self) -> &'static MachineVtable {
+        self.machine_vtable
+    }
+
+    /// Replaces the state machine.
+    #[must_use]
+    pub fn with_machine_vtable(self, vtable: &'static MachineVtable) -> Self {
+        Self {
+            machine_vtable: vtable,
+            ..self
+        }
+    }
 }
 
 impl From<Save> for SavedRun {
@@ -153,7 +168,6 @@ impl From<Save> for SavedRun {
 
 impl SavedRun {
     /// True if replacing `other` with this run loses no command and no answer.
-    #[doc(hidden)]
     pub fn contains(&self, other: &Self) -> bool {
         let Some(past) = &self.past else {
             return self == other;
@@ -175,7 +189,6 @@ impl SavedRun {
     }
 
     /// True if the run is only a new cluster, a built-in scene or a task, without any command.
-    #[doc(hidden)]
     pub fn is_unchanged(&self) -> bool {
         let Some(past) = &self.past else {
             return false;
@@ -187,7 +200,6 @@ impl SavedRun {
 
 impl Past {
     /// Returns a run in which nothing has happened yet.
-    #[doc(hidden)]
     pub fn new(start: Option<Begun>) -> Self {
         let moment = Moment::default();
         Self {
@@ -212,7 +224,6 @@ impl Past {
     ///
     /// The event counts in the arguments start at the shown moment, as in a world that was restored
     /// there.
-    #[doc(hidden)]
     pub fn extend(
         &mut self,
         commands: Vec<TimedCommand>,
@@ -269,7 +280,6 @@ impl Past {
     }
 
     /// Returns a script that replays the run from its start to the shown moment.
-    #[doc(hidden)]
     pub fn script(&self) -> Script {
         // The shown position, then the fork in each ancestor branch.
         let ancestry: Vec<Position> =
@@ -288,5 +298,18 @@ impl Past {
             commands,
             ..Script::default()
         }
+    }
+}
+
+impl Pose {
+    /// Returns the commands that belong to the same typed line as the command before them.
+    pub const fn joined_commands(&self) -> &JoinedCommandPositions {
+        &self.joined
+    }
+
+    /// Replaces the joined commands.
+    #[must_use]
+    pub fn with_joined_commands(self, joined: JoinedCommandPositions) -> Self {
+        Self { joined, ..self }
     }
 }

@@ -11,13 +11,12 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use raft_server::storage::{Syncing, create_folders, inherit_owner, sync_new_name};
+use raft_server::storage::{Syncing, create_folders, inherit_owner};
 use tempfile::NamedTempFile;
 
 use super::Overwrite;
 
 /// The first folder whose file system can't sync. The command line warns about it once, on exit.
-#[doc(hidden)]
 pub static UNSYNCED: OnceLock<PathBuf> = OnceLock::new();
 
 /// The operations that writing a file atomically needs.
@@ -102,7 +101,6 @@ impl RealFolder {
 
 /// Replaces a file atomically, but without syncing, so it may not survive a power failure. Creates
 /// the file's folder if it is missing.
-#[doc(hidden)]
 pub fn put_unsynced(path: &Path, text: &str) -> io::Result<()> {
     let folder_path = path.parent().ok_or(ErrorKind::InvalidInput)?;
     let name = path.file_name().ok_or(ErrorKind::InvalidInput)?;
@@ -170,7 +168,7 @@ impl Folder for RealFolder {
         match result {
             Ok(renamed) => {
                 // The file is in place, so a failure can't be reported as one of the rename.
-                drop(sync_new_name(self.syncing, || Ok(renamed)));
+                drop(self.syncing.sync_new_name(|| Ok(renamed)));
                 Ok(())
             }
             Err(failure) => Err((failure.error, failure.file)),

@@ -20,12 +20,10 @@ pub use self::listing::{Listed, Origin};
 pub use self::writing::{Overwrite, write, write_text};
 use super::migration::last_task;
 use super::revision::{Included, earlier};
-use super::run::{parse_run, run_with_machine};
 use super::text::{STDIN, TextError, read_text};
 use super::{BYTES_MAX, Save, SaveError, SavedRun, neutralised, parse, scenes};
 
 /// The built-in scenes, with their earlier revisions.
-#[doc(hidden)]
 pub const SCENES: Included = Included {
     current: scenes::TEXTS,
     earlier: earlier!("scenes": 1 => [
@@ -71,7 +69,7 @@ pub struct Shelf {
     last: Option<PathBuf>,
     bytes_max: u64,
     /// The state machine of all saves that the shelf reads and writes.
-    pub(super) machine_vtable: &'static MachineVtable,
+    machine_vtable: &'static MachineVtable,
     /// The file for a lecture's speaker notes. `None` means the user's, which `raft-play notes` reads.
     speaker_notes_file: Option<PathBuf>,
 }
@@ -141,7 +139,7 @@ impl Shelf {
             return self.read_run(&self.folder.join(name));
         }
         match shipped_text(name) {
-            Some(text) => parse_run(text, name, self.machine_vtable),
+            Some(text) => SavedRun::parse(text, name, self.machine_vtable),
             None => Err(self.build_unknown_save_error(name, &[])),
         }
     }
@@ -256,7 +254,7 @@ impl Shelf {
 
     /// Converts a save to a run of this shelf's state machine.
     fn run_from_save(&self, save: &Save) -> SavedRun {
-        run_with_machine(SavedRun::from(save.clone()), self.machine_vtable)
+        SavedRun::from(save.clone()).with_machine_vtable(self.machine_vtable)
     }
 
     fn read_run(&self, path: &Path) -> Result<SavedRun, SaveError> {
@@ -284,6 +282,18 @@ impl Shelf {
         ];
         candidates.into_iter().filter(|path| path.is_file())
     }
+
+    /// Sets the state machine whose saves are read and written. The default is the key-value store.
+    #[must_use]
+    pub fn with_machine_vtable(mut self, vtable: &'static MachineVtable) -> Self {
+        self.machine_vtable = vtable;
+        self
+    }
+
+    /// Returns the state machine of the saves.
+    pub const fn machine_vtable(&self) -> &'static MachineVtable {
+        self.machine_vtable
+    }
 }
 
 /// Compares names after Unicode normalization. Some systems store `ü` as one character, and others
@@ -298,19 +308,16 @@ fn save_name_from_path(path: &Path) -> Option<&str> {
 }
 
 /// Parses the built-in scene with this name, or returns `None` if there is none. Ignores all files.
-#[doc(hidden)]
 pub fn shipped(name: &str) -> Option<Result<Save, SaveError>> {
     shipped_text(name).map(|text| parse(text, name))
 }
 
 /// Returns the text of the built-in scene with this name.
-#[doc(hidden)]
 pub fn shipped_text(name: &str) -> Option<&'static str> {
     SCENES.find_text_by_name_and_revision(name)
 }
 
 /// Returns the names of the built-in scenes.
-#[doc(hidden)]
 pub fn shipped_names() -> impl Iterator<Item = &'static str> {
     scenes::TEXTS.iter().map(|(name, _)| *name)
 }

@@ -5,63 +5,65 @@ use ron::value::RawValue;
 use super::migration::value::{split_name_and_elements, strip_ron_comments};
 use super::{SaveError, Template, place_of, shipped_text, typed};
 
-/// Like [`Template::parse_start`], but `start` inherits each setting that it lacks from the last of
-/// the `earlier_starts` that has it in `text`.
-///
-/// Also returns the names of the inherited settings, if they make a difference.
-///
-/// # Errors
-///
-/// If the save is invalid or does not exist, or if it would replace the servers of an earlier start
-/// other than the first.
-pub fn start_after(
-    earlier_starts: &[&RawValue],
-    start: &RawValue,
-    text: &str,
-    name: &str,
-) -> Result<(Template, Vec<String>), SaveError> {
-    if would_discard_servers(earlier_starts, start) {
-        return Err(SaveError::Scene {
-            name: name.to_owned(),
-            place: place_of(text, "vary"),
-            problem:
-                "two properties have their own `start`, and the second would replace the servers of the \
+impl Template {
+    /// Like [`Template::parse_start`], but `start` inherits each setting that it lacks from the last of
+    /// the `earlier_starts` that has it in `text`.
+    ///
+    /// Also returns the names of the inherited settings, if they make a difference.
+    ///
+    /// # Errors
+    ///
+    /// If the save is invalid or does not exist, or if it would replace the servers of an earlier start
+    /// other than the first.
+    pub fn parse_start_after(
+        earlier_starts: &[&RawValue],
+        start: &RawValue,
+        text: &str,
+        name: &str,
+    ) -> Result<(Self, Vec<String>), SaveError> {
+        if would_discard_servers(earlier_starts, start) {
+            return Err(SaveError::Scene {
+                name: name.to_owned(),
+                place: place_of(text, "vary"),
+                problem:
+                    "two properties have their own `start`, and the second would replace the servers of the \
                       first. Put the one that varies the servers last, and give the other the common servers"
-                    .to_owned(),
-        });
-    }
-
-    let earlier_settings = earlier_starts
-        .iter()
-        .copied()
-        .filter_map(extract_settings)
-        .reduce(|defaults, overrides| merge_ron_structs(&defaults, &overrides));
-    let Some(earlier_settings) = earlier_settings else {
-        return Ok((Template::parse_start(start, text, name)?, Vec::new()));
-    };
-
-    // Parse the start twice: as it is written, and with the inherited settings.
-    let start_text = strip_ron_comments(&expand_to_save_text(start).unwrap_or_default());
-    let standalone = Template::parse_start(start, text, name);
-    let merged = match Template::parse(&merge_ron_structs(&earlier_settings, &start_text), name) {
-        Ok(merged) => merged,
-        Err(error) => {
-            // Positions in the merged text mean nothing to the user, so prefer the other error.
-            standalone?;
-            return Err(typed::replace_error_position(error, place_of(text, "start")));
+                        .to_owned(),
+            });
         }
-    };
 
-    let have_settings_changed = match standalone {
-        Ok(standalone) => standalone.save()?.image.settings != merged.save()?.image.settings,
-        Err(_) => false,
-    };
-    let inherited_names = if have_settings_changed {
-        list_inherited_fields(&earlier_settings, &start_text)
-    } else {
-        Vec::new()
-    };
-    Ok((merged, inherited_names))
+        let earlier_settings = earlier_starts
+            .iter()
+            .copied()
+            .filter_map(extract_settings)
+            .reduce(|defaults, overrides| merge_ron_structs(&defaults, &overrides));
+        let Some(earlier_settings) = earlier_settings else {
+            return Ok((Self::parse_start(start, text, name)?, Vec::new()));
+        };
+
+        // Parse the start twice: as it is written, and with the inherited settings.
+        let start_text = strip_ron_comments(&expand_to_save_text(start).unwrap_or_default());
+        let standalone = Self::parse_start(start, text, name);
+        let merged = match Self::parse(&merge_ron_structs(&earlier_settings, &start_text), name) {
+            Ok(merged) => merged,
+            Err(error) => {
+                // Positions in the merged text mean nothing to the user, so prefer the other error.
+                standalone?;
+                return Err(typed::replace_error_position(error, place_of(text, "start")));
+            }
+        };
+
+        let have_settings_changed = match standalone {
+            Ok(standalone) => standalone.save()?.image.settings != merged.save()?.image.settings,
+            Err(_) => false,
+        };
+        let inherited_names = if have_settings_changed {
+            list_inherited_fields(&earlier_settings, &start_text)
+        } else {
+            Vec::new()
+        };
+        Ok((merged, inherited_names))
+    }
 }
 
 /// True if an earlier start defines another cluster than both the first start and `start`. Only

@@ -46,7 +46,6 @@ impl Template {
     /// # Errors
     ///
     /// If the save is invalid or does not exist.
-    #[doc(hidden)]
     pub fn parse_start(start: &RawValue, text: &str, name: &str) -> Result<Self, SaveError> {
         let start = start.trim().get_ron();
         if let Ok(shorthand) = ron::from_str::<String>(start) {

@@ -4,7 +4,6 @@
 use raft_consensus::types::{Configuration, LogPosition, NodeId, SessionCommand, Term};
 use raft_consensus::{
     AnyRule, Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, State,
-    is_plain_figure_2,
 };
 use raft_server::node;
 use raft_server::storage::simulated::SimulatedDisk;
@@ -107,7 +106,7 @@ impl From<&Settings> for SettingsFile {
             manual: settings.manual.into(),
             load: settings.load,
             lease: settings.protections.lease.into(),
-            figure_2: is_plain_figure_2(settings.rules).into(),
+            figure_2: settings.rules.is_plain_figure_2().into(),
             broken: AnyRule::broken_in(settings.rules).map(Into::into).collect(),
         }
     }
@@ -468,7 +467,7 @@ pub(super) fn required_save_version(save: &Save, vtable: &MachineVtable) -> u64 
 
     if has_extended_condition {
         super::SAVE_VERSION
-    } else if is_plain_figure_2(save.image.settings.rules) || vtable.is_custom_machine() {
+    } else if save.image.settings.rules.is_plain_figure_2() || vtable.is_custom_machine() {
         // The version that added labels also added these two features.
         super::LABELS_VERSION
     } else {

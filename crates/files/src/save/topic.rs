@@ -4,7 +4,6 @@ use super::scenes::DESCRIPTIONS;
 
 /// The description of an included scene.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct About {
     /// The heading above the scene.
     pub topic: &'static str,

@@ -58,7 +58,6 @@ const LEVELS: &[&str] = chapters![
 
 /// Chapters and their glossary.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Course {
     /// The chapters. There is at least one.
     pub chapters: Vec<Chapter>,
@@ -73,7 +72,6 @@ pub struct Course {
 /// A word of the glossary.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Word {
     /// The word.
     pub name: String,
@@ -87,7 +85,6 @@ pub struct Word {
 /// A chapter.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Chapter {
     /// The name in the stored progress. It never changes.
     pub name: String,
@@ -104,7 +101,6 @@ pub struct Chapter {
 
 /// The initial cluster of a chapter or a step.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum Start {
     /// The RON text of a save, which is parsed on demand.
     Text(String),
@@ -115,7 +111,6 @@ pub enum Start {
 /// A step of a chapter.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct CourseStep {
     /// The name in links and in the stored progress. It never changes.
     pub name: String,
@@ -164,7 +159,6 @@ pub struct CourseStep {
 /// A goal that the learner must reach alone. After each action, the cluster runs for one turn.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Puzzle {
     /// A condition for the win. That of an included level always holds, because its harm decides.
     #[serde(default = "always_true_condition")]
@@ -187,7 +181,6 @@ pub struct Puzzle {
 
 /// A possible prediction.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[non_exhaustive]
 pub enum Choice {
     /// The correct prediction.
     Right(String),

@@ -181,7 +181,6 @@ impl Lecture {
     ///
     /// A built-in lecture uses a name with a revision, e.g. `election@5`, so that a user's save
     /// called `election` can't replace the scene.
-    #[doc(hidden)]
     pub fn source_of(&self, scene: &LectureScene) -> String {
         if self.is_built_in() {
             save::SCENES.name_with_revision(&scene.name)

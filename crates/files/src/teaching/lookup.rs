@@ -11,7 +11,6 @@ use super::lecture::{self, Lecture};
 use super::slides::{AuthorFinding, LECTURE_BYTES_MAX, SlideContentProblem, find_included_lesson_text};
 use crate::save::document::path_named;
 use crate::save::locate::{SaveProblemLocation, find_line_and_column};
-use crate::save::run::machine_of_shelf;
 use crate::save::scalar::neutralised;
 use crate::save::shelf::is_path;
 use crate::save::text::read_text;
@@ -46,7 +45,7 @@ pub fn find_included(name: &str) -> Option<Included> {
 /// Returns `"task"` or `"lecture"` if a built-in task or lecture has this name.
 fn find_built_in_task_or_lecture_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
     // An application with a custom state machine can't open either kind.
-    if machine_of_shelf(shelf).is_custom_machine() {
+    if shelf.machine_vtable().is_custom_machine() {
         return None;
     }
 
@@ -113,7 +112,7 @@ pub fn find_ambiguous_save_warning(shelf: &Shelf, name: &str) -> Option<String> 
 /// called `name`. Returns e.g. `` the included scene `figure-8` ``.
 fn describe_shadowed_built_in(shelf: &Shelf, name: &str, path: &Path) -> Option<String> {
     let kind = match shipped_text(name) {
-        Some(_) if machine_of_shelf(shelf).is_custom_machine() => return None,
+        Some(_) if shelf.machine_vtable().is_custom_machine() => return None,
         // An exact copy hides nothing. The program's source tree has a copy of each scene.
         Some(scene_text) if has_file_content(path, scene_text) => return None,
         Some(_) => "scene",

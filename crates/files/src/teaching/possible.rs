@@ -98,7 +98,6 @@ const STEPS_PER_POLL: usize = 1_000;
 /// The kind of an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Verdict {
     /// The simulator has played a run that shows it. For [`Question::IsCommitted`], it is proved.
     Yes,
@@ -112,7 +111,6 @@ pub enum Verdict {
 
 /// The answer to a question.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Answer {
     /// The verdict.
     pub answer: Verdict,
@@ -341,7 +339,7 @@ pub fn ask_of_logs(
     } else {
         ask_about_future_of_logs(state, question, should_continue)?
     };
-    Ok(typed::apply_custom_names(answer, state))
+    Ok(answer.with_custom_names(state))
 }
 
 /// Says who would vote for each server that `question` asks about, with a space before each
@@ -374,7 +372,7 @@ fn ask_about_future_of_logs(
     should_continue: &mut dyn FnMut() -> bool,
 ) -> Result<Answer, String> {
     // The user can open the answer's run, and continue it in any other way.
-    let state_with_votes = votes::with_implied_votes(state.clone());
+    let state_with_votes = state.clone().with_implied_votes();
     let save = state_with_votes.save().map_err(|error| error.to_string())?;
     let answer = ask(&save, question, should_continue).map_err(|error| state.named(&error))?;
 

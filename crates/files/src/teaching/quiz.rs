@@ -53,7 +53,6 @@ impl LogQuestionKind {
 
 /// A question about a state, with its answer.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Exercise {
     /// The logs and the terms.
     pub state: State,

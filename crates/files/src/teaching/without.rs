@@ -38,7 +38,6 @@ const NANOS_PER_MILLI: u64 = 1_000_000;
 
 /// What goes wrong at the end of a story.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Harm {
     /// Two leaders in a term.
     TwoLeaders,
@@ -83,7 +82,6 @@ pub(crate) enum Difficulty {
 /// A counterexample: a scripted run that shows what goes wrong without one rule.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Story {
     /// The rule that is broken. All others are kept.
     pub rule: Rule,

@@ -8,10 +8,6 @@ use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
 use raft_play_files::save::{self, Save};
 use raft_play_files::teaching::possible;
-use raft_play_files::teaching::possible::typed::fill_unknown_logs;
-use raft_play_files::teaching::possible::votes::{
-    describe_implied_votes, warn_about_missing_votes, with_implied_votes,
-};
 use raft_play_files::teaching::possible::{Question, State, Verdict};
 use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
@@ -69,13 +65,13 @@ fn parse_logs(logs: &str) -> State {
 
 /// Returns the cluster that `--logs` opens.
 fn open_logs(logs: &str) -> Save {
-    let state = fill_unknown_logs(&parse_logs(logs));
-    with_implied_votes(state).save().unwrap()
+    let state = parse_logs(logs).fill_unknown_logs();
+    state.with_implied_votes().save().unwrap()
 }
 
 /// Returns the cluster that a task or a lecture starts with.
 fn open_logs_without_votes(logs: &str) -> Save {
-    fill_unknown_logs(&parse_logs(logs)).save().unwrap()
+    parse_logs(logs).fill_unknown_logs().save().unwrap()
 }
 
 fn is_called_possible(logs: &str) -> bool {
@@ -145,8 +141,8 @@ fn logs_get_no_votes_if_no_server_can_win_a_used_term() {
     ] {
         let start = open_logs_without_votes(logs);
         assert_eq!(open_logs(logs).image, start.image, "{logs}");
-        assert_eq!(describe_implied_votes(&parse_logs(logs)), None, "{logs}");
-        assert_eq!(warn_about_missing_votes(&start, None), None, "{logs}");
+        assert_eq!(parse_logs(logs).describe_implied_votes(), None, "{logs}");
+        assert_eq!(start.warn_about_missing_votes(None), None, "{logs}");
     }
 }
 
@@ -163,7 +159,7 @@ fn run_of_an_answer_starts_with_implied_votes() {
 
 /// Returns the logs that the warning about `logs` recommends, or `None` if there is no warning.
 fn extract_advice(logs: &str) -> Option<String> {
-    let warning = warn_about_missing_votes(&open_logs_without_votes(logs), None)?;
+    let warning = open_logs_without_votes(logs).warn_about_missing_votes(None)?;
     Some(warning.split('`').nth(1).expect("it has advice").to_owned())
 }
 
@@ -172,7 +168,7 @@ fn assert_is_safe_scene(advice: &str) {
     let scene = save::parse(&format!("(nodes: {advice:?})"), "scene").unwrap();
     let cluster = restore_without_records(&scene).snapshot();
     assert_eq!(possible::obstacle(&cluster), None, "{advice}");
-    assert_eq!(warn_about_missing_votes(&scene, None), None, "{advice}");
+    assert_eq!(scene.warn_about_missing_votes(None), None, "{advice}");
 }
 
 #[test]

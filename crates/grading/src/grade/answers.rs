@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 use raft_play_files::digest::digest;
 use raft_play_files::save;
 use raft_play_files::save::Overwrite;
-use raft_play_files::teaching::homework::answer::is_unambiguous_answer;
 use raft_play_files::teaching::homework::plain_name;
 use raft_play_files::teaching::homework::score::{PointScore, PointScoreParseError};
 use raft_simulator::explain::phrases::format_count;
@@ -252,7 +251,7 @@ impl MarkingTable {
     ) -> Result<(), MarkingTableError> {
         let response = &graded.grade.questions[question_index];
         let is_judged_reliably = response.is_right.is_some()
-            && is_unambiguous_answer(&graded.task.questions[question_index], &response.answer);
+            && graded.task.questions[question_index].is_unambiguous_answer(&response.answer);
         if is_judged_reliably || !response.is_answered() {
             return Ok(());
         }

@@ -6,7 +6,7 @@ use std::io::{Cursor, Read, Seek};
 use std::path::{Path, PathBuf};
 
 use raft_play_files::save::text::{bytes_of, read_bytes, text_of};
-use raft_play_files::teaching::homework::solution::fit::{SolutionTaskFit, rate_task_fit};
+use raft_play_files::teaching::homework::solution::fit::SolutionTaskFit;
 use raft_play_files::teaching::homework::{SUBMISSION_BYTES_MAX, Solution, TaskText, is_task};
 use zip::ZipArchive;
 
@@ -201,7 +201,7 @@ impl SubmissionCollector<'_> {
             submission.anonymize_file_name();
             submission.argument_index = argument_index;
             if let Ok(solution) = &submission.solution {
-                submission.fit = rate_task_fit(solution, task);
+                submission.fit = solution.rate_task_fit(task);
             }
         }
     }

@@ -6,7 +6,6 @@ mod step;
 
 use raft_play_files::language::awaited_clock_time;
 use raft_play_files::lesson::Guide;
-use raft_play_files::lesson::guide::{awaited_condition, watch_step};
 
 pub(crate) use self::playback::NotePlayback;
 pub(super) use self::playback::can_go_forward;
@@ -19,7 +18,7 @@ use crate::workspace::Workspace;
 pub(super) fn watch_current_note<W: Playable>(guide: &mut Guide, cx: &Workspace<W>) {
     let notes = &cx.view.notes;
     guide.look(cx.session.snapshot());
-    watch_step(guide, &notes.steps, notes.current, cx.session.commands().len());
+    guide.watch_step(&notes.steps, notes.current, cx.session.commands().len());
 }
 
 /// Shows the next note if the condition of the current one is met, and returns true in that case.
@@ -32,7 +31,9 @@ pub(super) fn advance_note_if_condition_met<W: Playable>(
     // While time runs, the guide is checked after each event. Another check between two events would
     // make a duration depend on the frame rate. Only a fixed time can be reached without an event.
     if has_time_passed
-        && awaited_condition(guide).is_some_and(|condition| awaited_clock_time(condition).is_none())
+        && guide
+            .awaited_condition()
+            .is_some_and(|condition| awaited_clock_time(condition).is_none())
     {
         return false;
     }

@@ -5,7 +5,6 @@ use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::slides::find_included_lesson_text;
 use raft_server::machine::KeyValue;
 
-use super::start::showing;
 use super::{App, Start};
 use crate::activity::lecture::play_and_visit_each_slide;
 use crate::cluster::session::Playable;
@@ -37,7 +36,7 @@ pub fn handout<S: Store + 'static>(
         theme: ThemeName::Light,
         ..Start::default()
     };
-    let mut app: App<NarratedWorld<KeyValue>> = showing(placeholder, desk, None, None, start)?;
+    let mut app: App<NarratedWorld<KeyValue>> = App::showing(placeholder, desk, None, None, start)?;
 
     let cx = &mut app.workspace;
     let ResolvedOpenRequest {
@@ -70,13 +69,15 @@ pub fn handout<S: Store + 'static>(
     Ok(handout)
 }
 
-/// Returns the [`Opening`] that opens the current lecture at its first slide, or `None` if no
-/// lecture is open.
-pub fn lecture_on<W: Playable>(app: &App<W>) -> Option<Opening> {
-    let lecture = app.navigator.activity.ongoing_lecture()?;
-    match lecture.opening_at_current_slide() {
-        Opening::Lecture(name, _) => Some(Opening::Lecture(name, (1, 1))),
-        opening => Some(opening),
+impl<W: Playable> App<W> {
+    /// Returns the [`Opening`] that opens the current lecture at its first slide, or `None` if no
+    /// lecture is open.
+    pub fn opening_of_lecture(&self) -> Option<Opening> {
+        let lecture = self.navigator.activity.ongoing_lecture()?;
+        match lecture.opening_at_current_slide() {
+            Opening::Lecture(name, _) => Some(Opening::Lecture(name, (1, 1))),
+            opening => Some(opening),
+        }
     }
 }
 

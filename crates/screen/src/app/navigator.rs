@@ -25,7 +25,6 @@ use crate::workspace::Workspace;
 
 /// Reports that the user has opened something else. A web page adds it to the browser's history.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Navigation {
     /// The open scene, as parameters of the page's address.
     pub address: Vec<(&'static str, String)>,

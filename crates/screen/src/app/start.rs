@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::teaching::possible::State;
-use raft_play_files::teaching::quiz::plan::plan_with_latest_generator;
-use raft_server::machine::{Inspect, KeyValue};
+use raft_play_files::teaching::quiz::Plan;
+use raft_server::machine::Inspect;
 
 use super::activity_handlers::refresh;
 use super::keys::PendingKeys;
@@ -32,7 +32,7 @@ use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{Desk, Store};
 use crate::workspace::Workspace;
 
-impl App<NarratedWorld<KeyValue>> {
+impl<M: Inspect + Default> App<NarratedWorld<M>> {
     /// Creates an application that shows `opening`. The notes of `start` are appended to its notes.
     ///
     /// `history` stores the automatic saves. If `data_dir` is given, it holds the servers' files.
@@ -42,17 +42,60 @@ impl App<NarratedWorld<KeyValue>> {
     /// Fails if `opening` or `data_dir` can't be opened.
     pub fn showing<S: Store + 'static>(
         opening: Opening,
-        (desk, history): (Desk<S>, Option<Arc<dyn Slots>>),
-        data_dir: Option<PathBuf>,
-        start: Start,
+        desk: Desk<S>,
+        history: Option<Arc<dyn Slots>>,
+        data_dir: Option<ClusterDataFolder>,
+        mut start: Start,
     ) -> Result<Self, OpenError> {
-        showing(
+        let saved_version = history
+            .as_deref()
+            .and_then(|slots| find_autosave_hash(&opening, slots));
+        let is_in_data_folder = data_dir.is_some();
+
+        let (mut files, resolved) = open_first_cluster(opening, desk, data_dir)?;
+        let ResolvedOpenRequest {
+            opened,
             opening,
-            desk,
-            history,
-            data_dir.map(ClusterDataFolder::from),
-            start,
-        )
+            activity: purpose,
+        } = resolved;
+        let OpenedCluster {
+            world,
+            title,
+            mut notes,
+            pose,
+        } = opened;
+
+        if !start.notes.is_empty() {
+            notes.append(&mut start.notes);
+            files.replace_notes(&notes);
+        }
+
+        let should_run = match &pose {
+            Some(pose) => pose.is_running,
+            // A scene with notes starts paused, because the notes may ask for a prediction.
+            None => notes.is_empty() && !matches!(opening, Opening::Code(_) | Opening::Logs(..)),
+        };
+        if !should_run {
+            start.is_paused = true;
+        }
+
+        // Only a new cluster gets the hints for first steps.
+        if !matches!(opening, Opening::New(..)) {
+            start.first_steps = false;
+        }
+
+        start.title = title;
+        start.notes = notes;
+        let mut app = App::new_without_activity(world, files, start);
+        app.workspace.autosave.saver.slots = history;
+        app.workspace.reset_autosave(saved_version);
+        app.navigator
+            .begin_activity(&mut app.workspace, opening, pose, purpose);
+
+        // The browser has an entry for the first address already.
+        app.navigator.pending_navigation = None;
+        app.navigator.is_in_data_folder = is_in_data_folder;
+        Ok(app)
     }
 
     /// Writes the servers' files to an empty folder that is deleted later.
@@ -61,7 +104,12 @@ impl App<NarratedWorld<KeyValue>> {
     ///
     /// Returns the reason if the files can't be written. The servers then run without files.
     pub fn mirror_to_temporary(&mut self, folder: PathBuf) -> Result<(), String> {
-        mirror_to_temporary(self, folder)
+        let world = self.workspace.session.world_mut().world_mut();
+        world.mirror_to_temporary(folder).map_err(|error| {
+            // Discard the servers' reports, which would each repeat this error.
+            world.drain_complaints();
+            error.to_string()
+        })
     }
 }
 
@@ -130,65 +178,37 @@ impl<W: Playable> App<W> {
             drag_start: None,
         }
     }
-}
 
-/// Like [`App::showing`], for any state machine.
-pub fn showing<M: Inspect + Default, S: Store + 'static>(
-    opening: Opening,
-    desk: Desk<S>,
-    history: Option<Arc<dyn Slots>>,
-    data_dir: Option<ClusterDataFolder>,
-    mut start: Start,
-) -> Result<App<NarratedWorld<M>>, OpenError> {
-    let saved_version = history
-        .as_deref()
-        .and_then(|slots| find_autosave_hash(&opening, slots));
-    let is_in_data_folder = data_dir.is_some();
+    /// Executes the lines of a script that change the view.
+    pub fn apply_view_commands(&mut self, lines: &[String]) {
+        for line in lines {
+            // A line can name a server that joins during the script, so replay the script first.
+            self.catch_up();
 
-    let (mut files, resolved) = open_first_cluster(opening, desk, data_dir)?;
-    let ResolvedOpenRequest {
-        opened,
-        opening,
-        activity: purpose,
-    } = resolved;
-    let OpenedCluster {
-        world,
-        title,
-        mut notes,
-        pose,
-    } = opened;
-
-    if !start.notes.is_empty() {
-        notes.append(&mut start.notes);
-        files.replace_notes(&notes);
+            let result =
+                apply_view_command(&mut self.workspace.view, line, self.workspace.session.snapshot());
+            if let Err(message) = result {
+                self.workspace.show_error(message);
+            }
+        }
     }
 
-    let should_run = match &pose {
-        Some(pose) => pose.is_running,
-        // A scene with notes starts paused, because the notes may ask for a prediction.
-        None => notes.is_empty() && !matches!(opening, Opening::Code(_) | Opening::Logs(..)),
-    };
-    if !should_run {
-        start.is_paused = true;
+    /// Returns the labels of the shown cluster, if it has any.
+    pub fn cluster_labels(&self) -> Option<&LogTableLabels> {
+        self.workspace.session.story().labels()
     }
 
-    // Only a new cluster gets the hints for first steps.
-    if !matches!(opening, Opening::New(..)) {
-        start.first_steps = false;
+    /// Makes the header say that the shown run has failed its test.
+    pub fn mark_run_as_failed(&mut self) {
+        self.workspace.session.has_failed = true;
     }
 
-    start.title = title;
-    start.notes = notes;
-    let mut app = App::new_without_activity(world, files, start);
-    app.workspace.autosave.saver.slots = history;
-    app.workspace.reset_autosave(saved_version);
-    app.navigator
-        .begin_activity(&mut app.workspace, opening, pose, purpose);
-
-    // The browser has an entry for the first address already.
-    app.navigator.pending_navigation = None;
-    app.navigator.is_in_data_folder = is_in_data_folder;
-    Ok(app)
+    /// Treats the first cluster as the typed logs in `state`, even if its seed or its rules differ.
+    pub fn treat_as_typed_logs(&mut self, state: State) {
+        let cx = &mut self.workspace;
+        self.navigator
+            .begin_activity(cx, Opening::Logs(state, None), None, ActivityAfterOpen::Play);
+    }
 }
 
 /// The application's files, and the first cluster that was opened with them.
@@ -211,7 +231,7 @@ fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
     // A quiz without a plan gets its seed from the store.
     let opening = match opening {
         Opening::Quiz(None, count) => {
-            Opening::Quiz(Some(plan_with_latest_generator(desk.store.seed())), count)
+            Opening::Quiz(Some(Plan::with_latest_generator(desk.store.seed())), count)
         }
         opening => opening,
     };
@@ -232,48 +252,4 @@ pub fn new_observer_app<S: Store + 'static>(
     start: Start,
 ) -> App<crate::cluster::observed::ObservedWorld> {
     App::from_open_cluster(world, Box::new(desk), start)
-}
-
-/// Treats the first cluster as the typed logs in `state`, even if its seed or its rules differ.
-pub fn treat_as_typed_logs<W: Playable>(app: &mut App<W>, state: State) {
-    let cx = &mut app.workspace;
-    app.navigator
-        .begin_activity(cx, Opening::Logs(state, None), None, ActivityAfterOpen::Play);
-}
-
-/// Executes the lines of a script that change the view.
-pub fn apply_view_commands<W: Playable>(app: &mut App<W>, lines: &[String]) {
-    for line in lines {
-        // A line can name a server that joins during the script, so replay the script first.
-        app.catch_up();
-
-        let result = apply_view_command(&mut app.workspace.view, line, app.workspace.session.snapshot());
-        if let Err(message) = result {
-            app.workspace.show_error(message);
-        }
-    }
-}
-
-/// Returns the labels of the cluster that `app` shows, if it has any.
-pub fn cluster_labels<W: Playable>(app: &App<W>) -> Option<&LogTableLabels> {
-    app.workspace.session.story().labels()
-}
-
-/// Makes the header say that the shown run has failed its test.
-pub fn mark_run_as_failed<W: Playable>(app: &mut App<W>) {
-    app.workspace.session.has_failed = true;
-}
-
-/// Mirrors the servers' disks to a temporary folder. Like [`App::mirror_to_temporary`], but for any
-/// state machine.
-pub fn mirror_to_temporary<M: Inspect + Default>(
-    app: &mut App<NarratedWorld<M>>,
-    folder: PathBuf,
-) -> Result<(), String> {
-    let world = app.workspace.session.world_mut().world_mut();
-    world.mirror_to_temporary(folder).map_err(|error| {
-        // Discard the servers' reports, which would each repeat this error.
-        world.drain_complaints();
-        error.to_string()
-    })
 }

@@ -7,7 +7,6 @@ use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{
     AppliedStateChange, ClusterView, NodeView, StateComparisonSide, StateMachineFinding, World,
-    find_state_machine_mistake, last_change_in, played_in,
 };
 
 /// The latest changes and the detected mistake of a user's state machine. Empty for the key-value
@@ -30,20 +29,20 @@ impl StateMachineFacts {
     /// Collects the facts from a world. `cluster` must be the world's current view.
     pub(super) fn from_world<M: Inspect + Default>(world: &mut World<M>, cluster: &ClusterView) -> Self {
         let mut facts = Self::empty();
-        if !played_in(world).is_custom_machine() {
+        if !world.machine_vtable().is_custom_machine() {
             return facts;
         }
 
         for node in &cluster.nodes {
             // The change comes from a replay of the log, so ignore it if the server's state differs
             // from the replayed one.
-            if let Some(change) = last_change_in(world, node)
+            if let Some(change) = world.last_change_of(node)
                 && change.after == node.contents
             {
                 facts.changes.insert(node.id, change);
             }
         }
-        facts.finding = find_state_machine_mistake(world);
+        facts.finding = world.find_state_machine_mistake();
         facts
     }
 

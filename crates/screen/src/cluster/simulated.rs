@@ -11,15 +11,11 @@ use raft_play_files::save::Past;
 use raft_server::machine::Inspect;
 use raft_simulator::check::Property;
 use raft_simulator::explain::story::NarratedLine;
-use raft_simulator::explain::{
-    TraceFacts, attribute_commands_to_script, narrate_records_with_facts, trace_facts_of, with_server_names,
-};
+use raft_simulator::explain::{TraceFacts, attribute_commands_to_script};
 use raft_simulator::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind,
     ImageError, Loss, MachineVtable, MessageId, Narrator, Record, Requests, Rewind, ServerNames, Settings,
-    Spacetime, StoryLine, TimedCommand, TraceEvent, World, WorldOptions, add_to_diagram, begin_world,
-    earlier_and_latest_violations, error_with_names, list_latest_attempts, new_diagram, own_disks, played_in,
-    request_ids, restore_world, view_clients_for_display,
+    Spacetime, StoryLine, TimedCommand, TraceEvent, World, WorldOptions,
 };
 
 use super::details::ClusterDetails;
@@ -112,7 +108,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         let client_history_error = world.keep_calls().err().map(|error| error.to_string());
         Self {
             client_history_error,
-            narrator: raft_simulator::playground::configure_narrator_for_world(&world, narrator),
+            narrator: world.configure_narrator(narrator),
             world,
             schedule: CommandSchedule::default(),
             user_commands: Vec::new(),
@@ -141,7 +137,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     /// Writes the cluster to an empty data folder.
     pub(crate) fn move_to_data_folder(&mut self, path: PathBuf) -> Result<(), ImageError> {
         // A copy of the world creates the files, and this world then takes them over.
-        let holder = restore_world(
+        let holder = World::restore_with_vtable(
             self.machine_vtable(),
             self.world.image()?,
             HostKind::Inline,
@@ -161,7 +157,8 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             host,
             data_dir: None,
         };
-        begin_world(self.machine_vtable(), options, BTreeMap::new()).map_err(|error| error.to_string())
+        World::begin_with_vtable(self.machine_vtable(), options, BTreeMap::new())
+            .map_err(|error| error.to_string())
     }
 
     /// Returns to a checkpoint in a new world, so that the data folder stays as it is.
@@ -180,7 +177,13 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     #[must_use]
     pub fn drawn(mut self, from: VirtualTime, to: VirtualTime) -> Self {
         let cluster = self.world.snapshot();
-        let diagram = new_diagram::<M>(&cluster, from, to, self.machine_vtable(), self.server_names());
+        let diagram = Spacetime::with_vtable_and_names::<M>(
+            &cluster,
+            from,
+            to,
+            self.machine_vtable(),
+            self.server_names(),
+        );
         self.diagram = Some(Box::new(diagram));
         self
     }
@@ -241,7 +244,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         let is_scripted = !self.user_commands.contains(&scheduled);
         // The user may have changed the cluster, so the scene goes on without this command.
         if let Err(error) = self.world.command(scheduled.command) {
-            let reason = error_with_names(&error, &self.server_names());
+            let reason = self.server_names().format_error(&error);
             self.refusal = Some(format!(
                 "The scene's command at {} s has no effect: {reason}",
                 scheduled.at
@@ -266,16 +269,16 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     /// Converts new trace records into lines of the story. If `is_scripted`, their commands are
     /// credited to a script instead of the user.
     fn narrate_new_records_as(&mut self, is_scripted: bool) {
-        let requests = request_ids(&self.world);
+        let requests = self.world.request_ids();
         let records = self.world.drain_records();
         self.record_lost_messages(&records);
 
-        let mut lines = narrate_records_with_facts(&mut self.narrator, &records, &requests);
+        let mut lines = self.narrator.narrate_records(&records, &requests);
         if is_scripted {
             attribute_commands_to_script(&mut lines);
         }
         if let Some(diagram) = &mut self.diagram {
-            add_to_diagram(diagram, &records, &lines);
+            diagram.add_records(&records, &lines);
         }
 
         self.line_count += lines.len() as u64;
@@ -441,15 +444,15 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
 
     fn trace_facts(&mut self) -> Option<TraceFacts> {
         self.narrate_new_records();
-        trace_facts_of(&self.narrator)
+        self.narrator.trace_facts()
     }
 
     fn view_without_contents(&mut self) -> Option<ClusterView> {
-        Some(raft_simulator::playground::view_without_contents(&mut self.world))
+        Some(self.world.view_without_contents())
     }
 
     fn disk_overrides(&self) -> DiskOverrides {
-        own_disks(&self.world)
+        self.world.disk_overrides()
     }
 
     fn request_counts(&self) -> Requests {
@@ -457,7 +460,7 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
     }
 
     fn is_secondary_violation(&self) -> bool {
-        let (earlier, latest) = earlier_and_latest_violations(&self.world);
+        let (earlier, latest) = self.world.earlier_and_latest_violations();
         // A student's program that fails to answer has nothing to do with the disabled rule.
         let is_program_failure = latest
             .iter()
@@ -470,7 +473,7 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
     }
 
     fn machine_vtable(&self) -> &'static MachineVtable {
-        played_in(&self.world)
+        self.world.machine_vtable()
     }
 
     fn machine_facts(&mut self, cluster: &ClusterView) -> StateMachineFacts {
@@ -483,7 +486,7 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
 
     fn set_labels(&mut self, labels: Option<LogTableLabels>) {
         self.labels = labels;
-        self.narrator = with_server_names(self.narrator.clone(), self.server_names());
+        self.narrator = self.narrator.clone().with_server_names(self.server_names());
     }
 }
 
@@ -523,12 +526,12 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     fn clients(&self) -> ClientsView {
         match &self.client_history_error {
             Some(reason) => ClientsView::unkept(reason),
-            None => view_clients_for_display(&self.world),
+            None => self.world.view_clients_for_display(),
         }
     }
 
     fn requests(&self, count: usize) -> Vec<ClientBar> {
-        list_latest_attempts(&self.world, count)
+        self.world.list_latest_attempts(count)
     }
 
     fn clients_heard(&self) -> u64 {
@@ -543,7 +546,7 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
         let last_violation = self.world.violation()?;
 
         // One event can cause several violations. Prefer the first that a client can notice.
-        let (earlier, latest) = earlier_and_latest_violations(&self.world);
+        let (earlier, latest) = self.world.earlier_and_latest_violations();
         let violation = harm::find_first_harm(earlier, latest).unwrap_or(last_violation);
         Some(Banner {
             property: violation.property.title().to_owned(),

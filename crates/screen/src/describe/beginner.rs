@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use raft_consensus::Rule;
 use raft_consensus::types::{AppendEntriesResponse, Envelope, Message, NodeId, Payload};
-use raft_simulator::explain::format_server_list;
 use raft_simulator::playground::{
     ClusterView, Condition, MachineVtable, NodeView, Place, RoleView, ServerNames,
 };
@@ -193,9 +192,7 @@ impl IntroducedVocabulary {
             // nothing.
             Payload::Configuration(_) if !self.has(CourseWord::Voter) => "no-op".to_owned(),
             Payload::Configuration(configuration) if configuration.is_joint() => "old + new".to_owned(),
-            Payload::Configuration(configuration) => {
-                format_server_list(ServerNames::usual(), &configuration.voters)
-            }
+            Payload::Configuration(configuration) => ServerNames::usual().format_list(&configuration.voters),
             _ => payload.brief(COURSE_MACHINE.describe),
         }
     }

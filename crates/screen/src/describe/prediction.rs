@@ -75,5 +75,5 @@ pub(crate) fn count_acknowledged_copies(leader: &NodeView, index: LogIndex, clus
 /// Returns the servers that have acknowledged an entry, as far as the leader knows. Includes the
 /// leader if the entry is on its disk.
 pub fn acknowledged(leader: &NodeView, index: LogIndex) -> BTreeSet<NodeId> {
-    raft_simulator::explain::find_acknowledging_servers(leader, index)
+    leader.find_acknowledging_servers(index)
 }

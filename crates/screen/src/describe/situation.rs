@@ -11,7 +11,7 @@ use raft_simulator::explain::story::{
 };
 use raft_simulator::explain::{
     ClusterOutlook, ElectionFailureKind, LeadershipSituation, LostContactDirection, NoLeaderReason,
-    ReachableVoters, format_server_list,
+    ReachableVoters,
 };
 use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, ServerNames};
 
@@ -178,7 +178,7 @@ fn describe_candidates(cluster: &ClusterView, names: &ServerNames) -> String {
         [] => "The first timer to expire starts an election".to_owned(),
         [candidate] => format!("{} asks for votes", names.of(candidate)),
         [first, second] => format!("{} and {} ask for votes", names.of(first), names.of(second)),
-        _ => format!("{} ask for votes", format_server_list(names, &candidates)),
+        _ => format!("{} ask for votes", names.format_list(&candidates)),
     }
 }
 

@@ -1,6 +1,6 @@
 //! The header: time, speed, leaders, settings, and whether all safety properties hold.
 
-use raft_consensus::{AnyRule, is_plain_figure_2};
+use raft_consensus::AnyRule;
 use raft_simulator::explain::Wordings;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::{ClusterView, Condition, NodeView, ServerNames};
@@ -345,7 +345,7 @@ fn build_settings_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart>
         HeaderPart::new_optional(RANK_REMARK, cut_link_style, format_cut_links(input)),
         HeaderPart::new_optional(RANK_RULES, theme.bad, format_broken_rules(cluster)),
     ];
-    if is_plain_figure_2(cluster.settings.rules) {
+    if cluster.settings.rules.is_plain_figure_2() {
         let forms = ["plain Figure 2", "Figure 2"].map(str::to_owned);
         parts.push(HeaderPart::new_optional(RANK_RULES, Style::new(), forms));
     }

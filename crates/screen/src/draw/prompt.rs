@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
 use raft_server::machine::plain;
-use raft_simulator::explain::format_server_list;
 use raft_simulator::playground::{MachineVtable, ServerName, ServerNames};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -237,7 +236,7 @@ fn format_partition_groups(draft: &PartitionDraft, names: &ServerNames, max_widt
     let named_groups = if label::has_name_without_number(names) {
         format_groups(&|id| format!("{} {}", id.number(), short_names.of(id)), ", ")
     } else {
-        let format_group = |group| format!("{{{}}}", format_server_list(&short_names, group));
+        let format_group = |group| format!("{{{}}}", short_names.format_list(group));
         draft.groups.iter().map(format_group).collect()
     };
     if names.is_empty() || width(&named_groups.join(" | ")) <= max_width {

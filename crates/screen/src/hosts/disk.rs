@@ -11,7 +11,6 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::digest::digest;
 use raft_play_files::save;
 use raft_play_files::save::output::OutputKind;
-use raft_play_files::save::run::machine_of_shelf;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::text::{STDIN, read_text};
 use raft_play_files::save::{DocumentError, Save, SaveError, SavedRun, Shelf};
@@ -226,7 +225,7 @@ impl Store for Shelf {
     }
 
     fn machine_vtable(&self) -> &'static MachineVtable {
-        machine_of_shelf(self)
+        self.machine_vtable()
     }
 
     fn stamp_save(&self, name: &str) -> Option<(String, u128)> {

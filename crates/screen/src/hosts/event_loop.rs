@@ -32,7 +32,6 @@ use raft_play_system::signals::Signal;
 
 use self::stall::StallDetector;
 use super::terminal::{self, Missing, Mouse, Screen};
-use crate::app::host_calls::takes_text;
 use crate::app::{App, AppRequest};
 use crate::cluster::clock::Clock;
 use crate::cluster::progress::{Progress, WORK_TIMEOUT, Watcher};
@@ -187,7 +186,6 @@ struct EventLoop {
 }
 
 /// The operating system's monotonic clock.
-#[doc(hidden)]
 pub const CLOCK: Clock = Clock(|| {
     static START: LazyLock<Instant> = LazyLock::new(Instant::now);
     START.elapsed()
@@ -450,7 +448,7 @@ impl EventLoop {
             };
             let repeatable_key = match &input {
                 // In a text such as `600`, a repeated character is intended.
-                Ok(Event::Key(key)) if key.code.as_char().is_some() && takes_text(app) => None,
+                Ok(Event::Key(key)) if key.code.as_char().is_some() && app.takes_text() => None,
                 Ok(event @ Event::Key(_)) => Some(event.clone()),
                 _ => None,
             };
@@ -494,7 +492,7 @@ impl EventLoop {
             }
             // Pasted text is never interpreted as keys.
             Ok(Event::Paste(text)) => {
-                if takes_text(app) {
+                if app.takes_text() {
                     app.update(Action::Paste(text));
                 }
             }

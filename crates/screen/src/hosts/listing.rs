@@ -6,7 +6,6 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use raft_play_files::save::overview::description_of;
-use raft_play_files::save::run::machine_of_shelf;
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::{Listed, Origin, Shelf, shipped_text};
 use time::{OffsetDateTime, UtcOffset};
@@ -106,7 +105,7 @@ fn describe_save_within_read_budget(shelf: &Shelf, path: &Path, read_budget: &mu
     *read_budget = read_budget.checked_sub(file_size)?;
 
     let text = read_text(path, file_size).ok()?;
-    let description = description_of(&text, &path.display().to_string(), machine_of_shelf(shelf));
+    let description = description_of(&text, &path.display().to_string(), shelf.machine_vtable());
     Some(description.unwrap_or_else(|error| error.to_string()))
 }
 

@@ -19,8 +19,8 @@ mod verbs;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use raft_consensus::AnyRule;
 use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
-use raft_consensus::{AnyRule, is_plain_figure_2};
 use raft_simulator::playground::{ClusterView, MessageId, NodeView, ServerNames};
 use serde::{Serialize, Serializer};
 
@@ -478,7 +478,7 @@ fn list_enabled_extensions(cluster: &ClusterView) -> Vec<&'static str> {
         (protections.pre_vote, "PreVote"),
         (protections.check_quorum, "CheckQuorum"),
         (protections.lease, "leases"),
-        (is_plain_figure_2(cluster.settings.rules), "plain Figure 2"),
+        (cluster.settings.rules.is_plain_figure_2(), "plain Figure 2"),
     ];
     extensions
         .into_iter()

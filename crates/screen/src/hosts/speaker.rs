@@ -4,7 +4,6 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use raft_play_files::save::shelf::speaker::own_speaker_notes_file;
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::{self, Shelf};
 use raft_play_files::teaching::lecture::SpeakerNotes;
@@ -62,7 +61,7 @@ pub fn now_ms() -> u64 {
 /// Returns a message for the user if the file can't be written.
 pub(crate) fn write_speaker_notes_file(shelf: &Shelf, notes: &SpeakerNotes) -> Result<(), String> {
     let format_error = |reason: String| format!("`raft-play notes` can't follow this lecture: {reason}");
-    let shelf_path = own_speaker_notes_file(shelf).map(PathBuf::from);
+    let shelf_path = shelf.own_speaker_notes_file().map(PathBuf::from);
     let path = shelf_path
         .or_else(notes_file_path)
         .ok_or_else(|| format_error("set XDG_STATE_HOME or HOME".to_owned()))?;

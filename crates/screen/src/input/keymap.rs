@@ -182,7 +182,6 @@ fn digit_to_node_id(key: Key) -> Option<NodeId> {
 }
 
 /// Returns the keys of all modes, for the manual.
-#[doc(hidden)]
 pub fn reference() -> &'static [Row] {
     rows()
 }

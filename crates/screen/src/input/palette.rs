@@ -614,7 +614,6 @@ pub(crate) fn format_highlighted_usage(palette: &Palette, vtable: &'static Machi
 }
 
 /// Returns all commands by topic, for the manual: usage, explanation, key and aliases.
-#[doc(hidden)]
 pub fn reference() -> impl Iterator<Item = (&'static str, Vec<[String; 4]>)> {
     let to_columns = |command: &PaletteCommand| {
         let row = usage_row(command, MachineVtable::key_value());

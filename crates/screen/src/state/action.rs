@@ -242,7 +242,6 @@ impl Action {
 
 /// A change at the cursor in the logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum LogEdit {
     /// Raises or lowers the term of the entry, or the current term of the server.
     Term(Step),
@@ -256,7 +255,6 @@ pub enum LogEdit {
 
 /// An outcome for the entry or the server at the cursor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Outcome {
     /// The server leads next.
     Leads,

@@ -9,7 +9,6 @@ use crate::describe::command_prefix::CommandPrefix;
 /// A task and the user's progress in it. It never says whether an answer is right, because the user
 /// could then find the answer by guessing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Assignment {
     /// The student's name. It decides the variant of the task.
     pub student: Option<String>,
@@ -27,7 +26,6 @@ pub struct Assignment {
 
 /// A question of a task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Asked {
     /// The question.
     pub text: String,

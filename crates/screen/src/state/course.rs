@@ -16,7 +16,6 @@ use crate::describe::decision::DecisionAnnotations;
 
 /// An action in the course.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Learn {
     /// Begins at a chapter and a step, both from 1. `None` continues from the stored progress.
     Begin(Option<(usize, usize)>),
@@ -58,7 +57,6 @@ pub enum Learn {
 
 /// Something that the learner can do to the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Tool {
     /// Writes a value at the server.
     Write,
@@ -246,7 +244,6 @@ fn find_held_message(cluster: &ClusterView) -> Option<MessageId> {
 /// Everything that the course panel shows at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Panel {
     /// The title of the chapter.
     pub title: String,
@@ -333,7 +330,6 @@ pub(crate) struct LevelProgressPanel {
 /// A paragraph of the panel.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct Paragraph {
     /// The kind.
     pub kind: ParagraphKind,
@@ -346,7 +342,6 @@ pub struct Paragraph {
 /// The kind of a paragraph.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub enum ParagraphKind {
     /// An explanation or a question.
     Text,
@@ -375,7 +370,6 @@ impl ParagraphKind {
 
 /// A key with its effect. A page draws it as a button that presses the key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Button {
     /// The name of the key.
     pub key: &'static str,
@@ -395,7 +389,6 @@ impl Button {
 /// The glossary, the map or the rules.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[non_exhaustive]
 pub struct List {
     /// True for the chapters, which the learner can open.
     pub has_chapters: bool,

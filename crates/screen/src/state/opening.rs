@@ -9,7 +9,6 @@ use raft_play_files::teaching::quiz::Plan;
 
 /// Something that replaces the cluster on the screen.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub enum Opening {
     /// A new cluster, with a number of servers and a seed. The default number of servers comes from
     /// the data folder, or is five. The default seed is random.
@@ -44,10 +43,7 @@ pub(crate) type UrlFragmentParams = Vec<(&'static str, String)>;
 impl Opening {
     /// Returns a quiz with its usual number of questions.
     pub(crate) fn quiz_with_default_length(plan: Plan) -> Self {
-        Self::Quiz(
-            Some(plan),
-            raft_play_files::teaching::quiz::plan::usual_count(plan),
-        )
+        Self::Quiz(Some(plan), plan.usual_count())
     }
 
     /// Returns the missing rule, if this opens the story of what goes wrong without a rule.
@@ -107,9 +103,7 @@ impl Opening {
         match self {
             Self::Course(_) => Some("raft-play learn".to_owned()),
             Self::Story(rule_name) => Some(format!("raft-play without {rule_name}")),
-            Self::Quiz(Some(plan), count)
-                if *count == raft_play_files::teaching::quiz::plan::usual_count(*plan) =>
-            {
+            Self::Quiz(Some(plan), count) if *count == plan.usual_count() => {
                 Some(format!("raft-play quiz --seed {plan}"))
             }
             Self::Quiz(Some(plan), count) => {

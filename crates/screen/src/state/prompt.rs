@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::explain::format_server_list;
 use raft_simulator::playground::{ClusterView, Command, ServerNames};
 use tui_input::Input;
 
@@ -123,7 +122,7 @@ pub(crate) fn format_missing_server_error(cluster: &ClusterView, names: &ServerN
     // Custom names don't form a range, so they are listed. The missing server is given by its
     // number, because its default name could be the custom name of another server.
     if !names.is_empty() {
-        let servers = format_server_list(names, cluster.nodes.iter().map(|node| &node.id));
+        let servers = names.format_list(cluster.nodes.iter().map(|node| &node.id));
         return format!("There is no server {}. The servers are {servers}", id.number());
     }
 

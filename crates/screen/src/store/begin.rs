@@ -10,9 +10,7 @@ use raft_play_files::save;
 use raft_play_files::save::Save;
 use raft_play_files::save::share::Begun;
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::playground::{
-    HostKind, MachineVtable, Program, Settings, WorldOptions, begin_world, restore_world,
-};
+use raft_simulator::playground::{HostKind, MachineVtable, Program, Settings, World, WorldOptions};
 
 use super::error::FileError;
 use super::files::OpenedCluster;
@@ -42,22 +40,24 @@ impl From<PathBuf> for ClusterDataFolder {
     }
 }
 
-/// Returns a desk on which nothing is open yet.
-pub fn blank_desk<S>(store: S, host: HostKind) -> Desk<S> {
-    Desk {
-        store,
-        host,
-        title: None,
-        notes: Vec::new(),
-        headless: String::new(),
-        task: None,
-        student: None,
-        begun: Begun::Fresh {
-            nodes: DEFAULT_NODE_COUNT,
-            seed: 0,
-        },
-        programs: None,
-        watcher: Watcher::default(),
+impl<S> Desk<S> {
+    /// Returns a desk on which nothing is open yet.
+    pub fn blank(store: S, host: HostKind) -> Self {
+        Desk {
+            store,
+            host,
+            title: None,
+            notes: Vec::new(),
+            headless: String::new(),
+            task: None,
+            student: None,
+            begun: Begun::Fresh {
+                nodes: DEFAULT_NODE_COUNT,
+                seed: 0,
+            },
+            programs: None,
+            watcher: Watcher::default(),
+        }
     }
 }
 
@@ -104,7 +104,7 @@ pub(crate) fn create_cluster_at_start<M: Inspect + Default>(
                 host,
                 data_dir: None,
             };
-            let world = begin_world(vtable, options, programs)?;
+            let world = World::begin_with_vtable(vtable, options, programs)?;
             Ok(OpenedCluster::from_world(NarratedWorld::from_the_start(world)))
         }
         Begun::Shipped(name) => {
@@ -123,7 +123,7 @@ pub(super) fn restore_cluster<M: Inspect + Default>(
     save: Save,
     host: HostKind,
 ) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
-    let world = restore_world(vtable, save.image, host, None)?;
+    let world = World::restore_with_vtable(vtable, save.image, host, None)?;
     Ok(OpenedCluster {
         world: NarratedWorld::from_here(world).followed_by(save.then),
         title: save.title,

@@ -76,8 +76,6 @@ pub(crate) enum FileError {
     /// The mistakes of a lecture, each with its file and line.
     #[error("{}", .0.join("\n"))]
     Mistakes(Vec<String>),
-    #[error("This program can't open this kind of code")]
-    UnknownCode,
     #[error("A quiz needs at least one question")]
     EmptyQuiz,
     /// All names for an automatic save are taken by files that can't be read.

@@ -13,7 +13,6 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::lesson::{CommandKind, Step};
 use raft_play_files::save::past::Pose;
-use raft_play_files::save::run::labelled;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 use raft_play_files::teaching::homework::TaskText;
@@ -316,7 +315,7 @@ pub(crate) enum ClusterSource {
 impl ClusterSource {
     /// Creates a source for a saved state without a past. `labels` are those of its typed logs.
     pub(crate) fn from_state(save: Save, labels: Option<LogTableLabels>) -> Self {
-        Self::Run(Box::new(labelled(save.into(), labels)))
+        Self::Run(Box::new(SavedRun::from(save).with_labels(labels)))
     }
 }
 

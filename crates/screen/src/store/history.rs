@@ -10,7 +10,6 @@
 use std::any::Any;
 
 use raft_play_files::digest::digest;
-use raft_play_files::save::run::{machine_of_run, parse_run};
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::shelf::{LAST, PREVIOUS, SPARE};
 use raft_play_files::save::{SavedRun, ron_options};
@@ -301,7 +300,7 @@ impl dyn Slots {
         // Parse the whole save even if it has metadata, to find out whether this program can read it.
         let (max_save_bytes, _) = self.limits();
         let text = self.read(name, usize::try_from(max_save_bytes).unwrap_or(usize::MAX))?;
-        let run = parse_run(&text, name, machine_of_run(&to_save.run)).ok()?;
+        let run = SavedRun::parse(&text, name, to_save.run.machine_vtable()).ok()?;
         if let Some(metadata) = self.read_metadata(name) {
             return Some(metadata.work.is_some());
         }

@@ -108,38 +108,32 @@ pub trait Store {
     }
 
     /// Returns the Markdown lecture in this file, or `None` if it is something else.
-    #[doc(hidden)]
     fn read_markdown_lecture(&self, _name: &str) -> Option<Result<String, String>> {
         None
     }
 
     /// Reads a picture of a lecture.
-    #[doc(hidden)]
     fn read_picture(&self, _path: &Path) -> Result<Vec<u8>, PictureError> {
         Err(PictureError::Missing)
     }
 
     /// True if `path` leads out of `folder`, directly or through a symbolic link.
-    #[doc(hidden)]
     fn leaves_folder(&self, _folder: &Path, _path: &Path) -> bool {
         false
     }
 
     /// Returns the folders of the saves, if they are on a disk.
-    #[doc(hidden)]
     fn shelf(&self) -> Option<&Shelf> {
         None
     }
 
     /// Returns the state machine that the saves belong to.
-    #[doc(hidden)]
     fn machine_vtable(&self) -> &'static MachineVtable {
         MachineVtable::key_value()
     }
 
     /// If `name` opens a save of the user, returns the name under which saving replaces it, and a hash
     /// that changes whenever the save does.
-    #[doc(hidden)]
     fn stamp_save(&self, _name: &str) -> Option<(String, u128)> {
         None
     }

@@ -7,11 +7,8 @@ use raft_play_files::save::script::Script;
 use raft_play_files::save::share::{Code, Shared};
 use raft_play_files::teaching::course::{Course, Progress};
 use raft_play_files::teaching::lecture::Lecture;
-use raft_play_files::teaching::possible::typed::{fill_unknown_logs, table_labels_of};
-use raft_play_files::teaching::possible::votes::with_implied_votes;
 use raft_play_files::teaching::slides::unpack_lesson;
 use raft_play_files::teaching::without::any::story_of;
-use raft_play_files::teaching::without::steps::story_as_course;
 use raft_play_files::teaching::{possible, quiz};
 use raft_simulator::playground::{ImageError, WorldError};
 
@@ -29,7 +26,6 @@ const FIRST_STEP: (usize, usize) = (1, 1);
 
 /// Why the first cluster of a screen can't be opened.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum OpenError {
     /// A name, a file or a code is wrong.
     #[error("{0}")]
@@ -173,7 +169,6 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             Opening::Code(code) => match Code::parse(code)? {
                 Code::Run(run) => ClusterSource::Run(run),
                 Code::Commands(shared) => return self.open_start_of_shared_run(*shared, opening),
-                _ => return Err(FileError::UnknownCode),
             },
             Opening::Task(text) => ClusterSource::Task(text.clone()),
             Opening::Student(name) => ClusterSource::Student(name.clone()),
@@ -182,8 +177,8 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
                 if let Some(reason) = state.servers.iter().find_map(possible::wrong_alone) {
                     return Err(FileError::Invalid(reason));
                 }
-                let save = with_implied_votes(fill_unknown_logs(state)).save()?;
-                ClusterSource::from_state(save, Some(table_labels_of(state)))
+                let save = state.fill_unknown_logs().with_implied_votes().save()?;
+                ClusterSource::from_state(save, Some(state.table_labels()))
             }
             Opening::Lecture(name, first_slide) => {
                 let lecture = match self.load_lecture(name) {
@@ -202,7 +197,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             }
             Opening::Story(name) => {
                 let rule = parse_rule_or_part(name).map_err(FileError::Invalid)?;
-                let course = story_as_course(&story_of(rule)).map_err(FileError::Invalid)?;
+                let course = story_of(rule).to_course().map_err(FileError::Invalid)?;
                 return self.open_chapter(course, Ok(Progress::default()), FIRST_STEP, opening);
             }
         };

@@ -3,7 +3,6 @@
 use raft_consensus::AnyRule;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::save::SavedRun;
-use raft_play_files::save::run::labels_in;
 use raft_server::machine::Inspect;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::{ClusterView, HostKind, ServerNames, World};
@@ -11,7 +10,8 @@ use raft_simulator::playground::{ClusterView, HostKind, ServerNames, World};
 /// Describes a save with a line of facts, followed by its first note. The facts are e.g.
 /// `5 nodes · term 3 · S1 leads · at 1.500 s · 2 notes`.
 pub(super) fn format_preview<M: Inspect + Default>(run: SavedRun) -> Vec<String> {
-    let names = labels_in(&run)
+    let names = run
+        .labels()
         .map(LogTableLabels::display_names)
         .unwrap_or_default();
     let save = run.save;

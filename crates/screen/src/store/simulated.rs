@@ -4,7 +4,6 @@ mod automatic;
 mod exports;
 mod homework;
 mod opening;
-#[doc(hidden)]
 pub mod runs;
 mod saves;
 mod tasks;

@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use raft_play_files::save;
 use raft_play_files::save::{BYTES_MAX, Save, SavedRun};
 use raft_play_files::teaching::slides::has_markdown_extension;
+use raft_simulator::playground::MachineVtable;
 
 use crate::cluster::progress::Watcher;
 use crate::state::view::OpenRow;
@@ -58,7 +59,7 @@ impl Store for MemoryStore {
 
     fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
         let run = match (self.read_file(name), save::shipped(name)) {
-            (Some(text), _) => SavedRun::parse(&text, name),
+            (Some(text), _) => SavedRun::parse(&text, name, MachineVtable::key_value()),
             (None, Some(scene)) => scene.map(SavedRun::from),
             (None, None) => return Err(format!("there is no save `{name}`")),
         };

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use raft_play_files::save::joined::{joined_commands_of_pose, with_joined_commands};
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::{Past, SavedRun};
 use raft_simulator::explain::phrases::format_count;
@@ -99,8 +98,8 @@ impl<W: Playable> Workspace<W> {
         let full_pose = self.prepare_save();
 
         // Keep only the record of which commands belong to the same typed line.
-        let joined_commands = joined_commands_of_pose(&full_pose).clone();
-        with_joined_commands(Pose::default(), joined_commands)
+        let joined_commands = full_pose.joined_commands().clone();
+        Pose::default().with_joined_commands(joined_commands)
     }
 
     /// Returns the run with its past and the state of the screen, or `None` if it can't be saved.
@@ -366,5 +365,5 @@ fn count_user_actions(run: &SavedRun) -> usize {
     };
 
     let command_count: usize = past.branches.iter().map(|branch| branch.commands.len()).sum();
-    command_count.saturating_sub(joined_commands_of_pose(&run.pose).len())
+    command_count.saturating_sub(run.pose.joined_commands().len())
 }

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use raft_play_files::save::Shelf;
 use raft_play_files::save::share::Begun;
-use raft_play_files::save::shelf::speaker::with_own_speaker_notes_file;
 use raft_play_screen::app::{App, Start};
 use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::cluster::progress::Watcher;
@@ -17,6 +16,7 @@ use raft_play_screen::input::keymap::{self, parse_key};
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::course::Panel;
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::begin::ClusterDataFolder;
 use raft_play_screen::store::simulated::Desk;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
@@ -41,7 +41,7 @@ impl Learner {
     /// Starts the program with `opening`. Saves go to `folder`, and the servers' files to
     /// `data_dir`, if there is one.
     pub(crate) fn from_opening(folder: &Path, opening: Opening, data_dir: Option<PathBuf>) -> Self {
-        let shelf = with_own_speaker_notes_file(Shelf::new(folder, Some(folder.join("state/last.ron"))));
+        let shelf = Shelf::new(folder, Some(folder.join("state/last.ron"))).with_own_speaker_notes_file();
         let desk = Desk {
             store: shelf.clone(),
             host: HostKind::Inline,
@@ -66,7 +66,13 @@ impl Learner {
             ..Start::default()
         };
 
-        let app = App::showing(opening, (desk, Some(Arc::new(shelf))), data_dir, start);
+        let app = App::showing(
+            opening,
+            desk,
+            Some(Arc::new(shelf)),
+            data_dir.map(ClusterDataFolder::from),
+            start,
+        );
         let mut app = app.unwrap_or_else(|error| panic!("{error}"));
         app.save_automatically(Clock::STOPPED);
         app.catch_up();

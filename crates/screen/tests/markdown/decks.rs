@@ -3,13 +3,11 @@
 use std::fs;
 
 use raft_play_files::save::Shelf;
-use raft_play_files::save::shelf::speaker::with_own_speaker_notes_file;
 use raft_play_files::teaching::slides::{ClusterVisibility, SlideContentProblem, TextBlock};
 use raft_play_screen::app::handout::handout;
-use raft_play_screen::app::host_calls::slide_html;
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::begin::blank_desk;
 use raft_play_screen::store::markdown::{compile_shared_lesson, read_file};
+use raft_play_screen::store::simulated::Desk;
 use raft_simulator::playground::HostKind;
 
 use super::{compile_markdown, present_markdown};
@@ -214,7 +212,7 @@ fn deep_nesting_keeps_its_words() {
     let folder = tempfile::tempdir().unwrap();
     for marker in ["- ", "> ", "1. ", "**", "<b>", "!["] {
         let deck = format!("---\nmarp: true\n---\n{}needle", marker.repeat(3_000));
-        let html = slide_html(&present_markdown(folder.path(), deck).app);
+        let html = present_markdown(folder.path(), deck).app.render_slide_as_html();
         assert!(
             html.contains("needle") && html.matches("<ul>").count() <= 8,
             "{marker}"
@@ -303,10 +301,10 @@ fn a_lecture_puts_no_markup_and_no_address_into_a_page() {
          <link rel=stylesheet href=https://example.org/a.css><style>@import 'https://example.org';</style>\n\n---\n\
          |{EVIL}|\n|-|\n\n```\n</pre><script>\n```\n\n- [x] {EVIL}\n\n```raft\nelect 1\nwrite x=<script>\n```\n"
     );
-    let on_screen = slide_html(&present_markdown(folder.path(), &deck).app);
+    let on_screen = present_markdown(folder.path(), &deck).app.render_slide_as_html();
     let opening = Opening::Name(folder.path().join("test.md").display().to_string());
-    let files = blank_desk(
-        with_own_speaker_notes_file(Shelf::new(folder.path(), None)),
+    let files = Desk::blank(
+        Shelf::new(folder.path(), None).with_own_speaker_notes_file(),
         HostKind::Inline,
     );
     let printed = handout(opening, files, "page.html").unwrap();

@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use raft_play_files::save::Shelf;
-use raft_play_files::save::shelf::speaker::with_own_speaker_notes_file;
 use raft_play_files::teaching::slides::{find_included_lesson_text, lecture_names};
 use raft_play_screen::app::NextTurn;
 use raft_play_screen::app::handout::handout;
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::begin::blank_desk;
 use raft_play_screen::store::markdown::find_overflowing_slides;
+use raft_play_screen::store::simulated::Desk;
 use raft_simulator::playground::HostKind;
 
 use super::{compile_markdown, current_slide, go_to_next_slide, present_lecture, present_markdown};
@@ -194,8 +193,8 @@ fn the_first_lecture_ends_with_all_of_figure_2_in_one_printed_text() {
         Follower Candidate Leader";
 
     let folder = tempfile::tempdir().unwrap();
-    let desk = blank_desk(
-        with_own_speaker_notes_file(Shelf::new(folder.path(), None)),
+    let desk = Desk::blank(
+        Shelf::new(folder.path(), None).with_own_speaker_notes_file(),
         HostKind::Inline,
     );
     let opening = Opening::Lecture("raft-basics".to_owned(), (1, 1));

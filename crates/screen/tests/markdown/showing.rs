@@ -5,7 +5,6 @@ use std::fs;
 
 use raft_play_files::teaching::slides::{SlideAddress, pack_lesson};
 use raft_play_screen::app::NextTurn;
-use raft_play_screen::app::host_calls::show_place;
 use raft_play_screen::export::picture;
 use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::opening::Opening;
@@ -188,7 +187,7 @@ fn a_student_can_choose_an_answer_and_sees_the_verdict() {
         .assert_shows(&["✓ Right: B) No. Two of five"]);
 
     let mut student = open_as_student(folder.path(), DECK);
-    show_place(&mut student.app, SlideAddress::unplayed((5, 1))).unwrap();
+    student.app.show_slide(SlideAddress::unplayed((5, 1))).unwrap();
     student
         .press("b")
         .press("PgDn")
@@ -208,11 +207,10 @@ fn assert_each_slide_has_a_link(opening: &Opening) {
         let (_, from) = address.iter().find(|(name, _)| *name == "from").unwrap();
 
         let mut second = Learner::from_opening(folder.path(), opening.clone(), None);
-        show_place(
-            &mut second.app,
-            SlideAddress::in_link(&format!("#x&from={from}")).unwrap(),
-        )
-        .unwrap();
+        second
+            .app
+            .show_slide(SlideAddress::in_link(&format!("#x&from={from}")).unwrap())
+            .unwrap();
         assert_eq!(
             (current_slide(&second), second.app.position()),
             (slide, address.clone()),
@@ -220,7 +218,9 @@ fn assert_each_slide_has_a_link(opening: &Opening) {
         );
     }
     assert!(
-        show_place(&mut first.app, SlideAddress::unplayed((9, 1)))
+        first
+            .app
+            .show_slide(SlideAddress::unplayed((9, 1)))
             .unwrap_err()
             .contains("no scene 9")
     );

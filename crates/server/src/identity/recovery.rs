@@ -238,7 +238,8 @@ impl Recovery {
     }
 
     /// Like [`found_new_cluster`](Self::found_new_cluster). `highest_used_index` gets the recovered state.
-    fn found_cluster_beyond<M: StateMachine>(
+    #[doc(hidden)]
+    pub fn found_cluster_beyond<M: StateMachine>(
         mut self,
         machine: M,
         highest_used_index: impl FnOnce(&M) -> LogIndex,
@@ -318,20 +319,12 @@ impl Recovery {
         drop(self.wal.close());
         Ok(())
     }
-}
 
-/// Like [`Recovery::found_new_cluster`], if the used indices depend on the recovered state.
-pub fn found_beyond<M: StateMachine>(
-    recovery: Recovery,
-    machine: M,
-    used: impl FnOnce(&M) -> LogIndex,
-) -> Result<ClusterId, ServerError> {
-    recovery.found_cluster_beyond(machine, used)
-}
-
-/// Returns the alarm of the server that `recovery` has opened, with its advice.
-pub fn describe_alarm(recovery: &Recovery) -> Option<&str> {
-    recovery.alarm.as_deref()
+    /// Returns the server's alarm, with its advice.
+    #[doc(hidden)]
+    pub fn alarm(&self) -> Option<&str> {
+        self.alarm.as_deref()
+    }
 }
 
 /// Returns the index of a new cluster's first snapshot. It is a random gap beyond `last_used`, and at least

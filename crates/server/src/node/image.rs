@@ -11,7 +11,7 @@ use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{
     Caller, Envelope, LocalTime, LogIndex, LogPosition, ProposalId, Term, WriteSequence,
 };
-use raft_consensus::{Output, Persistent, Role, State, resume_simulated_server};
+use raft_consensus::{Output, Persistent, Raft, Role, State};
 
 use super::proposals::OpenProposals;
 use super::snapshot::{self, SnapshotInProgress, SnapshotPieceBacklog};
@@ -146,7 +146,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
         let begun = state.volatile.durability.begun;
         let flushed = state.volatile.durability.flushed;
         let routes = settings.routes.clone();
-        let raft = resume_simulated_server(settings.raft.clone(), state)?;
+        let raft = Raft::resume_simulated(settings.raft.clone(), state)?;
 
         // A held message must be from this node, and wait for a write that is begun but not durable.
         let held = held.into_iter().map(|(waits_for, envelope)| {

@@ -37,7 +37,7 @@ use raft_consensus::durable::{SnapshotWriter, Store};
 use raft_consensus::types::{
     InstallSnapshot, LocalTime, LogIndex, LogPosition, Message, Snapshot, SnapshotData,
 };
-use raft_consensus::{Input, Observer, take_failing_follower};
+use raft_consensus::{Input, Observer};
 
 pub(crate) use self::format::restore_if_behind;
 use self::format::{MACHINE_SECTION, TO_THE_END, write_sessions};
@@ -478,7 +478,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Reports a follower that fails to store this leader's snapshot.
     pub(super) fn report_failing_follower(&mut self, effects: &mut Effects<S>) {
         if effects.snapshot_failure.is_none()
-            && let Some(follower) = take_failing_follower(&mut self.raft)
+            && let Some(follower) = self.raft.take_failing_follower()
         {
             effects.snapshot_failure = Some(format!(
                 "{follower} does not store the snapshot that it needs. Check if its disk is full or hangs"

@@ -1,6 +1,5 @@
 //! Limits for the writes of a node to [its volume](crate::storage::space).
 
-use raft_consensus::compact_through_snapshot;
 use raft_consensus::durable::Store;
 use raft_consensus::types::{LocalTime, LogIndex, Message, ProposalRefusal};
 
@@ -166,7 +165,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
 
         // First drop the entries that the old snapshot covers. A new snapshot may not fit beside them.
-        compact_through_snapshot(&mut self.raft);
+        self.raft.compact_through_snapshot();
         if !self.snapshot_retry.has_failed() {
             self.begin_snapshot();
         }

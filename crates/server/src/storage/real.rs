@@ -21,7 +21,6 @@ use raft_consensus::types::disk::{Disk, ReadAt};
 use super::Syncing;
 use super::name::{self, LOCK};
 use super::ownership::{create_folders, inherit_owner};
-use super::syncing::sync_new_name;
 
 /// A directory of the file system, locked for this process.
 #[derive(Debug)]
@@ -332,7 +331,7 @@ impl Disk for RealDisk {
         }
 
         let reopen = || OpenOptions::new().write(true).open(self.directory.join(to));
-        sync_new_name(self.syncing, reopen)
+        self.syncing.sync_new_name(reopen)
     }
 
     fn remove(&mut self, name: &str) -> io::Result<()> {

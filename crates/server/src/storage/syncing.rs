@@ -47,17 +47,18 @@ impl Syncing {
             result => result.map(|()| true),
         }
     }
-}
 
-/// Syncs a file again after it was renamed, if [`Syncing::folder`] can't make its new name durable.
-///
-/// NTFS writes a rename to its journal at some later time. Until then, a power failure brings the old name
-/// back. `open` must return the file, open for writing.
-pub fn sync_new_name(syncing: Syncing, open: impl FnOnce() -> io::Result<File>) -> io::Result<()> {
-    if !CAN_SYNC_FOLDERS {
-        syncing.attempt(|| open()?.sync_all())?;
+    /// Syncs a file again after it was renamed, if [`Syncing::folder`] can't make its new name durable.
+    ///
+    /// NTFS writes a rename to its journal at some later time. Until then, a power failure brings the old name
+    /// back. `open` must return the file, open for writing.
+    #[doc(hidden)]
+    pub fn sync_new_name(self, open: impl FnOnce() -> io::Result<File>) -> io::Result<()> {
+        if !CAN_SYNC_FOLDERS {
+            self.attempt(|| open()?.sync_all())?;
+        }
+        Ok(())
     }
-    Ok(())
 }
 
 /// Error numbers that mean "not supported", but have no [`ErrorKind`].
@@ -96,7 +97,7 @@ mod tests {
 
     #[test]
     fn a_renamed_file_is_synced_exactly_if_its_folder_can_not_be() {
-        let result = sync_new_name(Syncing::Required, || Err(ErrorKind::StorageFull.into()));
+        let result = Syncing::Required.sync_new_name(|| Err(ErrorKind::StorageFull.into()));
         let is_folder_synced = Syncing::Required.folder(Path::new("missing")).is_err();
         assert_ne!(result.is_err(), is_folder_synced);
     }

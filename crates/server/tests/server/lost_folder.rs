@@ -72,7 +72,7 @@ impl Three {
         // Nothing may depend on the chance of gossip.
         options.gossip_interval = 100 * PATIENCE;
         options.limits.compaction = Compaction::of(None, None, 0);
-        raft_server::require_distinct_addresses(&mut options);
+        options.require_distinct_addresses();
         options
     }
 

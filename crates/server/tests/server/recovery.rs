@@ -18,9 +18,7 @@ use raft_server::machine::{
 use raft_server::node::snapshot;
 use raft_server::storage::real::RealDisk;
 use raft_server::storage::wal::{Identity, Recovered, Wal};
-use raft_server::{
-    Begin, LocalNetwork, Recovery, Server, ServerError, ServerOptions, found_beyond, unix_time,
-};
+use raft_server::{Begin, LocalNetwork, Recovery, Server, ServerError, ServerOptions, unix_time};
 use tempfile::TempDir;
 
 use super::PATIENCE;
@@ -612,7 +610,10 @@ fn new_cluster_begins_beyond_an_index_in_the_recovered_state() {
         LogIndex::new(token.unwrap())
     };
 
-    found_beyond(folder.recovery(), KeyValue::default(), read_token).unwrap();
+    folder
+        .recovery()
+        .found_cluster_beyond(KeyValue::default(), read_token)
+        .unwrap();
 
     assert!(folder.recovery().last().index.number() > HIGH_INDEX);
 }

@@ -8,7 +8,7 @@ use raft_consensus::types::{Configuration, LogIndex, NodeId};
 use raft_server::storage::Syncing;
 use raft_server::storage::real::RealDisk;
 use raft_server::storage::wal::Identity;
-use raft_server::{Begin, Recovery, describe_alarm, found_beyond};
+use raft_server::{Begin, Recovery};
 use tokio::sync::watch;
 
 use super::stored::{MemberOrigin, StoredOptions};
@@ -75,7 +75,9 @@ pub fn restore(backup: &Path, stored: &StoredOptions, directory: &Path) -> Resul
         )
         .map_err(recovery_error)?;
     Recovery::open(options, &draft_folder)
-        .and_then(|recovery| found_beyond(recovery, store, |store| backup_index.max(store.end_of_tags())))
+        .and_then(|recovery| {
+            recovery.found_cluster_beyond(store, |store| backup_index.max(store.end_of_tags()))
+        })
         .map_err(recovery_error)?;
 
     std::fs::rename(draft_folder, data_folder)?;
@@ -112,7 +114,8 @@ pub fn run(
     }
 
     // Found a new cluster from the data of this server. Its log begins beyond the old ETags.
-    found_beyond(recovery, Store::new(watch::Sender::default()), Store::end_of_tags)
+    recovery
+        .found_cluster_beyond(Store::new(watch::Sender::default()), Store::end_of_tags)
         .map_err(recovery_error)?;
     stored.origin = MemberOrigin::Founded(vec![id]);
     stored.may_be_copy = true;
@@ -143,7 +146,7 @@ fn describe_folder(recovery: &Recovery, id: NodeId, out: &mut impl Write) -> io:
         )?;
     }
 
-    if let Some(alarm) = describe_alarm(recovery) {
+    if let Some(alarm) = recovery.alarm() {
         writeln!(out, "\n{id} has an alarm: {alarm}.")?;
     }
     Ok(())
@@ -153,7 +156,7 @@ fn describe_folder(recovery: &Recovery, id: NodeId, out: &mut impl Write) -> io:
 fn advise_on_recovery(recovery: &Recovery) -> &'static str {
     if is_log_empty(recovery) {
         "This folder has no data to recover. Use --recover on a server that still has its log."
-    } else if describe_alarm(recovery).is_some() {
+    } else if recovery.alarm().is_some() {
         // The contradicting servers have the higher term, so the usual rule would choose one of them.
         "To keep the data of this server:\n\
          1. Stop all other servers, and copy their folders. Writes that only they have will be lost.\n\

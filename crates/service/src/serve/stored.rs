@@ -11,9 +11,9 @@ use std::time::{Duration, SystemTime};
 use raft_consensus::types::{ClusterId, NodeId};
 use raft_play_files::save;
 use raft_play_files::save::{Overwrite, TextError};
+use raft_server::ServerOptions;
 use raft_server::storage::create_folders;
 use raft_server::storage::real::{DirectoryError, RealDisk};
-use raft_server::{ServerOptions, require_distinct_addresses};
 use serde::{Deserialize, Serialize};
 
 use super::{DATA_FOLDER, ServeError, ServerRunError, SetupError, parse_link_address};
@@ -138,7 +138,7 @@ impl StoredOptions {
         options.cluster = ClusterId::new(self.cluster);
         options.auto_promote = true;
         // A server of an earlier release joins without checking its address.
-        require_distinct_addresses(&mut options);
+        options.require_distinct_addresses();
         options.protections.lease = true;
 
         let (shortest, longest) = ELECTION_TIMEOUTS_MS.into_inner();

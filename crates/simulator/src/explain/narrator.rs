@@ -41,7 +41,6 @@ use super::words::{
 };
 use super::{decision, story_events};
 use crate::playground::machine_vtable::MachineVtable;
-use crate::playground::names::texts::configuration_with_names;
 use crate::playground::names::{ServerName, ServerNames};
 use crate::playground::{ClusterView, Command, Record, Settings, Stop, Switch, Timer, TraceEvent};
 
@@ -90,7 +89,7 @@ impl<'a> Wording<'a> {
         if self.prefers_words_to_notation {
             format_membership_change(before, after, self.names)
         } else {
-            configuration_with_names(after, self.names)
+            self.names.format_configuration(after)
         }
     }
 
@@ -335,7 +334,7 @@ impl Narrator {
             unseen_values,
             vanished_entries: self.vanishing.take_vanished_entries(),
             answer: request_answer,
-            ..standalone_line_facts(self)
+            ..self.standalone_line_facts()
         };
         Some((line, facts))
     }
@@ -506,59 +505,92 @@ impl Narrator {
             TraceEvent::Printed { node, text } => Some(fault::describe_program_output(name(node), text)),
         }
     }
-}
 
-/// Returns what a narrator knows about the present beyond a [`ClusterView`]. Returns `None` for the
-/// log of another implementation.
-pub fn trace_facts_of(narrator: &Narrator) -> Option<TraceFacts> {
-    if narrator.memory.are_disks_unknown {
-        return None;
+    /// Makes the Story write members and sessions in the compact notation that `run` prints for a
+    /// recording, such as `{1 2}` and `s4#1`.
+    #[doc(hidden)]
+    pub const fn enable_compact_notation(&mut self) {
+        self.keeps_notation = true;
     }
-    Some(TraceFacts::from_memory(&narrator.memory))
-}
 
-/// Makes a narrator use these names for the servers.
-pub fn with_server_names(narrator: Narrator, names: ServerNames) -> Narrator {
-    let names = Arc::new(names);
-    Narrator { names, ..narrator }
-}
+    /// Like [`Narrator::tell_command`], but also returns the facts of the line.
+    #[doc(hidden)]
+    pub fn narrate_command(&mut self, record: &Record) -> Option<NarratedLine> {
+        let facts = LineFacts {
+            event: self.event_translator().translate_trace_event(&record.what, None),
+            ..self.standalone_line_facts()
+        };
+        let line = self.tell_command(record)?;
+        Some((line, facts))
+    }
 
-/// Makes the Story write members and sessions in the compact notation that `run` prints for a
-/// recording, such as `{1 2}` and `s4#1`.
-pub const fn enable_compact_notation(narrator: &mut Narrator) {
-    narrator.keeps_notation = true;
-}
+    /// Converts records into lines of the Story with their facts, and leaves out routine ones.
+    ///
+    /// `request_ids` pairs the ordinal of each request's record with the request's ID. It must be
+    /// sorted by ordinal.
+    #[doc(hidden)]
+    pub fn narrate_records(
+        &mut self,
+        records: &[Record],
+        request_ids: &[(u64, ProposalId)],
+    ) -> Vec<NarratedLine> {
+        let mut lines: Vec<NarratedLine> = Vec::new();
+        for record in records {
+            if let Some(line) = self.narrate_record(record, request_ids) {
+                lines.push(line);
+            }
 
-/// Converts records into lines of the Story with their facts, and leaves out routine ones.
-///
-/// `request_ids` pairs the ordinal of each request's record with the request's ID. It must be
-/// sorted by ordinal.
-pub fn narrate_records_with_facts(
-    narrator: &mut Narrator,
-    records: &[Record],
-    request_ids: &[(u64, ProposalId)],
-) -> Vec<NarratedLine> {
-    let mut lines: Vec<NarratedLine> = Vec::new();
-    for record in records {
-        if let Some(line) = narrator.narrate_record(record, request_ids) {
-            lines.push(line);
+            // A server with an empty disk starts without a line, so show it in the last line of the
+            // same moment.
+            if let TraceEvent::Started { .. } = record.what
+                && let Some((last_line, facts)) = lines.last_mut()
+                && last_line.at == record.at
+            {
+                facts.lifelines = self.refresh_lifelines();
+            }
         }
 
-        // A server with an empty disk starts without a line, so show it in the last line of the
-        // same moment.
-        if let TraceEvent::Started { .. } = record.what
-            && let Some((last_line, facts)) = lines.last_mut()
-            && last_line.at == record.at
-        {
-            facts.lifelines = narrator.refresh_lifelines();
+        // The commands in the log of another implementation come from its tester, not from the user.
+        if self.memory.are_disks_unknown {
+            attribute_commands_to_script(&mut lines);
+        }
+        lines
+    }
+
+    /// Returns the facts for a line that is not part of a larger outcome. They contain only the current
+    /// servers, faults and names.
+    #[doc(hidden)]
+    pub fn standalone_line_facts(&mut self) -> LineFacts {
+        LineFacts {
+            lifelines: self.refresh_lifelines(),
+            event: StoryEvent::default(),
+            decision: None,
+            cause: StoryLineCause::default(),
+            unseen_values: Vec::new(),
+            vanished_entries: Vec::new(),
+            faults: Arc::clone(&self.memory.faults),
+            answer: None,
+            names: Arc::clone(&self.names),
+            is_scripted: false,
         }
     }
 
-    // The commands in the log of another implementation come from its tester, not from the user.
-    if narrator.memory.are_disks_unknown {
-        attribute_commands_to_script(&mut lines);
+    /// Returns what the narrator knows about the present beyond a [`ClusterView`]. Returns `None` for the
+    /// log of another implementation.
+    #[doc(hidden)]
+    pub fn trace_facts(&self) -> Option<TraceFacts> {
+        if self.memory.are_disks_unknown {
+            return None;
+        }
+        Some(TraceFacts::from_memory(&self.memory))
     }
-    lines
+
+    /// Sets the names of the servers.
+    #[doc(hidden)]
+    pub fn with_server_names(self, names: ServerNames) -> Self {
+        let names = Arc::new(names);
+        Self { names, ..self }
+    }
 }
 
 /// Looks up the ID of the request that the record at `ordinal` sent, in a list sorted by ordinal.
@@ -608,7 +640,7 @@ fn append_command_side_effects(
     let servers_with_replaced_setting = faults.servers_with_replaced_disk_latency(line_id);
     let side_effect = match command {
         Command::Disk { node: None, .. } if !servers_with_replaced_setting.is_empty() => {
-            let servers = words::format_server_list(names, &servers_with_replaced_setting);
+            let servers = names.format_list(&servers_with_replaced_setting);
             format!("replaces the setting of {servers}")
         }
         Command::Link {
@@ -644,35 +676,6 @@ pub fn attribute_commands_to_script(lines: &mut [NarratedLine]) {
                 *text = format!("script: {command}");
             }
         }
-    }
-}
-
-/// Like [`Narrator::tell_command`], but also returns the facts of the line.
-pub fn narrate_command_with_facts(narrator: &mut Narrator, record: &Record) -> Option<NarratedLine> {
-    let facts = LineFacts {
-        event: narrator
-            .event_translator()
-            .translate_trace_event(&record.what, None),
-        ..standalone_line_facts(narrator)
-    };
-    let line = narrator.tell_command(record)?;
-    Some((line, facts))
-}
-
-/// Returns the facts for a line that is not part of a larger outcome. They contain only the current
-/// servers, faults and names.
-pub fn standalone_line_facts(narrator: &mut Narrator) -> LineFacts {
-    LineFacts {
-        lifelines: narrator.refresh_lifelines(),
-        event: StoryEvent::default(),
-        decision: None,
-        cause: StoryLineCause::default(),
-        unseen_values: Vec::new(),
-        vanished_entries: Vec::new(),
-        faults: Arc::clone(&narrator.memory.faults),
-        answer: None,
-        names: Arc::clone(&narrator.names),
-        is_scripted: false,
     }
 }
 

@@ -78,18 +78,21 @@ pub(super) fn format_trailing_label(text: &str) -> String {
 
 /// Lists servers: `S1 S2 S5`. Longer lists contain ranges: `S1–S4 S6`.
 pub fn node_names<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
-    format_server_list(ServerNames::usual(), nodes)
+    ServerNames::usual().format_list(nodes)
 }
 
-/// Like [`node_names`], but with the given server names. A custom name is never part of a range.
-pub fn format_server_list<'a>(names: &ServerNames, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
-    let nodes: Vec<NodeId> = nodes.into_iter().copied().collect();
-    if nodes.len() <= MAX_SERVERS_WITHOUT_RANGES {
-        return join_with_spaces(nodes.iter().map(|id| names.of(*id).to_string()));
-    }
+impl ServerNames {
+    /// Like [`node_names`], but with these names. A custom name is never part of a range.
+    #[doc(hidden)]
+    pub fn format_list<'a>(&self, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
+        let nodes: Vec<NodeId> = nodes.into_iter().copied().collect();
+        if nodes.len() <= MAX_SERVERS_WITHOUT_RANGES {
+            return join_with_spaces(nodes.iter().map(|id| self.of(*id).to_string()));
+        }
 
-    let ranges = group_into_ranges(names, &nodes);
-    join_with_spaces(ranges.into_iter().map(|range| format_server_range(names, range)))
+        let ranges = group_into_ranges(self, &nodes);
+        join_with_spaces(ranges.into_iter().map(|range| format_server_range(self, range)))
+    }
 }
 
 /// Returns a list such as `S1 S2 S5`, or a count such as `13 nodes` if the list is too wide.
@@ -106,7 +109,7 @@ pub(super) fn format_servers_or_count<'a>(
     // Measure the default names, so that long custom names don't turn the list into a mere count.
     let default_list = node_names(nodes.iter().copied());
     if str_width(&default_list) <= SERVER_LIST_WIDTH {
-        format_server_list(names, nodes)
+        names.format_list(nodes)
     } else {
         format!("{} nodes", nodes.len())
     }

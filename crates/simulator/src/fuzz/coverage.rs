@@ -91,11 +91,6 @@ pub struct Coverage {
     pub(super) examined: StateMachineCheckCounts,
 }
 
-/// Returns the number of checks of a user's state machine.
-pub fn examined_in(coverage: &Coverage) -> StateMachineCheckCounts {
-    coverage.examined
-}
-
 impl Default for Coverage {
     fn default() -> Self {
         Self {
@@ -140,6 +135,12 @@ impl Coverage {
 
         let is_below = |counter: &Counter| self.of(*counter) < counter.floor() * seeds / 1_000;
         Counter::ALL.iter().copied().filter(is_below).collect()
+    }
+
+    /// Returns the number of checks of a user's state machine.
+    #[doc(hidden)]
+    pub fn state_machine_checks(&self) -> StateMachineCheckCounts {
+        self.examined
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_consensus::{AnyRule, RuleSet, is_plain_figure_2, with_plain_figure_2};
+use raft_consensus::{AnyRule, RuleSet};
 use raft_server::machine::Inspect;
 
 use crate::playground::{HostKind, Program, Settings, TimedCommand, World, WorldOptions};
@@ -84,19 +84,20 @@ impl Plan {
         World::with_programs(options, programs)
             .expect("a plan has a valid number of nodes, and no files are used")
     }
+
+    /// Returns the world at the beginning of a plan, if the nodes and the seed do not describe it.
+    #[doc(hidden)]
+    pub fn unusual_start<M: Inspect + Default>(&self, rules: RuleSet) -> Option<World<M>> {
+        (initial_rules(rules) != RuleSet::sound()).then(|| self.begin_under(rules, HostKind::Inline))
+    }
 }
 
 /// Returns the rules with which a run begins. Broken parts of rules and plain Figure 2 apply from the
 /// start. Whole rules are broken by the run's first commands.
 fn initial_rules(rules: RuleSet) -> RuleSet {
     let broken_parts = AnyRule::broken_in(rules).filter(|rule| matches!(rule, AnyRule::Part(_)));
-    let intact = with_plain_figure_2(RuleSet::sound(), is_plain_figure_2(rules));
+    let intact = RuleSet::sound().with_plain_figure_2(rules.is_plain_figure_2());
     broken_parts.fold(intact, |remaining, part| part.removed_from(remaining))
-}
-
-/// Returns the world at the beginning of a plan, if the nodes and the seed do not describe it.
-pub fn unusual_start<M: Inspect + Default>(plan: &Plan, rules: RuleSet) -> Option<World<M>> {
-    (initial_rules(rules) != RuleSet::sound()).then(|| plan.begin_under(rules, HostKind::Inline))
 }
 
 impl From<&TimedCommand> for Moment {

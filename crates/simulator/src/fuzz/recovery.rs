@@ -16,7 +16,6 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
-use raft_consensus::is_plain_figure_2;
 use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 
 use super::Workload;
@@ -458,7 +457,7 @@ fn is_settled(cluster: &ClusterView, leader: &NodeView, core: &BTreeSet<NodeId>,
     };
     let mut core_nodes = cluster.nodes.iter().filter(|node| core.contains(&node.id));
     // Programs and plain Figure 2 need not append an entry of their own term before the next proposal.
-    let may_lack_no_op = has_programs || is_plain_figure_2(cluster.settings.rules);
+    let may_lack_no_op = has_programs || cluster.settings.rules.is_plain_figure_2();
     configuration.voters.contains(&leader.id)
         && (may_lack_no_op || leader.log.term_at(leader.commit) == Some(leader.term))
         && core_nodes.all(has_committed_it)

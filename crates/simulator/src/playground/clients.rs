@@ -171,11 +171,6 @@ impl ClientsView {
     }
 }
 
-/// Like [`ClientsView::of`], but a label such as `hello` shows no error.
-pub fn view_clients_for_display<M: Inspect + Default>(world: &World<M>) -> ClientsView {
-    ClientsView::from_world(world, to_bar_for_display::<M>)
-}
-
 fn to_bar_for_display<M: Inspect>(call: &Call) -> ClientBar {
     let mut bar = to_client_bar::<M>(call);
     if let Asked::Command(command) = &call.asked
@@ -187,15 +182,24 @@ fn to_bar_for_display<M: Inspect>(call: &Call) -> ClientBar {
     bar
 }
 
-/// Like [`ClientsView::latest`], but a request that was repeated after an answer has the outcome of
-/// its latest attempt. That is the attempt which the picture shows.
-pub fn list_latest_attempts<M: Inspect + Default>(world: &World<M>, count: usize) -> Vec<ClientBar> {
-    let latest = world.calls().map(|calls| calls.latest(count));
-    latest
-        .into_iter()
-        .flatten()
-        .map(to_bar_of_latest_attempt::<M>)
-        .collect()
+impl<M: Inspect + Default> World<M> {
+    /// Like [`ClientsView::latest`], but a request that was repeated after an answer has the outcome of
+    /// its latest attempt. That is the attempt which the picture shows.
+    #[doc(hidden)]
+    pub fn list_latest_attempts(&self, count: usize) -> Vec<ClientBar> {
+        let latest = self.calls().map(|calls| calls.latest(count));
+        latest
+            .into_iter()
+            .flatten()
+            .map(to_bar_of_latest_attempt::<M>)
+            .collect()
+    }
+
+    /// Like [`ClientsView::of`], but a label such as `hello` shows no error.
+    #[doc(hidden)]
+    pub fn view_clients_for_display(&self) -> ClientsView {
+        ClientsView::from_world(self, to_bar_for_display::<M>)
+    }
 }
 
 fn to_bar_of_latest_attempt<M: Inspect>(call: &Call) -> ClientBar {

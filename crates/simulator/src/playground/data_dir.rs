@@ -8,8 +8,8 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use raft_consensus::RuleSet;
 use raft_consensus::types::NodeId;
-use raft_consensus::{RuleSet, is_plain_figure_2};
 use raft_server::storage::Syncing;
 use serde::{Deserialize, Serialize};
 
@@ -175,7 +175,7 @@ pub fn has_figure_2(folder: &Path) -> bool {
 /// Durably creates or removes the marker file that says that the cluster runs with plain Figure 2.
 pub(super) fn write_rules_marker(data_dir: &DataDir, rules: RuleSet) -> Result<(), DataDirError> {
     let path = data_dir.path.join(FIGURE_2_MARKER);
-    let update = match (is_plain_figure_2(rules), path.exists()) {
+    let update = match (rules.is_plain_figure_2(), path.exists()) {
         (true, false) => fs::write(&path, ""),
         (false, true) => fs::remove_file(&path),
         (true, true) | (false, false) => return Ok(()),
@@ -358,7 +358,6 @@ mod tests {
     use raft_server::machine::KeyValue;
 
     use super::*;
-    use crate::playground::world::{begin_world, played_in, restore_world};
     use crate::playground::{HostKind, Settings, World, WorldOptions};
 
     #[test]
@@ -378,14 +377,16 @@ mod tests {
         World::<KeyValue>::new(options("plain")).unwrap();
         assert_eq!(note("plain"), "(version:1,nodes:1)");
 
-        let mut world = begin_world::<KeyValue>(counter, options("begun"), BTreeMap::new()).unwrap();
+        let mut world =
+            World::<KeyValue>::begin_with_vtable(counter, options("begun"), BTreeMap::new()).unwrap();
         let checkpoint = world.checkpoint().unwrap();
         world.return_to(&checkpoint).unwrap();
-        assert_eq!(played_in(&world), counter);
+        assert_eq!(world.machine_vtable(), counter);
 
         world.mirror_to_temporary(folder("mirrored")).unwrap();
         let image = world.image().unwrap();
-        restore_world::<KeyValue>(counter, image, HostKind::Inline, Some(folder("restored"))).unwrap();
+        World::<KeyValue>::restore_with_vtable(counter, image, HostKind::Inline, Some(folder("restored")))
+            .unwrap();
         for name in ["begun", "mirrored", "restored"] {
             assert_eq!(note(name), r#"(version:2,machine:Some("counter"),nodes:1)"#);
             assert_eq!(stored_nodes_of(counter, &folder(name)).unwrap(), Some(1));

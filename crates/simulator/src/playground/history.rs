@@ -13,9 +13,12 @@ const NONE: &str = "none";
 /// Client number of an operation until [`assign_clients`] gives it one.
 const UNASSIGNED_CLIENT: u64 = 0;
 
-/// Returns the history of the clients of any world. It has only the operations of the key-value store.
-pub fn history_in<M: Inspect + Default>(world: &World<M>) -> Option<History> {
-    world.calls().map(build_operation_history)
+impl<M: Inspect + Default> World<M> {
+    /// Returns the history of the clients of any world. It has only the operations of the key-value store.
+    #[doc(hidden)]
+    pub fn key_value_history(&self) -> Option<History> {
+        self.calls().map(build_operation_history)
+    }
 }
 
 impl World<KeyValue> {
@@ -23,7 +26,7 @@ impl World<KeyValue> {
     /// [records it](Self::keep_calls). Times are virtual nanoseconds. Requests without effect, and
     /// requests that are not an operation of the store, are left out.
     pub fn history(&self) -> Option<History> {
-        history_in(self)
+        self.key_value_history()
     }
 }
 

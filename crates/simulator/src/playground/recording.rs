@@ -100,15 +100,6 @@ pub struct RecordedPrint {
     pub(super) reachable: Option<BTreeMap<NodeId, BTreeSet<NodeId>>>,
 }
 
-/// Marks a line as describing a change of the network. `reached` maps each running server to the servers
-/// that it can reach, including itself.
-pub fn with_network(print: RecordedPrint, reached: BTreeMap<NodeId, BTreeSet<NodeId>>) -> RecordedPrint {
-    RecordedPrint {
-        reachable: Some(reached),
-        ..print
-    }
-}
-
 /// A mistake that the writer of a log has found, because it sees more than the log contains.
 #[derive(Clone, Copy, Debug)]
 pub enum RecordedRaftMistake {
@@ -141,6 +132,16 @@ impl RecordedPrint {
             text,
             mistake: None,
             reachable: None,
+        }
+    }
+
+    /// Marks a line as describing a change of the network. `reached` maps each running server to the servers
+    /// that it can reach, including itself.
+    #[doc(hidden)]
+    pub fn with_network(self, reached: BTreeMap<NodeId, BTreeSet<NodeId>>) -> Self {
+        Self {
+            reachable: Some(reached),
+            ..self
         }
     }
 }

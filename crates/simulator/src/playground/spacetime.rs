@@ -16,9 +16,7 @@ use super::machine_vtable::MachineVtable;
 use super::names::ServerNames;
 use super::record::{Record, TraceEvent};
 use crate::explain::line_facts::{LifelineRole, LifelineServerState};
-use crate::explain::narrator::{
-    Narrator, narrate_records_with_facts, standalone_line_facts, with_server_names,
-};
+use crate::explain::narrator::Narrator;
 use crate::explain::story::history::NarratedLine;
 use crate::explain::story::rows::StoryRows;
 
@@ -112,7 +110,7 @@ impl Spacetime {
             full_at: None,
         };
 
-        let start = standalone_line_facts(&mut diagram.narrator);
+        let start = diagram.narrator.standalone_line_facts();
         diagram.begin_spans_for_changed_servers(cluster.now, &start.lifelines);
         diagram
     }
@@ -126,8 +124,8 @@ impl Spacetime {
     /// Adds the next record. Every record must be added, in order.
     pub fn note(&mut self, record: &Record) {
         let records = std::slice::from_ref(record);
-        let lines = narrate_records_with_facts(&mut self.narrator, records, &[]);
-        add_to_diagram(self, records, &lines);
+        let lines = self.narrator.narrate_records(records, &[]);
+        self.add_records(records, &lines);
     }
 
     /// Begins a new span at the time `at` for each node whose role or frozen state has changed.
@@ -249,52 +247,54 @@ impl Spacetime {
         });
         arrows.collect()
     }
+
+    /// Adds the next records to a diagram, with their lines in the Story. Unlike [`Spacetime::note`], the caller
+    /// knows the IDs of requests, and the source of each command.
+    #[doc(hidden)]
+    pub fn add_records(&mut self, records: &[Record], lines: &[NarratedLine]) {
+        for record in records {
+            if record.at > self.to {
+                break;
+            }
+            self.track_message(record);
+            // A full diagram ends here, so records of later times are skipped.
+            if self.arrows.len() >= ARROWS_MOST {
+                self.to = record.at;
+                self.full_at = Some(record.at);
+            }
+        }
+
+        let end = self.to;
+        for (line, facts) in lines.iter().take_while(|(line, _)| line.at <= end) {
+            self.begin_spans_for_changed_servers(line.at, &facts.lifelines);
+            self.rows.add_line(line, facts);
+            // Discard the rows from before the diagram begins. An outcome that is still open at the left edge
+            // then gets a row of its own.
+            if line.at < self.from {
+                self.rows.close_all();
+                self.rows.take_closed();
+            }
+        }
+    }
+
+    /// Like [`Spacetime::new`], for the state machine `vtable`, and with the names of the servers.
+    #[doc(hidden)]
+    pub fn with_vtable_and_names<M: Inspect>(
+        cluster: &ClusterView,
+        from: VirtualTime,
+        to: VirtualTime,
+        vtable: &'static MachineVtable,
+        names: ServerNames,
+    ) -> Self {
+        let narrator = Narrator::from_here::<M>(cluster).with_machine_vtable(vtable);
+        Self::with_narrator(narrator.with_server_names(names), cluster, from, to)
+    }
 }
 
 /// Maximum number of messages in a diagram. With more, the file would be large and unreadable.
 const ARROWS_MOST: usize = 50_000;
 /// Maximum number of messages that are kept. Beyond it, finished ones are removed.
 const FLIGHTS_MOST: usize = 10_000;
-
-/// Like [`Spacetime::new`], for the state machine `vtable`, and with the names of the servers.
-pub fn new_diagram<M: Inspect>(
-    cluster: &ClusterView,
-    from: VirtualTime,
-    to: VirtualTime,
-    vtable: &'static MachineVtable,
-    names: ServerNames,
-) -> Spacetime {
-    let narrator = Narrator::from_here::<M>(cluster).with_machine_vtable(vtable);
-    Spacetime::with_narrator(with_server_names(narrator, names), cluster, from, to)
-}
-
-/// Adds the next records to a diagram, with their lines in the Story. Unlike [`Spacetime::note`], the caller
-/// knows the IDs of requests, and the source of each command.
-pub fn add_to_diagram(diagram: &mut Spacetime, records: &[Record], lines: &[NarratedLine]) {
-    for record in records {
-        if record.at > diagram.to {
-            break;
-        }
-        diagram.track_message(record);
-        // A full diagram ends here, so records of later times are skipped.
-        if diagram.arrows.len() >= ARROWS_MOST {
-            diagram.to = record.at;
-            diagram.full_at = Some(record.at);
-        }
-    }
-
-    let end = diagram.to;
-    for (line, facts) in lines.iter().take_while(|(line, _)| line.at <= end) {
-        diagram.begin_spans_for_changed_servers(line.at, &facts.lifelines);
-        diagram.rows.add_line(line, facts);
-        // Discard the rows from before the diagram begins. An outcome that is still open at the left edge
-        // then gets a row of its own.
-        if line.at < diagram.from {
-            diagram.rows.close_all();
-            diagram.rows.take_closed();
-        }
-    }
-}
 
 impl MessageArrowOutcome {
     fn at(self) -> VirtualTime {

@@ -512,29 +512,30 @@ impl<C> Timeline<C> {
         }
         replay_through_violations(world, goal.at, goal.after)
     }
-}
 
-/// Like [`Timeline::go_past`], for a world in any state. The timeline stays at its own moment. With
-/// `stops_short`, the world stops just before the event or the command that makes the record.
-pub fn replay_world_to_record<W: Rewind>(
-    timeline: &mut Timeline<W::Checkpoint>,
-    world: &mut W,
-    record_count: u64,
-    stops_short: bool,
-) -> bool {
-    let Some(saved) = timeline.checkpoint_before_record(record_count) else {
-        return false;
-    };
+    /// Like [`Timeline::go_past`], for a world in any state. The timeline stays at its own moment. With
+    /// `stops_short`, the world stops just before the event or the command that makes the record.
+    #[doc(hidden)]
+    pub fn replay_world_to_record<W: Rewind<Checkpoint = C>>(
+        &mut self,
+        world: &mut W,
+        record_count: u64,
+        stops_short: bool,
+    ) -> bool {
+        let Some(saved) = self.checkpoint_before_record(record_count) else {
+            return false;
+        };
 
-    let executed_commands = timeline.executed_commands;
-    let mut has_arrived = timeline.restore_checkpoint(world, &saved) && timeline.go_past(world, record_count);
-    if has_arrived && stops_short {
-        let before = moment_before_last_step(timeline, world);
-        has_arrived = timeline.go_to(world, before);
+        let executed_commands = self.executed_commands;
+        let mut has_arrived = self.restore_checkpoint(world, &saved) && self.go_past(world, record_count);
+        if has_arrived && stops_short {
+            let before = moment_before_last_step(self, world);
+            has_arrived = self.go_to(world, before);
+        }
+
+        self.executed_commands = executed_commands;
+        has_arrived
     }
-
-    timeline.executed_commands = executed_commands;
-    has_arrived
 }
 
 /// Returns the moment just before the command or the event that the world executed last.

@@ -31,9 +31,9 @@ pub use self::checkpoint::Checkpoint;
 pub use self::clients::{ClientSession, Clients, LastProposal, Requests};
 pub use self::image::{
     AskingImage, BacklogImage, COUNT_MAX, ImageError, LinkImage, MessageImage, NodeImage, ProcessImage,
-    TimerImage, WorldImage, WriteImage, restore_world,
+    TimerImage, WorldImage, WriteImage,
 };
-pub use self::start::{NODES_MAX, WorldError, WorldOptions, begin_world};
+pub use self::start::{NODES_MAX, WorldError, WorldOptions};
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -114,75 +114,6 @@ pub struct World<M> {
     machine_vtable: &'static MachineVtable,
     /// The log of another implementation, if the world plays one.
     replay: Option<RecordingReplay>,
-}
-
-/// Returns the ordinal and the request ID of each client request among the records that are not drained yet.
-pub fn request_ids<M>(world: &World<M>) -> Vec<(u64, ProposalId)> {
-    world.trace.request_ids().to_vec()
-}
-
-/// Like [`World::snapshot`], but may leave out the `contents` of the servers. Listing those takes time for each key.
-pub fn view_without_contents<M: Inspect + Default>(world: &mut World<M>) -> super::ClusterView {
-    world.collect_view(|| super::host::HostRequest::InspectWithoutContents)
-}
-
-/// Returns the servers whose disks have their own settings.
-pub fn own_disks<M>(world: &World<M>) -> BTreeMap<NodeId, DiskSettings> {
-    let disk_override = |id| Some((id, world.nodes[&id].disk_settings?));
-    world.nodes.keys().copied().filter_map(disk_override).collect()
-}
-
-/// Returns the state machine that a world was created with.
-pub fn played_in<M>(world: &World<M>) -> &'static MachineVtable {
-    world.machine_vtable
-}
-
-/// Configures a narrator with the world's state machine, settings and current faults.
-///
-/// If the world replays a log, the narrator does not describe disk writes, because a log does not say when
-/// its servers save.
-pub fn configure_narrator_for_world<M>(world: &World<M>, narrator: super::Narrator) -> super::Narrator {
-    let disk_faults = own_disks(world)
-        .into_iter()
-        .map(|(id, disk)| FaultKind::DiskLatency(Some(id), disk.latency));
-    let cut_links = world.network.links.iter().filter(|(_, link)| link.is_cut);
-    let link_faults = cut_links.map(|(&(from, to), _)| FaultKind::Cut(from, to));
-
-    narrator
-        .with_machine_vtable(world.machine_vtable)
-        .with_initial_settings(&world.settings, disk_faults.chain(link_faults))
-        .with_disks_known(world.replay.is_none())
-}
-
-/// Returns the earlier violations, and those that last stopped time. One event can cause several.
-pub fn earlier_and_latest_violations<M>(world: &World<M>) -> (&[Violation], &[Violation]) {
-    world.checks.earlier_and_latest()
-}
-
-/// Returns the state machine's mistake behind the violation that has stopped time, if there is one.
-pub fn find_state_machine_mistake<M: Inspect + Default>(
-    world: &mut World<M>,
-) -> Option<Arc<StateMachineFinding>> {
-    let violation = world.violation()?.clone();
-
-    // If a rule of Raft is off, that is the likelier cause.
-    let has_all_rules = world.settings.rules.broken().next().is_none();
-    let find_again = || {
-        if has_all_rules {
-            world.reference_machine.search_for_mistake_behind(&violation)
-        } else {
-            None
-        }
-    };
-    world.checks.cached_finding_or_search(&violation, find_again)
-}
-
-/// Returns how the last entry that `node` applied has changed its state machine.
-pub fn last_change_in<M: Inspect + Default>(
-    world: &mut World<M>,
-    node: &NodeView,
-) -> Option<Arc<AppliedStateChange>> {
-    world.reference_machine.last_change(node.id, node.applied)
 }
 
 /// Position in the event queue.
@@ -522,5 +453,78 @@ impl<M: Inspect + Default> World<M> {
             self.trace
                 .record_observation(self.now, TraceEvent::Violated { property, detail });
         }
+    }
+
+    /// Configures a narrator with the world's state machine, settings and current faults.
+    ///
+    /// If the world replays a log, the narrator does not describe disk writes, because a log does not say when
+    /// its servers save.
+    #[doc(hidden)]
+    pub fn configure_narrator(&self, narrator: super::Narrator) -> super::Narrator {
+        let disk_faults = self
+            .disk_overrides()
+            .into_iter()
+            .map(|(id, disk)| FaultKind::DiskLatency(Some(id), disk.latency));
+        let cut_links = self.network.links.iter().filter(|(_, link)| link.is_cut);
+        let link_faults = cut_links.map(|(&(from, to), _)| FaultKind::Cut(from, to));
+
+        narrator
+            .with_machine_vtable(self.machine_vtable)
+            .with_initial_settings(&self.settings, disk_faults.chain(link_faults))
+            .with_disks_known(self.replay.is_none())
+    }
+
+    /// Returns the earlier violations, and those that last stopped time. One event can cause several.
+    #[doc(hidden)]
+    pub fn earlier_and_latest_violations(&self) -> (&[Violation], &[Violation]) {
+        self.checks.earlier_and_latest()
+    }
+
+    /// Returns the state machine's mistake behind the violation that has stopped time, if there is one.
+    #[doc(hidden)]
+    pub fn find_state_machine_mistake(&mut self) -> Option<Arc<StateMachineFinding>> {
+        let violation = self.violation()?.clone();
+
+        // If a rule of Raft is off, that is the likelier cause.
+        let has_all_rules = self.settings.rules.broken().next().is_none();
+        let find_again = || {
+            if has_all_rules {
+                self.reference_machine.search_for_mistake_behind(&violation)
+            } else {
+                None
+            }
+        };
+        self.checks.cached_finding_or_search(&violation, find_again)
+    }
+
+    /// Returns how the last entry that `node` applied has changed its state machine.
+    #[doc(hidden)]
+    pub fn last_change_of(&mut self, node: &NodeView) -> Option<Arc<AppliedStateChange>> {
+        self.reference_machine.last_change(node.id, node.applied)
+    }
+
+    /// Returns the servers whose disks have their own settings.
+    #[doc(hidden)]
+    pub fn disk_overrides(&self) -> BTreeMap<NodeId, DiskSettings> {
+        let disk_override = |id| Some((id, self.nodes[&id].disk_settings?));
+        self.nodes.keys().copied().filter_map(disk_override).collect()
+    }
+
+    /// Returns the state machine that a world was created with.
+    #[doc(hidden)]
+    pub fn machine_vtable(&self) -> &'static MachineVtable {
+        self.machine_vtable
+    }
+
+    /// Returns the ordinal and the request ID of each client request among the records that are not drained yet.
+    #[doc(hidden)]
+    pub fn request_ids(&self) -> Vec<(u64, ProposalId)> {
+        self.trace.request_ids().to_vec()
+    }
+
+    /// Like [`World::snapshot`], but may leave out the `contents` of the servers. Listing those takes time for each key.
+    #[doc(hidden)]
+    pub fn view_without_contents(&mut self) -> super::ClusterView {
+        self.collect_view(|| super::host::HostRequest::InspectWithoutContents)
     }
 }

@@ -5,15 +5,14 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{Configuration, NodeId, VirtualTime};
-use raft_consensus::{Event, ReadWay, Rule, with_plain_figure_2};
+use raft_consensus::{Event, ReadWay, Rule};
 use raft_server::machine::{Inspect as _, KeyValue};
 use raft_simulator::explain::story::{RequestStatus, StoryHistory, TrackedRequest};
-use raft_simulator::explain::{ClusterOutlook, StoryLineId, narrate_records_with_facts, trace_facts_of};
+use raft_simulator::explain::{ClusterOutlook, StoryLineId};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
     ClusterView, Command, DiskFault, DiskSettings, HostKind, LinkSettings, Loss, Narrator, NodeView, Record,
     ServerNames, Settings, Span, Switch, TraceEvent, World, WorldImage, WorldOptions,
-    configure_narrator_for_world, request_ids,
 };
 
 const RULES: [Rule; 7] = [
@@ -46,7 +45,7 @@ impl Run {
     pub fn new(seed: u64, is_twin: bool) -> Self {
         let mut random = Random::new(seed, 110);
         let mut settings = Settings::default();
-        settings.rules = with_plain_figure_2(settings.rules, random.one_in(5));
+        settings.rules = settings.rules.with_plain_figure_2(random.one_in(5));
         settings.protections.pre_vote = random.one_in(6);
         settings.protections.check_quorum = random.one_in(6);
         settings.reroute = random.one_in(3);
@@ -60,7 +59,7 @@ impl Run {
             data_dir: None,
         })
         .unwrap();
-        let narrator = configure_narrator_for_world(&world, Narrator::new(KeyValue::describe));
+        let narrator = world.configure_narrator(Narrator::new(KeyValue::describe));
         let mut run = Self {
             world,
             narrator,
@@ -109,8 +108,8 @@ impl Run {
     }
 
     fn read(&mut self) {
-        let (requests, records) = (request_ids(&self.world), self.world.drain_records());
-        for told in narrate_records_with_facts(&mut self.narrator, &records, &requests) {
+        let (requests, records) = (self.world.request_ids(), self.world.drain_records());
+        for told in self.narrator.narrate_records(&records, &requests) {
             self.story.push(told);
         }
 
@@ -186,7 +185,7 @@ impl Run {
 
     /// Returns the reasons of the waiting requests and of the latest timeouts, with the blamed lines.
     pub fn reasons(&mut self) -> Vec<String> {
-        let (cluster, trace_facts) = (self.world.snapshot(), trace_facts_of(&self.narrator));
+        let (cluster, trace_facts) = (self.world.snapshot(), self.narrator.trace_facts());
         let outlook = ClusterOutlook::new(&cluster, trace_facts.as_ref());
         let waiting = self
             .requests()

@@ -134,11 +134,12 @@ impl Raft {
             .filter(|&base| base >= log.base().index && log.weight_between(base, last) <= weight_limit)
             .min()
     }
-}
 
-/// Removes all entries that the snapshot covers, even if a follower needs them.
-pub fn compact_through_snapshot(raft: &mut Raft) {
-    if let Some(snapshot) = &raft.state.persistent.snapshot {
-        raft.compact_log(snapshot.last, Arc::clone(&snapshot.configuration));
+    /// Removes all entries that the snapshot covers, even if a follower needs them.
+    #[doc(hidden)]
+    pub fn compact_through_snapshot(&mut self) {
+        if let Some(snapshot) = &self.state.persistent.snapshot {
+            self.compact_log(snapshot.last, Arc::clone(&snapshot.configuration));
+        }
     }
 }

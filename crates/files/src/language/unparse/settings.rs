@@ -1,6 +1,6 @@
 //! Formats the settings of a cluster as the commands that would set them.
 
-use raft_consensus::{Limits, is_plain_figure_2};
+use raft_consensus::Limits;
 use raft_simulator::explain::is_slower_than_usual;
 use raft_simulator::playground::{Command, Settings, Span, Switch};
 
@@ -21,7 +21,7 @@ pub fn format_changed_settings(context: &ParseContext<'_>) -> Vec<String> {
         .filter_map(|command| format_cluster_command(command, &names))
         .collect();
 
-    if is_plain_figure_2(settings.rules) {
+    if settings.rules.is_plain_figure_2() {
         lines.push("figure-2".to_owned());
     }
     if settings.election_timeout != defaults.election_timeout {

@@ -7,14 +7,11 @@ use super::{EXTENSION, Overwrite, Shelf, invalid_name_error, is_path, write_text
 use crate::save::{Save, SaveError, SavedRun};
 
 /// Name of the automatic save.
-#[doc(hidden)]
 pub const LAST: &str = "last";
 /// Name of the automatic save while `last` can't be read, and so must not be replaced.
-#[doc(hidden)]
 pub const SPARE: &str = "last-spare";
 /// Names of the automatic saves of clusters that the user left by opening another one. The latest
 /// is the first.
-#[doc(hidden)]
 pub const PREVIOUS: [&str; 3] = ["previous", "previous-2", "previous-3"];
 /// Beginning of the names under which unfinished tasks are saved automatically.
 pub const UNFINISHED: &str = "unfinished-";
@@ -43,14 +40,12 @@ impl Shelf {
 
     /// Returns the path of the automatic save with this name, whether it exists or not. Returns
     /// `None` if the shelf has no folder for automatic saves.
-    #[doc(hidden)]
     pub fn automatic(&self, name: &str) -> Option<PathBuf> {
         let last_path = self.last_autosave_path()?;
         Some(last_path.with_file_name(format!("{name}.{EXTENSION}")))
     }
 
     /// Replaces the automatic save with this name. Creates its folder if it is missing.
-    #[doc(hidden)]
     pub fn write_automatic(&self, name: &str, run: &SavedRun) -> Result<PathBuf, SaveError> {
         let path = self.automatic(name).ok_or(SaveError::NoPlace)?;
         if let Some(folder) = path.parent() {

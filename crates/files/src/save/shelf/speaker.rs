@@ -4,15 +4,17 @@ use std::path::Path;
 
 use super::Shelf;
 
-/// Returns `shelf` with its own file for speaker notes. A test needs one, because a lecture would
-/// otherwise write to the user's.
-#[must_use]
-pub fn with_own_speaker_notes_file(mut shelf: Shelf) -> Shelf {
-    shelf.speaker_notes_file = Some(shelf.folder.join(".speaker-notes.json"));
-    shelf
-}
+impl Shelf {
+    /// Returns the file that [`Self::with_own_speaker_notes_file`] has chosen.
+    pub fn own_speaker_notes_file(&self) -> Option<&Path> {
+        self.speaker_notes_file.as_deref()
+    }
 
-/// Returns the file that [`with_own_speaker_notes_file`] has chosen.
-pub fn own_speaker_notes_file(shelf: &Shelf) -> Option<&Path> {
-    shelf.speaker_notes_file.as_deref()
+    /// Uses a separate file for speaker notes. A test needs one, because a lecture would
+    /// otherwise write to the user's.
+    #[must_use]
+    pub fn with_own_speaker_notes_file(mut self) -> Self {
+        self.speaker_notes_file = Some(self.folder.join(".speaker-notes.json"));
+        self
+    }
 }

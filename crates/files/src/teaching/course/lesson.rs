@@ -69,7 +69,9 @@ impl LogFocus {
     }
 }
 
-/// True if the logs should highlight the entries behind the last decision when the step ends.
-pub fn should_highlight_decision(step: &CourseStep) -> bool {
-    step.marks
+impl CourseStep {
+    /// True if the logs should highlight the entries behind the last decision when the step ends.
+    pub fn should_highlight_decision(&self) -> bool {
+        self.marks
+    }
 }

@@ -14,7 +14,6 @@ const VERSION: u64 = 2;
 /// The stored progress. It names chapters and steps, so that a release can add and move them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Progress {
     version: u64,
     /// The chapter that the learner saw last.

@@ -10,7 +10,6 @@ use raft_consensus::types::{
 };
 use raft_consensus::{
     Input, NoopObserver, Output, Probe, Progress, Raft, ReplicationState, RuleSet, TimerChange, types,
-    with_plain_figure_2,
 };
 
 use super::case::{
@@ -31,7 +30,7 @@ impl DrillCase {
             Some(message) => Input::Receive(Inbound::received(self.build_envelope(message))),
             None => Input::ElectionTimeout,
         };
-        let mut raft = self.build_raft(with_plain_figure_2(rules, true));
+        let mut raft = self.build_raft(rules.with_plain_figure_2(true));
         raft.absorb(LocalTime::default(), input, &mut NoopObserver);
 
         // Read the state before the flush, which sends further entries and so advances `nextIndex`.

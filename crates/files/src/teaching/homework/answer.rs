@@ -2,6 +2,8 @@
 
 use raft_play_syntax::nearest::nearest;
 
+use super::Question;
+
 /// Words that can precede an answer without changing it.
 const FILLERS: &[&str] = &[
     "a", "an", "answer", "at", "be", "exactly", "has", "i", "is", "it", "just", "majority", "need", "needs",
@@ -129,16 +131,18 @@ fn parse_number(text: &str) -> Option<f64> {
     number.is_finite().then_some(number)
 }
 
-/// True if an answer can be graded without interpreting it: it selects a choice, has the same words
-/// as the right answer, or is a plain number where one is expected.
-pub fn is_unambiguous_answer(question: &super::Question, answer: &str) -> bool {
-    let Some(right_answer) = &question.right else {
-        return false;
-    };
+impl Question {
+    /// True if an answer can be graded without interpreting it: it selects a choice, has the same words
+    /// as the right answer, or is a plain number where one is expected.
+    pub fn is_unambiguous_answer(&self, answer: &str) -> bool {
+        let Some(right_answer) = &self.right else {
+            return false;
+        };
 
-    question.find_choice_index(answer).is_some()
-        || has_same_words(right_answer, answer)
-        || (is_number(right_answer) && is_number(answer))
+        self.find_choice_index(answer).is_some()
+            || has_same_words(right_answer, answer)
+            || (is_number(right_answer) && is_number(answer))
+    }
 }
 
 /// Returns true if two texts have the same words, ignoring case and punctuation.

@@ -56,22 +56,24 @@ impl Aim {
 /// Shows the author's description, or the condition if the description is empty.
 impl fmt::Display for Goal {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&describe_goal(self, ServerNames::usual()))
+        formatter.write_str(&self.describe(ServerNames::usual()))
     }
 }
 
-/// Returns the author's description of a goal. Without one, describes the condition using the given
-/// server names, e.g. `no violation, all the time`.
-pub fn describe_goal(goal: &Goal, names: &ServerNames) -> String {
-    if !goal.text.is_empty() {
-        return goal.text.clone();
-    }
+impl Goal {
+    /// Returns the author's description of a goal. Without one, describes the condition using the given
+    /// server names, e.g. `no violation, all the time`.
+    pub fn describe(&self, names: &ServerNames) -> String {
+        if !self.text.is_empty() {
+            return self.text.clone();
+        }
 
-    let condition = format_condition_with_names(goal.aim.condition(), names);
-    match goal.aim {
-        Aim::Reach(_) => condition,
-        Aim::Keep(_) => format!("{condition}, all the time"),
-        Aim::End(_) => format!("{condition}, in the end"),
+        let condition = format_condition_with_names(self.aim.condition(), names);
+        match self.aim {
+            Aim::Reach(_) => condition,
+            Aim::Keep(_) => format!("{condition}, all the time"),
+            Aim::End(_) => format!("{condition}, in the end"),
+        }
     }
 }
 
@@ -113,7 +115,7 @@ impl UnresolvedTaskGoal {
         // A resolved condition has no custom server names, but grade tables must show the goal as
         // its author wrote it. So store that wording as the description.
         if self.condition.needs_custom_names() {
-            goal.text = describe_goal(&goal, &labels.shown_names());
+            goal.text = goal.describe(&labels.shown_names());
         }
         Ok(goal)
     }

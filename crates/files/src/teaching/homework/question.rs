@@ -28,9 +28,8 @@ pub struct Question {
 
 impl Question {
     /// Describes the expected kind of answer, e.g. `A number` or `a) They stop, b) They go on`.
-    #[doc(hidden)]
     pub fn expects(&self) -> String {
-        if has_lettered_choices(self) {
+        if self.has_lettered_choices() {
             let labelled_choices: Vec<String> = ('a'..='z')
                 .zip(&self.choices)
                 .map(|(letter, choice)| format!("{letter}) {choice}"))
@@ -61,7 +60,7 @@ impl Question {
         if !self.choices.is_empty() && self.find_choice_index(answer).is_none() {
             return Err(format!("Choose one of {}", self.expects()));
         }
-        if asks_for_number(self) && !answer::is_number(answer) {
+        if self.asks_for_number() && !answer::is_number(answer) {
             return Err("This question asks for one number. Type only that number".to_owned());
         }
         Ok(())
@@ -69,9 +68,8 @@ impl Question {
 
     /// True if the question asks for a number, but the answer does not clearly state one. A person
     /// must then grade it.
-    #[doc(hidden)]
     pub fn is_unclear(&self, answer: &str) -> bool {
-        asks_for_number(self)
+        self.asks_for_number()
             && !answer.trim().is_empty()
             && answer::find_leading_number(answer, self.is_maximum).is_none()
     }
@@ -114,34 +112,35 @@ impl Question {
                 || has_same_words(&format!("{letter} {choice}"), answer)
         })
     }
-}
 
-/// True if the answer to a question must be a number.
-pub fn asks_for_number(question: &Question) -> bool {
-    question.choices.is_empty() && question.is_number == Some(true)
-}
-
-/// True if the choices of a question are labelled with letters.
-///
-/// They are not if a choice is itself a letter, because a choice's text takes priority over a
-/// label. With the choices `B`, `C` and `A`, a student who reads "c) A" and types `c` would select
-/// `C`.
-pub fn has_lettered_choices(question: &Question) -> bool {
-    let is_letter = |choice: &String| ('a'..='z').any(|letter| has_same_words(choice, &letter.to_string()));
-    !question.choices.is_empty() && !question.choices.iter().any(is_letter)
-}
-
-/// Returns the choice that an answer selects by letter, although the question shows no letters.
-///
-/// Earlier releases accepted `b` for the second of the choices `c`, `d` and `e`, so that still
-/// works.
-pub fn find_choice_by_hidden_letter<'a>(question: &'a Question, answer: &str) -> Option<&'a str> {
-    let index = question.find_choice_index(answer)?;
-    let choice = &question.choices[index];
-    if has_lettered_choices(question) || has_same_words(choice, answer) {
-        return None;
+    /// True if the answer to a question must be a number.
+    pub fn asks_for_number(&self) -> bool {
+        self.choices.is_empty() && self.is_number == Some(true)
     }
-    Some(choice)
+
+    /// Returns the choice that an answer selects by letter, although the question shows no letters.
+    ///
+    /// Earlier releases accepted `b` for the second of the choices `c`, `d` and `e`, so that still
+    /// works.
+    pub fn find_choice_by_hidden_letter<'a>(&'a self, answer: &str) -> Option<&'a str> {
+        let index = self.find_choice_index(answer)?;
+        let choice = &self.choices[index];
+        if self.has_lettered_choices() || has_same_words(choice, answer) {
+            return None;
+        }
+        Some(choice)
+    }
+
+    /// True if the choices of a question are labelled with letters.
+    ///
+    /// They are not if a choice is itself a letter, because a choice's text takes priority over a
+    /// label. With the choices `B`, `C` and `A`, a student who reads "c) A" and types `c` would select
+    /// `C`.
+    pub fn has_lettered_choices(&self) -> bool {
+        let is_letter =
+            |choice: &String| ('a'..='z').any(|letter| has_same_words(choice, &letter.to_string()));
+        !self.choices.is_empty() && !self.choices.iter().any(is_letter)
+    }
 }
 
 /// The long form of a question in a task file, e.g. `(text: "How many?", right: "3")`.

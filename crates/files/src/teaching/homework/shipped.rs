@@ -116,7 +116,6 @@ impl TaskText {
     }
 
     /// True for a teacher's own task that contains answers. Those of the included tasks are public.
-    #[doc(hidden)]
     pub fn has_private_answers(&self) -> bool {
         self.own_text().is_some_and(super::handout::has_answers)
     }

@@ -68,7 +68,6 @@ pub fn parse_solution(text: &str, path: &Path) -> Result<Script, ScriptError> {
 /// A script, with fingerprints of its task as the student solved it. They make the grade
 /// independent of later changes to the wording or the order of the task's text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Solution {
     /// The commands and the answers.
     pub script: Script,

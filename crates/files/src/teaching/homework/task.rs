@@ -296,7 +296,6 @@ impl Task {
     }
 
     /// Returns whether a solution started from this task's state, or `None` if that is unknown.
-    #[doc(hidden)]
     pub fn is_start_of(&self, solution: &Script) -> Option<bool> {
         // The first release hashed a different text, so its hashes can't be compared.
         if solution.is_recorded_by_first_release() {
@@ -352,7 +351,6 @@ impl Task {
     }
 
     /// Describes the limits, e.g. `Allowed: crash, restart. Up to 8 commands, within 20 s.`
-    #[doc(hidden)]
     pub fn limits(&self) -> String {
         let permitted_actions = self.permitted();
         let seconds = self.time.as_secs_f32();
@@ -361,11 +359,11 @@ impl Task {
             self.most
         )
     }
-}
 
-/// Returns the server names and the first log index that a task's starting state defines.
-pub const fn labels_of_task(task: &Task) -> &StartStateLabels {
-    &task.variant.labels
+    /// Returns the server names and the first log index that a task's starting state defines.
+    pub const fn labels(&self) -> &StartStateLabels {
+        &self.variant.labels
+    }
 }
 
 /// Joins `parts` into a safe file name of limited length, without an extension.

@@ -22,7 +22,6 @@ pub struct Variant {
     /// Seed of the run. `None` is the author's seed.
     pub seed: Option<u64>,
     /// The text that selects the values and the seed, together with the student's name.
-    #[doc(hidden)]
     pub key: Option<String>,
     /// The placeholders, such as `{n}`, and their values.
     substitutions: Vec<(String, String)>,

@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use raft_consensus::is_plain_figure_2;
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_server::machine::KeyValue;
 use raft_simulator::explain::phrases::choose_form;
@@ -31,7 +30,6 @@ const NO_TIMEOUT_MS: u64 = 3_000_000;
 
 /// A recorded run, divided into steps.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Run {
     /// The commands, in order of time.
     pub commands: Vec<TimedCommand>,
@@ -381,7 +379,7 @@ impl<'a> WitnessRunRecorder<'a> {
 
         // A leader that keeps no entry of its term must lose its no-op.
         let keeps_entry_of_term = round.logs_after[round.leader].last().term >= term;
-        if !keeps_entry_of_term && !is_plain_figure_2(self.original_settings.rules) {
+        if !keeps_entry_of_term && !self.original_settings.rules.is_plain_figure_2() {
             self.stall_disk(candidate)?;
         }
         self.run_until(|cluster| {

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use raft_consensus::AnyRule;
 use raft_consensus::types::{ClientRequest, LogIndex, LogPosition, Message, NodeId};
-use raft_consensus::{AnyRule, is_plain_figure_2};
 use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, Place, RoleView};
 
 use super::log::{Entry, Log};
@@ -501,7 +501,7 @@ pub(super) fn extract_voter_state(cluster: &ClusterView) -> Result<State, String
 
     Ok(State {
         servers: voters.iter().map(|node| node_to_server(node, cluster)).collect(),
-        is_figure_2: is_plain_figure_2(cluster.settings.rules),
+        is_figure_2: cluster.settings.rules.is_plain_figure_2(),
         ..State::default()
     })
 }

@@ -20,7 +20,6 @@ const EXAMPLES: &str = "Examples: S2 leads next, entry 2 of term 4 lost, entry 2
 
 /// A question about a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Question {
     /// Can this state occur?
     Occurs,
@@ -61,7 +60,6 @@ impl ParsedPossibilityQuestion {
 
 /// A question about the future. The variants are those of [`Question`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Outlook {
     /// Can this server be the next leader?
     LeadsNext(NodeId),

@@ -16,7 +16,6 @@ pub const TITLE: &str = "Your logs";
 
 /// The voters of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct State {
     /// The voters. The search identifies each by its position in this list.
     pub servers: Vec<Server>,
@@ -33,7 +32,6 @@ pub struct State {
 
 /// A voter.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Server {
     /// Its ID.
     pub id: NodeId,

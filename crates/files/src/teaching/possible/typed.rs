@@ -1,5 +1,4 @@
-//! Functions on typed logs that the CLI and the screen need. They are not methods of [`State`],
-//! because that would make them part of the public API.
+//! Typed logs as the user wrote them: their labels, their unknown logs, and questions about them.
 
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::ServerNames;
@@ -30,131 +29,135 @@ pub fn is_text_of_typed_logs(text: &str) -> bool {
     text.parse::<State>().is_ok_and(|state| state.servers.len() > 1)
 }
 
-/// Returns the server names of typed logs, and the number of entries before their first column.
-pub fn table_labels_of(state: &State) -> LogTableLabels {
-    LogTableLabels {
-        unwritten: state.omitted_entry_count(),
-        ..state.labels.clone()
+impl State {
+    /// True if there are only one or two logs, and they can occur in a cluster of three. Slides often
+    /// leave out the rest of a cluster.
+    pub fn can_occur_in_larger_cluster(&self) -> bool {
+        const SMALLEST_CLUSTER: u64 = 3;
+
+        let server_count = self.servers.len() as u64;
+        if server_count >= SMALLEST_CLUSTER {
+            return false;
+        }
+
+        let mut full_cluster = self.clone();
+        for number in server_count + 1..=SMALLEST_CLUSTER {
+            full_cluster.servers.push(Server {
+                given: KnownServerDetail::Nothing,
+                ..Server::new(NodeId::new(number), Log::default())
+            });
+        }
+        unknown::guess_unknown_logs(&full_cluster).next().is_some()
+    }
+
+    /// Says which logs the screen gives to the servers typed as `?`, e.g. ``S3 starts empty for `?`.``
+    /// Returns `None` if all logs are known.
+    pub fn describe_fill_ins_for_unknown_logs(&self) -> Option<String> {
+        let unknown_positions = self.positions_where(|server| server.given == KnownServerDetail::Nothing);
+        if unknown_positions.is_empty() {
+            return None;
+        }
+
+        let opened_state = self.fill_unknown_logs();
+        let names = self.labels.display_names();
+        let mut clauses = Vec::new();
+        for position in unknown_positions {
+            let server = &opened_state.servers[position];
+            let name = names.of(server.id);
+            clauses.push(match server.log.last().index {
+                0 => format!("{name} starts empty for `?`"),
+                _ => format!("{name} gets a possible log for `?`"),
+            });
+        }
+        Some(format!("{}.", clauses.join(", ")))
+    }
+
+    /// Returns the state that the screen opens for typed logs. Logs typed as `?` stay empty. If that is
+    /// impossible, they are replaced by the first guess that is possible.
+    pub fn fill_unknown_logs(&self) -> Self {
+        let needs_guess = self.has_unknown_log() && obstacle::find_obstacle(self).is_some();
+        if needs_guess && let Some(guessed_state) = unknown::guess_unknown_logs(self).next() {
+            return guessed_state;
+        }
+        self.clone()
+    }
+
+    /// Says which parts of the typed logs were ambiguous, and what the parser has added to them, e.g.
+    /// `Entries 1 to 3 are taken to be of term 1 in all logs.`
+    pub fn list_parser_remarks(&self) -> Vec<String> {
+        let mut remarks: Vec<String> = self.ambiguities.iter().map(ToString::to_string).collect();
+        match self.omitted_entry_count() {
+            0 => {}
+            1 => remarks.push("Entry 1 is taken to be of term 1 in all logs.".to_owned()),
+            last_index => remarks.push(format!(
+                "Entries 1 to {last_index} are taken to be of term 1 in all logs."
+            )),
+        }
+        remarks
+    }
+
+    /// Parses a question about these logs, e.g. `S2 leads next`. A text that is not understood asks for
+    /// all answers.
+    ///
+    /// # Errors
+    ///
+    /// If the parts of the question contradict each other, or if the text is not understood and a log
+    /// is unknown.
+    pub fn parse_question_or_ask_all(&self, text: &str) -> Result<ParsedPossibilityQuestion, String> {
+        let parsed = self.parse_question_leniently(text)?;
+
+        // With an unknown log, there is no table of all answers to fall back on. The strict parser
+        // reports a text that is not understood.
+        if self.has_unknown_log() && parsed.question.without_assumption() == Question::All {
+            self.question(text)?;
+        }
+        Ok(parsed)
+    }
+
+    /// Returns the server names of typed logs, and the number of entries before their first column.
+    pub fn table_labels(&self) -> LogTableLabels {
+        LogTableLabels {
+            unwritten: self.omitted_entry_count(),
+            ..self.labels.clone()
+        }
+    }
+
+    /// Sets whether the servers follow plain Figure 2, or the full algorithm.
+    pub fn with_figure_2(self, is_figure_2: bool) -> Self {
+        Self { is_figure_2, ..self }
+    }
+
+    /// Replaces the labels.
+    pub fn with_labels(self, labels: LogTableLabels) -> Self {
+        Self { labels, ..self }
+    }
+
+    /// Removes the custom server names, so that answers use `S1`, `S2` and so on.
+    pub fn without_custom_names(mut self) -> Self {
+        self.labels.names = ServerNames::default();
+        self
     }
 }
 
-/// Returns `state` with these labels.
-pub fn with_labels(state: State, labels: LogTableLabels) -> State {
-    State { labels, ..state }
-}
-
-/// Removes the custom server names from `state`, so that answers use `S1`, `S2` and so on.
-pub fn without_custom_names(mut state: State) -> State {
-    state.labels.names = ServerNames::default();
-    state
-}
-
-/// Returns `state` with servers that follow plain Figure 2, or the full algorithm.
-pub fn with_figure_2(state: State, is_figure_2: bool) -> State {
-    State { is_figure_2, ..state }
-}
-
-/// Says which parts of the typed logs were ambiguous, and what the parser has added to them, e.g.
-/// `Entries 1 to 3 are taken to be of term 1 in all logs.`
-pub fn list_parser_remarks(state: &State) -> Vec<String> {
-    let mut remarks: Vec<String> = state.ambiguities.iter().map(ToString::to_string).collect();
-    match state.omitted_entry_count() {
-        0 => {}
-        1 => remarks.push("Entry 1 is taken to be of term 1 in all logs.".to_owned()),
-        last_index => remarks.push(format!(
-            "Entries 1 to {last_index} are taken to be of term 1 in all logs."
-        )),
-    }
-    remarks
-}
-
-/// Returns the state that the screen opens for typed logs. Logs typed as `?` stay empty. If that is
-/// impossible, they are replaced by the first guess that is possible.
-pub fn fill_unknown_logs(state: &State) -> State {
-    let needs_guess = state.has_unknown_log() && obstacle::find_obstacle(state).is_some();
-    if needs_guess && let Some(guessed_state) = unknown::guess_unknown_logs(state).next() {
-        return guessed_state;
-    }
-    state.clone()
-}
-
-/// True if `state` has only one or two logs, and they can occur in a cluster of three. Slides often
-/// leave out the rest of a cluster.
-pub fn can_occur_in_larger_cluster(state: &State) -> bool {
-    const SMALLEST_CLUSTER: u64 = 3;
-
-    let server_count = state.servers.len() as u64;
-    if server_count >= SMALLEST_CLUSTER {
-        return false;
+impl Answer {
+    /// Returns the run of the answer as a scene whose title and notes use `names`. Returns `None` if the
+    /// answer has no run.
+    pub fn to_scene(&self, question: Question, names: &ServerNames) -> Option<Save> {
+        let mut save = self.save(question)?;
+        save.title = save.title.map(|title| names.replace_usual_names(&title));
+        for note in &mut save.notes {
+            *note = note.reworded(|text| names.replace_usual_names(text));
+        }
+        Some(save)
     }
 
-    let mut full_cluster = state.clone();
-    for number in server_count + 1..=SMALLEST_CLUSTER {
-        full_cluster.servers.push(Server {
-            given: KnownServerDetail::Nothing,
-            ..Server::new(NodeId::new(number), Log::default())
-        });
+    /// Replaces `S1` and so on in the answer with the custom server names of `state`.
+    pub fn with_custom_names(mut self, state: &State) -> Self {
+        self.reason = state.named(&self.reason);
+        self.preface = state.named(&self.preface);
+        if let Some(survey) = &mut self.survey {
+            survey.apply_custom_names(state);
+        }
+        self
     }
-    unknown::guess_unknown_logs(&full_cluster).next().is_some()
-}
-
-/// Says which logs the screen gives to the servers typed as `?`, e.g. ``S3 starts empty for `?`.``
-/// Returns `None` if all logs are known.
-pub fn describe_fill_ins_for_unknown_logs(state: &State) -> Option<String> {
-    let unknown_positions = state.positions_where(|server| server.given == KnownServerDetail::Nothing);
-    if unknown_positions.is_empty() {
-        return None;
-    }
-
-    let opened_state = fill_unknown_logs(state);
-    let names = state.labels.display_names();
-    let mut clauses = Vec::new();
-    for position in unknown_positions {
-        let server = &opened_state.servers[position];
-        let name = names.of(server.id);
-        clauses.push(match server.log.last().index {
-            0 => format!("{name} starts empty for `?`"),
-            _ => format!("{name} gets a possible log for `?`"),
-        });
-    }
-    Some(format!("{}.", clauses.join(", ")))
-}
-
-/// Parses a question about `state`, e.g. `S2 leads next`. A text that is not understood asks for
-/// all answers.
-///
-/// # Errors
-///
-/// If the parts of the question contradict each other, or if the text is not understood and a log
-/// is unknown.
-pub fn parse_question_about(state: &State, text: &str) -> Result<ParsedPossibilityQuestion, String> {
-    let parsed = state.parse_question_leniently(text)?;
-
-    // With an unknown log, there is no table of all answers to fall back on. The strict parser
-    // reports a text that is not understood.
-    if state.has_unknown_log() && parsed.question.without_assumption() == Question::All {
-        state.question(text)?;
-    }
-    Ok(parsed)
-}
-
-/// Replaces `S1` and so on in `answer` with the custom server names of `state`.
-pub fn apply_custom_names(mut answer: Answer, state: &State) -> Answer {
-    answer.reason = state.named(&answer.reason);
-    answer.preface = state.named(&answer.preface);
-    if let Some(survey) = &mut answer.survey {
-        survey.apply_custom_names(state);
-    }
-    answer
-}
-
-/// Returns the run of `answer` as a scene whose title and notes use `names`. Returns `None` if the
-/// answer has no run.
-pub fn answer_to_scene(answer: &Answer, question: Question, names: &ServerNames) -> Option<Save> {
-    let mut save = answer.save(question)?;
-    save.title = save.title.map(|title| names.replace_usual_names(&title));
-    for note in &mut save.notes {
-        *note = note.reworded(|text| names.replace_usual_names(text));
-    }
-    Some(save)
 }

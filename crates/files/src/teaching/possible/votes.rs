@@ -17,7 +17,6 @@ use super::log::Entry;
 use super::obstacle::find_obstacle;
 use super::past::find_history;
 use super::state::{Server, State};
-use super::typed::{fill_unknown_logs, with_labels};
 use super::{SearchBudget, plain_state, restore_world};
 use crate::language::typed_logs::LogTableLabels;
 use crate::save::edit::{EditedServer, edited, edited_with_vote};
@@ -39,17 +38,6 @@ impl ImpliedVotes {
     /// Returns the vote of the server at `position`.
     pub(super) fn vote_at(&self, position: usize) -> Option<NodeId> {
         self.voters.contains(&position).then_some(self.leader)
-    }
-}
-
-/// Returns `state` for a cluster that starts with the votes that its logs imply.
-///
-/// Files keep their start without votes, because grades and slides depend on it. For them, use
-/// [`warn_about_missing_votes`].
-pub fn with_implied_votes(state: State) -> State {
-    State {
-        saves_implied_votes: true,
-        ..state
     }
 }
 
@@ -184,7 +172,7 @@ fn guess_election(state: &State, term: u64) -> Option<(usize, Vec<usize>)> {
     Some((leader, voters))
 }
 
-/// Returns the votes with which the logs of `state` start if they are typed. Returns `None` if
+/// Returns the votes with which the logs start if they are typed. Returns `None` if
 /// `state` has any other vote, e.g. from a run.
 fn find_votes_of_typed_start(state: &State) -> Option<ImpliedVotes> {
     let mut typed_state = state.clone();
@@ -199,42 +187,62 @@ fn find_votes_of_typed_start(state: &State) -> Option<ImpliedVotes> {
     (!has_other_vote).then_some(votes)
 }
 
-/// Says which votes the logs of `state` start with, e.g.
-/// `Term 2 has had a leader, so S2 S3 start with a vote for S2.`
-pub fn describe_implied_votes(state: &State) -> Option<String> {
-    let state = fill_unknown_logs(state);
-    let ImpliedVotes { term, leader, voters } = find_votes_of_typed_start(&state)?;
+impl State {
+    /// Says which votes the logs of `state` start with, e.g.
+    /// `Term 2 has had a leader, so S2 S3 start with a vote for S2.`
+    pub fn describe_implied_votes(&self) -> Option<String> {
+        let state = self.fill_unknown_logs();
+        let ImpliedVotes { term, leader, voters } = find_votes_of_typed_start(&state)?;
 
-    let verb = choose_form(voters.len(), "starts", "start");
-    let names = state.format_names(voters);
-    Some(state.named(&format!(
-        "Term {term} has had a leader, so {names} {verb} with a vote for {leader}."
-    )))
+        let verb = choose_form(voters.len(), "starts", "start");
+        let names = state.format_names(voters);
+        Some(state.named(&format!(
+            "Term {term} has had a leader, so {names} {verb} with a vote for {leader}."
+        )))
+    }
+
+    /// Makes the cluster start with the votes that its logs imply.
+    ///
+    /// Files keep their start without votes, because grades and slides depend on it. For them, use
+    /// [`Save::warn_about_missing_votes`].
+    pub fn with_implied_votes(self) -> Self {
+        Self {
+            saves_implied_votes: true,
+            ..self
+        }
+    }
 }
 
-/// Returns `save` with one server edited. The result has the votes that the new logs imply, and no
-/// longer those that the old logs implied.
-pub fn edit_with_implied_votes(
-    save: &Save,
-    server: &EditedServer,
-    vtable: &MachineVtable,
-) -> Result<Save, SaveError> {
-    let mut edited_save = edited(save, server, vtable)?;
-    if vtable.is_custom_machine() {
-        return Ok(edited_save);
+impl Save {
+    /// Returns the save with one server edited. The result has the votes that the new logs imply, and no
+    /// longer those that the old logs implied.
+    pub fn edit_with_implied_votes(
+        &self,
+        server: &EditedServer,
+        vtable: &MachineVtable,
+    ) -> Result<Self, SaveError> {
+        let mut edited_save = edited(self, server, vtable)?;
+        if vtable.is_custom_machine() {
+            return Ok(edited_save);
+        }
+
+        // The old votes can contradict the new logs. After the first event, they are part of a run.
+        let has_events = self.image.next_ordinal > 0;
+        if !has_events
+            && let Some(old_votes) = extract_state(self).and_then(|state| find_votes_of_typed_start(&state))
+        {
+            edited_save = replace_votes(edited_save, &old_votes.voters, None, vtable)?;
+        }
+
+        match extract_state(&edited_save).and_then(|state| find_implied_votes(&state)) {
+            Some(votes) => replace_votes(edited_save, &votes.voters, Some(votes.leader), vtable),
+            None => Ok(edited_save),
+        }
     }
 
-    // The old votes can contradict the new logs. After the first event, they are part of a run.
-    let has_events = save.image.next_ordinal > 0;
-    if !has_events
-        && let Some(old_votes) = extract_state(save).and_then(|state| find_votes_of_typed_start(&state))
-    {
-        edited_save = replace_votes(edited_save, &old_votes.voters, None, vtable)?;
-    }
-
-    match extract_state(&edited_save).and_then(|state| find_implied_votes(&state)) {
-        Some(votes) => replace_votes(edited_save, &votes.voters, Some(votes.leader), vtable),
-        None => Ok(edited_save),
+    /// Returns a warning for the author if a server can win a used term in the start of a file.
+    pub fn warn_about_missing_votes(&self, labels: Option<&LogTableLabels>) -> Option<String> {
+        describe_missing_votes(&restore_world(self).ok()?.snapshot(), labels)
     }
 }
 
@@ -270,18 +278,15 @@ fn replace_votes(
     Ok(save)
 }
 
-/// Returns a warning for the author if a server can win a used term in the start of a file.
-pub fn warn_about_missing_votes(start: &Save, labels: Option<&LogTableLabels>) -> Option<String> {
-    describe_missing_votes(&restore_world(start).ok()?.snapshot(), labels)
-}
-
 /// Like [`warn_about_missing_votes`], for a cluster that has just started. The text ends with logs
 /// that need no votes, e.g. ``Type the logs as `1 t2 / 1 2 t2 / 1 t2` ``.
 pub(crate) fn describe_missing_votes(
     cluster: &ClusterView,
     labels: Option<&LogTableLabels>,
 ) -> Option<String> {
-    let state = with_labels(plain_state(cluster).ok()?, labels.cloned().unwrap_or_default());
+    let state = plain_state(cluster)
+        .ok()?
+        .with_labels(labels.cloned().unwrap_or_default());
     let votes = find_implied_votes(&state)?;
     let term = votes.term;
 

@@ -35,7 +35,6 @@ const FATE_CHOICES: [(EntryCommitFate, &str); 3] = [
 
 /// A kind of question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Form {
     /// Who would vote for this server?
     Votes,

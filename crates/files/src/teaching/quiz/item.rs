@@ -10,14 +10,12 @@ use crate::teaching::drill;
 use crate::teaching::possible::{Answer, Question, Run, State, Verdict};
 use crate::teaching::without::Story;
 use crate::teaching::without::any::story_of;
-use crate::teaching::without::steps::story_as_course;
 
 const ELECTION_HINT: &str =
     "Who can win an election? Compare the last entries: first the terms, then the lengths.";
 
 /// A question with its choices.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Item {
     /// The question.
     pub text: String,
@@ -61,14 +59,11 @@ impl From<Exercise> for Item {
     }
 }
 
-/// Returns the drill exercise behind a quiz question, if the question has the form `Server`.
-pub fn drill_exercise_of_item(item: &Item) -> Option<&drill::exercise::DrillExercise> {
-    item.drill.as_deref()
-}
-
-/// Returns the drill exercise that a course step asks, if any.
-pub fn drill_exercise_of_step(step: &CourseStep) -> Option<&drill::exercise::DrillExercise> {
-    step.drill.as_deref()
+impl CourseStep {
+    /// Returns the drill exercise that a course step asks, if any.
+    pub fn drill_exercise(&self) -> Option<&drill::exercise::DrillExercise> {
+        self.drill.as_deref()
+    }
 }
 
 impl Item {
@@ -106,7 +101,7 @@ impl Item {
 
         // A drill exercise continues with the counterexample for its most tempting mistake.
         if let Some(rule) = self.drill.as_ref().and_then(|exercise| exercise.story) {
-            let mut counterexample_course = story_as_course(&story_of(rule)).ok()?;
+            let mut counterexample_course = story_of(rule).to_course().ok()?;
             let counterexample = counterexample_course.chapters.pop()?;
             steps.extend(counterexample.steps);
             return Some(Chapter {
@@ -200,6 +195,11 @@ impl Item {
             }
             Some(_) => ELECTION_HINT,
         }
+    }
+
+    /// Returns the drill exercise behind a quiz question, if the question has the form `Server`.
+    pub fn drill_exercise(&self) -> Option<&drill::exercise::DrillExercise> {
+        self.drill.as_deref()
     }
 }
 

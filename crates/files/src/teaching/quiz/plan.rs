@@ -35,38 +35,6 @@ pub struct Plan {
     kinds: [bool; ExerciseKind::COUNT],
 }
 
-/// Returns a quiz of the latest generator with all its forms, from easy to hard.
-pub fn plan_with_latest_generator(seed: u64) -> Plan {
-    Plan {
-        generator: 4,
-        ..Plan::new(seed)
-    }
-}
-
-/// Turns `plan` into a drill, which only has questions of the form `Server`. The drill is limited
-/// to `kinds`, unless that is empty.
-pub fn to_drill_plan(mut plan: Plan, kinds: &[ExerciseKind]) -> Plan {
-    // Generator 3 is the first that has this form.
-    plan.generator = plan.generator.max(3);
-    plan.forms = Form::ALL.map(|form| form == Form::Server);
-
-    plan.kinds = [false; ExerciseKind::COUNT];
-    for kind in kinds {
-        plan.kinds[kind.0] = true;
-    }
-    plan
-}
-
-/// Returns the number of questions that a quiz has by default. A drill has one of each kind.
-pub fn usual_count(plan: Plan) -> usize {
-    let is_drill = plan.named_forms().eq([Form::Server]);
-    if is_drill {
-        plan.selected_kinds().count()
-    } else {
-        super::EXERCISES
-    }
-}
-
 impl Plan {
     /// Returns a quiz of the second generator with all its forms, from easy to hard.
     pub fn new(seed: u64) -> Self {
@@ -187,6 +155,38 @@ impl Plan {
             ..Course::included()
         }
     }
+
+    /// Turns the plan into a drill, which only has questions of the form `Server`. The drill is limited
+    /// to `kinds`, unless that is empty.
+    pub fn to_drill(mut self, kinds: &[ExerciseKind]) -> Self {
+        // Generator 3 is the first that has this form.
+        self.generator = self.generator.max(3);
+        self.forms = Form::ALL.map(|form| form == Form::Server);
+
+        self.kinds = [false; ExerciseKind::COUNT];
+        for kind in kinds {
+            self.kinds[kind.0] = true;
+        }
+        self
+    }
+
+    /// Returns the number of questions that a quiz has by default. A drill has one of each kind.
+    pub fn usual_count(self) -> usize {
+        let is_drill = self.named_forms().eq([Form::Server]);
+        if is_drill {
+            self.selected_kinds().count()
+        } else {
+            super::EXERCISES
+        }
+    }
+
+    /// Returns a quiz of the latest generator with all its forms, from easy to hard.
+    pub fn with_latest_generator(seed: u64) -> Self {
+        Self {
+            generator: 4,
+            ..Self::new(seed)
+        }
+    }
 }
 
 impl FromStr for Plan {
@@ -209,7 +209,7 @@ impl FromStr for Plan {
                 generator: 3,
                 ..Self::new(seed)
             },
-            (Ok(4), Ok(seed)) => plan_with_latest_generator(seed),
+            (Ok(4), Ok(seed)) => Plan::with_latest_generator(seed),
             (Ok(generator @ 5..), _) => {
                 return Err(format!(
                     "This seed needs generator {generator}, but this program has up to 4. Use a newer raft-play"

@@ -12,7 +12,6 @@ use crate::teaching::course::CourseStep;
 use crate::teaching::lecture::split_shown_and_omitted_notes;
 use crate::teaching::without::Harm;
 use crate::teaching::without::any::{identify_story_rule, story_of};
-use crate::teaching::without::steps::story_as_course;
 
 /// Returns the recipe for the cluster of the story about `rule`. The story's actions are scheduled
 /// commands of that cluster.
@@ -80,7 +79,7 @@ impl LectureCompiler<'_> {
     /// learner would choose becomes a question for the class.
     fn add_story_slides(&mut self, rule: AnyRule, line: usize) -> Result<(), String> {
         let story = story_of(rule);
-        let course = story_as_course(&story)?;
+        let course = story.to_course()?;
         let [steps @ .., comparison_step] = &course.chapters[0].steps[..] else {
             unreachable!("a story has steps");
         };

@@ -1,6 +1,5 @@
 //! The lines that start a cluster: `nodes`, `logs` or `open`, with `seed` and `figure-2`.
 
-use raft_consensus::{is_plain_figure_2, with_plain_figure_2};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{ClusterView, HostKind, Settings, World, WorldOptions};
 
@@ -9,8 +8,6 @@ use crate::rehearsal::Rehearsal;
 use crate::save::{self, Save, SavedRun, Template};
 use crate::teaching::possible;
 use crate::teaching::possible::State;
-use crate::teaching::possible::typed::{fill_unknown_logs, table_labels_of, with_labels};
-use crate::teaching::possible::votes::with_implied_votes;
 
 /// The default seed of `nodes`. It must never change, or existing lectures would play differently.
 const DEFAULT_SEED: u64 = 1;
@@ -83,7 +80,7 @@ impl RunRecipe {
 
         if let Some(is_figure_2) = self.is_figure_2 {
             let rules = &mut run.save.image.settings.rules;
-            *rules = with_plain_figure_2(*rules, is_figure_2);
+            *rules = rules.with_plain_figure_2(is_figure_2);
         }
         Ok(run)
     }
@@ -112,7 +109,7 @@ impl RunRecipe {
         }
         if let Ok(state) = possible::plain_state(&cluster) {
             // Print and parse the logs, to keep only what a `logs` line can express.
-            let state = with_labels(state, labels.cloned().unwrap_or_default());
+            let state = state.with_labels(labels.cloned().unwrap_or_default());
             if let Ok(reparsed_state) = format!("{state:#}").parse() {
                 origins.push(ClusterOrigin::Logs(adjust_logs(reparsed_state)));
             }
@@ -139,7 +136,7 @@ impl RunRecipe {
             recipe.seed = Some(cluster.seed);
         }
         // Typed logs already contain this setting.
-        if is_fresh && is_plain_figure_2(cluster.settings.rules) {
+        if is_fresh && cluster.settings.rules.is_plain_figure_2() {
             recipe.is_figure_2 = Some(true);
         }
         recipe
@@ -170,11 +167,12 @@ fn build_cluster_from_logs(state: &State, seed: u64) -> Result<SavedRun, String>
         return Err(problem);
     }
 
-    let save = fill_unknown_logs(state)
+    let save = state
+        .fill_unknown_logs()
         .to_save_with_seed(seed)
         .map_err(|error| error.to_string())?;
     let mut run = SavedRun::from(save);
-    run.labels = Some(table_labels_of(state));
+    run.labels = Some(state.table_labels());
     Ok(run)
 }
 
@@ -221,7 +219,7 @@ pub fn reseed_initial_cluster(
     let mut recipe = match scene_name {
         Some(name) => RunRecipe::from(ClusterOrigin::Scene(name)),
         None => RunRecipe::infer_from_save(&start, labels)
-            .or_else(|| RunRecipe::infer_with_logs(&start, labels, with_implied_votes))
+            .or_else(|| RunRecipe::infer_with_logs(&start, labels, State::with_implied_votes))
             .unwrap_or_else(|| RunRecipe::from_unnamed_save(start)),
     };
     recipe.seed = Some(seed);

@@ -44,7 +44,6 @@ pub enum FirstSlideMoment {
 
 /// Why a run can't become a lecture.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum LectureExportError {
     /// The run solves a task, or its past is unknown.
     #[error("This run has no start that a lecture can open")]

@@ -64,58 +64,6 @@ impl Harm {
     }
 }
 
-/// Converts a story into a course with one chapter: an introduction, a step for each action, a
-/// replay with the rule, and a comparison of both runs.
-///
-/// # Errors
-///
-/// If the simulator does not do what the story says. A test plays all stories.
-pub fn story_as_course(story: &Story) -> Result<Course, String> {
-    let mut save = story.scene()?.save;
-    let notes = std::mem::take(&mut save.notes);
-    let start = Start::Save(Box::new(save));
-
-    // The first two notes have no action.
-    let cluster_description = &notes[1].text;
-    let action_notes = &notes[2..];
-    let end_of_action = |number: usize| action_notes[number - 1].until.clone();
-    let action_count = story.actions.len();
-    let (rescue_step, _) = story.rescue();
-
-    let mut steps = vec![CourseStep {
-        text: format!(
-            "This rule is off: {}.\n{cluster_description}",
-            rule_of(story).sentence()
-        ),
-        ..CourseStep::default()
-    }];
-
-    // All actions but the last are simply played. The last one is a prediction.
-    steps.extend(action_notes[..action_count - 1].iter().map(|note| CourseStep {
-        text: note.text.clone(),
-        until: note.until.clone(),
-        then: Some(note.text.clone()),
-        ..CourseStep::default()
-    }));
-    steps.push(story.build_prediction_without_rule(end_of_action(action_count)));
-    steps.push(story.build_prediction_with_rule(end_of_action(action_count)));
-    steps.push(story.build_comparison_step(start.clone(), end_of_action(rescue_step)));
-
-    let chapter = Chapter {
-        name: String::new(),
-        title: format!("Without {}", rule_of(story)),
-        rule: String::new(),
-        start,
-        steps,
-    };
-    Ok(Course {
-        chapters: vec![chapter],
-        words: parse_glossary(),
-        lessons: Vec::new(),
-        quiz: None,
-    })
-}
-
 impl Story {
     /// Returns the choices of a prediction in which `outcome` is the right answer.
     fn build_choices(&self, outcome: CounterexampleOutcome) -> Vec<Choice> {
@@ -216,5 +164,57 @@ impl Story {
             )),
             ..CourseStep::default()
         }
+    }
+
+    /// Converts a story into a course with one chapter: an introduction, a step for each action, a
+    /// replay with the rule, and a comparison of both runs.
+    ///
+    /// # Errors
+    ///
+    /// If the simulator does not do what the story says. A test plays all stories.
+    pub fn to_course(&self) -> Result<Course, String> {
+        let mut save = self.scene()?.save;
+        let notes = std::mem::take(&mut save.notes);
+        let start = Start::Save(Box::new(save));
+
+        // The first two notes have no action.
+        let cluster_description = &notes[1].text;
+        let action_notes = &notes[2..];
+        let end_of_action = |number: usize| action_notes[number - 1].until.clone();
+        let action_count = self.actions.len();
+        let (rescue_step, _) = self.rescue();
+
+        let mut steps = vec![CourseStep {
+            text: format!(
+                "This rule is off: {}.\n{cluster_description}",
+                rule_of(self).sentence()
+            ),
+            ..CourseStep::default()
+        }];
+
+        // All actions but the last are simply played. The last one is a prediction.
+        steps.extend(action_notes[..action_count - 1].iter().map(|note| CourseStep {
+            text: note.text.clone(),
+            until: note.until.clone(),
+            then: Some(note.text.clone()),
+            ..CourseStep::default()
+        }));
+        steps.push(self.build_prediction_without_rule(end_of_action(action_count)));
+        steps.push(self.build_prediction_with_rule(end_of_action(action_count)));
+        steps.push(self.build_comparison_step(start.clone(), end_of_action(rescue_step)));
+
+        let chapter = Chapter {
+            name: String::new(),
+            title: format!("Without {}", rule_of(self)),
+            rule: String::new(),
+            start,
+            steps,
+        };
+        Ok(Course {
+            chapters: vec![chapter],
+            words: parse_glossary(),
+            lessons: Vec::new(),
+            quiz: None,
+        })
     }
 }

@@ -5,8 +5,6 @@ use raft_play_files::teaching::drill::exercise::DrillExercise;
 use raft_play_files::teaching::drill::glossary::DrillGlossaryEntry;
 use raft_play_files::teaching::drill::kind::ExerciseKind;
 use raft_play_files::teaching::quiz::Plan;
-use raft_play_files::teaching::quiz::item::drill_exercise_of_step;
-use raft_play_files::teaching::quiz::plan::to_drill_plan;
 
 use super::{CourseActivity, CourseActivityKind, CourseStepPhase};
 use crate::state::course::{Button, DrillPanel, Panel, ParagraphKind};
@@ -14,13 +12,13 @@ use crate::state::opening::Opening;
 
 impl CourseActivity {
     pub(super) fn current_exercise(&self) -> Option<&DrillExercise> {
-        drill_exercise_of_step(self.current_step())
+        self.current_step().drill_exercise()
     }
 
     /// True in a story, including one that follows an exercise.
     pub(super) fn is_story(&self) -> bool {
-        let follows_exercise = self.playback.position.note > 0
-            && drill_exercise_of_step(&self.current_chapter().steps[0]).is_some();
+        let follows_exercise =
+            self.playback.position.note > 0 && self.current_chapter().steps[0].drill_exercise().is_some();
         follows_exercise || matches!(self.kind, CourseActivityKind::Story(_))
     }
 
@@ -28,7 +26,7 @@ impl CourseActivity {
     /// meanings, in order of first appearance.
     pub(super) fn collect_drill_glossary(&self, question_count: usize) -> Vec<DrillGlossaryEntry> {
         let chapters = self.course().chapters.iter().take(question_count);
-        let exercises = chapters.filter_map(|chapter| drill_exercise_of_step(&chapter.steps[0]));
+        let exercises = chapters.filter_map(|chapter| chapter.steps[0].drill_exercise());
 
         let mut glossary = Vec::new();
         for entry in exercises.flat_map(|exercise| exercise.case.list_glossary_entries()) {
@@ -44,7 +42,7 @@ impl CourseActivity {
     fn missed_exercise_kinds(&self) -> Option<Vec<ExerciseKind>> {
         let mut missed_kinds = Vec::new();
         for (chapter_index, chapter) in self.course().chapters.iter().enumerate() {
-            let exercise = drill_exercise_of_step(&chapter.steps[0])?;
+            let exercise = chapter.steps[0].drill_exercise()?;
             let was_right = self.first_answer_results.get(&chapter_index) == Some(&true);
             if !was_right {
                 missed_kinds.push(exercise.kind);
@@ -57,10 +55,9 @@ impl CourseActivity {
     /// was missed. Returns `None` if the quiz is not a drill.
     pub(super) fn next_drill_round(&self, plan: Plan) -> Option<Opening> {
         let missed_kinds = self.missed_exercise_kinds()?;
-        Some(Opening::quiz_with_default_length(to_drill_plan(
-            plan.next(),
-            &missed_kinds,
-        )))
+        Some(Opening::quiz_with_default_length(
+            plan.next().to_drill(&missed_kinds),
+        ))
     }
 
     /// Turns the ordinary panel of a step into the panel of its exercise.

@@ -1,7 +1,7 @@
 //! Marks the log entries that a step of a lesson points at.
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_play_files::teaching::course::lesson::{LogFocus, should_highlight_decision};
+use raft_play_files::teaching::course::lesson::LogFocus;
 use raft_simulator::playground::{ClusterView, RoleView};
 
 use super::{CourseActivity, CourseStepPhase};
@@ -19,7 +19,7 @@ impl CourseActivity {
         let step = self.current_step();
         let focus = LogFocus::from_step(step);
         let marked_entries = match self.step_phase() {
-            CourseStepPhase::Done if should_highlight_decision(step) => {
+            CourseStepPhase::Done if step.should_highlight_decision() => {
                 let mut newest_lines_first = (0..story.len()).rev();
                 return newest_lines_first
                     .find_map(|line| DecisionAnnotations::from_story_line(line, cluster, story));

@@ -5,9 +5,7 @@
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::language::format_condition_with_names;
-use raft_play_files::lesson::guide::restart_step;
 use raft_play_files::lesson::{Guide, LectureNote, Step as Note};
-use raft_play_files::rehearsal::create_player_for_current_step;
 use raft_play_files::teaching::slides::step_of_note;
 
 use super::plan::ScenePlan;
@@ -147,12 +145,8 @@ impl NotePlayback {
             was_condition_met: is_condition_met(&pending_step(notes), cx.session.snapshot(), &[]),
         });
         self.guide.look(cx.session.snapshot());
-        restart_step(
-            &mut self.guide,
-            &notes.steps,
-            notes.current,
-            point.moment.commands,
-        );
+        self.guide
+            .restart_step(&notes.steps, notes.current, point.moment.commands);
     }
 
     /// Ends the playback if the user has moved the cluster, and turns the note if they have met its
@@ -448,7 +442,9 @@ impl NotePlayback {
         // Continue the user's run. The guide knows which part of the condition they have met.
         if !is_scripted
             && step.commands.is_empty()
-            && let Some(player) = create_player_for_current_step(&self.guide, cx.session.snapshot().now)
+            && let Some(player) = self
+                .guide
+                .create_player_for_current_step(cx.session.snapshot().now)
         {
             cx.session.go_on();
             cx.session.set_goal(player);

@@ -5,7 +5,7 @@ use std::slice;
 use raft_consensus::types::NodeId;
 use raft_play_files::language::find_verb_for_command;
 use raft_play_files::teaching::homework::permit::AttemptedCommands;
-use raft_simulator::playground::{Command, CommandError, Load, error_with_names};
+use raft_simulator::playground::{Command, CommandError, Load};
 
 use super::travel;
 use crate::cluster::session::Playable;
@@ -35,7 +35,7 @@ pub(crate) fn execute_cluster_command<W: Playable>(cx: &mut Workspace<W>, comman
         Err(CommandError::NoLeader) => {
             cx.show_no_leader_error("There is no leader now. Let time run until one is elected".to_owned());
         }
-        Err(error) => cx.show_error(error_with_names(&error, cx.server_names())),
+        Err(error) => cx.show_error(cx.server_names().format_error(&error)),
     }
 
     cx.session.resume_after_secondary_violation();
@@ -188,7 +188,7 @@ fn format_proposal_notice<W: Playable>(
 
 fn show_proposal_error<W: Playable>(cx: &mut Workspace<W>, error: &CommandError) {
     if !matches!(error, CommandError::NoLeader) {
-        return cx.show_error(error_with_names(error, cx.server_names()));
+        return cx.show_error(cx.server_names().format_error(error));
     }
 
     // The error advises to name a server, so add an example of that.

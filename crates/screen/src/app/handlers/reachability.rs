@@ -22,13 +22,13 @@ pub(crate) fn warn_if_start_is_unreachable<W: Playable>(cx: &mut Workspace<W>) {
 /// Returns `state` with the labels of the current run, such as its server names.
 pub(crate) fn apply_current_labels<W: Playable>(cx: &Workspace<W>, state: State) -> State {
     let labels = cx.session.story().labels().cloned().unwrap_or_default();
-    raft_play_files::teaching::possible::typed::with_labels(state, labels)
+    state.with_labels(labels)
 }
 
 /// Runs a short search, and tells the user whether Raft can reach the typed logs.
 pub(crate) fn check_and_show_reachability<W: Playable>(cx: &mut Workspace<W>, state: &State) {
     // The answer must use the names on the screen, which are not always the typed ones.
-    let unnamed_state = raft_play_files::teaching::possible::typed::without_custom_names(state.clone());
+    let unnamed_state = state.clone().without_custom_names();
     let mut may_search_longer = || false;
     let Ok(answer) = possible::ask_of_logs(&unnamed_state, Question::Occurs, &mut may_search_longer) else {
         return;
@@ -44,9 +44,7 @@ pub(crate) fn check_and_show_reachability<W: Playable>(cx: &mut Workspace<W>, st
             );
             store_verdict(cx, "This state is possible.", remarks.trim_start());
         }
-        Verdict::Never
-            if raft_play_files::teaching::possible::typed::can_occur_in_larger_cluster(&unnamed_state) =>
-        {
+        Verdict::Never if unnamed_state.can_occur_in_larger_cluster() => {
             const HEADLINE: &str = "These logs occur only in a larger cluster.";
             let advice = format!("`/ ?` adds a server.{remarks}");
             cx.show_notice(format!("{HEADLINE} {advice}"));
@@ -66,17 +64,15 @@ pub(crate) fn check_and_show_reachability<W: Playable>(cx: &mut Workspace<W>, st
 
 /// Returns the remarks on typed logs, each after a space, e.g. ` The key 1 picks S0.`
 fn format_state_remarks<W: Playable>(cx: &Workspace<W>, state: &State) -> String {
-    let mut remarks = raft_play_files::teaching::possible::typed::list_parser_remarks(state);
-    if let Some(legend) =
-        raft_play_files::teaching::possible::typed::describe_fill_ins_for_unknown_logs(state)
-    {
+    let mut remarks = state.list_parser_remarks();
+    if let Some(legend) = state.describe_fill_ins_for_unknown_logs() {
         remarks.push(legend);
     }
 
     // Ask the cluster and not `state`, because an edit keeps the votes of a run.
     if let Ok(opened_state) = possible::plain_state(cx.session.snapshot()) {
         let labelled_state = apply_current_labels(cx, opened_state);
-        remarks.extend(raft_play_files::teaching::possible::votes::describe_implied_votes(&labelled_state));
+        remarks.extend(labelled_state.describe_implied_votes());
     }
 
     // The keys count servers from 1, even if their names count from 0.

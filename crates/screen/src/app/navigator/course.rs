@@ -1,7 +1,7 @@
 //! Opens the course, a quiz or a drill, passes the learner's actions to it, and leaves it.
 
 use raft_play_files::teaching::quiz;
-use raft_play_files::teaching::quiz::plan::{plan_with_latest_generator, to_drill_plan};
+use raft_play_files::teaching::quiz::Plan;
 
 use super::Navigator;
 use crate::activity::UserActivity;
@@ -23,7 +23,7 @@ impl Navigator {
         match action {
             Learn::Drill => {
                 let seed = cx.session.snapshot().seed;
-                let plan = to_drill_plan(plan_with_latest_generator(seed), &[]);
+                let plan = Plan::with_latest_generator(seed).to_drill(&[]);
                 self.open_or_show_error(cx, Opening::quiz_with_default_length(plan));
             }
             Learn::Begin(position) => {

@@ -9,7 +9,6 @@ use std::time::Duration;
 use raft_play_files::save::BYTES_MAX;
 use raft_play_files::save::past::Pose;
 use raft_play_files::teaching::quiz::Plan;
-use raft_play_files::teaching::quiz::plan::plan_with_latest_generator;
 
 use super::look_up::SearchResultVisitStage;
 use super::{Navigator, notices};
@@ -82,7 +81,7 @@ impl Navigator {
         // A quiz without a plan uses the seed of the current cluster.
         let opening = match opening {
             Opening::Quiz(None, count) => Opening::Quiz(
-                Some(plan_with_latest_generator(cx.session.snapshot().seed)),
+                Some(Plan::with_latest_generator(cx.session.snapshot().seed)),
                 count,
             ),
             opening => opening,

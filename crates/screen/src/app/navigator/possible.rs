@@ -6,7 +6,6 @@ use std::time::Duration;
 use raft_consensus::types::{LogIndex, Term, VirtualTime};
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::edit::EditedServer;
-use raft_play_files::save::run::labelled;
 use raft_play_files::teaching::possible;
 use raft_play_files::teaching::possible::{Answer, Question, State};
 use raft_simulator::playground::ServerNames;
@@ -176,12 +175,10 @@ impl Navigator {
     ) -> Result<(), String> {
         let current_run = cx.files.capture_run(cx.session.world_mut());
         let current_run = current_run.ok_or("The logs of your own programs can't be edited")?;
-        let mut save = raft_play_files::teaching::possible::votes::edit_with_implied_votes(
-            &current_run.save,
-            server,
-            cx.machine_vtable(),
-        )
-        .map_err(|error| error.to_string())?;
+        let mut save = current_run
+            .save
+            .edit_with_implied_votes(server, cx.machine_vtable())
+            .map_err(|error| error.to_string())?;
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
@@ -190,8 +187,7 @@ impl Navigator {
         let previous_notes = cx.view.notes.clone();
         let has_labels = cx.session.story().labels().is_some();
         let resolve = |files: &mut dyn ScreenFiles<W>| {
-            let labels =
-                has_labels.then(|| raft_play_files::teaching::possible::typed::table_labels_of(&state));
+            let labels = has_labels.then(|| state.table_labels());
             let cluster = files.open_cluster(ClusterSource::from_state(save, labels))?;
             Ok(ResolvedOpenRequest::for_play(cluster, Opening::Logs(state, None)))
         };
@@ -239,7 +235,7 @@ impl Navigator {
     /// names.
     pub(crate) fn answer_typed_question<W: Playable>(&mut self, cx: &mut Workspace<W>, text: &str) {
         let labelled_state = reachability::apply_current_labels(cx, State::default());
-        match raft_play_files::teaching::possible::typed::parse_question_about(&labelled_state, text) {
+        match labelled_state.parse_question_or_ask_all(text) {
             Ok(parsed) => self.search_and_show_answer(cx, parsed.question, parsed.fallback_notice()),
             Err(error) => cx.show_error(error),
         }
@@ -318,11 +314,7 @@ impl Navigator {
         question: Question,
         can_branch: bool,
     ) -> Result<(), String> {
-        let Some(save) = raft_play_files::teaching::possible::typed::answer_to_scene(
-            answer,
-            question,
-            cx.session.story().names(),
-        ) else {
+        let Some(save) = answer.to_scene(question, cx.session.story().names()) else {
             return Ok(());
         };
 
@@ -344,7 +336,7 @@ impl Navigator {
         let question_opening = possible::plain_state(cx.session.snapshot())
             .map(|state| Opening::Logs(reachability::apply_current_labels(cx, state), Some(question)));
 
-        let run = labelled(SavedRun::from(save), cx.session.story().labels().cloned());
+        let run = SavedRun::from(save).with_labels(cx.session.story().labels().cloned());
         self.open(cx, Opening::Run(Box::new(run)))?;
         if let UserActivity::Free(free_play) = &mut self.activity {
             free_play.is_answer = true;

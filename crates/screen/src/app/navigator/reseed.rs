@@ -1,11 +1,9 @@
 //! Changes the seed, or switches between plain Figure 2 and the whole algorithm. Neither can change
 //! during a run, so the run restarts.
 
-use raft_consensus::{is_plain_figure_2, with_plain_figure_2};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Save, SavedRun};
 use raft_play_files::teaching::possible;
-use raft_play_files::teaching::possible::typed::with_labels;
 use raft_play_files::teaching::slides::reseed_initial_cluster;
 
 use super::Navigator;
@@ -27,14 +25,14 @@ impl Navigator {
         } else {
             "the whole algorithm"
         };
-        if is_plain_figure_2(cx.session.snapshot().settings.rules) == is_plain {
+        if cx.session.snapshot().settings.rules.is_plain_figure_2() == is_plain {
             return cx.show_notice(format!("This run follows {algorithm_name} already"));
         }
 
         let was_in_data_folder = self.is_in_data_folder;
         let open_result = initial_state_of_run(cx).and_then(|mut initial_state| {
             let settings = &mut initial_state.image.settings;
-            settings.rules = with_plain_figure_2(settings.rules, is_plain);
+            settings.rules = settings.rules.with_plain_figure_2(is_plain);
             self.open_initial_state(cx, initial_state, self.activity.has_typed_logs())
         });
         let change = format!("as {algorithm_name}");
@@ -85,7 +83,7 @@ impl Navigator {
             // Typed logs stay typed logs, so that their link includes the changed setting.
             let logs = possible::plain_state(&opened.world.snapshot());
             let opening = match (logs, labels) {
-                (Ok(logs), Some(labels)) if has_typed_logs => Opening::Logs(with_labels(logs, labels), None),
+                (Ok(logs), Some(labels)) if has_typed_logs => Opening::Logs(logs.with_labels(labels), None),
                 _ => Opening::Run(Box::new(initial_state.into())),
             };
             Ok(ResolvedOpenRequest::for_play(opened, opening))

@@ -15,9 +15,6 @@ use raft_server::node::Routes;
 use raft_server::{JournalWrite, NodeState, Step, Summary};
 use raft_simulator::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
 use raft_simulator::explain::story::NarratedLine;
-use raft_simulator::explain::{
-    enable_compact_notation, narrate_command_with_facts, narrate_records_with_facts, standalone_line_facts,
-};
 use raft_simulator::playground::{
     Clock, ClusterView, Command, Condition, DiskView, Mark, Narrator, NodeView, PeerView, Record, RoleView,
     Settings, SnapshotView, StoryLine, TraceEvent, Unknown, Weight, Why,
@@ -207,7 +204,7 @@ impl ObservedView {
             }
         }
         if let Some(line) = status_line {
-            lines.push((line, standalone_line_facts(&mut self.narrator)));
+            lines.push((line, self.narrator.standalone_line_facts()));
         }
 
         self.drop_repeated_steps(&mut lines);
@@ -231,7 +228,7 @@ impl ObservedView {
         }
 
         let record = self.to_trace_record(TraceEvent::Commanded(command.clone()));
-        narrate_command_with_facts(&mut self.narrator, &record)
+        self.narrator.narrate_command(&record)
     }
 
     /// Stamps an event with the time and the number of the current observation.
@@ -246,11 +243,11 @@ impl ObservedView {
     /// Returns the story lines for an event of the current observation.
     fn narrate_event(&mut self, event: TraceEvent) -> Vec<NarratedLine> {
         if self.is_printed {
-            enable_compact_notation(&mut self.narrator);
+            self.narrator.enable_compact_notation();
         }
 
         let record = self.to_trace_record(event);
-        narrate_records_with_facts(&mut self.narrator, &[record], &[])
+        self.narrator.narrate_records(&[record], &[])
     }
 
     /// Removes lines about steps that the story has told recently, and remembers the other steps. A

@@ -6,7 +6,7 @@ use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::language::WaitCommand;
 use raft_play_files::player::{CommandPlayer, PlayableCluster, PlayerStopReason};
 use raft_play_files::rehearsal::{default_effect_duration, run_ahead_to_find_last_change};
-use raft_simulator::playground::{ClusterView, Command, CommandError, TimedCommand, replay_world_to_record};
+use raft_simulator::playground::{ClusterView, Command, CommandError, TimedCommand};
 
 use super::moment_preview::with_scratch_world;
 use super::{Playable, Session, WaitOutcome};
@@ -78,7 +78,9 @@ impl<W: Playable> Session<W> {
         with_scratch_world(&mut self.world, |world| {
             // Take the scratch world to the moment at which the wait would have begun.
             let last_line_number = line_count.checked_sub(1)?;
-            let has_arrived = replay_world_to_record(&mut self.timeline, world, last_line_number, false);
+            let has_arrived = self
+                .timeline
+                .replay_world_to_record(world, last_line_number, false);
             if !has_arrived {
                 return None;
             }

@@ -4,7 +4,7 @@
 
 use raft_play_files::language::DiskOverrides;
 use raft_simulator::explain::StoryEvent;
-use raft_simulator::playground::{ClientBar, ClusterView, replay_world_to_record};
+use raft_simulator::playground::{ClientBar, ClusterView};
 
 use super::{Playable, Session, disk_overrides_of, machine_facts_of};
 use crate::cluster::details::{ClusterDetails, as_cluster_details};
@@ -57,7 +57,9 @@ impl<W: Playable> Session<W> {
         let stops_short = matches!(self.story.line_facts(line).event, StoryEvent::Deleted(_));
 
         with_scratch_world(&mut self.world, |world| {
-            let has_arrived = replay_world_to_record(&mut self.timeline, world, line_number, stops_short);
+            let has_arrived = self
+                .timeline
+                .replay_world_to_record(world, line_number, stops_short);
             if !has_arrived {
                 return;
             }

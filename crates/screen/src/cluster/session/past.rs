@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::save::joined::{joined_commands_of_pose, with_joined_commands};
 use raft_play_files::save::past::{PastBranch, Pose, Position};
 use raft_play_files::save::{Fingerprint, Past};
 use raft_simulator::playground::{Branch, BranchId, HostKind, Moment};
@@ -97,7 +96,7 @@ impl<W: Playable> Session<W> {
             .iter()
             .filter_map(|position| self.to_saved_position(*position));
 
-        let mut pose = with_joined_commands(Pose::default(), joined_commands.collect());
+        let mut pose = Pose::default().with_joined_commands(joined_commands.collect());
         pose.redo = redo_positions.collect();
         pose
     }
@@ -178,13 +177,13 @@ impl<W: Playable> Session<W> {
         });
         self.time_travel.redo_stack = redo_positions.collect();
 
-        let joined_commands =
-            joined_commands_of_pose(pose)
-                .iter()
-                .filter_map(|&(branch_index, command_index)| {
-                    let branch = self.branch_id_at_index(branch_index)?;
-                    Some((branch, command_index))
-                });
+        let joined_commands = pose
+            .joined_commands()
+            .iter()
+            .filter_map(|&(branch_index, command_index)| {
+                let branch = self.branch_id_at_index(branch_index)?;
+                Some((branch, command_index))
+            });
         self.time_travel.joined_commands = joined_commands.collect();
     }
 

@@ -2,7 +2,6 @@
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::lesson::Guide;
-use raft_play_files::lesson::guide::{awaited_condition, check_step_finished};
 use raft_play_files::player::{CommandPlayer, PlayableCluster, PlayerStopReason};
 use raft_simulator::playground::{ClusterView, Command, CommandError, HostKind, TimedCommand};
 
@@ -58,9 +57,9 @@ impl<W: Playable> Session<W> {
     /// Updates `is_note_over`, if the guide's current note waits for a condition.
     fn check_note_condition(&mut self) {
         if let Some(guide) = &mut self.guide
-            && awaited_condition(guide).is_some()
+            && guide.awaited_condition().is_some()
         {
-            self.is_note_over = check_step_finished(guide, &self.world.snapshot(), self.timeline.commands());
+            self.is_note_over = guide.check_step_finished(&self.world.snapshot(), self.timeline.commands());
         }
     }
 }

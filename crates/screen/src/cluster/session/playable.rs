@@ -23,13 +23,11 @@ pub trait Playable: Rewind + Sized {
     fn drain_story(&mut self) -> Vec<StoryLine>;
 
     /// Returns the extra information that only raft-play's clusters provide.
-    #[doc(hidden)]
     fn details(&mut self) -> Option<&mut dyn ClusterDetails> {
         None
     }
 
     /// Returns a cluster without files, which can return to the checkpoints of this one.
-    #[doc(hidden)]
     fn create_spare(&self) -> Option<Self> {
         None
     }

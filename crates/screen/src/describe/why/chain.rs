@@ -39,9 +39,7 @@ use std::collections::BTreeSet;
 use raft_consensus::AnyRule;
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::explain::story::{RowContent, StoryRow, line_sentence_variants, unstyled_sentence_text};
-use raft_simulator::explain::{
-    AppendPurpose, EventReason, LifelineRole, StoryEvent, StoryLineId, Wordings, format_server_list,
-};
+use raft_simulator::explain::{AppendPurpose, EventReason, LifelineRole, StoryEvent, StoryLineId, Wordings};
 use raft_simulator::playground::{Mark, ServerNames, Why};
 
 use super::subject::find_last_membership_change;
@@ -477,7 +475,7 @@ fn describe_win(winner: NodeId, term: Term, votes: &BTreeSet<NodeId>, names: &Se
     let support = match other_voters[..] {
         [only] => format!("the vote of {}", names.of(only)),
         [first, second] => format!("the votes of {} and {}", names.of(first), names.of(second)),
-        _ => format!("the votes of {}", format_server_list(names, &other_voters)),
+        _ => format!("the votes of {}", names.format_list(&other_voters)),
     };
 
     let self_vote = if votes.contains(&winner) {

@@ -9,7 +9,7 @@ use raft_simulator::explain::phrases::format_count;
 use raft_simulator::explain::story::{StoryRow, TrackedRequest};
 use raft_simulator::explain::{
     ClusterOutlook, FaultKind, LabelledLogEntry, LifelineRole, LifelineServerState, ReplicationDelayReason,
-    StoryEvent, StoryLineId, WaitReason, WaitReasonKind, format_server_list,
+    StoryEvent, StoryLineId, WaitReason, WaitReasonKind,
 };
 
 use super::chain::{CauseChain, id_of_line};
@@ -187,7 +187,7 @@ fn explain_counted_learners(
     }
 
     chain.add_cause(rule_off.origin);
-    let learners = format_server_list(chain.story.names(), learners);
+    let learners = chain.story.names().format_list(learners);
     Some(format!("A rule is off, so learners count as voters: {learners}."))
 }
 
@@ -260,7 +260,7 @@ fn explain_uncounted_copies(
 
     Some(format!(
         "Only voters count, so a copy at {} doesn't help.",
-        format_server_list(chain.story.names(), &uncounted_holders)
+        chain.story.names().format_list(&uncounted_holders)
     ))
 }
 

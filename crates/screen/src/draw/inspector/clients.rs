@@ -7,9 +7,7 @@ use raft_consensus::ReadWay;
 use raft_consensus::types::VirtualTime;
 use raft_simulator::check::Property;
 use raft_simulator::explain::Wordings;
-use raft_simulator::playground::{
-    BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView, ServerNames, detail_with_names,
-};
+use raft_simulator::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView, ServerNames};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -110,10 +108,12 @@ pub(in crate::draw) fn describe_linearizability(
     theme: &Theme,
 ) -> (char, Wordings, Style) {
     let counts = format_request_counts(clients, input);
-    let log_mismatch = clients
-        .witness
-        .as_deref()
-        .map(|detail| detail_with_names(Property::ClientsSeeOneLog, detail, input.story.names()));
+    let log_mismatch = clients.witness.as_deref().map(|detail| {
+        input
+            .story
+            .names()
+            .format_violation_detail(Property::ClientsSeeOneLog, detail)
+    });
 
     match (&clients.verdict, log_mismatch) {
         (ClientsVerdict::NotKept(reason), None) => (glyph::DOT, Wordings::from([reason.clone()]), theme.warn),

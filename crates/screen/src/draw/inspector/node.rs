@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term};
 use raft_simulator::explain::phrases::Percentage;
-use raft_simulator::explain::{ClusterOutlook, FaultKind, format_server_list, is_slower_than_usual};
+use raft_simulator::explain::{ClusterOutlook, FaultKind, is_slower_than_usual};
 use raft_simulator::playground::{
     ClusterView, Condition, LinkSettings, NodeView, Place, RoleView, ServerNames, TimerView, Unknown,
 };
@@ -393,7 +393,7 @@ fn describe_linearizable_reads(node: &NodeView, cluster: &ClusterView, names: &S
             if asked_peers.is_empty() {
                 format!("ReadIndex needs no other voter. {lease}. {log_read}")
             } else {
-                let peer_names = format_server_list(names, &asked_peers);
+                let peer_names = names.format_list(&asked_peers);
                 format!("ReadIndex first asks {peer_names}. {lease}. {log_read}")
             }
         }
@@ -560,21 +560,18 @@ fn describe_blocked_links(
     names: &ServerNames,
 ) -> String {
     if blocked_senders == blocked_receivers {
-        return format!("cut off from {}", format_server_list(names, blocked_senders));
+        return format!("cut off from {}", names.format_list(blocked_senders));
     }
 
     let mut clauses = Vec::new();
     if !blocked_senders.is_empty() {
         clauses.push(format!(
             "does not receive from {}",
-            format_server_list(names, blocked_senders)
+            names.format_list(blocked_senders)
         ));
     }
     if !blocked_receivers.is_empty() {
-        clauses.push(format!(
-            "does not reach {}",
-            format_server_list(names, blocked_receivers)
-        ));
+        clauses.push(format!("does not reach {}", names.format_list(blocked_receivers)));
     }
     clauses.join(", ")
 }

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_simulator::explain::format_server_list;
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -201,7 +200,7 @@ impl<'t> ReplicaCounts<'t> {
         let labels = [
             format!(
                 "{set_name}: {}, needs {majority}",
-                format_server_list(input.story.names(), voters)
+                input.story.names().format_list(voters)
             ),
             format!("{set_name} voters: needs {majority} of {voter_count}"),
             format!("{set_name}: needs {majority}"),

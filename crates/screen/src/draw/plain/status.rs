@@ -5,8 +5,7 @@ use raft_consensus::types::{LogIndex, Payload};
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::language::{ParseContext, ServerNameResolver, format_changed_settings};
 use raft_server::machine::Inspect;
-use raft_simulator::explain::format_server_list;
-use raft_simulator::playground::{NodeView, Place, World, own_disks, played_in};
+use raft_simulator::playground::{NodeView, Place, World};
 
 use super::{GAP, PlainPrintout};
 use crate::cluster::position::PRESENT;
@@ -34,14 +33,14 @@ pub fn format_cluster_status<M: Inspect + Default>(
 ) -> PlainPrintout {
     let input = PaneInput {
         snapshot: &world.snapshot(),
-        story: &Story::for_state_machine(played_in(world), labels),
+        story: &Story::for_state_machine(world.machine_vtable(), labels),
         journey: &PRESENT,
         view: &View::default(),
         clients: None,
         disk: None,
     };
     let frame = FrameInput {
-        disk_overrides: &own_disks(world),
+        disk_overrides: &world.disk_overrides(),
         ..FrameInput::from_pane_input(input)
     };
 
@@ -214,10 +213,7 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
         print_list(&title, Vec::from_iter(node.failure.clone()), "");
     }
 
-    let groups = cluster
-        .partition
-        .iter()
-        .map(|group| format_server_list(names, group));
+    let groups = cluster.partition.iter().map(|group| names.format_list(group));
     print_list("Partition", groups.collect(), " | ");
 
     let cuts = input.cut_links().into_iter().map(|cut| {

@@ -6,9 +6,7 @@ use raft_consensus::types::{Message, VirtualTime};
 use raft_simulator::explain::story::{
     RequestStatus, RowContent, StoryRow, TrackedRequest, line_sentence_variants, unstyled_sentence_text,
 };
-use raft_simulator::explain::{
-    AppendPurpose, ConsistencyCheckResult, ServerDecision, StoryEvent, format_server_list,
-};
+use raft_simulator::explain::{AppendPurpose, ConsistencyCheckResult, ServerDecision, StoryEvent};
 use raft_simulator::playground::{MessageId, MessageView, Weight};
 
 use super::PlainPrintout;
@@ -186,7 +184,7 @@ fn print_sent_messages(
         let text = format!(
             "{} sends “{kind}” to {}",
             names.of(sender),
-            format_server_list(names, &receivers)
+            names.format_list(&receivers)
         );
         out.push_with_time(now, &text);
     }

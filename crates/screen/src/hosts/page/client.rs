@@ -9,7 +9,6 @@ use crate::describe::request;
 
 /// A request of a client.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Request {
     /// The request: `x=1`, `read x`.
     pub sent: String,

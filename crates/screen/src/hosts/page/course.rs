@@ -12,7 +12,6 @@ use crate::state::view::PaneInput;
 
 /// The course at one moment.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Course {
     /// The text and the buttons.
     #[serde(flatten)]

@@ -4,13 +4,13 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{Configuration, NodeId};
-use raft_simulator::playground::{ServerNames, configuration_with_names};
+use raft_simulator::playground::ServerNames;
 
 /// Returns e.g. `{1-5}+6` for five voters and a learner, or `{1-3}>{3-5}` during joint consensus.
 pub(super) fn format_configuration(configuration: &Configuration, names: &ServerNames) -> String {
     // With custom names, e.g. starting at S0, the IDs would suggest the wrong servers.
     if !names.is_empty() {
-        return configuration_with_names(configuration, names);
+        return names.format_configuration(configuration);
     }
 
     let old_voters = match &configuration.outgoing {

@@ -86,7 +86,6 @@ pub struct Server {
 
 /// A configuration.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Members {
     /// The voters. In a joint configuration, the new ones.
     pub voters: BTreeSet<NodeId>,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::explain::{StoryEvent, Wordings, format_server_list};
+use raft_simulator::explain::{StoryEvent, Wordings};
 use raft_simulator::playground::{Condition, NodeView, RoleView};
 
 use crate::describe::beginner::{IntroducedVocabulary, ServerActivity};
@@ -205,7 +205,7 @@ impl<'a> PaneInput<'a> {
             return None;
         }
 
-        let names = format_server_list(self.story.names(), other_voters.iter().copied());
+        let names = self.story.names().format_list(other_voters.iter().copied());
         Some(Wordings::from([
             format!("elected by {names}"),
             format!("by {names}"),

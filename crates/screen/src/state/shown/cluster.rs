@@ -3,7 +3,6 @@
 use raft_simulator::check::Property;
 use raft_simulator::explain::story::{RowContent, StyledSentence};
 use raft_simulator::explain::{ClusterOutlook, UnsafeStep};
-use raft_simulator::playground::detail_with_names;
 
 use crate::cluster::harm;
 use crate::cluster::session::Banner;
@@ -145,7 +144,10 @@ impl<'a> PaneInput<'a> {
             .iter()
             .find(|property| property.title() == violation.property);
         match property {
-            Some(&property) => detail_with_names(property, &violation.detail, self.story.names()),
+            Some(&property) => self
+                .story
+                .names()
+                .format_violation_detail(property, &violation.detail),
             None => violation.detail.clone(),
         }
     }

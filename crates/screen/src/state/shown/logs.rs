@@ -1,6 +1,5 @@
 //! Which entries the logs show, and their labels.
 
-use raft_consensus::is_plain_figure_2;
 use raft_consensus::types::{Entry, LogIndex, Payload};
 use raft_simulator::playground::{Condition, NodeView};
 
@@ -23,7 +22,7 @@ impl PaneInput<'_> {
     pub(crate) fn uses_blackboard_notation(&self) -> bool {
         self.story.labels().is_some()
             || self.is_about_logs()
-            || is_plain_figure_2(self.snapshot.settings.rules)
+            || self.snapshot.settings.rules.is_plain_figure_2()
     }
 
     /// Returns the last index of the initial logs if an author has typed them, or else 0.

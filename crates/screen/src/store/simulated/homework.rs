@@ -7,8 +7,6 @@ use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{DocumentError, Save, UNFINISHED};
 use raft_play_files::teaching::homework;
-use raft_play_files::teaching::homework::goal::describe_goal;
-use raft_play_files::teaching::homework::task::labels_of_task;
 use raft_play_files::teaching::homework::{Task, TaskText};
 use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::ImageError;
@@ -284,10 +282,10 @@ impl Homework {
         let solution = self.attach_task_and_answers(recording_to_script(recording));
         let grade = homework::grade_while(&self.task, &solution, &mut |now| work.goes_on(now))?;
 
-        let server_names = labels_of_task(&self.task).shown_names();
+        let server_names = self.task.labels().shown_names();
         let mut goals = Vec::new();
         for (goal, goal_grade) in self.task.goals.iter().zip(&grade.goals) {
-            goals.push((describe_goal(goal, &server_names), goal_grade.is_met));
+            goals.push((goal.describe(&server_names), goal_grade.is_met));
         }
 
         Ok(Assignment {
@@ -312,8 +310,8 @@ impl Homework {
                 expects: question.expects(),
                 choices: question.choices.clone(),
                 answer: answer.trim().to_owned(),
-                is_number: raft_play_files::teaching::homework::question::asks_for_number(question),
-                has_letters: raft_play_files::teaching::homework::question::has_lettered_choices(question),
+                is_number: question.asks_for_number(),
+                has_letters: question.has_lettered_choices(),
                 question: question.clone(),
             })
             .collect()

@@ -2,18 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use raft_play_files::save::run::labels_in;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::check_student;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Save, SavedRun};
 use raft_play_files::teaching::homework as tasks;
 use raft_play_files::teaching::homework::TaskText;
-use raft_play_files::teaching::homework::task::labels_of_task;
 use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
 use raft_play_syntax::shell::quote_for_shell;
 use raft_server::machine::Inspect;
-use raft_simulator::playground::{Settings, WorldError, WorldOptions, begin_world, stored_nodes_of};
+use raft_simulator::playground::{Settings, World, WorldError, WorldOptions, stored_nodes_of};
 
 use super::runs::continued;
 use super::{Desk, Homework, Store};
@@ -83,7 +81,7 @@ impl<S: Store> Desk<S> {
         run: SavedRun,
         name: &str,
     ) -> OpenClusterResult<M> {
-        let labels = labels_in(&run).cloned();
+        let labels = run.labels().cloned();
         let pose = if run.past.is_some() {
             Some(run.pose.clone())
         } else {
@@ -141,7 +139,7 @@ impl<S: Store> Desk<S> {
             quote_for_shell(&homework.task.solution_file())
         );
         let student = homework.student().map(str::to_owned);
-        let labels = labels_of_task(&homework.task).to_run_labels();
+        let labels = homework.task.labels().to_run_labels();
 
         let mut opened = self.restore_as_current(save, "", headless, Some(homework))?;
         opened.world.set_labels(labels);
@@ -193,7 +191,7 @@ impl<S: Store> Desk<S> {
             data_dir: Some(path),
         };
 
-        let world = begin_world(self.machine_vtable(), options, BTreeMap::new())?;
+        let world = World::begin_with_vtable(self.machine_vtable(), options, BTreeMap::new())?;
         let mut opened =
             OpenedCluster::from_world(NarratedWorld::from_here(world).with_files_in_data_folder());
         opened.world.set_labels(labels);

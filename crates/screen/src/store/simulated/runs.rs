@@ -1,7 +1,6 @@
 //! Turns a saved run into the current cluster, and back.
 
 use raft_play_files::save;
-use raft_play_files::save::run::{labelled, run_with_machine};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 use raft_server::machine::Inspect;
@@ -102,8 +101,8 @@ impl<S: Store> Desk<S> {
             (None, _) => {}
         }
 
-        let run = run_with_machine(SavedRun::new(save, past), self.machine_vtable());
-        Ok(labelled(run, world.labels().cloned()))
+        let run = SavedRun::new(save, past).with_machine_vtable(self.machine_vtable());
+        Ok(run.with_labels(world.labels().cloned()))
     }
 }
 

@@ -100,9 +100,7 @@ impl<S: Store> TaskFiles for Desk<S> {
         question.check(text).map_err(FileError::Invalid)?;
 
         // A letter can select a choice by its position, even if the question shows no letters.
-        if let Some(choice) =
-            raft_play_files::teaching::homework::question::find_choice_by_hidden_letter(question, text)
-        {
+        if let Some(choice) = question.find_choice_by_hidden_letter(text) {
             choice.clone_into(&mut homework.answers[index]);
             return Ok(format!(
                 "`{text}` is not a choice, so it counts as a position in the list. Answer {number} is stored as `{choice}`"

@@ -18,7 +18,6 @@ use crate::state::action::Action;
 use crate::state::opening::Opening;
 use crate::state::overlay::{Overlay, TaskProgress};
 use crate::state::view::Pace;
-use crate::store::begin::blank_desk;
 
 type Screen = App<NarratedWorld<KeyValue>>;
 
@@ -45,7 +44,7 @@ impl Home {
     fn start_screen(&self, opening: Opening, student: Option<&str>) -> Screen {
         let desk = Desk {
             student: student.map(str::to_owned),
-            ..blank_desk(self.shelf(), HostKind::Inline)
+            ..Desk::blank(self.shelf(), HostKind::Inline)
         };
         let start = Start {
             is_paused: true,
@@ -55,7 +54,7 @@ impl Home {
             }),
             ..Start::default()
         };
-        let mut app = App::showing(opening, (desk, None), None, start).unwrap();
+        let mut app = App::showing(opening, desk, None, None, start).unwrap();
         app.catch_up();
         app
     }

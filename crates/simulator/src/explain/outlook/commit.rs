@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use raft_consensus::Rule;
 use raft_consensus::types::{AppendEntriesResponse, Envelope, LogIndex, Message, NodeId};
-use raft_consensus::{Rule, is_plain_figure_2};
 
 use super::ClusterOutlook;
 use crate::explain::cause::StoryLineId;
@@ -91,24 +91,27 @@ pub enum ReplicationDelayReason {
     Behind,
 }
 
-/// Returns the servers whose copies of an entry a leader counts.
-///
-/// The leader counts its own copy once that is on disk. Empty if `leader` does not lead.
-pub fn find_acknowledging_servers(leader: &NodeView, index: LogIndex) -> BTreeSet<NodeId> {
-    let RoleView::Leader { peers, .. } = &leader.role else {
-        return BTreeSet::new();
-    };
+impl NodeView {
+    /// Returns the servers whose copies of an entry this leader counts.
+    ///
+    /// The leader counts its own copy once that is on disk. Empty if this server does not lead.
+    #[doc(hidden)]
+    pub fn find_acknowledging_servers(&self, index: LogIndex) -> BTreeSet<NodeId> {
+        let RoleView::Leader { peers, .. } = &self.role else {
+            return BTreeSet::new();
+        };
 
-    let mut servers = BTreeSet::new();
-    for (&follower, progress) in peers {
-        if progress.matched >= index {
-            servers.insert(follower);
+        let mut servers = BTreeSet::new();
+        for (&follower, progress) in peers {
+            if progress.matched >= index {
+                servers.insert(follower);
+            }
         }
+        if self.durable >= index {
+            servers.insert(self.id);
+        }
+        servers
     }
-    if leader.durable >= index {
-        servers.insert(leader.id);
-    }
-    servers
 }
 
 /// Returns the first uncommitted entry of a leader's current term.
@@ -182,12 +185,12 @@ impl<'a> ClusterOutlook<'a> {
         }
 
         // Without a no-op, old entries wait until a client writes, so they are of no interest.
-        if is_plain_figure_2(self.cluster.settings.rules) {
+        if self.cluster.settings.rules.is_plain_figure_2() {
             return find_first_uncommitted_in_term(leader);
         }
 
         // Prefer the old entry if it only looks committed, because a majority has it.
-        let holders = find_acknowledging_servers(leader, first_uncommitted);
+        let holders = leader.find_acknowledging_servers(first_uncommitted);
         let is_on_majority = has_majority(&self.effective_configuration(leader), |voter| {
             holders.contains(&voter)
         });
@@ -216,7 +219,7 @@ impl<'a> ClusterOutlook<'a> {
         // If the disks can't be seen, or only with a delay, an acknowledgement proves a copy.
         let mut holders = self.cluster.holders(node, index);
         if !self.is_fully_observable() {
-            holders.extend(find_acknowledging_servers(counting_server, index));
+            holders.extend(counting_server.find_acknowledging_servers(index));
         }
         (holders, counting_server)
     }
@@ -227,7 +230,7 @@ impl<'a> ClusterOutlook<'a> {
         leader: &'a NodeView,
         index: LogIndex,
     ) -> impl Iterator<Item = AwaitedReplicationAck<'_>> {
-        let holders = find_acknowledging_servers(leader, index);
+        let holders = leader.find_acknowledging_servers(index);
         let members = self.effective_configuration(leader);
         let is_awaited = move |node: &&NodeView| members.is_voter(node.id) && !holders.contains(&node.id);
 

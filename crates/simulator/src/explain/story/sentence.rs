@@ -18,7 +18,6 @@ use crate::explain::cause::ExplainedViolation;
 use crate::explain::line_facts::{LabelledLogEntry, LineFacts, RequestContent, StoryEvent};
 use crate::explain::phrases::{format_count, join_with_and};
 use crate::explain::wordings::Wordings;
-use crate::explain::words::format_server_list;
 use crate::explain::words::naming::format_range_with_terms;
 use crate::playground::names::ServerNames;
 use crate::playground::{Command, StoryLine, Weight};
@@ -285,7 +284,7 @@ fn describe_commands(commands: &[Command], row: &StoryRow) -> Wordings {
 fn describe_command_on_servers(actor: &str, verb: &str, servers: &[NodeId], names: &ServerNames) -> Wordings {
     let objects = [
         join_with_and(servers.iter().map(|id| names.of(*id))),
-        format_server_list(names, servers),
+        names.format_list(servers),
         format!("{} servers", servers.len()),
     ];
     objects.map(|object| format!("{actor} {verb} {object}")).into()
@@ -303,7 +302,7 @@ fn describe_fault_repairs(actor: &str, commands: &[Command], row: &StoryRow) -> 
                     .filter(|(other_verb, _)| *other_verb == verb)
                     .map(|(_, server)| server)
                     .collect();
-                format!("{verb} {}", format_server_list(&row.names, &servers))
+                format!("{verb} {}", row.names.format_list(&servers))
             }
             None => describe_repair(command).unwrap_or_default().to_owned(),
         };
@@ -341,10 +340,7 @@ fn describe_partition(actor: &str, named_groups: &[Vec<NodeId>], row: &StoryRow)
     let all_groups = named_groups.iter().chain(&single_groups);
     let groups: Vec<&Vec<NodeId>> = all_groups.filter(|group| !group.is_empty()).collect();
 
-    let member_lists: Vec<String> = groups
-        .iter()
-        .map(|group| format_server_list(&row.names, *group))
-        .collect();
+    let member_lists: Vec<String> = groups.iter().map(|group| row.names.format_list(*group)).collect();
     let listing_all_groups = format!("{actor} partition {}", member_lists.join(" | "));
 
     // More than two groups, or a single one, can only be listed or counted.
@@ -377,12 +373,12 @@ fn describe_partition(actor: &str, named_groups: &[Vec<NodeId>], row: &StoryRow)
 /// Describes a partition that cuts `group` off from the rest, e.g.
 /// `You cut S2 off, which reconnects S1` and `You cut S2 off`.
 fn describe_cutting_off(actor: &str, group: &[NodeId], row: &StoryRow) -> Wordings {
-    let cut_off = format!("{actor} cut {} off", format_server_list(&row.names, group));
+    let cut_off = format!("{actor} cut {} off", row.names.format_list(group));
     let Some(side_effect) = row.repartition_side_effect() else {
         return Wordings::from([cut_off]);
     };
 
-    let reconnected = format_server_list(&row.names, &side_effect.servers);
+    let reconnected = row.names.format_list(&side_effect.servers);
     Wordings::from([
         format!("{cut_off}, which reconnects {reconnected}"),
         format!("{cut_off}, reconnect {reconnected}"),
@@ -489,7 +485,7 @@ fn format_servers_with_verb<'n>(
     match servers[..] {
         [server] => format!("{} {singular}", names.of(*server)),
         [first, second] => format!("{} and {} {plural}", names.of(*first), names.of(*second)),
-        _ => format!("{} {plural}", format_server_list(names, servers)),
+        _ => format!("{} {plural}", names.format_list(servers)),
     }
 }
 

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use raft_consensus::types::NodeId;
 
-use super::format_server_list;
 use crate::explain::cause::{
     ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, MissedHeartbeatReason, UnsafeStep,
 };
@@ -153,7 +152,7 @@ impl WaitReasonKind {
             }
             Self::OutOfReach(leader, reach) => {
                 let verb = reach.direction.contact_verb();
-                let other_voters = format_server_list(names, reach.reached.iter().filter(|id| *id != leader));
+                let other_voters = names.format_list(reach.reached.iter().filter(|id| *id != leader));
                 if other_voters.is_empty() {
                     format!("{} {verb} no other voter", name(leader))
                 } else {

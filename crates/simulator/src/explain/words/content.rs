@@ -2,7 +2,6 @@
 
 use raft_consensus::types::{Configuration, NodeId, Payload};
 
-use super::format_server_list;
 use crate::playground::names::ServerNames;
 
 /// Names a membership change: `add S6`, or `old + new` and `new voters` for the start and the end
@@ -18,7 +17,7 @@ pub fn format_membership_change(
         return "old + new".to_owned();
     }
 
-    let list_voters = || format!("voters {}", format_server_list(names, &after.voters));
+    let list_voters = || format!("voters {}", names.format_list(&after.voters));
     let Some(before) = before else {
         return list_voters();
     };

@@ -13,7 +13,6 @@ use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::explain::story::Mark;
 use crate::playground::names::ServerName;
-use crate::playground::names::texts::detail_with_names;
 use crate::playground::{Loss, RecordedPrint, Stop};
 
 /// Describes a server's first start or a restart: `S2 restarts: term 3, last entry 7`.
@@ -303,7 +302,7 @@ pub(crate) fn describe_violation(wording: Wording<'_>, property_name: &str, deta
 
     let mut detail = strip_property_prefix(&plain(detail), property_name).to_owned();
     if let Some(property) = property {
-        detail = detail_with_names(property, &detail, wording.names);
+        detail = wording.names.format_violation_detail(property, &detail);
     }
 
     // The check counts one vote per voter and term, but the leader has counted all that it got.

@@ -6,7 +6,6 @@ use raft_consensus::{CatchUpVerdict, ChangeCause, ChangeRefusal, Rule};
 use super::line_draft::LineDraft;
 use super::{format_nanos, format_servers_or_count};
 use crate::explain::narrator::Wording;
-use crate::playground::names::texts::configuration_with_names;
 use crate::playground::names::{ServerName, ServerNames};
 
 /// Describes that a leader appended a configuration entry: `S1 appends entry 5: add S6`.
@@ -60,7 +59,7 @@ fn format_configuration(wording: Wording<'_>, configuration: &Configuration) -> 
     if wording.prefers_words_to_notation {
         format_members_with_roles(wording.names, configuration)
     } else {
-        configuration_with_names(configuration, wording.names)
+        wording.names.format_configuration(configuration)
     }
 }
 

@@ -10,7 +10,6 @@ use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::explain::phrases::format_entry_range;
 use crate::playground::label::describe_answer_to_label;
-use crate::playground::names::texts::configuration_with_names;
 
 /// Maximum number of entries of a range that are all named.
 pub(crate) const NAMED_MAX: usize = 3;
@@ -158,7 +157,7 @@ pub(crate) fn format_answer_to_entry(wording: Wording<'_>, entry: Option<&Entry>
     match entry.map(|entry| &entry.payload) {
         Some(Payload::Configuration(_)) if wording.prefers_words_to_notation => "ok".to_owned(),
         Some(Payload::Configuration(configuration)) if !wording.names.is_empty() => {
-            configuration_with_names(configuration, wording.names)
+            wording.names.format_configuration(configuration)
         }
         Some(payload) => format_answer_to_payload(wording, payload, answer),
         None => wording.machine_vtable.answer_text(answer),

@@ -8,67 +8,72 @@ use super::ServerNames;
 use crate::check::Property;
 use crate::playground::CommandError;
 
-/// Returns the detail of a violation with custom names. Saves contain details, so the checks write them with
-/// the usual names.
-pub fn detail_with_names(property: Property, detail: &str, names: &ServerNames) -> String {
-    // A detail about servers begins with one. The others quote a user's commands, states or files.
-    let Some((subject, rest)) = detail.split_once(' ').filter(|(word, _)| is_server(word)) else {
-        return detail.to_owned();
-    };
+impl ServerNames {
+    /// Returns the detail of a violation with custom names. Saves contain details, so the checks write them with
+    /// the usual names.
+    #[doc(hidden)]
+    pub fn format_violation_detail(&self, property: Property, detail: &str) -> String {
+        // A detail about servers begins with one. The others quote a user's commands, states or files.
+        let Some((subject, rest)) = detail.split_once(' ').filter(|(word, _)| is_server(word)) else {
+            return detail.to_owned();
+        };
 
-    // These details go on to quote a client's request and its answer, or a line of a program.
-    let quotes_user = matches!(property, Property::ClientsSeeOneLog | Property::ProgramAnswers);
-    if quotes_user {
-        return format!("{} {rest}", names.replace_usual_names(subject));
+        // These details go on to quote a client's request and its answer, or a line of a program.
+        let quotes_user = matches!(property, Property::ClientsSeeOneLog | Property::ProgramAnswers);
+        if quotes_user {
+            return format!("{} {rest}", self.replace_usual_names(subject));
+        }
+        self.replace_usual_names(detail)
     }
-    names.replace_usual_names(detail)
+
+    /// Returns the reason why a command was refused, with custom names.
+    #[doc(hidden)]
+    pub fn format_error(&self, error: &CommandError) -> String {
+        match error {
+            // Custom names can't be written as a range, so they are listed.
+            CommandError::NoSuchNode(id, count) if !self.is_empty() => {
+                let servers = (1..).map(NodeId::new).take(*count);
+                let servers: Vec<String> = servers.map(|id| self.of(id).to_string()).collect();
+                format!(
+                    "There is no {}. The servers are {}",
+                    self.of(*id),
+                    servers.join(", ")
+                )
+            }
+            // The text comes from outside.
+            CommandError::Observed(text) => text.clone(),
+            _ => self.replace_usual_names(&error.to_string()),
+        }
+    }
+
+    /// Formats a configuration: `{Ann Bob}+Eve`. With the usual names, it has only numbers: `{1 2}+3`.
+    #[doc(hidden)]
+    pub fn format_configuration(&self, configuration: &Configuration) -> String {
+        if self.is_empty() {
+            return configuration.to_string();
+        }
+
+        let join_names = |ids: &BTreeSet<NodeId>| {
+            let servers: Vec<String> = ids.iter().map(|id| self.of(*id).to_string()).collect();
+            servers.join(" ")
+        };
+        let outgoing = configuration.outgoing.as_ref();
+        let outgoing = outgoing.map_or_else(String::new, |old| format!("{{{}}}>", join_names(old)));
+        let plus = if configuration.learners.is_empty() {
+            ""
+        } else {
+            "+"
+        };
+        format!(
+            "{outgoing}{{{}}}{plus}{}",
+            join_names(&configuration.voters),
+            join_names(&configuration.learners)
+        )
+    }
 }
 
 /// True for `S1` and `S1's`.
 fn is_server(word: &str) -> bool {
     let number = word.trim_end_matches("'s").strip_prefix('S');
     number.is_some_and(|number| number.parse::<u64>().is_ok())
-}
-
-/// Returns the reason why a command was refused, with custom names.
-pub fn error_with_names(error: &CommandError, names: &ServerNames) -> String {
-    match error {
-        // Custom names can't be written as a range, so they are listed.
-        CommandError::NoSuchNode(id, count) if !names.is_empty() => {
-            let servers = (1..).map(NodeId::new).take(*count);
-            let servers: Vec<String> = servers.map(|id| names.of(id).to_string()).collect();
-            format!(
-                "There is no {}. The servers are {}",
-                names.of(*id),
-                servers.join(", ")
-            )
-        }
-        // The text comes from outside.
-        CommandError::Observed(text) => text.clone(),
-        _ => names.replace_usual_names(&error.to_string()),
-    }
-}
-
-/// Formats a configuration: `{Ann Bob}+Eve`. With the usual names, it has only numbers: `{1 2}+3`.
-pub fn configuration_with_names(configuration: &Configuration, names: &ServerNames) -> String {
-    if names.is_empty() {
-        return configuration.to_string();
-    }
-
-    let join_names = |ids: &BTreeSet<NodeId>| {
-        let servers: Vec<String> = ids.iter().map(|id| names.of(*id).to_string()).collect();
-        servers.join(" ")
-    };
-    let outgoing = configuration.outgoing.as_ref();
-    let outgoing = outgoing.map_or_else(String::new, |old| format!("{{{}}}>", join_names(old)));
-    let plus = if configuration.learners.is_empty() {
-        ""
-    } else {
-        "+"
-    };
-    format!(
-        "{outgoing}{{{}}}{plus}{}",
-        join_names(&configuration.voters),
-        join_names(&configuration.learners)
-    )
 }

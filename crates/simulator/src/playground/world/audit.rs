@@ -8,7 +8,7 @@ use raft_consensus::types::{
     ClientRequest, Configuration, Incarnation, JoinToken, LogIndex, MembershipChange, NodeId, Payload,
     ProposalId,
 };
-use raft_consensus::{ChangeRefusal, Input, NoopObserver, Output, ProposalOutcome, resume_simulated_server};
+use raft_consensus::{ChangeRefusal, Input, NoopObserver, Output, ProposalOutcome, Raft};
 use raft_server::machine::Inspect;
 use raft_server::node::ClientAnswer;
 
@@ -62,7 +62,7 @@ impl<M: Inspect + Default> World<M> {
             return None;
         };
         let settings = self.node_settings(node, Incarnation::default()).raft;
-        let mut copy = resume_simulated_server(settings, dump.memory.state).ok()?;
+        let mut copy = Raft::resume_simulated(settings, dump.memory.state).ok()?;
 
         let mut output = Output::default();
         copy.absorb(

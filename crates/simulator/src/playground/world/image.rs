@@ -6,7 +6,6 @@ mod restore;
 mod validate;
 
 pub(super) use self::pending_effects::ImagePendingEffects;
-pub use self::restore::restore_world;
 
 pub use self::validate::COUNT_MAX;
 

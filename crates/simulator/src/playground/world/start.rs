@@ -96,16 +96,6 @@ pub(crate) enum DamagedServerPolicy {
     LeaveDown,
 }
 
-/// Like [`World::with_programs`], for the state machine `vtable`. A data folder must be for that machine.
-/// A server whose files are damaged or missing is down.
-pub fn begin_world<M: Inspect + Default>(
-    vtable: &'static MachineVtable,
-    options: WorldOptions,
-    programs: BTreeMap<NodeId, Box<dyn Program>>,
-) -> Result<World<M>, WorldError> {
-    World::start_with_programs(vtable, options, programs, DamagedServerPolicy::LeaveDown)
-}
-
 impl<M: Inspect + Default> World<M> {
     /// Creates a world and starts all nodes, with empty disks or from the data directory.
     #[inline(never)]
@@ -479,6 +469,17 @@ impl<M: Inspect + Default> World<M> {
         self.process_effects(id, &mut step_effects);
         self.begin_gossip(id);
         Ok(())
+    }
+
+    /// Like [`World::with_programs`], for the state machine `vtable`. A data folder must be for that machine.
+    /// A server whose files are damaged or missing is down.
+    #[doc(hidden)]
+    pub fn begin_with_vtable(
+        vtable: &'static MachineVtable,
+        options: WorldOptions,
+        programs: BTreeMap<NodeId, Box<dyn Program>>,
+    ) -> Result<Self, WorldError> {
+        World::start_with_programs(vtable, options, programs, DamagedServerPolicy::LeaveDown)
     }
 }
 

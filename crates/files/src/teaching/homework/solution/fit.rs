@@ -23,40 +23,42 @@ pub enum SolutionTaskFit {
     Exact,
 }
 
-/// Rates how well the task that a solution has recorded matches `task_text`.
-///
-/// Returns `None` if there is no evidence, e.g. because a handwritten solution names no task.
-pub fn rate_task_fit(solution: &Solution, task_text: &TaskText) -> Option<SolutionTaskFit> {
-    let task = solution.task(task_text).ok()?;
-    let recorded_name = solution.script.task.as_deref();
-    let is_built_in = task.revision.is_some();
-    if is_built_in && recorded_name == Some(task.name.as_str()) {
-        return Some(SolutionTaskFit::Exact);
+impl Solution {
+    /// Rates how well the task that a solution has recorded matches `task_text`.
+    ///
+    /// Returns `None` if there is no evidence, e.g. because a handwritten solution names no task.
+    pub fn rate_task_fit(&self, task_text: &TaskText) -> Option<SolutionTaskFit> {
+        let task = self.task(task_text).ok()?;
+        let recorded_name = self.script.task.as_deref();
+        let is_built_in = task.revision.is_some();
+        if is_built_in && recorded_name == Some(task.name.as_str()) {
+            return Some(SolutionTaskFit::Exact);
+        }
+
+        // Teacher and student keep the task file in different folders, so compare only file names.
+        let has_same_name = !is_built_in && recorded_name.map(file_name) == Some(file_name(&task.name));
+        let Some(fingerprints) = &self.fingerprints else {
+            return rate_fit_by_name_and_start(self, &task, has_same_name);
+        };
+
+        let has_same_goals_and_start = fingerprints.goals == fingerprint_goals(&task)
+            && describe_start_change(&task, fingerprints).is_none();
+        let questions = fingerprint_questions(&task);
+        let has_same_questions = questions.len() == fingerprints.questions.len()
+            && questions
+                .iter()
+                .all(|question| fingerprints.questions.contains(question));
+        let has_same_content = has_same_goals_and_start && has_same_questions;
+
+        Some(match (has_same_name, has_same_content) {
+            (true, true) => SolutionTaskFit::Exact,
+            (false, true) => SolutionTaskFit::SameContent,
+            (true, false) => SolutionTaskFit::SameName,
+            (false, false) if has_same_goals_and_start => SolutionTaskFit::SameGoals,
+            (false, false) if self.may_be_for_task(&task, fingerprints) => SolutionTaskFit::Similar,
+            (false, false) => SolutionTaskFit::Other,
+        })
     }
-
-    // Teacher and student keep the task file in different folders, so compare only file names.
-    let has_same_name = !is_built_in && recorded_name.map(file_name) == Some(file_name(&task.name));
-    let Some(fingerprints) = &solution.fingerprints else {
-        return rate_fit_by_name_and_start(solution, &task, has_same_name);
-    };
-
-    let has_same_goals_and_start = fingerprints.goals == fingerprint_goals(&task)
-        && describe_start_change(&task, fingerprints).is_none();
-    let questions = fingerprint_questions(&task);
-    let has_same_questions = questions.len() == fingerprints.questions.len()
-        && questions
-            .iter()
-            .all(|question| fingerprints.questions.contains(question));
-    let has_same_content = has_same_goals_and_start && has_same_questions;
-
-    Some(match (has_same_name, has_same_content) {
-        (true, true) => SolutionTaskFit::Exact,
-        (false, true) => SolutionTaskFit::SameContent,
-        (true, false) => SolutionTaskFit::SameName,
-        (false, false) if has_same_goals_and_start => SolutionTaskFit::SameGoals,
-        (false, false) if solution.may_be_for_task(&task, fingerprints) => SolutionTaskFit::Similar,
-        (false, false) => SolutionTaskFit::Other,
-    })
 }
 
 /// Rates a solution without fingerprints, which is handwritten or comes from an early release. It

@@ -14,7 +14,6 @@ use crate::save::scalar::is_unsafe_to_print;
 use crate::save::{self, ron_options};
 use crate::teaching::possible;
 use crate::teaching::possible::State;
-use crate::teaching::possible::typed::{list_parser_remarks, table_labels_of};
 use crate::teaching::possible::votes::describe_missing_votes;
 use crate::teaching::slides::included::build_story_recipe;
 use crate::teaching::slides::markdown::CommandBlockLine;
@@ -263,7 +262,7 @@ impl LectureCompiler<'_> {
         recipe.is_figure_2 = setup.is_figure_2.or(recipe.is_figure_2);
 
         if let ClusterOrigin::Logs(state) = &recipe.origin {
-            for remark in list_parser_remarks(state) {
+            for remark in state.list_parser_remarks() {
                 self.report_remark(first_line.number, remark);
             }
         }
@@ -290,7 +289,7 @@ impl LectureCompiler<'_> {
     /// Returns a warning if a server can win a used term in the cluster that has just started.
     fn warn_about_missing_votes(&mut self) -> Option<String> {
         let labels = match &self.cluster.recipe.origin {
-            ClusterOrigin::Logs(state) => Some(table_labels_of(state)),
+            ClusterOrigin::Logs(state) => Some(state.table_labels()),
             ClusterOrigin::File(_, run) => run.labels.clone(),
             ClusterOrigin::Nodes(_) | ClusterOrigin::Scene(_) => return None,
         };

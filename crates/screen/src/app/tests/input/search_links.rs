@@ -92,7 +92,7 @@ fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
 
             let word = entry.names[0].as_str();
             let app = &mut keyboard.app;
-            crate::app::host_calls::show_place(app, SlideAddress::unplayed(numbers)).unwrap();
+            app.show_slide(SlideAddress::unplayed(numbers)).unwrap();
             app.catch_up();
             assert_eq!(
                 app.frame_input().slide.unwrap().visibility,

@@ -2,7 +2,6 @@
 
 use raft_play_files::lesson::{Condition as NoteCondition, Watch};
 
-use crate::app::line_runner::run_startup_lines;
 use crate::app::tests::*;
 use crate::state::opening::Opening;
 use crate::state::view::Pace;
@@ -57,7 +56,7 @@ fn open_own_scene(text: &str) -> Keyboard {
 fn run_lines(scene: &str, lines: &[&str]) -> Keyboard {
     let mut keyboard = Keyboard::open_by_name(scene);
     let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
-    assert!(run_startup_lines(&mut keyboard.app, &lines).is_ok());
+    assert!(keyboard.app.run_startup_lines(&lines).is_ok());
     keyboard
 }
 

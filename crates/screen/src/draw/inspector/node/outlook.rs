@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use raft_consensus::types::{LogIndex, NodeId};
 use raft_simulator::explain::{
     CampaignObstacle, ClusterOutlook, Feasibility, NextCommitStatus, ReplicationStage, UncertaintyFactor,
-    VoteProspect, format_server_list,
+    VoteProspect,
 };
 use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, ServerNames};
 
@@ -52,7 +52,7 @@ fn describe_servers_by_state<S: Copy + Ord>(
         } else {
             &phrase.singular
         };
-        clauses.push(format!("{} {predicate}", format_server_list(names, &servers)));
+        clauses.push(format!("{} {predicate}", names.format_list(&servers)));
     }
     clauses
 }
@@ -233,7 +233,7 @@ fn describe_election_chances(
     }
 
     let term = forecast.term;
-    let supporter_names = format_server_list(names, &supporters);
+    let supporter_names = names.format_list(&supporters);
     let count = Count::in_configuration(&outlook.effective_configuration(candidate), &supporters);
     let tally = format!(
         "{}, {}",

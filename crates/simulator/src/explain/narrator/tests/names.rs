@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use crate::playground::Spacetime;
 use raft_consensus::types::SessionId;
 use raft_consensus::{ReadWay, Rule};
 
@@ -10,9 +11,6 @@ use super::*;
 use crate::check::Property;
 use crate::explain::story::history::StoryHistory;
 use crate::explain::story::sentence::{line_sentence_variants, unstyled_sentence_text};
-use crate::playground::names::texts::{detail_with_names, error_with_names};
-use crate::playground::spacetime::{add_to_diagram, new_diagram};
-use crate::playground::world::request_ids;
 use crate::playground::{CommandError, DiskFault, HostKind, Settings, Switch, World, WorldOptions};
 
 /// A user's value that looks like a default server name. It must never be renamed.
@@ -132,7 +130,7 @@ fn collect_all_texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     };
     let mut world = World::<KeyValue>::new(options).unwrap();
     let end = VirtualTime::from_nanos(20_000_000_000);
-    let mut diagram = new_diagram::<KeyValue>(
+    let mut diagram = Spacetime::with_vtable_and_names::<KeyValue>(
         &world.snapshot(),
         world.now(),
         end,
@@ -144,21 +142,21 @@ fn collect_all_texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     let mut texts = Vec::new();
     for command in commands {
         if let Err(error) = world.command(command) {
-            texts.push(error_with_names(&error, &custom_names()));
+            texts.push(custom_names().format_error(&error));
         }
         world.run_until(world.now().after(Duration::from_millis(400)));
         world.go_on();
     }
-    let requests = request_ids(&world);
+    let requests = world.request_ids();
     let records = world.drain_records();
 
     // Collect the lines of `Narrator::tell`, and the diagram.
-    let mut narrator = with_server_names(Narrator::new(KeyValue::describe), custom_names());
-    let narrated_lines = narrate_records_with_facts(&mut narrator.clone(), &records, &requests);
+    let mut narrator = Narrator::new(KeyValue::describe).with_server_names(custom_names());
+    let narrated_lines = narrator.clone().narrate_records(&records, &requests);
     for line in records.iter().filter_map(|record| narrator.tell(record)) {
         texts.extend(all_texts_of_line(&line));
     }
-    add_to_diagram(&mut diagram, &records, &narrated_lines);
+    diagram.add_records(&records, &narrated_lines);
     texts.extend(diagram.svg("A run").lines().map(str::to_owned));
 
     // Collect the lines of the Story.
@@ -232,7 +230,7 @@ proptest! {
         let may_look_like_name = user_inputs.any(|text| text.contains(['S', 'N']));
         prop_assume!(!may_look_like_name);
 
-        let mut narrator = with_server_names(Narrator::new(KeyValue::describe), custom_names());
+        let mut narrator = Narrator::new(KeyValue::describe).with_server_names(custom_names());
         for text in narrator.tell(&trace_record(0, event)).iter().flat_map(all_texts_of_line) {
             assert_uses_custom_names(&text);
         }
@@ -241,7 +239,7 @@ proptest! {
 
 #[test]
 fn violation_details_rename_servers_but_not_user_values() {
-    let rename_servers = |property, detail| detail_with_names(property, detail, &custom_names());
+    let rename_servers = |property, detail| custom_names().format_violation_detail(property, detail);
 
     assert_eq!(
         rename_servers(Property::VoteUnique, "S1 voted for S2, then for S3"),
@@ -271,11 +269,11 @@ fn custom_names_are_not_merged_into_ranges() {
     let names: ServerNames = [None, None, None, Some("Dan".to_owned())].into_iter().collect();
 
     assert_eq!(
-        words::format_server_list(&names, &node_set(&[1, 2, 3, 4, 5, 6, 7])),
+        names.format_list(&node_set(&[1, 2, 3, 4, 5, 6, 7])),
         "S1–S3 Dan S5–S7"
     );
     assert_eq!(
-        error_with_names(&CommandError::NoSuchNode(node(9), 4), &names),
+        names.format_error(&CommandError::NoSuchNode(node(9), 4)),
         "There is no S9. The servers are S1, S2, S3, Dan"
     );
 }

@@ -30,16 +30,6 @@ use super::{
     WorldImage,
 };
 
-/// Like [`World::restore`], for the state machine `vtable`. A data folder records that machine's name.
-pub fn restore_world<M: Inspect + Default>(
-    vtable: &'static MachineVtable,
-    image: WorldImage,
-    host: HostKind,
-    data_dir: Option<PathBuf>,
-) -> Result<World<M>, ImageError> {
-    World::restore_with_vtable(vtable, image, host, data_dir)
-}
-
 impl<M: Inspect + Default> World<M> {
     /// Creates a world from an image. It mirrors its disks to `data_dir` if one is given.
     ///
@@ -51,8 +41,10 @@ impl<M: Inspect + Default> World<M> {
         Self::restore_with_vtable(MachineVtable::key_value(), image, host, data_dir)
     }
 
+    /// Like [`World::restore`], for the state machine `vtable`. A data folder records that machine's name.
+    #[doc(hidden)]
     #[inline(never)]
-    pub(crate) fn restore_with_vtable(
+    pub fn restore_with_vtable(
         vtable: &'static MachineVtable,
         image: WorldImage,
         host: HostKind,
