@@ -34,10 +34,6 @@ pub enum CliError {
     #[cfg(feature = "tui")]
     #[error(transparent)]
     Screen(#[from] raft_play_screen::hosts::event_loop::ScreenError),
-    /// The temporary folder for the servers' files can't be created.
-    #[cfg(feature = "tui")]
-    #[error("can't create a temporary folder for the servers' files: {0}. --data-dir names another folder")]
-    Temporary(io::Error),
     /// An argument is invalid.
     #[error("{0}")]
     Usage(String),
@@ -118,9 +114,6 @@ pub enum CliError {
     /// A share code is invalid.
     #[error("{0}")]
     Share(String),
-    /// A solution can't be read.
-    #[error("{0}")]
-    Submission(#[source] ScriptError),
     /// The client history can't be recorded.
     #[error("can't record a history from here: {0}")]
     NoHistory(CommandError),
@@ -158,8 +151,6 @@ impl CliError {
             #[cfg(feature = "tui")]
             Self::Screen(error) => error.code(),
             #[cfg(feature = "tui")]
-            Self::Temporary(_) => 1,
-            #[cfg(feature = "tui")]
             Self::Config { .. } => 2,
             Self::Usage(_) | Self::World(WorldError::Nodes(_)) => 2,
             // Writing can also fail for other reasons than a wrong name.
@@ -174,7 +165,6 @@ impl CliError {
             | Self::HistoryFile { .. }
             | Self::History { .. }
             | Self::Document(_)
-            | Self::Submission(_)
             | Self::Replay(_)
             | Self::Recording { .. }
             | Self::Share(_) => 2,

@@ -3,9 +3,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use raft_play::playground::{Command, HostKind, ProgramSource, ReportedState, Settings, World, WorldOptions};
+use raft_play::playground::{
+    Command, HostKind, ProgramSource, Recording, ReportedState, Settings, World, WorldOptions,
+};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
-use raft_play_labs::replay::{Mapping, parse};
+use raft_play_labs::replay::logs::parse_log_texts;
+use raft_play_labs::replay::{Mapping, ReplayError};
 
 use super::run::run_with_arguments;
 use crate::common::lab::{Lab, act, id, propose, run};
@@ -16,6 +19,10 @@ use crate::common::tools::lacks_python;
 fn replay(arguments: &[&str]) -> (Option<i32>, String, String) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/replay");
     run_with_arguments(&folder, &[&["replay"], arguments].concat())
+}
+
+fn parse_first_run(name: &str, text: &str) -> Result<Recording, ReplayError> {
+    Ok(parse_log_texts(&[(name, text)], None)?.runs.remove(0).recording)
 }
 
 /// S2 votes twice. So there are two leaders, and the tutor knows why.
@@ -66,7 +73,7 @@ fn etcd_traces_are_read() {
         ),
         "{\"level\":\"info\",\"msg\":\"another line of the logger\"}".to_owned(),
     ];
-    let recording = parse("trace", &text.join("\n"), None).expect("a trace");
+    let recording = parse_first_run("trace", &text.join("\n")).expect("a trace");
     assert_eq!((recording.servers, recording.steps.len()), (2, 2));
     assert_eq!(recording.steps[1].state.term.number(), 1);
 }
@@ -101,7 +108,7 @@ fn a_snapshot_in_an_etcd_trace_has_the_entries_that_it_covers() {
             &message("MsgAppResp", 2, 1, 0),
         ),
     ];
-    let recording = parse("trace", &text.join("\n"), None).expect("a trace");
+    let recording = parse_first_run("trace", &text.join("\n")).expect("a trace");
     let last = recording.steps.iter().rfind(|step| step.node == id(2));
     let log = &last.expect("steps of S2").state.log_end;
     let terms: Vec<u64> = log.iter().map(|(_, entry)| entry.term.number()).collect();
@@ -180,7 +187,7 @@ fn parses_logs_with_compacted_entries() {
     let lines = |rest: &[&str]| {
         let start = r#"{"server": 1, "state": {"role": "leader", "currentTerm": 2, "log": [{"term": 1, "command": "x=1"}, {"term": 2, "command": "x=2"}], "commitIndex": 2}}"#;
         let lines = [&[start], rest].concat().join("\n");
-        parse("trace", &lines, None).map_err(|error| error.to_string())
+        parse_first_run("trace", &lines).map_err(|error| error.to_string())
     };
     let recording = lines(&[
         r#"{"server": 1, "event": "snapshot", "state": {"lastIncludedIndex": 1}}"#,
@@ -289,10 +296,12 @@ fn invalid_log_lines_and_mappings_are_rejected_with_a_reason() {
     ];
     for (line, expected) in table {
         let text = format!("{{\"server\": 1, \"time\": 9}}\n{line}\n");
-        let error = parse("trace.ndjson", &text, None).expect_err(line).to_string();
+        let error = parse_first_run("trace.ndjson", &text)
+            .expect_err(line)
+            .to_string();
         assert!(error.contains(expected), "{line}: {error}");
     }
-    let error = parse("trace.ndjson", "", None)
+    let error = parse_first_run("trace.ndjson", "")
         .expect_err("no events")
         .to_string();
     assert!(error.contains("no events"), "{error}");

@@ -186,38 +186,3 @@ fn a_cluster_on_loopback_gets_no_member_beyond_it() {
     );
     assert_eq!(members(&founder.url)["members"].as_array().unwrap().len(), 1);
 }
-
-#[test]
-fn the_service_of_the_library_is_closed_by_default() {
-    use raft_play::types::{Address, ClusterId};
-    use raft_play_service::service::{Service, ServiceOptions, Store};
-    use tokio::sync::{mpsc, watch};
-
-    let (applied, applied_receiver) = watch::channel(raft_play::types::LogIndex::default());
-    let cluster = raft_play::Cluster::local(1, || Store::new(applied.clone())).unwrap();
-    let start_service = |address: &str, token: Option<&str>| {
-        let options = ServiceOptions {
-            address: address.to_owned(),
-            token: token.map(str::to_owned),
-            is_open_to_join: false,
-            server_address: Address::new("127.0.0.1:7101").unwrap(),
-            cluster: ClusterId::default(),
-            is_encrypted: false,
-            metrics: None,
-        };
-        let client = cluster.servers()[0].client();
-        Service::start(
-            client,
-            applied_receiver.clone(),
-            mpsc::unbounded_channel().1,
-            options,
-        )
-    };
-
-    let service = start_service("127.0.0.1:0", Some(SECRET)).unwrap();
-    let url = format!("http://{}", service.address());
-    assert_eq!(backup_status_without_token(&url), 401);
-
-    let error = start_service("0.0.0.0:0", None).unwrap_err();
-    assert!(error.to_string().contains("token"), "{error}");
-}

@@ -97,8 +97,8 @@ pub use self::past::{Past, SavedRun};
 use self::scalar::neutralised;
 use self::script::Script;
 pub use self::shelf::{
-    Listed, Origin, Overwrite, SCENES, Shelf, UNFINISHED, last_path, list, load, resolve_target, shipped,
-    shipped_names, shipped_text, write, write_last, write_text,
+    Listed, Origin, Overwrite, SCENES, Shelf, UNFINISHED, last_path, shipped, shipped_names, shipped_text,
+    write, write_text,
 };
 pub use self::template::Template;
 pub use self::text::TextError;

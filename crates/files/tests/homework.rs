@@ -6,10 +6,9 @@ use std::path::Path;
 use proptest::prelude::*;
 use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::lesson::{CommandKind, Step};
 use raft_play_files::save::DocumentError;
 use raft_play_files::save::script::Script;
-use raft_play_files::teaching::homework::{Aim, Grade, Task, grade, grade_while, named, shipped_names};
+use raft_play_files::teaching::homework::{Grade, Task, grade, grade_while, named, shipped_names};
 use raft_simulator::playground::{Command, TRACE_VERSION, TimedCommand};
 
 use crate::{meets_all_goals, read_repo_file, restore_world};
@@ -395,10 +394,10 @@ fn task_without_permit_list_allows_all_actions() {
     let task = parse_small_task("goals: [\"a leader\"]");
     assert_eq!(task.permits(&Command::Crash(NodeId::new(1))), Ok(()));
     assert!(task.permits(&Command::Break(Rule::OneVotePerTerm)).is_err());
-    assert!(task.steps()[0].text.starts_with("Allowed: all actions. "));
+    assert!(task.limits().starts_with("Allowed: all actions. "));
     let nothing = parse_small_task("goals: [\"a leader\"], permit: []");
     assert!(nothing.permits(&Command::Heal).is_err());
-    assert!(nothing.steps()[0].text.starts_with("Allowed: only waiting. "));
+    assert!(nothing.limits().starts_with("Allowed: only waiting. "));
     parse_small_task("goals: [\"S5 leads\"], permit: [\"join\", \"reconfigure\"]");
 }
 
@@ -466,37 +465,6 @@ fn task_errors_name_the_position_and_the_problem() {
     assert!(
         matches!(named("src").unwrap_err(), DocumentError::Text { .. }),
         "a folder"
-    );
-}
-
-#[test]
-fn task_steps_list_allowed_actions_and_wait_for_each_goal() {
-    for name in shipped_names() {
-        let task = load_shipped_task(name);
-        let steps = task.steps();
-        let waits: Vec<String> = steps
-            .iter()
-            .filter_map(|step| step.until.as_ref().map(ToString::to_string))
-            .collect();
-        let reached = task.goals.iter().filter(|goal| matches!(goal.aim, Aim::Reach(_)));
-        assert_eq!(
-            waits,
-            reached
-                .map(|goal| goal.aim.condition().to_string())
-                .collect::<Vec<_>>()
-        );
-        // Two rows of a narrow screen.
-        let is_long = |step: &&Step| step.text.chars().count() > 2 * 74;
-        assert_eq!(steps.iter().find(is_long), None, "{name}");
-        assert!(steps.iter().any(|step| step.text.starts_with("Allowed: ")));
-    }
-    let task = load_shipped_task("count-too-much");
-    assert_eq!(task.permits(&Command::Break(Rule::CommitOwnTermOnly)), Ok(()));
-    assert!(task.permits(&Command::Break(Rule::OneVotePerTerm)).is_err());
-    assert!(task.permits(&Command::Crash(NodeId::new(1))).is_err());
-    assert_eq!(
-        task.permit,
-        [CommandKind::Time, CommandKind::Partition, CommandKind::Heal]
     );
 }
 

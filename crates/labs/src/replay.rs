@@ -20,12 +20,7 @@ mod words;
 
 pub use self::mapping::Mapping;
 
-use std::path::Path;
-
 use raft_simulator::explain::phrases::shorten;
-use raft_simulator::playground::Recording;
-
-use self::logs::{parse_log_texts, read_log_files};
 
 /// Maximum length of a line that an error quotes, in characters.
 const QUOTED_LENGTH: usize = 200;
@@ -53,24 +48,6 @@ pub enum ReplayError {
         /// The beginning of the line.
         text: String,
     },
-}
-
-/// Reads a log file that contains exactly one run. The path `-` means standard input.
-///
-/// # Errors
-///
-/// Says which line is wrong, and why.
-pub fn read(path: &Path, mapping: Option<&Mapping>) -> Result<Recording, ReplayError> {
-    read_log_files(&[path.to_owned()], mapping)?.into_single_recording()
-}
-
-/// Parses the text of a log that contains exactly one run. `name` is used in error messages.
-///
-/// # Errors
-///
-/// Says which line is wrong, and why.
-pub fn parse(name: &str, text: &str, mapping: Option<&Mapping>) -> Result<Recording, ReplayError> {
-    parse_log_texts(&[(name, text)], mapping)?.into_single_recording()
 }
 
 /// Cuts a line off with `…` after `QUOTED_LENGTH` characters, and removes control characters.

@@ -34,7 +34,6 @@ use self::windows::WindowStates;
 pub use crate::activity::playback::NextTurn;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Playable;
-use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
 use crate::input::keymap::{self, KeyHint};
 use crate::state::overlay::Mode;
@@ -81,11 +80,6 @@ impl<W: Playable> App<W> {
     /// Returns the cluster, its story and the view.
     pub fn scene(&self) -> PaneInput<'_> {
         self.workspace.pane_input()
-    }
-
-    /// Returns the most recently lost messages, oldest first.
-    pub fn lost(&self) -> &[LostMessage] {
-        self.workspace.session.lost()
     }
 
     /// Returns true if the notes are the hints for a user's first cluster.

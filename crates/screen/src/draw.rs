@@ -304,16 +304,6 @@ fn draw_main_screen(
     }
 }
 
-/// Returns the number of pages that the help needs on a screen of this size.
-pub fn help_pages(keys: &[KeyHint], area: Rect) -> usize {
-    let help = HelpContent {
-        rows: keys,
-        lecture_keys: &[],
-        lists_commands: false,
-    };
-    help.count_pages(area)
-}
-
 /// Returns the newest log indices that are visible without a fold, on a screen of this size.
 pub(crate) fn visible_log_indices(frame: &FrameInput<'_>, screen: Rect) -> Option<RangeInclusive<u64>> {
     let layout = Layout::from_frame(screen, frame)?;

@@ -23,5 +23,5 @@ pub mod wal;
 pub use self::ownership::{create_folders, inherit_owner};
 pub use raft_consensus::memory;
 
-pub use self::contents::{DiskOp, contents, difference, mirror};
+pub use self::contents::{DiskOp, contents, difference};
 pub use self::syncing::Syncing;

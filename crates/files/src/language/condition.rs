@@ -89,13 +89,6 @@ enum ConditionTiming {
 }
 
 impl Condition {
-    /// Returns the alternatives. The condition is met if all claims of one of them are true.
-    ///
-    /// Claims that a [`Fact`] can't express, such as `logs match`, are left out. A [`Watch`] checks all.
-    pub fn alternatives(&self) -> &[Vec<Claim>] {
-        &self.alternatives
-    }
-
     /// Returns all facts in the [alternatives](Self::alternatives).
     pub fn facts(&self) -> impl Iterator<Item = &Fact> {
         self.alternatives

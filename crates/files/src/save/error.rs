@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use raft_play_syntax::Problem;
-use raft_simulator::playground::{ImageError, TRACE_VERSION};
+use raft_simulator::playground::ImageError;
 use ron::error::{Error, SpannedError};
 
 use super::format::NodeFile;
@@ -118,26 +118,6 @@ pub enum SaveError {
         /// Name of the save.
         name: String,
         /// Its version.
-        found: u64,
-    },
-    /// Never returned: saves of all earlier versions are read.
-    #[error(
-        "{name}: an earlier raft-play wrote this running cluster in another form. To start again from there, \
-         keep only its title, notes, seed and settings, and the role, term, vote, log and commit of its `nodes`"
-    )]
-    Old {
-        /// Name of the save.
-        name: String,
-    },
-    /// Never returned: saves of all trace versions are read.
-    #[error(
-        "{name}: trace version {found}, and this build runs {TRACE_VERSION}, so it would not go on as it began; \
-         delete its `trace:` to begin a new trace from there"
-    )]
-    Trace {
-        /// Name of the save.
-        name: String,
-        /// Version of its trace.
         found: u64,
     },
     /// The cluster exceeds the limits of the format.

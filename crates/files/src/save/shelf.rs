@@ -322,38 +322,6 @@ pub fn shipped_names() -> impl Iterator<Item = &'static str> {
     scenes::TEXTS.iter().map(|(name, _)| *name)
 }
 
-/// Calls [`Shelf::load`] for the current directory.
-///
-/// # Errors
-///
-/// The same as [`Shelf::load`].
-pub fn load(name: &str) -> Result<Save, SaveError> {
-    Shelf::here().load(name)
-}
-
-/// Calls [`Shelf::target`] for the current directory.
-///
-/// # Errors
-///
-/// The same as [`Shelf::target`].
-pub fn resolve_target(name: &str) -> Result<PathBuf, SaveError> {
-    Shelf::here().target(name)
-}
-
-/// Calls [`Shelf::list`] for the current directory.
-pub fn list() -> Vec<Listed> {
-    Shelf::here().list()
-}
-
-/// Calls [`Shelf::write_last`] for this user.
-///
-/// # Errors
-///
-/// The same as [`Shelf::write_last`].
-pub fn write_last(save: &Save) -> Result<PathBuf, SaveError> {
-    Shelf::here().write_last(save)
-}
-
 /// Like [`read_text`], with errors that name the save.
 fn read_save_text(path: &Path, bytes_max: u64) -> Result<String, SaveError> {
     read_text(path, bytes_max).map_err(|source| match source {

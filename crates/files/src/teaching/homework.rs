@@ -61,7 +61,7 @@ pub use self::question::Question;
 #[cfg(test)]
 pub(crate) use self::shipped::TASKS;
 pub use self::shipped::{TaskText, named, shipped_names};
-pub use self::solution::{Solution, parse_solution, read_solution};
+pub use self::solution::Solution;
 pub use self::task::{Task, file_name, is_task};
 pub use self::variant::{Variant, plain_name};
 pub use self::words::{COMBINED, COMMANDS, CONDITIONS, words};

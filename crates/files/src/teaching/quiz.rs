@@ -14,7 +14,6 @@ use raft_simulator::fuzz::Random;
 pub use self::forms::Form;
 pub use self::item::Item;
 pub use self::plan::Plan;
-use crate::teaching::course::Course;
 use crate::teaching::possible;
 use crate::teaching::possible::{Answer, Log, Question, State, Verdict, find_supporters};
 
@@ -261,11 +260,6 @@ pub fn rule_of_thumb(state: &State, question: Question) -> bool {
             agreeing_logs.count() >= state.majority()
         }
     }
-}
-
-/// Returns the exercises of generator 1 as a course.
-pub fn course(seed: u64, count: usize) -> Course {
-    Plan::first(seed).course(count)
 }
 
 #[cfg(test)]

@@ -212,20 +212,4 @@ fn quote_event_lines(events: &[LocatedEvent], lines_by_file: &[Vec<&str>]) -> Ve
     events.iter().map(quote_line).collect()
 }
 
-impl ParsedLogs {
-    /// Returns the recording of the only run. Fails if there are several runs.
-    pub(super) fn into_single_recording(mut self) -> Result<Recording, ReplayError> {
-        let recording = self.runs.remove(0).recording;
-        let Some(second_run) = self.runs.first() else {
-            return Ok(recording);
-        };
-
-        Err(ReplayError::File {
-            path: recording.name,
-            problem: format!(
-                "another run begins in line {}. Replay several runs one by one",
-                second_run.recording.steps[0].line
-            ),
-        })
-    }
-}
+impl ParsedLogs {}

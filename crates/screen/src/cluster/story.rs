@@ -267,13 +267,6 @@ impl Story {
         self.edit_history(|history| history.truncate(history.line_number_in_run(line_count)));
     }
 
-    /// Removes the first `line_count` lines.
-    pub fn forget(&mut self, line_count: usize) {
-        let remaining_lines = self.narrated_lines_from(line_count);
-        self.truncate(0);
-        self.extend_narrated(remaining_lines);
-    }
-
     /// Replaces all lines. The filter stays.
     pub fn replace(&mut self, lines: Vec<StoryLine>) {
         self.truncate(0);
@@ -318,7 +311,6 @@ mod tests {
     enum Change {
         Extend(Vec<bool>),
         Truncate(usize),
-        Forget(usize),
         Replace(Vec<bool>),
         ShowOnlyCommits(bool),
     }
@@ -328,7 +320,6 @@ mod tests {
         prop_oneof![
             lines().prop_map(Change::Extend),
             (0..12_usize).prop_map(Change::Truncate),
-            (0..4_usize).prop_map(Change::Forget),
             lines().prop_map(Change::Replace),
             any::<bool>().prop_map(Change::ShowOnlyCommits),
         ]
@@ -347,7 +338,6 @@ mod tests {
         match change {
             Change::Extend(commit_flags) => story.extend(build_lines(commit_flags)),
             Change::Truncate(count) => story.truncate(*count),
-            Change::Forget(count) => story.forget((*count).min(story.len())),
             Change::Replace(commit_flags) => story.replace(build_lines(commit_flags)),
             Change::ShowOnlyCommits(is_on) => {
                 story.show_only(Filter::new(if *is_on { "commits" } else { "" }));

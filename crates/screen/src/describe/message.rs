@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use raft_consensus::types::{
-    AppendEntriesResponse, ClientRequest, Entry, Forward, ForwardResponse, Gossip, InstallSnapshotResponse,
-    LogIndex, Message, ProposalOutcome, RequestPreVoteResponse, RequestVoteResponse, VirtualTime,
+    AppendEntriesResponse, Entry, Gossip, InstallSnapshotResponse, LogIndex, Message, RequestPreVoteResponse,
+    RequestVoteResponse, VirtualTime,
 };
 use raft_play_files::language;
 use raft_simulator::explain::phrases::format_entry_range;
@@ -84,38 +84,6 @@ pub(crate) fn format_short_label(
         }
         _ => kind(message).to_owned(),
     }
-}
-
-/// The letter of each kind of message and its meaning, in the order of the legend.
-pub const SIGNS: [(char, &str); 8] = [
-    ('V', "vote"),
-    ('A', "append"),
-    ('P', "pre-vote"),
-    ('S', "snapshot"),
-    ('T', "transfer"),
-    ('F', "request"),
-    ('R', "read"),
-    ('G', "gossip"),
-];
-
-/// Returns the letter that stands for a message, e.g. `A` for AppendEntries, and `+` or `-` if the
-/// message is a positive or negative response.
-pub fn letters(message: &Message) -> (char, Option<char>) {
-    let letter = match message {
-        Message::Forward(Forward {
-            request: ClientRequest::Read(_),
-            ..
-        }) => 'R',
-        Message::ForwardResponse(ForwardResponse {
-            outcome: ProposalOutcome::ReadAt(_),
-            ..
-        }) => 'r',
-        _ => message.kind().letter(),
-    };
-    let result_sign = message
-        .result()
-        .map(|is_success| if is_success { '+' } else { '-' });
-    (letter, result_sign)
 }
 
 /// Summarizes the content of a message, except its term. Returns e.g. `has entries up to 7` or

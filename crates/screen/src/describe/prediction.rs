@@ -15,12 +15,6 @@ use raft_simulator::playground::{ClusterView, NodeView};
 
 use crate::cluster::story::Story;
 
-/// Returns the first entry of the log that the server doesn't know to be committed.
-pub fn first_uncommitted(node: &NodeView) -> Option<LogIndex> {
-    let next_index = node.commit.next();
-    (next_index <= node.log.last_index()).then_some(next_index)
-}
-
 /// The entry whose copies a leader counts for its next commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Counted {

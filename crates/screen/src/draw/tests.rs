@@ -363,7 +363,12 @@ fn help_pages_list_every_key_at_every_size() {
     let cluster = fixture::fresh_cluster(3);
     for size in [(60, 20), (72, 20), (80, 24), (120, 15), (120, 30), (200, 50)] {
         let area = Rect::new(0, 0, size.0, size.1);
-        let pages = help_pages(&keys, area);
+        let help = HelpContent {
+            rows: &keys,
+            lecture_keys: &[],
+            lists_commands: false,
+        };
+        let pages = help.count_pages(area);
         let screen_text: String = (0..pages)
             .map(|page| {
                 let view = view_with_overlay(Overlay::Help(page));

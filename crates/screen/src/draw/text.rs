@@ -153,21 +153,6 @@ pub(crate) fn count_digits(number: u64) -> u16 {
     u16::try_from(number.checked_ilog10().unwrap_or(0) + 1).unwrap_or(20)
 }
 
-/// Returns a bar that is filled to `permille` thousandths, e.g. `██░░` for 500 in four columns.
-pub fn gauge(permille: u64, columns: u16) -> String {
-    // Round to the nearest cell.
-    let filled_cells = (permille.min(1000) * u64::from(columns) + 500) / 1000;
-    (0..u64::from(columns))
-        .map(|cell| {
-            if cell < filled_cells {
-                glyph::FULL
-            } else {
-                glyph::SPENT
-            }
-        })
-        .collect()
-}
-
 /// Writes text to one row of an area, from left to right.
 pub struct Pen<'b> {
     buffer: &'b mut Buffer,
@@ -352,13 +337,5 @@ mod tests {
             ["who runs", "out", "first"]
         );
         assert_eq!(wrap_rows("who runs out", 8, 0), ["who runs out"]);
-    }
-
-    #[test]
-    fn gauge_fills_in_proportion_and_caps_at_full() {
-        assert_eq!(gauge(1000, 4), "████");
-        assert_eq!(gauge(500, 4), "██░░");
-        assert_eq!(gauge(0, 4), "░░░░");
-        assert_eq!(gauge(9999, 2), "██");
     }
 }

@@ -303,22 +303,6 @@ impl Theme {
         }
     }
 
-    /// Returns the style for a pale block that belongs to a term. Without colours, it looks like
-    /// the background.
-    pub fn term_pale(&self, term: Term) -> Style {
-        match self.pale {
-            // Term 0 has no colour, because no election has taken place.
-            Some((_, text_colour)) if term == Term::default() => Style {
-                bg: self.bar.bg,
-                ..foreground(text_colour)
-            },
-            Some((colours, text_colour)) => {
-                foreground(text_colour).bg(Color::Indexed(self.pick_term_colour(colours, term)))
-            }
-            None => Style::new(),
-        }
-    }
-
     /// Returns the style for an entry that its server knows to be committed.
     pub fn committed(&self, term: Term) -> Style {
         match self.palette {
@@ -432,14 +416,8 @@ pub mod glyph {
     pub const CHECK: char = '✓';
     /// The state of a server is unknown.
     pub const UNKNOWN: char = '?';
-    /// A partition.
-    pub const WALL: char = '▒';
     /// A cut link.
     pub const CUT: char = '╳';
-    /// The remaining part of a timer.
-    pub const FULL: char = '█';
-    /// The expired part of a timer.
-    pub const SPENT: char = '░';
     /// The commit index. The entries to its left are committed.
     pub const COMMIT: char = '┃';
     /// An entry that is not on disk yet.
@@ -460,8 +438,6 @@ pub mod glyph {
     pub const LINE: char = '━';
     /// The left edge of the notes.
     pub const STRIP: char = '▌';
-    /// There is more content to the left.
-    pub const MORE_LEFT: char = '‹';
     /// There is more content to the right.
     pub const MORE_RIGHT: char = '›';
     /// A restart or a repetition.

@@ -126,11 +126,6 @@ impl Film {
         self.fragment_bytes
     }
 
-    /// Returns the length of the film, in time units.
-    pub fn units(&self) -> usize {
-        self.total_units
-    }
-
     /// Returns the animated SVG, or an empty string if the film has no frames. Each time unit lasts
     /// `unit_duration`.
     pub fn svg(self, unit_duration: Duration) -> String {

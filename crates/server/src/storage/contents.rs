@@ -65,19 +65,6 @@ pub fn contents(disk: &impl Disk) -> io::Result<BTreeMap<String, Vec<u8>>> {
         .collect()
 }
 
-/// Makes `target` hold exactly these files, and syncs them.
-///
-/// This is not atomic. A crash in between leaves some files old and some new.
-pub fn mirror(files: &BTreeMap<String, Vec<u8>>, target: &mut impl Disk) -> io::Result<()> {
-    for change in difference(&contents(target)?, files) {
-        change.apply(target)?;
-    }
-    for name in files.keys() {
-        target.sync_now(name)?;
-    }
-    target.sync_directory()
-}
-
 /// Returns the changes that turn the files `from` into the files `to`.
 pub fn difference(from: &BTreeMap<String, Vec<u8>>, to: &BTreeMap<String, Vec<u8>>) -> Vec<DiskOp> {
     let removed = from.keys().filter(|name| !to.contains_key(*name));

@@ -11,7 +11,7 @@ use raft_server::storage::simulated::{
     DirectoryOp, DiskImage, FileImage, FileNumber, FileOp, ImageError, LONGEST_FILE, OpNumber, SimulatedDisk,
     SimulatedSync, SyncOutcome, UnsyncedOp,
 };
-use raft_server::storage::{DiskOp, contents, mirror};
+use raft_server::storage::{DiskOp, contents, difference};
 
 type Files = BTreeMap<String, Vec<u8>>;
 
@@ -106,8 +106,9 @@ proptest! {
             disk
         };
         let (mut target, source) = (made(&from), made(&to).contents());
-        mirror(&source, &mut target).unwrap();
-        target.power_cut_losing_everything();
+        for change in difference(&target.contents(), &source) {
+            change.apply(&mut target).unwrap();
+        }
         prop_assert_eq!(target.contents(), source);
     }
 

@@ -153,7 +153,6 @@ fn run_with_links<L: StreamLayer>(
         is_open_to_join: stored.trust_network && token.is_none(),
         token,
         server_address: own_address.clone(),
-        cluster: options.cluster,
         is_encrypted: stored.tls.is_some(),
         metrics: Some(metrics),
     };
@@ -163,7 +162,7 @@ fn run_with_links<L: StreamLayer>(
         store_mib: stored.store_limit,
         election_timeout_ms: stored.election_timeout_ms,
     };
-    let service = Service::start_on(
+    let service = Service::start(
         listener,
         server.client(),
         applied_receiver,

@@ -16,7 +16,7 @@ use axum::{Json, Router};
 use hyper::service::Service as _;
 use hyper_util::service::TowerToHyperService;
 use raft_consensus::RoleName;
-use raft_consensus::types::{Address, ClusterId, LogIndex, NodeId};
+use raft_consensus::types::{Address, LogIndex, NodeId};
 use raft_server::{Client, Shortage};
 use serde::Deserialize;
 use serde_json::{Value as JsonValue, json};
@@ -74,9 +74,6 @@ pub struct ServiceOptions {
     pub is_open_to_join: bool,
     /// The address under which other servers reach this one. New servers get it.
     pub server_address: Address,
-    /// The cluster in the options of the server. New servers get the number that the server
-    /// [uses](raft_server::Health::cluster).
-    pub cluster: ClusterId,
     /// True if the links between the servers are encrypted. New servers must know it.
     pub is_encrypted: bool,
     /// What `/metrics` shows, if the program does not report its metrics elsewhere.
@@ -116,46 +113,15 @@ pub(super) struct HandlerState {
 }
 
 impl Service {
-    /// Starts to accept requests for a server with a [`Store`](super::Store).
+    /// Starts to accept requests for a server with a [`Store`](super::Store), on a port from
+    /// [`http_server::bind`].
     ///
     /// `applied` is the receiver for the sender that was passed to [`Store::new`](super::Store::new). The
     /// service does not keep the server running.
     ///
     /// `passed_on` delivers connections that other parts of the program have accepted for it, such as
     /// [`TcpLinks::pass_on_http`](raft_server::TcpLinks::pass_on_http).
-    ///
-    /// # Errors
-    ///
-    /// If the address can't be used. An address beyond loopback needs a token, unless the cluster is open to
-    /// join.
-    pub fn start(
-        server: Client,
-        applied: watch::Receiver<LogIndex>,
-        passed_on: UnboundedReceiver<std::net::TcpStream>,
-        options: ServiceOptions,
-    ) -> io::Result<Self> {
-        let listener = http_server::bind(&options.address)?;
-        let is_loopback = raft_server::is_loopback(&listener.local_addr()?.to_string())?;
-        if !is_loopback && options.token.is_none() && !options.is_open_to_join {
-            let reason = format!(
-                "`{}` is not a loopback address, so other computers could read all data. Set a token",
-                options.address
-            );
-            return Err(io::Error::new(io::ErrorKind::PermissionDenied, reason));
-        }
-
-        Self::start_on(
-            listener,
-            server,
-            applied,
-            passed_on,
-            options,
-            ServicePolicy::default(),
-        )
-    }
-
-    /// Like [`start`](Self::start), on a port from [`http_server::bind`].
-    pub(crate) fn start_on(
+    pub(crate) fn start(
         listener: TcpListener,
         server: Client,
         applied: watch::Receiver<LogIndex>,

@@ -1,21 +1,18 @@
 //! Handwritten scripts. Their typed commands, such as `"isolate leader"`, must be resolved against
 //! a cluster.
 
-use std::path::Path;
-
 use raft_play_syntax::Problem;
 use raft_server::machine::Inspect;
 use ron::error::SpannedError;
 
 use super::{
-    FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION, Script, ScriptError, ScriptFile,
+    FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION, Script, ScriptFile,
     ScriptVersionHeader, SolvedTaskFingerprints,
 };
 use crate::language::{StoredCommandError, TimedStoredCommand, locate_and_check_commands};
 use crate::rehearsal::Rehearsal;
 use crate::save::ron_options;
 use crate::save::scalar::{Seconds, TraceHash};
-use crate::save::text::read_text;
 use crate::save::wrong_kind::{RonFileKind, WrongFileKind};
 
 /// A script that can contain typed commands.
@@ -29,18 +26,6 @@ pub struct WrittenScript {
 }
 
 impl WrittenScript {
-    /// Reads and parses a script file.
-    pub fn read(path: &Path) -> Result<Self, ScriptError> {
-        let text = read_text(path, SCRIPT_BYTES_MAX).map_err(|source| ScriptError::Read {
-            path: path.to_owned(),
-            source,
-        })?;
-        Self::parse(&text).map_err(|source| ScriptError::Format {
-            path: path.to_owned(),
-            source,
-        })
-    }
-
     /// Parses a script, e.g. `(commands: [(at: 1.5, do: "isolate leader")])`.
     pub fn parse(text: &str) -> Result<Self, FormatError> {
         if text.len() as u64 > SCRIPT_BYTES_MAX {

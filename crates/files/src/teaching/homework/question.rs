@@ -66,14 +66,6 @@ impl Question {
         Ok(())
     }
 
-    /// True if the question asks for a number, but the answer does not clearly state one. A person
-    /// must then grade it.
-    pub fn is_unclear(&self, answer: &str) -> bool {
-        self.asks_for_number()
-            && !answer.trim().is_empty()
-            && answer::find_leading_number(answer, self.is_maximum).is_none()
-    }
-
     /// Returns whether an answer is right, or `None` if a person must decide.
     pub(super) fn check_correctness(&self, answer: &str) -> Option<bool> {
         let right_answer = self.right.as_deref()?;

@@ -30,40 +30,7 @@ use crate::rehearsal::Rehearsal;
 use crate::save::scalar::brief;
 use crate::save::script::written::WrittenScript;
 use crate::save::script::{FormatError, Script, ScriptError, SolvedTaskFingerprints};
-use crate::save::text::read_text;
 use crate::save::{self, DocumentError, Fingerprint};
-
-/// Reads a solution file: either a script, or a save of the task that contains a script.
-///
-/// # Errors
-///
-/// If the file can't be read, or if it contains no solution.
-pub fn read_solution(path: &Path) -> Result<Script, ScriptError> {
-    let text = read_text(path, SUBMISSION_BYTES_MAX).map_err(|source| ScriptError::Read {
-        path: path.to_owned(),
-        source,
-    })?;
-    parse_solution(&text, path)
-}
-
-/// Like [`read_solution`], but parses a text. Errors use `path` for the file.
-///
-/// # Errors
-///
-/// If the text contains no solution.
-pub fn parse_solution(text: &str, path: &Path) -> Result<Script, ScriptError> {
-    let solution = Solution::parse(text, path)?;
-    if solution.typed_lines.is_none() {
-        return Ok(solution.script);
-    }
-
-    // A typed line such as `crash leader` can't be resolved without the task. The error of
-    // `Script::parse` names the first such line.
-    Script::parse(text).map_err(|source| ScriptError::Format {
-        path: path.to_owned(),
-        source,
-    })
-}
 
 /// A script, with fingerprints of its task as the student solved it. They make the grade
 /// independent of later changes to the wording or the order of the task's text.

@@ -10,7 +10,7 @@ use ron::value::RawValue;
 use serde::de::{Error as _, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 
-use super::goal::{Aim, Goal, UnresolvedTaskGoal};
+use super::goal::{Goal, UnresolvedTaskGoal};
 use super::permit::permittable_kinds;
 use super::question::Question;
 use super::shipped::{KIND, TASKS};
@@ -310,44 +310,6 @@ impl Task {
     pub fn solution_file(&self) -> String {
         let student = self.variant.student.as_deref().unwrap_or("solution");
         format!("{}.ron", file_name(&[&self.name, student]))
-    }
-
-    /// Returns the steps that a student reads: the author's notes, the limits, each goal, each
-    /// question, and how to save the solution. A step with a `reach` goal waits until it is met.
-    pub fn steps(&self) -> Vec<Step> {
-        let mut steps = self.notes.clone();
-        steps.push(Step::from(format!(
-            "{} `:grade` checks your goals.",
-            self.limits()
-        )));
-
-        for (index, goal) in self.goals.iter().enumerate() {
-            let awaited_condition = match &goal.aim {
-                Aim::Reach(condition) => Some(condition.clone()),
-                Aim::Keep(_) | Aim::End(_) => None,
-            };
-            steps.push(Step {
-                text: format!("Goal {} of {}: {goal}.", index + 1, self.goals.len()),
-                answer: None,
-                until: awaited_condition,
-                lecture: None,
-                is_current: false,
-                shows_commits: false,
-            });
-        }
-
-        for (index, question) in self.questions.iter().enumerate() {
-            let number = index + 1;
-            steps.push(Step::from(format!(
-                "Question {number}: {} {}: `:answer {number} …`",
-                question.text,
-                question.expects()
-            )));
-        }
-
-        let closing_text = format!("Done? `:script {}` saves your solution.", self.solution_file());
-        steps.push(Step::from(closing_text));
-        steps
     }
 
     /// Describes the limits, e.g. `Allowed: crash, restart. Up to 8 commands, within 20 s.`

@@ -128,16 +128,6 @@ impl State {
         }
     }
 
-    /// Returns the same logs, terms and commit indices, but no server leads or is down.
-    #[must_use]
-    pub fn without_roles(mut self) -> Self {
-        for server in &mut self.servers {
-            server.leads = false;
-            server.is_down = false;
-        }
-        self
-    }
-
     /// Returns the state as exams mean it: no server is past the last term in the logs.
     ///
     /// The parser chooses later terms if only those make typed logs possible, and this undoes that
@@ -157,24 +147,6 @@ impl State {
     /// Replaces `S1` and so on in `text` with the server names from the typed logs.
     pub fn named(&self, text: &str) -> String {
         self.labels.names.replace_usual_names(text)
-    }
-
-    /// Maps the names in the typed logs to server IDs, e.g. `A is S1, B is S2`, and mentions the
-    /// logs typed as `?`. Returns `None` if there is neither.
-    pub fn legend(&self) -> Option<String> {
-        let mut clauses = Vec::new();
-        for server in &self.servers {
-            if server.given == KnownServerDetail::Nothing {
-                clauses.push(format!("{} starts empty for `?`", server.id));
-            } else if let Some(name) = self.labels.names.custom_name(server.id) {
-                clauses.push(format!("{name} is {}", server.id));
-            }
-        }
-
-        if clauses.is_empty() {
-            return None;
-        }
-        Some(clauses.join(", "))
     }
 
     /// Returns the number of entries before the first column of a typed table, e.g. 3 if it starts

@@ -122,11 +122,6 @@ impl State {
         }
     }
 
-    /// Sets whether the servers follow plain Figure 2, or the full algorithm.
-    pub fn with_figure_2(self, is_figure_2: bool) -> Self {
-        Self { is_figure_2, ..self }
-    }
-
     /// Replaces the labels.
     pub fn with_labels(self, labels: LogTableLabels) -> Self {
         Self { labels, ..self }

@@ -55,11 +55,6 @@ impl Plan {
         }
     }
 
-    /// Returns the number in the seed.
-    pub fn seed(self) -> u64 {
-        self.seed
-    }
-
     /// Returns the quiz with the same settings and the next seed number.
     #[must_use]
     pub fn next(self) -> Self {

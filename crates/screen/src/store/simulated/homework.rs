@@ -58,11 +58,6 @@ impl SolutionSize {
 }
 
 impl Homework {
-    /// Starts a task from a file, or an included one. A student gets an individual variant.
-    pub fn named(name: &str, student: Option<&str>) -> Result<Self, DocumentError> {
-        Self::new(TaskText::named(name)?, student)
-    }
-
     /// Starts the task in `text`, in the variant for `student`.
     pub(super) fn new(text: TaskText, student: Option<&str>) -> Result<Self, DocumentError> {
         let task = text.task(student)?;
