@@ -471,7 +471,7 @@ fn suggest_headless_command(args: &ScreenArgs, plan: &ScreenStartupPlan, shelf: 
             return format!("raft-play check {}", quote_for_shell(name));
         }
         Opening::Quiz(..) => return "raft-play quiz --sheet quiz.html".to_owned(),
-        Opening::Story(rule) => return format!("raft-play without {rule} --format text"),
+        Opening::Without(rule) => return format!("raft-play without {rule} --format text"),
         Opening::Logs(state, _) => {
             return format!(
                 "raft-play possible --logs {}",

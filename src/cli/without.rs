@@ -45,7 +45,7 @@ pub(super) fn run_without_command(args: &WithoutArgs, out: &mut impl Write) -> R
     let stories = match (args.rule, wants_screen) {
         #[cfg(feature = "tui")]
         (Some(rule), true) => {
-            let opening = raft_play_screen::state::opening::Opening::Story(rule.to_string());
+            let opening = raft_play_screen::state::opening::Opening::Without(rule);
             return super::screen::open_screen_on(&args.look, opening);
         }
         (Some(rule), _) => vec![story_of(rule)],

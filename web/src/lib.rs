@@ -246,7 +246,7 @@ impl Lab {
         if options.resume.is_none()
             && let Some(question) = options.possible
         {
-            app.update(Action::Possible(question.parse()?));
+            app.show_possibility(question.parse()?);
             // Discard the navigation, because the URL already names this question.
             app.take_navigation();
         }
@@ -301,12 +301,12 @@ impl Lab {
             .borrow()
             .get(&name)
             .is_some_and(|text| is_lesson(&name, text));
-        let action = if is_markdown_file {
-            Action::Lecture(name)
+        let opening = if is_markdown_file {
+            Opening::Lecture(name, (1, 1))
         } else {
-            Action::Open(name)
+            Opening::Name(name)
         };
-        self.app.update(action);
+        self.app.update(Action::Open(opening));
         self.message()
     }
 
@@ -639,7 +639,7 @@ impl PageStartOptions {
                 let plan = value.parse()?;
                 Opening::Quiz(Some(plan), plan.usual_count())
             }
-            "without" => Opening::Story(value.to_owned()),
+            "without" => Opening::Without(raft_play_files::language::parse_rule_or_part(value)?),
             "logs" => Opening::Logs(value.parse()?, None),
             other => {
                 return Err(format!(

@@ -171,7 +171,7 @@ impl CourseActivity {
     /// Returns the [`Opening`] that reopens this story or quiz, or the course at the current step.
     pub(super) fn opening_to_resume(&self) -> Opening {
         match self.kind {
-            CourseActivityKind::Story(rule) => Opening::Story(rule.to_string()),
+            CourseActivityKind::Story(rule) => Opening::Without(rule),
             CourseActivityKind::Quiz(plan) => Opening::Quiz(Some(plan), self.course().chapters.len()),
             CourseActivityKind::Course => {
                 let step_path = format!("{}.{}", self.current_chapter().name, self.current_step().name);
@@ -371,14 +371,7 @@ impl CourseActivity {
             }
             Learn::Leave => return Ok(Some(CourseAppRequest::Leave)),
 
-            Learn::Chapters
-            | Learn::Rules
-            | Learn::Begin(_)
-            | Learn::Quiz(_)
-            | Learn::Drill
-            | Learn::Reset
-            | Learn::Move(_)
-            | Learn::Close => {}
+            Learn::Chapters | Learn::Rules | Learn::Drill | Learn::Reset | Learn::Move(_) | Learn::Close => {}
         }
         Ok(None)
     }

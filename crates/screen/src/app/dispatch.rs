@@ -2,9 +2,8 @@
 //!
 //! 1. [`App::update`] is the entry for hosts. It clears the toast before the action, and refreshes
 //!    the view after it.
-//! 2. `dispatch` asks the guards, and calls one handler. It takes a [`PaletteIntent`], because
-//!    `Action` is released and can't grow. The palette and the prompt pass it the intent of their
-//!    parsed line. Key bindings, search results and programs send text in an `Action::Words`.
+//! 2. `dispatch` checks what the action needs, and calls one handler. The palette and the prompt
+//!    pass it the action of their parsed line.
 //! 3. A window or the mouse can return a [`FollowUp`], such as a save to open.
 
 use raft_play_files::language::build_heal_all_commands;
@@ -22,8 +21,7 @@ use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::describe::faults::describe_fault_left_after_healing;
 use crate::input::palette;
-use crate::state::action::{Action, Question};
-use crate::state::intent::{PaletteIntent, TypedLine};
+use crate::state::action::{Action, Question, TypedLine};
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::view::{Host, Pace};
@@ -39,7 +37,7 @@ impl<W: Playable> App<W> {
             Action::Resize(_) | Action::Leave(_) | Action::Suspend | Action::Repaint
         );
         if keeps_toast {
-            self.dispatch(action.into());
+            self.dispatch(action);
             self.refresh_disk_records();
             return;
         }
@@ -56,35 +54,35 @@ impl<W: Playable> App<W> {
         let had_error = toast.is_some_and(|toast| toast.is_error);
         let only_closes_error = is_escape && had_error && self.workspace.view.overlay.is_none();
         if !only_closes_error {
-            self.dispatch(action.into());
+            self.dispatch(action);
         }
 
         refresh::refresh_after_action(&mut self.workspace, &mut self.navigator.activity);
         self.refresh_disk_records();
     }
 
-    /// Calls the handler of an intent, unless the state machine or the kind of cluster rules it out.
-    /// An intent that needs the past of an opened save is dropped during the recovery.
-    pub(super) fn dispatch(&mut self, intent: PaletteIntent) {
+    /// Calls the handler of an action, unless the state machine or the kind of cluster rules it out.
+    /// An action that needs the past of an opened save is dropped during the recovery.
+    pub(super) fn dispatch(&mut self, action: Action) {
         let cx = &mut self.workspace;
-        if let Some(refusal) = guards::find_refusal(cx, &intent) {
+        if let Some(refusal) = cx.view.servers.find_refusal(&action, cx.machine_vtable()) {
             return cx.show_error(refusal);
         }
 
         // If the user keeps working after a warning on quitting, they may have forgotten it.
-        let is_deliberate_action = self.navigator.count_action_unless_passive(cx, &intent);
+        let is_deliberate_action = self.navigator.count_action_unless_passive(cx, &action);
         if is_deliberate_action && cx.autosave.refused_leave == Some(LeaveReason::Quitting) {
             cx.autosave.refused_leave = None;
         }
 
-        let is_ready = guards::wait_for_recovery(cx, &mut self.navigator, &intent);
+        let is_ready = guards::wait_for_recovery(cx, &mut self.navigator, &action);
         if !is_ready {
             return;
         }
 
         slides::watch_current_note(cx, &mut self.navigator.activity);
         let work_before = cx.session.user_action_count();
-        if let Some(follow_up) = self.call_handler(intent) {
+        if let Some(follow_up) = self.call_handler(action) {
             self.execute_follow_up(follow_up);
         }
         if self.workspace.session.user_action_count() > work_before {
@@ -93,40 +91,15 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Dispatches the intent of a typed line. If a task refuses it, the error names the line's verb.
+    /// Dispatches the action of a typed line. If a task refuses it, the error names the line's verb.
     pub(super) fn dispatch_typed_line(&mut self, line: TypedLine) {
         self.workspace.typed_verb = line.verb;
-        self.dispatch(line.intent);
+        self.dispatch(line.action);
         self.workspace.typed_verb = None;
     }
 
-    fn call_handler(&mut self, intent: PaletteIntent) -> Option<FollowUp> {
-        let cx = &mut self.workspace;
-        let navigator = &mut self.navigator;
-
-        match intent {
-            PaletteIntent::Action(action) => return self.call_action_handler(action),
-            PaletteIntent::Help(question) => self.windows.open_help(cx, Some(question)),
-            PaletteIntent::Each(commands) => self.execute_commands_as_one_undo_step(commands),
-            PaletteIntent::EndFaults => self.end_all_faults(),
-            PaletteIntent::Open(opening) => navigator.open_or_show_error(cx, opening),
-            PaletteIntent::Figure2(is_plain) => navigator.restart_as_figure_2_or_full_raft(cx, is_plain),
-            PaletteIntent::Wait(wait) => {
-                time::run_wait_command(cx, &mut navigator.activity, &wait, cx.view.last_leader);
-            }
-            PaletteIntent::Slide(address) => slides::go_to_slide(cx, &mut navigator.activity, address),
-            PaletteIntent::Row(step) => self.step_by_row(step),
-            PaletteIntent::Seed(seed) => navigator.restart_with_seed(cx, seed),
-            PaletteIntent::Note(Some(text)) => lecture::add_slide(cx, &mut navigator.activity, &text),
-            PaletteIntent::Note(None) => lecture::delete_latest_slide(cx),
-            PaletteIntent::Possible(text) => navigator.answer_typed_question(cx, &text),
-            PaletteIntent::Report => cx.show_error("Only a script and the prompt of --repl print JSON"),
-        }
-        None
-    }
-
     #[expect(clippy::too_many_lines, reason = "one line for each action")]
-    fn call_action_handler(&mut self, action: Action) -> Option<FollowUp> {
+    fn call_handler(&mut self, action: Action) -> Option<FollowUp> {
         let cx = &mut self.workspace;
         let navigator = &mut self.navigator;
         let windows = &mut self.windows;
@@ -137,6 +110,10 @@ impl<W: Playable> App<W> {
             Action::Pause => cx.pause(),
             Action::NextLine => time::go_to_next_line(cx, &mut navigator.activity),
             Action::PreviousLine => travel::go_to_previous_line(cx),
+            Action::ToRow(step) => self.step_by_row(step),
+            Action::Wait(wait) => {
+                time::run_wait_command(cx, &mut navigator.activity, &wait, cx.view.last_leader)
+            }
             Action::ToMark(step) => travel::go_to_adjacent_mark(cx, step),
             Action::Home => travel::go_to_beginning(cx),
             Action::End => travel::go_to_end(cx),
@@ -160,6 +137,8 @@ impl<W: Playable> App<W> {
             Action::Do(command) => {
                 commands::execute_cluster_command(cx, command);
             }
+            Action::DoAll(commands) => self.execute_commands_as_one_undo_step(commands),
+            Action::EndFaults => self.end_all_faults(),
             Action::ProposeNext => commands::propose_next_value(cx),
             Action::ToggleWorkload => commands::toggle_workload(cx),
             Action::Propose { to, command } => {
@@ -178,14 +157,17 @@ impl<W: Playable> App<W> {
             Action::WhyLine(line) => windows.explain_story_line(cx, line),
             Action::WhyOf(subject) => why::explain_subject(cx, subject, None),
             Action::WhyChosen => why::explain_selection(cx),
-            Action::Help if cx.view.mode() == Mode::Course => windows.open_help(cx, Some(String::new())),
-            Action::Help => windows.open_help(cx, None),
+            Action::Help(None) if cx.view.mode() == Mode::Course => {
+                windows.open_help(cx, Some(String::new()))
+            }
+            Action::Help(question) => windows.open_help(cx, question),
             Action::TurnNotes(step) => self.turn_notes(step),
-            Action::Lecture(name) => navigator.open_or_show_error(cx, Opening::Lecture(name, (1, 1))),
+            Action::GoToSlide(address) => slides::go_to_slide(cx, &mut navigator.activity, address),
+            Action::AddSlide(text) => lecture::add_slide(cx, &mut navigator.activity, &text),
+            Action::DeleteSlide => lecture::delete_latest_slide(cx),
             Action::Learn(action) => navigator.handle_learn_action(cx, action),
-            Action::Logs(state) => navigator.open_typed_logs(cx, state),
             Action::EditLogs(edit) => navigator.edit_logs(cx, edit),
-            Action::Possible(question) => navigator.search_and_show_answer(cx, question, None),
+            Action::Possible(text) => navigator.answer_typed_question(cx, &text),
             Action::PossibleHere(outcome) => navigator.answer_possibility_at_cursor(cx, outcome),
             Action::ShowNotes(is_visible) => cx.view.notes.hidden = !is_visible,
             Action::Scroll(step) => self.scroll_disk_or_logs(step),
@@ -212,8 +194,11 @@ impl<W: Playable> App<W> {
             Action::Save(name) => {
                 lecture::save_cluster_or_lecture(cx, &navigator.activity, &name, Overwrite::No);
             }
-            Action::Open(name) => navigator.open_or_show_error(cx, Opening::Name(name)),
-            Action::NewCluster(nodes) => navigator.open_or_show_error(cx, Opening::New(Some(nodes), None)),
+            Action::Open(Opening::Logs(state, None)) => navigator.open_typed_logs(cx, state),
+            Action::Open(opening) => navigator.open_or_show_error(cx, opening),
+            Action::Reseed(seed) => navigator.restart_with_seed(cx, seed),
+            Action::Figure2(is_plain) => navigator.restart_as_figure_2_or_full_raft(cx, is_plain),
+            Action::Report => cx.show_error("Only a script and the prompt of --repl print JSON"),
             Action::Script(name) => exports::export_script(cx, &name),
             Action::Share(file) => sharing::export_share_code(cx, &navigator.activity, file.as_deref()),
             Action::Lamport { file, stretch } => exports::export_lamport_diagram(cx, &file, stretch),
@@ -262,7 +247,7 @@ impl<W: Playable> App<W> {
     fn execute_follow_up(&mut self, follow_up: FollowUp) {
         let cx = &mut self.workspace;
         match follow_up {
-            FollowUp::Dispatch(action) => self.dispatch(action.into()),
+            FollowUp::Dispatch(action) => self.dispatch(action),
             FollowUp::RunLine(line, closed_palette) => {
                 self.dispatch_typed_line(line);
                 command_palette::report_line_result(&mut self.workspace, *closed_palette);
@@ -278,7 +263,7 @@ impl<W: Playable> App<W> {
     /// Opens a search result by executing its command line.
     pub(super) fn visit_search_result(&mut self, command_line: String) {
         let visit = self.navigator.begin_search_visit(&mut self.workspace);
-        self.dispatch(Action::Words(command_line).into());
+        self.dispatch(Action::Words(command_line));
         self.navigator.finish_search_visit(&mut self.workspace, visit);
     }
 
@@ -291,7 +276,7 @@ impl<W: Playable> App<W> {
 
         let has_jumped = travel::go_to_adjacent_row(cx, step);
         if has_jumped {
-            // This jump is no `Action`, so `count_action_unless_passive` has not counted it.
+            // `Action::ToRow` is passive, because it otherwise dispatches an action that counts.
             self.navigator.action_count += 1;
             return;
         }
@@ -301,7 +286,7 @@ impl<W: Playable> App<W> {
             Step::Back => Action::PreviousLine,
             Step::Forward => Action::NextLine,
         };
-        self.dispatch(single_step.into());
+        self.dispatch(single_step);
     }
 
     /// Executes `heal all`, and tells the user about a fault that it does not end.
@@ -333,7 +318,7 @@ impl<W: Playable> App<W> {
 
         let count_before = cx.session.commands().len();
         for (index, command) in commands.into_iter().enumerate() {
-            self.dispatch(Action::Do(command).into());
+            self.dispatch(Action::Do(command));
 
             // The session records only the commands that the cluster accepts.
             let is_accepted = self.workspace.session.commands().len() > count_before + index;

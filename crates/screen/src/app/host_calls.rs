@@ -1,5 +1,6 @@
 //! The methods of [`App`] for links, and for the controls of the web page.
 
+use raft_play_files::teaching::possible::Question;
 use raft_play_files::teaching::slides::SlideAddress;
 use serde::Serialize;
 
@@ -100,6 +101,14 @@ impl<W: Playable> App<W> {
         if has_succeeded {
             self.update(Action::WhyLine(line));
         }
+    }
+
+    /// Answers the question that a link asks. Unlike a typed question, it knows the servers as `S1`, `S2` and so on.
+    pub fn show_possibility(&mut self, question: Question) {
+        let cx = &mut self.workspace;
+        recovery::block_until_past_recovered(cx, &mut self.navigator.activity);
+        self.navigator.search_and_show_answer(cx, question, None);
+        refresh::refresh_after_action(cx, &mut self.navigator.activity);
     }
 }
 

@@ -19,8 +19,7 @@ use super::handlers::travel;
 use crate::cluster::session::{Playable, Session, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
 use crate::input::palette::{self, CommandScope};
-use crate::state::action::Action;
-use crate::state::intent::{PaletteIntent, TypedLine};
+use crate::state::action::{Action, TypedLine};
 use crate::state::opening::Opening;
 use crate::state::view::Toast;
 
@@ -217,9 +216,9 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             }
             Err(problem) => return Err(to_line_error(problem)),
         };
-        let intent = self.apply_script_defaults(parsed.intent, &line);
-        let intent = intent.map_err(to_line_error)?;
-        Ok(Some(TypedLine { intent, ..parsed }))
+        let action = self.apply_script_defaults(parsed.action, &line);
+        let action = action.map_err(to_line_error)?;
+        Ok(Some(TypedLine { action, ..parsed }))
     }
 
     /// Parses a line. For a cluster command, first lets time run until the command
@@ -260,29 +259,25 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     }
 
     /// Replaces the choices that the screen would make for the user with those of a script.
-    fn apply_script_defaults(
-        &self,
-        intent: PaletteIntent,
-        line: &CanonicalLine,
-    ) -> Result<PaletteIntent, String> {
+    fn apply_script_defaults(&self, action: Action, line: &CanonicalLine) -> Result<Action, String> {
         let is_in_task = self.app.workspace.view.assignment.is_some();
-        match intent {
+        match action {
             // The screen would prefer the selected server to the newest leader.
-            PaletteIntent::Action(Action::Propose { to, command }) => {
+            Action::Propose { to, command } => {
                 let proposal = Command::Propose { to, command };
-                Ok(PaletteIntent::Action(Action::Do(proposal)))
+                Ok(Action::Do(proposal))
             }
             // In a task, `submit` alone would spend a command on a value that the student never
             // chose.
-            PaletteIntent::Action(Action::ProposeNext) if line.is_translated && is_in_task => {
+            Action::ProposeNext if line.is_translated && is_in_task => {
                 Err("`write x=1` sends a value, and `hand-in` saves your solution".to_owned())
             }
             // The screen would draw another seed.
-            PaletteIntent::Action(Action::NewCluster(nodes)) => {
+            Action::Open(Opening::New(nodes, None)) => {
                 let seed = self.app.workspace.session.snapshot().seed;
-                Ok(PaletteIntent::Open(Opening::New(Some(nodes), Some(seed))))
+                Ok(Action::Open(Opening::New(nodes, Some(seed))))
             }
-            intent => Ok(intent),
+            action => Ok(action),
         }
     }
 
@@ -337,9 +332,9 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         self.collect_toasts();
     }
 
-    /// Dispatches the intent of a line, and records an accepted cluster command as pending.
+    /// Dispatches the action of a line, and records an accepted cluster command as pending.
     fn dispatch_line(&mut self, parsed: &TypedLine) {
-        if let PaletteIntent::Wait(wait) = &parsed.intent {
+        if let Action::Wait(wait) = &parsed.action {
             return self.run_wait_command(wait);
         }
 

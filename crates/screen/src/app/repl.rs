@@ -22,8 +22,7 @@ use crate::cluster::session::{Playable, Session};
 use crate::cluster::story::Step;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::input::palette;
-use crate::state::action::Action;
-use crate::state::intent::{PaletteIntent, TypedLine};
+use crate::state::action::{Action, TypedLine};
 use crate::state::view::{Overlay, Pace, Tab};
 use crate::store::host::Overwrite;
 
@@ -184,12 +183,12 @@ impl<'a, W: Playable> Repl<'a, W> {
         };
 
         // Listing the contents of the state machines is slow, so skip it if the reply needs none.
-        let omits_contents = !self.may_need_machine_contents(&parsed.intent);
+        let omits_contents = !self.may_need_machine_contents(&parsed.action);
         let session = &mut self.runner.app.workspace.session;
         session.set_omits_machine_contents(omits_contents);
 
         // During `--do`, let the earlier lines take effect before the cluster is printed or saved.
-        let reply_kind = ReplReplyKind::from_intent(&parsed.intent);
+        let reply_kind = ReplReplyKind::from_action(&parsed.action);
         let reads_cluster = matches!(reply_kind, ReplReplyKind::Pane(_) | ReplReplyKind::Save(_));
         if self.runner.is_running_startup_lines && reads_cluster {
             self.run_until_settled_if_needed(true);
@@ -229,12 +228,12 @@ impl<'a, W: Playable> Repl<'a, W> {
     /// True if the reply to a line can depend on the contents of the state machines.
     ///
     /// Only a plain cluster command in free play never does. Notes and goals can read the contents.
-    fn may_need_machine_contents(&self, intent: &PaletteIntent) -> bool {
+    fn may_need_machine_contents(&self, action: &Action) -> bool {
         let app = &*self.runner.app;
         let is_plain_free_play = matches!(app.navigator.activity, UserActivity::Free(_))
             && app.workspace.view.notes.steps.is_empty()
             && !app.workspace.machine_vtable().is_custom_machine();
-        let is_cluster_command = matches!(intent, PaletteIntent::Action(Action::Do(_)));
+        let is_cluster_command = matches!(action, Action::Do(_));
         !(is_plain_free_play && is_cluster_command)
     }
 
@@ -257,7 +256,7 @@ impl<'a, W: Playable> Repl<'a, W> {
             .map_err(|error| self.add_server_suggestion_to_error(parsed, error))?;
 
         // A note would play over many frames. Turning a second time skips to its end.
-        let turns_notes = matches!(parsed.intent, PaletteIntent::Action(Action::TurnNotes(_)));
+        let turns_notes = matches!(parsed.action, Action::TurnNotes(_));
         if turns_notes && self.runner.app.workspace.view.pace == Pace::Running {
             self.runner.app.turn_notes(Step::Forward);
             self.runner.refresh_and_collect_toasts();
@@ -281,7 +280,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         }
 
         self.run_until_settled_if_needed(has_opened_cluster);
-        if matches!(parsed.intent, PaletteIntent::Wait(_)) {
+        if matches!(parsed.action, Action::Wait(_)) {
             self.print_current_situation();
         }
         self.print_updates();
@@ -325,7 +324,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     fn add_server_suggestion_to_error(&self, parsed: &TypedLine, error: LineError) -> LineError {
         let scope = self.runner.command_scope();
         if self.runner.app.workspace.toast_state.reports_missing_leader
-            && let PaletteIntent::Action(Action::Do(request)) = &parsed.intent
+            && let Action::Do(request) = &parsed.action
             && let Some(server) = scope.cluster.nodes.iter().find(|node| node.is_up())
             && let Some(suggested_line) =
                 format_redirected_request(request, server.id, &scope.parse_context())
@@ -345,7 +344,7 @@ impl<'a, W: Playable> Repl<'a, W> {
     ///
     /// Returns e.g. ``That went to the newest leader. `write 1 x=1` asks S1``.
     fn format_old_leader_hint(&self, parsed: &TypedLine) -> Option<String> {
-        let PaletteIntent::Action(Action::Do(Command::Propose { to: None, command })) = &parsed.intent else {
+        let Action::Do(Command::Propose { to: None, command }) = &parsed.action else {
             return None;
         };
 
@@ -414,9 +413,8 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.printed.mark_story_as_printed(&input);
 
         let steps_to_event = matches!(
-            parsed.intent,
-            PaletteIntent::Row(_)
-                | PaletteIntent::Action(Action::NextLine | Action::PreviousLine | Action::ToMark(_))
+            parsed.action,
+            Action::ToRow(_) | Action::NextLine | Action::PreviousLine | Action::ToMark(_)
         );
         if steps_to_event
             && let Some(story_line) = self.runner.app.workspace.session.here()

@@ -303,7 +303,7 @@ fn split_ambiguous_alt_key(key: KeyPress, mode: Mode) -> Vec<KeyPress> {
     let mode_after_escape = if mode == Mode::Course { mode } else { Mode::Main };
     let is_harmless = matches!(
         keymap::action(mode_after_escape, second_key),
-        Some(Action::Ask(_) | Action::Help | Action::Pick(_) | Action::ToggleRun | Action::Leave(_))
+        Some(Action::Ask(_) | Action::Help(_) | Action::Pick(_) | Action::ToggleRun | Action::Leave(_))
     );
     if is_harmless {
         vec![KeyPress::plain(KeyCode::Esc), second_key]

@@ -19,7 +19,7 @@ use crate::state::action::Action;
 use crate::state::frame::FrameInput;
 
 pub use crate::state::overlay::Mode;
-use crate::state::servers::{Servers, needs_key_value_store};
+use crate::state::servers::Servers;
 use crate::state::view::{Host, PaneInput};
 
 /// A key in the table.
@@ -59,8 +59,7 @@ impl Binding {
     /// True if the action is possible with this kind of servers and this state machine.
     fn works_with(&self, servers: Servers, vtable: &MachineVtable) -> bool {
         match &self.effect {
-            Effect::Does(action) if vtable.is_custom_machine() && needs_key_value_store(action) => false,
-            Effect::Does(action) => servers.allow(action),
+            Effect::Does(action) => servers.find_refusal(action, vtable).is_none(),
             Effect::WithNode(_) => true,
         }
     }

@@ -31,8 +31,7 @@ use self::lookup::{build_vocabulary, find_command_by_name, find_command_by_prefi
 use self::scope::commands_for_machine;
 use super::keymap;
 use crate::cluster::story::Step;
-use crate::state::action::{Action, Question};
-use crate::state::intent::{PaletteIntent, TypedLine};
+use crate::state::action::{Action, Question, TypedLine};
 use crate::state::prompt::{LINE_BREAK_MARK, SEVERAL_LINES_ERROR};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
@@ -44,21 +43,21 @@ use crate::state::view::{Host, Palette, PaletteRow};
 ///
 /// Says what is wrong, and what to type instead.
 pub(crate) fn parse_action(line: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
-    parse_line(line, scope).map(TypedLine::into_action)
+    parse_line(line, scope).map(|line| line.action)
 }
 
-/// Parses a typed line such as `wait 300ms` into the intent that the application executes.
+/// Like [`parse_action`], but keeps the text and the name of the command for later messages.
 pub(crate) fn parse_line(line: &str, scope: &CommandScope<'_>) -> Result<TypedLine, String> {
-    let (verb, intent) = match identify_command(line, scope) {
+    let (verb, action) = match identify_command(line, scope) {
         Ok((command, canonical_line)) => (
             Some(command.name),
             parse_arguments(command, &canonical_line.arguments, scope)?,
         ),
         // Some names, such as `palette`, exist only in the key table.
-        Err(error) => (None, keymap::action_for(line.trim()).ok_or(error)?.into()),
+        Err(error) => (None, keymap::action_for(line.trim()).ok_or(error)?),
     };
     let text = line.to_owned();
-    Ok(TypedLine { text, verb, intent })
+    Ok(TypedLine { text, verb, action })
 }
 
 /// Parses the text after a command's name, e.g. the `3` of `crash 3`.
@@ -66,7 +65,7 @@ fn parse_arguments(
     command: &PaletteCommand,
     arguments: &str,
     scope: &CommandScope<'_>,
-) -> Result<PaletteIntent, String> {
+) -> Result<Action, String> {
     // `LINE_BREAK_MARK` marks the line breaks of pasted text. Only a few commands accept them.
     let text = match command.name {
         "logs" => arguments.replace(LINE_BREAK_MARK, "\n"),
@@ -76,13 +75,13 @@ fn parse_arguments(
     };
 
     let error = match command.parse(&text, scope) {
-        Ok(intent) => return Ok(intent),
+        Ok(action) => return Ok(action),
         Err(error) => error,
     };
 
     // Fall back to the action of the command's key: a bare `crash` crashes the selected server.
     if let Some(action) = keymap::action_for(&join_command_line(command.name, arguments)) {
-        return Ok(PaletteIntent::Action(action));
+        return Ok(action);
     }
 
     let needs_arguments = command.usage != command.name;
@@ -210,9 +209,9 @@ pub(crate) fn handle_enter(palette: &mut Palette, scope: &CommandScope<'_>) -> O
 fn confirm_typed_line(palette: &mut Palette, scope: &CommandScope<'_>) -> Option<TypedLine> {
     let line = palette.input.value().to_owned();
     match resolve_and_complete_line(&line, scope) {
-        ResolvedPaletteLine::Runnable(_, typed_line) => match typed_line.intent {
+        ResolvedPaletteLine::Runnable(_, typed_line) => match typed_line.action {
             // This action would only reopen the palette with the same text, e.g. `break `.
-            PaletteIntent::Action(Action::Ask(Question::Palette(prefix))) if prefix == line => {
+            Action::Ask(Question::Palette(prefix)) if prefix == line => {
                 stay_with_error(palette, format_missing_argument_error(line.trim(), scope))
             }
             _ => Some(typed_line),
@@ -302,14 +301,14 @@ fn resolve_with_arguments(
     arguments: &str,
     scope: &CommandScope<'_>,
 ) -> Result<ResolvedPaletteLine, String> {
-    let intent = parse_arguments(command, arguments, scope)?;
+    let action = parse_arguments(command, arguments, scope)?;
     let line = command
         .canonical_line_if_different(arguments, scope)
         .unwrap_or_else(|| join_command_line(command.name, arguments));
     let typed_line = TypedLine {
         text: line.clone(),
         verb: Some(command.name),
-        intent,
+        action,
     };
 
     // A reworded line can name another command. The row then describes that command.

@@ -1,13 +1,14 @@
 //! User actions. Keys, the palette, the mouse and tests all produce them.
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::teaching::possible;
-use raft_play_files::teaching::possible::State;
+use raft_play_files::language::WaitCommand;
+use raft_play_files::teaching::slides::SlideAddress;
 use raft_simulator::playground::{Command, Condition, MessageId, NodeView};
 use tui_input::InputRequest;
 
 use super::course::Learn;
 use super::explanation::Explainable;
+use super::opening::Opening;
 use super::view::{Motion, Pane, Tab, ThemeName};
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
@@ -25,6 +26,10 @@ pub enum Action {
     NextLine,
     /// Goes back to the previous line of the story.
     PreviousLine,
+    /// Goes to the next or the previous row of the Story.
+    ToRow(Step),
+    /// Lets time run for a while, or until a condition is met.
+    Wait(WaitCommand),
     /// Goes to the next or the previous mark on the timeline.
     ToMark(Step),
     /// Goes to the beginning of the run.
@@ -66,6 +71,10 @@ pub enum Action {
     OnSelected(Verb),
     /// Executes a command.
     Do(Command),
+    /// Executes commands at the same moment. A task allows all of them, or none.
+    DoAll(Vec<Command>),
+    /// Ends all faults, restores all links, and starts all servers.
+    EndFaults,
     /// Proposes `x=1`, then `x=2`, and so on.
     ProposeNext,
     /// Starts or stops the simulated clients, at the default rate.
@@ -78,7 +87,7 @@ pub enum Action {
         /// The text of the command.
         command: String,
     },
-    /// Runs a line of the palette.
+    /// Parses and runs a line of the palette. It comes from a user's key binding, a search result or the page.
     Words(String),
     /// Opens a prompt or a dialog.
     Ask(Question),
@@ -90,20 +99,22 @@ pub enum Action {
     WhyOf(Explainable),
     /// Explains the selected row of the message list, or the selected entry in the logs.
     WhyChosen,
-    /// Shows all keys.
-    Help,
+    /// Opens the help, with the results of this search if there is one.
+    Help(Option<String>),
     /// Shows the next or the previous note.
     TurnNotes(Step),
-    /// Begins a lecture. The text names an included lecture, a file, or a list of scenes.
-    Lecture(String),
-    /// Begins the course, or acts in it.
+    /// Goes to this slide of a lecture.
+    GoToSlide(SlideAddress),
+    /// Adds a slide with this text at the current moment.
+    AddSlide(String),
+    /// Deletes the slide that was added last.
+    DeleteSlide,
+    /// Acts in the course, or begins a drill.
     Learn(Learn),
-    /// Opens a cluster with these logs.
-    Logs(State),
     /// Changes the logs at the cursor.
     EditLogs(LogEdit),
-    /// Asks whether an outcome is still possible.
-    Possible(possible::Question),
+    /// Asks whether an outcome is still possible. The text can use the names that a lecturer gave the servers.
+    Possible(String),
     /// Asks whether this outcome is possible for the entry or the server at the cursor.
     PossibleHere(Outcome),
     /// Shows or hides the notes.
@@ -146,10 +157,14 @@ pub enum Action {
     SetTheme(ThemeName),
     /// Saves the cluster under a name.
     Save(String),
-    /// Opens a save.
-    Open(String),
-    /// Replaces the cluster with a new one of this size.
-    NewCluster(u64),
+    /// Replaces the cluster, e.g. with a save, a lecture or the course.
+    Open(Opening),
+    /// Begins the run again with this seed.
+    Reseed(u64),
+    /// Begins the run again. If the value is true, the servers follow plain Figure 2.
+    Figure2(bool),
+    /// Prints the cluster as JSON.
+    Report,
     /// Writes all commands so far to a file.
     Script(String),
     /// Creates a share code for the run, in the clipboard or in a file.
@@ -224,9 +239,9 @@ impl Action {
         Self::Save(name.to_owned())
     }
 
-    /// Returns an [`Open`](Self::Open) action.
+    /// Returns the action that opens a save, a task or a lecture by its name.
     pub fn open(name: &str) -> Self {
-        Self::Open(name.to_owned())
+        Self::Open(Opening::Name(name.to_owned()))
     }
 
     /// Returns a [`Script`](Self::Script) action.
@@ -238,6 +253,15 @@ impl Action {
     pub fn export(file: &str) -> Self {
         Self::Export(file.to_owned())
     }
+}
+
+/// A typed line and its meaning.
+#[derive(Clone, Debug)]
+pub(crate) struct TypedLine {
+    pub(crate) text: String,
+    /// The main name of its command, e.g. `crash` for `kill 2`. `None` if only a key has that name.
+    pub(crate) verb: Option<&'static str>,
+    pub(crate) action: Action,
 }
 
 /// A change at the cursor in the logs.

@@ -17,10 +17,6 @@ use crate::describe::decision::DecisionAnnotations;
 /// An action in the course.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Learn {
-    /// Begins at a chapter and a step, both from 1. `None` continues from the stored progress.
-    Begin(Option<(usize, usize)>),
-    /// Begins a quiz with this seed. `None` takes the seed of the cluster.
-    Quiz(Option<u64>),
     /// Advances the course.
     Next,
     /// Restores the previous picture. In a level, undoes the last move.

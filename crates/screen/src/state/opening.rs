@@ -1,6 +1,6 @@
 //! A request to open something, from a command line, a link or the palette.
 
-use raft_consensus::{AnyRule, Rule};
+use raft_consensus::AnyRule;
 use raft_play_files::save::SavedRun;
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
@@ -8,7 +8,7 @@ use raft_play_files::teaching::possible::{Question, State};
 use raft_play_files::teaching::quiz::Plan;
 
 /// Something that replaces the cluster on the screen.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Opening {
     /// A new cluster, with a number of servers and a seed. The default number of servers comes from
     /// the data folder, or is five. The default seed is random.
@@ -30,11 +30,9 @@ pub enum Opening {
     /// A quiz with a seed and a number of questions. The default seed is the current cluster's.
     Quiz(Option<Plan>, usize),
     /// The story of what goes wrong without a rule.
-    Without(Rule),
+    Without(AnyRule),
     /// Typed logs, and a question about them.
     Logs(State, Option<Question>),
-    /// Like [`Without`](Self::Without), by the rule's name. Some stories match no [`Rule`].
-    Story(String),
 }
 
 /// The names and values in a page's URL after `#`.
@@ -44,15 +42,6 @@ impl Opening {
     /// Returns a quiz with its usual number of questions.
     pub(crate) fn quiz_with_default_length(plan: Plan) -> Self {
         Self::Quiz(Some(plan), plan.usual_count())
-    }
-
-    /// Returns the missing rule, if this opens the story of what goes wrong without a rule.
-    pub(crate) fn disabled_rule(&self) -> Option<AnyRule> {
-        match self {
-            Self::Without(rule) => Some(AnyRule::Whole(*rule)),
-            Self::Story(name) => raft_play_files::language::parse_rule_or_part(name).ok(),
-            _ => None,
-        }
     }
 
     /// Returns the URL parameters that open the same thing again, e.g. `[("nodes", "3")]`. Empty if
@@ -86,7 +75,6 @@ impl Opening {
             Self::Quiz(Some(plan), _) => params.push(("quiz", plan.to_string())),
             Self::Quiz(None, _) => params.push(("quiz", String::new())),
             Self::Without(rule) => params.push(("without", rule.to_string())),
-            Self::Story(rule_name) => params.push(("without", rule_name.clone())),
             Self::Logs(state, question) => {
                 params.push(("logs", format!("{state:#}")));
                 if let Some(question) = question {
@@ -102,7 +90,7 @@ impl Opening {
     pub(crate) fn command_line_to_resume(&self) -> Option<String> {
         match self {
             Self::Course(_) => Some("raft-play learn".to_owned()),
-            Self::Story(rule_name) => Some(format!("raft-play without {rule_name}")),
+            Self::Without(rule) => Some(format!("raft-play without {rule}")),
             Self::Quiz(Some(plan), count) if *count == plan.usual_count() => {
                 Some(format!("raft-play quiz --seed {plan}"))
             }

@@ -1,9 +1,9 @@
 //! The kind of servers on the screen, which decides what the user can do.
 
-use raft_simulator::playground::Command;
+use raft_simulator::playground::MachineVtable;
 
-use super::action::{Action, Question};
-use super::view::Tab;
+use super::action::Action;
+use super::needs::ServersNeeded;
 
 /// The servers on the screen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -17,22 +17,22 @@ pub enum Servers {
     Recorded,
 }
 
-/// What an action needs from the servers on the screen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ActionRequirement {
-    Nothing,
-    RunningServers,
-    Simulator,
-}
-
 impl Servers {
     /// Returns true if `action` is possible with this kind of servers.
     pub fn allow(self, action: &Action) -> bool {
-        match action_requirement(action) {
-            ActionRequirement::Nothing => true,
-            ActionRequirement::RunningServers => self != Self::Recorded,
-            ActionRequirement::Simulator => self == Self::Simulated,
+        match action.needs().servers {
+            ServersNeeded::Any => true,
+            ServersNeeded::Running => self != Self::Recorded,
+            ServersNeeded::Simulated | ServersNeeded::SimulatedKeyValue => self == Self::Simulated,
         }
+    }
+
+    /// Returns the error message if these servers or their state machine rule out `action`.
+    pub(crate) fn find_refusal(self, action: &Action, vtable: &MachineVtable) -> Option<&'static str> {
+        if vtable.is_custom_machine() && action.needs().servers == ServersNeeded::SimulatedKeyValue {
+            return Some(ONLY_KEY_VALUE);
+        }
+        (!self.allow(action)).then(|| self.refusal())
     }
 
     /// Returns the error message for an action that is not possible with this kind of servers.
@@ -57,76 +57,3 @@ pub(crate) const KEY_VALUE_COMMANDS: [&str; 12] = [
     "answer", "drill", "grade", "hand-in", "learn", "lecture", "logs", "possible", "quiz", "share",
     "student", "without",
 ];
-
-/// True if the action needs the key-value store, and is not available with a custom state machine.
-pub(crate) fn needs_key_value_store(action: &Action) -> bool {
-    matches!(action, Action::Grade | Action::Share(_) | Action::Learn(_))
-}
-
-/// Returns whether an action needs the simulator, running servers, or nothing.
-fn action_requirement(action: &Action) -> ActionRequirement {
-    match action {
-        Action::Do(command) => command_requirement(command),
-        Action::ProposeNext | Action::Propose { .. } | Action::Ask(Question::Propose) => {
-            ActionRequirement::RunningServers
-        }
-        Action::Ask(
-            Question::Partition
-            | Question::Link { .. }
-            | Question::Messages
-            | Question::Links
-            | Question::Sliders
-            | Question::Open
-            | Question::Palette("break " | "branch "),
-        )
-        | Action::OnSelected(_)
-        | Action::ToggleWorkload
-        | Action::ToggleManual
-        | Action::OnMessage(_)
-        | Action::OnLink(_)
-        | Action::Undo
-        | Action::Redo
-        | Action::Branch(_)
-        | Action::Compare(_)
-        | Action::TurnNotes(_)
-        | Action::Lecture(_)
-        | Action::ShowNotes(_)
-        | Action::ShowTab(Tab::Branches | Tab::Disk)
-        | Action::SetMotion(_)
-        | Action::Open(_)
-        | Action::NewCluster(_)
-        | Action::Script(_)
-        | Action::Share(_)
-        | Action::Lamport { .. }
-        | Action::Record { .. }
-        | Action::Learn(_)
-        | Action::Logs(_)
-        | Action::EditLogs(_)
-        | Action::Possible(_)
-        | Action::PossibleHere(_)
-        | Action::EditAnswer(_)
-        | Action::Student(_)
-        | Action::HandIn
-        | Action::Grade
-        | Action::Answer(..) => ActionRequirement::Simulator,
-        _ => ActionRequirement::Nothing,
-    }
-}
-
-/// Returns whether a command needs the simulator. Real servers also accept client requests, and
-/// changes of the leader or the membership.
-fn command_requirement(command: &Command) -> ActionRequirement {
-    match command {
-        Command::Propose { .. }
-        | Command::Read { .. }
-        | Command::Transfer(_)
-        | Command::Join
-        | Command::JoinVia(_)
-        | Command::Promote(_)
-        | Command::ForcePromote(_)
-        | Command::Demote(_)
-        | Command::Remove(_) => ActionRequirement::RunningServers,
-        Command::Via { command, .. } => command_requirement(command),
-        _ => ActionRequirement::Simulator,
-    }
-}

@@ -26,7 +26,6 @@ use crate::draw::notes;
 use crate::draw::slide::SlideLayout;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
-use crate::state::intent::PaletteIntent;
 use crate::state::servers::Servers;
 use crate::state::slide::{LectureSlides, ShownSlide, SlidePosition};
 use crate::state::view::{Host, Selection, View};
@@ -125,15 +124,15 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
         servers: Servers::Simulated,
     };
 
-    match palette::parse_line(line, &scope)?.intent {
-        PaletteIntent::Action(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
-        PaletteIntent::Action(Action::Zoom(pane)) => view.zoom = pane,
-        PaletteIntent::Action(Action::Pick(id)) => view.selection = Selection::Node(id),
-        PaletteIntent::Action(Action::PickLeader | Action::FollowLeader) => {
+    match palette::parse_line(line, &scope)?.action {
+        Action::ToggleFields => view.shows_fields = !view.shows_fields,
+        Action::Zoom(pane) => view.zoom = pane,
+        Action::Pick(id) => view.selection = Selection::Node(id),
+        Action::PickLeader | Action::FollowLeader => {
             view.selection = Selection::Leader;
         }
-        PaletteIntent::Action(Action::SetSpeed(speed)) => view.speed = speed,
-        PaletteIntent::Report => {}
+        Action::SetSpeed(speed) => view.speed = speed,
+        Action::Report => {}
         _ => return Err("This needs an argument".to_owned()),
     }
     Ok(())

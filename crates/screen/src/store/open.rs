@@ -2,7 +2,6 @@
 
 pub(crate) mod lecture;
 
-use raft_play_files::language::parse_rule_or_part;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::{Code, Shared};
 use raft_play_files::teaching::course::{Course, Progress};
@@ -193,11 +192,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
                 return self.open_chapter(course, Ok(Progress::default()), FIRST_STEP, opening);
             }
             Opening::Without(rule) => {
-                return self.open_cluster_and_choose_activity(Opening::Story(rule.to_string()));
-            }
-            Opening::Story(name) => {
-                let rule = parse_rule_or_part(name).map_err(FileError::Invalid)?;
-                let course = story_of(rule).to_course().map_err(FileError::Invalid)?;
+                let course = story_of(*rule).to_course().map_err(FileError::Invalid)?;
                 return self.open_chapter(course, Ok(Progress::default()), FIRST_STEP, opening);
             }
         };

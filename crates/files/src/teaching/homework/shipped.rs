@@ -43,7 +43,7 @@ pub fn shipped_names() -> impl Iterator<Item = &'static str> {
 }
 
 /// The source text of a task, from which each student's variant is parsed.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskText {
     /// Borrowed for a built-in task, and owned for a teacher's custom task.
     text: Cow<'static, str>,

@@ -1,6 +1,5 @@
 //! Opens the course, a quiz or a drill, passes the learner's actions to it, and leaves it.
 
-use raft_play_files::teaching::quiz;
 use raft_play_files::teaching::quiz::Plan;
 
 use super::Navigator;
@@ -25,14 +24,6 @@ impl Navigator {
                 let seed = cx.session.snapshot().seed;
                 let plan = Plan::with_latest_generator(seed).to_drill(&[]);
                 self.open_or_show_error(cx, Opening::quiz_with_default_length(plan));
-            }
-            Learn::Begin(position) => {
-                let step_name = position.map(|(chapter, step)| format!("{chapter}.{step}"));
-                self.open_or_show_error(cx, Opening::Course(step_name));
-            }
-            Learn::Quiz(seed) => {
-                let plan = seed.map(quiz::Plan::first);
-                self.open_or_show_error(cx, Opening::Quiz(plan, quiz::EXERCISES));
             }
             action => self.forward_to_course(cx, action),
         }

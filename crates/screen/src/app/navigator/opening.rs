@@ -51,13 +51,10 @@ pub(crate) fn find_autosave_hash(opening: &Opening, slots: &(dyn Slots + 'static
 
 /// Returns whether `opening` is a quiz, the story of a broken rule, or the course itself.
 fn choose_course_kind(opening: &Opening) -> CourseActivityKind {
-    if let Opening::Quiz(plan, _) = opening {
-        return CourseActivityKind::Quiz(plan.unwrap_or(Plan::new(0)));
-    }
-
-    match opening.disabled_rule() {
-        Some(rule) => CourseActivityKind::Story(rule),
-        None => CourseActivityKind::Course,
+    match opening {
+        Opening::Quiz(plan, _) => CourseActivityKind::Quiz(plan.unwrap_or(Plan::new(0))),
+        Opening::Without(rule) => CourseActivityKind::Story(*rule),
+        _ => CourseActivityKind::Course,
     }
 }
 

@@ -10,7 +10,6 @@ use crate::app::activity_handlers::slides;
 use crate::app::handlers::travel;
 use crate::cluster::session::Playable;
 use crate::state::action::Action;
-use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::view::Pace;
@@ -101,11 +100,11 @@ impl Navigator {
     pub(crate) fn count_action_unless_passive<W: Playable>(
         &mut self,
         cx: &Workspace<W>,
-        intent: &PaletteIntent,
+        action: &Action,
     ) -> bool {
-        let is_passive = match intent {
-            PaletteIntent::Action(action) => is_passive_action(action, cx.view.mode()),
-            _ => true,
+        let is_passive = match action {
+            Action::Confirm | Action::Choose(_) | Action::Complete => cx.view.mode() == Mode::Palette,
+            _ => action.needs().is_passive,
         };
         if !is_passive {
             self.action_count += 1;
@@ -303,23 +302,4 @@ fn has_commands_in_history<W: Playable>(cx: &Workspace<W>) -> bool {
         .branches
         .iter()
         .any(|branch| !branch.commands.is_empty())
-}
-
-/// True if an action only types, closes a dialog or leads to another action.
-fn is_passive_action(action: &Action, mode: Mode) -> bool {
-    match action {
-        Action::Confirm | Action::Choose(_) | Action::Complete => mode == Mode::Palette,
-        Action::Resize(_)
-        | Action::Leave(_)
-        | Action::Suspend
-        | Action::Repaint
-        | Action::Help
-        | Action::Back
-        | Action::Unbound(_)
-        | Action::Ask(_)
-        | Action::Edit(_)
-        | Action::Paste(_)
-        | Action::Words(_) => true,
-        _ => false,
-    }
 }

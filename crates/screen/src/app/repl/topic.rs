@@ -1,7 +1,6 @@
 //! Decides what the prompt prints for a line.
 
 use crate::state::action::{Action, Question};
-use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::view::{Pane, Tab};
 
@@ -39,29 +38,8 @@ pub(super) enum PrintedPane {
 }
 
 impl ReplReplyKind {
-    /// Decides how the prompt handles a parsed line.
-    pub(super) fn from_intent(intent: &PaletteIntent) -> Self {
-        match intent {
-            PaletteIntent::Action(action) => Self::from_action(action),
-            PaletteIntent::Each(_)
-            | PaletteIntent::EndFaults
-            | PaletteIntent::Open(Opening::New(..) | Opening::Lecture(..))
-            | PaletteIntent::Figure2(_)
-            | PaletteIntent::Wait(_)
-            | PaletteIntent::Seed(_)
-            | PaletteIntent::Slide(_)
-            | PaletteIntent::Note(_) => Self::Change,
-            PaletteIntent::Row(_) => Self::TimeTravel,
-            PaletteIntent::Report => Self::Pane(PrintedPane::Json),
-            PaletteIntent::Help(search) => Self::Pane(PrintedPane::Help(Some(search.clone()))),
-            PaletteIntent::Possible(_) => Self::Pane(PrintedPane::Window),
-            // All other openings are parts of the course.
-            PaletteIntent::Open(_) => Self::NeedsScreen,
-        }
-    }
-
-    /// Decides how the prompt handles a line that stands for an action of the full screen.
-    fn from_action(action: &Action) -> Self {
+    /// Decides how the prompt handles the action of a parsed line.
+    pub(super) fn from_action(action: &Action) -> Self {
         match action {
             Action::Run | Action::ToggleRun => Self::Run,
             Action::Pause => Self::Pause,
@@ -69,6 +47,7 @@ impl ReplReplyKind {
 
             Action::NextLine
             | Action::PreviousLine
+            | Action::ToRow(_)
             | Action::ToMark(_)
             | Action::Home
             | Action::End
@@ -89,7 +68,8 @@ impl ReplReplyKind {
             Action::ShowTab(tab) => Self::Pane(PrintedPane::Tab(*tab)),
             Action::Ask(Question::Palette("branch ")) => Self::Pane(PrintedPane::Tab(Tab::Branches)),
             Action::ShowNotes(_) => Self::Pane(PrintedPane::Note),
-            Action::Help => Self::Pane(PrintedPane::Help(None)),
+            Action::Help(search) => Self::Pane(PrintedPane::Help(search.clone())),
+            Action::Report => Self::Pane(PrintedPane::Json),
             Action::Why
             | Action::WhyOf(_)
             | Action::Grade
@@ -106,6 +86,7 @@ impl ReplReplyKind {
             ) => Self::Incomplete,
             Action::Ask(_)
             | Action::Learn(_)
+            | Action::Open(Opening::Course(_) | Opening::Quiz(..) | Opening::Without(_))
             | Action::Slower
             | Action::Faster
             | Action::SetSpeed(_)
@@ -115,7 +96,62 @@ impl ReplReplyKind {
             | Action::Scroll(_)
             | Action::Zoom(None) => Self::NeedsScreen,
 
-            _ => Self::Change,
+            Action::Do(_)
+            | Action::DoAll(_)
+            | Action::EndFaults
+            | Action::OnSelected(_)
+            | Action::ProposeNext
+            | Action::Propose { .. }
+            | Action::ToggleWorkload
+            | Action::ToggleManual
+            | Action::Wait(_)
+            | Action::Bookmark(_)
+            | Action::TurnNotes(_)
+            | Action::GoToSlide(_)
+            | Action::AddSlide(_)
+            | Action::DeleteSlide
+            | Action::Open(_)
+            | Action::Reseed(_)
+            | Action::Figure2(_)
+            | Action::Script(_)
+            | Action::Share(_)
+            | Action::Lamport { .. }
+            | Action::Record { .. }
+            | Action::Export(_)
+            | Action::Answer(..)
+            | Action::Student(_)
+            | Action::HandIn
+            | Action::Leave(_)
+            | Action::Words(_)
+            | Action::Back
+            | Action::WhyLine(_)
+            | Action::WhyChosen
+            | Action::EditLogs(_)
+            | Action::PossibleHere(_)
+            | Action::EditAnswer(_)
+            | Action::OnMessage(_)
+            | Action::ListOnly(_)
+            | Action::FoldMessages
+            | Action::MoveSlider(_)
+            | Action::MoveLink(_)
+            | Action::MoveFinger(_)
+            | Action::OnLink(_)
+            | Action::Confirm
+            | Action::Choose(_)
+            | Action::Complete
+            | Action::Edit(_)
+            | Action::Paste(_)
+            | Action::MoveIntoGroup(_)
+            | Action::NewGroup
+            | Action::LinkTo(_)
+            | Action::Press(_)
+            | Action::Release(_)
+            | Action::Drag(_)
+            | Action::Wheel(..)
+            | Action::Unbound(_)
+            | Action::Repaint
+            | Action::Resize(_)
+            | Action::Suspend => Self::Change,
         }
     }
 }

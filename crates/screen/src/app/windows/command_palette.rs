@@ -11,7 +11,6 @@ use crate::describe::command_prefix::CommandPrefix;
 use crate::input::palette::{self, CommandFeedback, CommandScope};
 use crate::state::action::Action;
 use crate::state::assignment::Asked;
-use crate::state::intent::PaletteIntent;
 use crate::state::view::{Overlay, Palette, PaletteRow};
 use crate::workspace::Workspace;
 use crate::workspace::toast::join_sentences;
@@ -51,7 +50,7 @@ impl WindowStates {
         };
 
         let feedback = prepare_command_feedback(cx, &palette);
-        if matches!(typed_line.intent, PaletteIntent::Action(Action::Export(_))) {
+        if matches!(typed_line.action, Action::Export(_)) {
             self.restore_window_behind_palette(cx);
         }
         let closed_palette = ClosedPalette { palette, feedback };

@@ -5,8 +5,7 @@ use tui_input::{Input, InputRequest};
 
 use crate::cluster::story::Step;
 use crate::input::palette::CommandFeedback;
-use crate::state::action::Action;
-use crate::state::intent::TypedLine;
+use crate::state::action::{Action, TypedLine};
 use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::view::Palette;

@@ -6,7 +6,6 @@ use crate::draw::search::NOTHING_FOUND;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
 use crate::state::frame::FrameInput;
-use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::search::{SearchResult, SearchResultAction};
 
@@ -146,8 +145,8 @@ fn print_search_result(result: &SearchResult, scope: &CommandScope<'_>, out: &mu
         out.push_indented(&format!("From the lecture {}", result.source));
     } else if let Some(SearchResultAction::Opens(command)) = &result.link {
         let opens_at_prompt = matches!(
-            palette::parse_line(command, scope).map(|line| line.intent),
-            Ok(PaletteIntent::Action(Action::Open(_)) | PaletteIntent::Open(Opening::Lecture(..)))
+            palette::parse_action(command, scope),
+            Ok(Action::Open(Opening::Name(_) | Opening::Lecture(..)))
         );
         if opens_at_prompt {
             out.push_indented(&format!("To see it, type: {command}"));

@@ -17,7 +17,7 @@ use crate::cluster::story::Step;
 use crate::input::key::KeyCode;
 use crate::input::keymap::KeyGroup;
 use crate::state::action::{Action, Exit, Question, Verb};
-use crate::state::course::Learn;
+use crate::state::opening::Opening;
 use crate::state::view::{Pace, PaneInput};
 
 const ENTER: Key = Key::Named(KeyCode::Enter);
@@ -84,7 +84,7 @@ fn time_rows() -> Vec<Row> {
             "↓ j",
             "next row of the Story",
             &[DOWN, Key::Char('j')],
-            typed_command_action("next-row"),
+            Action::ToRow(Step::Forward),
             "next-row",
         )
         .with_bar_hint(9, "↑↓", "events", is_stepping_by_events)
@@ -93,7 +93,7 @@ fn time_rows() -> Vec<Row> {
             "↑ k",
             "previous row",
             &[UP, Key::Char('k')],
-            typed_command_action("previous-row"),
+            Action::ToRow(Step::Back),
             "previous-row",
         ),
         key_row(".", "next event", &[Key::Char('.')], Action::NextLine, "next"),
@@ -484,7 +484,7 @@ fn file_and_program_rows() -> Vec<Row> {
             "H",
             "open the course",
             &[Key::Char('H')],
-            Action::Learn(Learn::Begin(None)),
+            Action::Open(Opening::Course(None)),
             "learn",
         ),
         key_row(
@@ -504,23 +504,20 @@ fn file_and_program_rows() -> Vec<Row> {
             "palette",
         )
         .with_bar_hint(5, ":", "type", always_applies),
-        key_row("?", "list the keys", &[Key::Char('?')], Action::Help, "help").with_bar_hint(
-            0,
+        key_row(
             "?",
+            "list the keys",
+            &[Key::Char('?')],
+            Action::Help(None),
             "help",
-            always_applies,
-        ),
+        )
+        .with_bar_hint(0, "?", "help", always_applies),
     ]
 }
 
 /// Converts a typed digit, which arrives as a server ID, to a number such as that of a question.
 fn digit_to_number(digit: NodeId) -> usize {
     usize::try_from(digit.number()).unwrap_or(usize::MAX)
-}
-
-/// Returns an action that runs a palette command, for commands that have no `Action` variant.
-fn typed_command_action(command: &str) -> Action {
-    Action::Words(command.to_owned())
 }
 
 /// `command` is the palette command with the same effect, or empty if there is none.

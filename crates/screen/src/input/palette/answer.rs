@@ -11,7 +11,7 @@ use super::request_hints::explain_surprising_request;
 use super::{
     CommandScope, ResolvedPaletteLine, needs_full_screen, resolve_and_complete_line, split_command_line,
 };
-use crate::state::intent::PaletteIntent;
+use crate::state::action::Action;
 use crate::state::view::PaletteRow;
 
 /// The remarks to show after a typed line has run, depending on its outcome.
@@ -33,7 +33,7 @@ pub(crate) fn prepare_command_feedback(typed: &str, scope: &CommandScope<'_>) ->
     };
 
     let mut success_remark =
-        explain_surprising_effect(&normalize_first_word(typed), &line, &typed_line.intent, scope);
+        explain_surprising_effect(&normalize_first_word(typed), &line, &typed_line.action, scope);
     if success_remark.is_none() && is_reworded(command, &line, scope) {
         let colon = scope.command_prefix;
         success_remark = Some(format!("That was {colon}{}", line_to_show(command, &row)));
@@ -82,7 +82,7 @@ pub(crate) fn preview_surprising_line(typed: &str, scope: &CommandScope<'_>) -> 
     let is_surprising = !is_name_or_alias
         || is_reworded(command, &line, scope)
         || has_implicit_server
-        || explain_surprising_effect(&first_word, &line, &typed_line.intent, scope).is_some();
+        || explain_surprising_effect(&first_word, &line, &typed_line.action, scope).is_some();
 
     is_surprising.then(|| format!("{}: {}", line_to_show(command, &row), row.explanation))
 }
@@ -116,7 +116,7 @@ fn line_to_show<'a>(command: &PaletteCommand, row: &'a PaletteRow) -> &'a str {
 fn explain_surprising_effect(
     first_word: &str,
     line: &CanonicalLine,
-    intent: &PaletteIntent,
+    action: &Action,
     scope: &CommandScope<'_>,
 ) -> Option<String> {
     let arguments = line.arguments.as_str();
@@ -140,10 +140,7 @@ fn explain_surprising_effect(
         "wait" if arguments.parse::<f64>().is_ok() => Some(format!(
             "That waited for {arguments} seconds. For milliseconds, type {colon}wait {arguments}ms"
         )),
-        "propose" | "read" => match intent {
-            PaletteIntent::Action(action) => explain_surprising_request(action, scope),
-            _ => None,
-        },
+        "propose" | "read" => explain_surprising_request(action, scope),
         _ => None,
     }
 }

@@ -19,12 +19,11 @@ use super::search::ALL_COMMANDS_QUERY;
 use super::{CommandScope, command_name, usage_row};
 use crate::input::keymap;
 use crate::state::action::Action;
-use crate::state::intent::PaletteIntent;
 use crate::state::servers::Servers;
 use crate::state::view::PaletteRow;
 
-/// The command that writes a slide. It can't be abbreviated, because its prefixes are released as
-/// abbreviations of `notes`.
+/// The command that writes a slide. It can't be abbreviated, because in users' scripts its
+/// prefixes mean `notes`.
 pub(super) const NOTE: &str = "note";
 
 /// The command that shows the state of the cluster. Abbreviations of `status` resolve to `start`.
@@ -37,8 +36,8 @@ const FREE_TEXT_COMMANDS: &[&str] = &[
     "until",
 ];
 
-type ParseActionFn<T> = fn(&str, &CommandScope<'_>) -> Result<T, String>;
-type ParseScreenArgumentsFn = fn(&str) -> Option<Result<PaletteIntent, String>>;
+type ParseActionFn = fn(&str, &CommandScope<'_>) -> Result<Action, String>;
+type ParseScreenArgumentsFn = fn(&str) -> Option<Result<Action, String>>;
 type ArgumentCompletionFn = fn(&CommandScope<'_>) -> Vec<Completion>;
 
 /// A possible argument of a command.
@@ -60,8 +59,7 @@ impl Completion {
 
 /// Parses the arguments of a command.
 enum CommandParser {
-    Action(ParseActionFn<Action>),
-    Intent(ParseActionFn<PaletteIntent>),
+    Action(ParseActionFn),
     /// A command for the cluster, which files can contain, too.
     Cluster(&'static ClusterCommandSpec),
 }
@@ -91,19 +89,9 @@ const fn action_command(
     name: &'static str,
     usage: &'static str,
     description: &'static str,
-    parse: ParseActionFn<Action>,
+    parse: ParseActionFn,
 ) -> PaletteCommand {
     PaletteCommand::new(name, usage, description, CommandParser::Action(parse))
-}
-
-/// Defines a command that no [`Action`] can express, so that it needs a [`PaletteIntent`].
-const fn intent_command(
-    name: &'static str,
-    usage: &'static str,
-    description: &'static str,
-    parse: ParseActionFn<PaletteIntent>,
-) -> PaletteCommand {
-    PaletteCommand::new(name, usage, description, CommandParser::Intent(parse))
 }
 
 /// Defines a palette command for the cluster command with this name, e.g. `crash`. Its texts and
@@ -124,13 +112,13 @@ fn cluster_command(name: &str) -> PaletteCommand {
     .with_example(spec.example)
 }
 
-/// Wraps the cluster commands that one line was parsed into. A single command becomes an action.
-fn commands_to_intent(commands: Vec<Command>) -> PaletteIntent {
+/// Returns the action for the cluster commands that one line was parsed into.
+fn commands_to_action(commands: Vec<Command>) -> Action {
     match <[Command; 1]>::try_from(commands) {
         // A proposal has a separate action: the application chooses its receiver, and tells the user.
-        Ok([Command::Propose { to, command }]) => PaletteIntent::Action(Action::Propose { to, command }),
-        Ok([command]) => PaletteIntent::Action(Action::Do(command)),
-        Err(commands) => PaletteIntent::Each(commands),
+        Ok([Command::Propose { to, command }]) => Action::Propose { to, command },
+        Ok([command]) => Action::Do(command),
+        Err(commands) => Action::DoAll(commands),
     }
 }
 
@@ -155,13 +143,13 @@ impl PaletteCommand {
     }
 
     /// Parses the text after the command's name, e.g. the `light` of `theme light`.
-    pub(super) fn parse(&self, arguments: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+    pub(super) fn parse(&self, arguments: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
         if let Some(result) = (self.screen_parser)(arguments) {
             return result;
         }
 
         let error = match self.run_parser(arguments, scope) {
-            Ok(intent) => return Ok(intent),
+            Ok(action) => return Ok(action),
             Err(error) => error,
         };
 
@@ -176,10 +164,9 @@ impl PaletteCommand {
     }
 
     /// Passes the arguments to the command's parser as they are.
-    fn run_parser(&self, arguments: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+    fn run_parser(&self, arguments: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
         match self.parser {
-            CommandParser::Action(parse) => parse(arguments, scope).map(PaletteIntent::Action),
-            CommandParser::Intent(parse) => parse(arguments, scope),
+            CommandParser::Action(parse) => parse(arguments, scope),
             CommandParser::Cluster(spec) => {
                 let mut parsed = spec.parse_and_normalize(arguments, &scope.parse_context())?;
 
@@ -194,7 +181,7 @@ impl PaletteCommand {
                 for command in &mut parsed.commands {
                     scope.correct_typed_request(command)?;
                 }
-                Ok(commands_to_intent(parsed.commands))
+                Ok(commands_to_action(parsed.commands))
             }
         }
     }
@@ -212,7 +199,7 @@ impl PaletteCommand {
                     .ok()?
                     .reworded
             }
-            CommandParser::Action(_) | CommandParser::Intent(_) => None,
+            CommandParser::Action(_) => None,
         }
     }
 
@@ -244,7 +231,7 @@ impl PaletteCommand {
     pub(super) fn to_lookup_entry(&self) -> CommandLookupEntry {
         match self.parser {
             CommandParser::Cluster(spec) => spec.lookup_entry(),
-            CommandParser::Action(_) | CommandParser::Intent(_) => CommandLookupEntry {
+            CommandParser::Action(_) => CommandLookupEntry {
                 name: self.name,
                 aliases: self.aliases,
                 takes_text: self.takes_free_text(),

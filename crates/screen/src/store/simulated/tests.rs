@@ -187,20 +187,20 @@ fn every_kind_of_save_continues_the_task() {
     app.update(Action::Save("pause".to_owned()));
     assert_task_continues(&mut home.load_save("pause"), saved_hash);
 
-    app.update(Action::Open("figure-8".to_owned()));
+    app.update(Action::open("figure-8"));
     app.update(Action::Grade);
     assert!(toast_text(&app).contains("not a task"), "{}", toast_text(&app));
-    app.update(Action::Open("previous".to_owned()));
+    app.update(Action::open("previous"));
     assert_task_continues(&mut app, saved_hash);
 
-    app.update(Action::NewCluster(3));
-    app.update(Action::Open("pause".to_owned()));
+    app.update(Action::Open(Opening::New(Some(3), None)));
+    app.update(Action::open("pause"));
     assert_task_continues(&mut app, saved_hash);
 
-    app.update(Action::Open("task two-down".to_owned()));
+    app.update(Action::open("task two-down"));
     let note = &app.scene().view.notes.steps[0].text;
     assert!(note.contains("`:open unfinished-two-down`"), "{note}");
-    app.update(Action::Open("unfinished-two-down".to_owned()));
+    app.update(Action::open("unfinished-two-down"));
     assert_task_continues(&mut app, saved_hash);
 
     // A save of an earlier moment opens at that moment, and its future is still there.
@@ -218,7 +218,7 @@ fn every_kind_of_save_continues_the_task() {
 fn a_save_opens_at_the_note_at_which_it_was_made() {
     let home = Home::new();
     let mut app = home.start_task("two-down", None);
-    app.update(Action::Open("figure-8".to_owned()));
+    app.update(Action::open("figure-8"));
     let current_note = |app: &Screen| app.scene().view.notes.current;
     let note_count = app.scene().view.notes.steps.len();
 
@@ -230,7 +230,7 @@ fn a_save_opens_at_the_note_at_which_it_was_made() {
         assert_eq!(current_note(&home.load_save(&format!("note-{note}"))), note);
     }
 
-    app.update(Action::Open("note-1".to_owned()));
+    app.update(Action::open("note-1"));
     assert_eq!(current_note(&app), 1);
 }
 
@@ -320,7 +320,7 @@ fn a_solution_can_be_corrected_under_the_same_name() {
 fn opens_further_tasks_in_the_variant_of_the_student() {
     let home = Home::new();
     let mut app = home.start_task("two-down", Some("anna"));
-    app.update(Action::Open("task grow".to_owned()));
+    app.update(Action::open("task grow"));
 
     let annas_variant = TaskText::named("grow").unwrap().task(Some("anna")).unwrap();
     assert_eq!(app.scene().view.notes.steps, build_task_notes(&annas_variant));
@@ -353,7 +353,7 @@ fn time_stops_when_the_task_is_over() {
     assert!(app.scene().snapshot.now < VirtualTime::from_nanos(10_000_000_000));
 
     // Another cluster has no such limit.
-    app.update(Action::NewCluster(3));
+    app.update(Action::Open(Opening::New(Some(3), None)));
     run_for_seconds(&mut app, 11);
     assert!(app.scene().snapshot.now > VirtualTime::from_nanos(10_000_000_000));
 }

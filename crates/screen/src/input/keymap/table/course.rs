@@ -1,11 +1,14 @@
 //! The keys of the course. The course panel shows only the keys that have been introduced.
 
+use raft_play_files::teaching::quiz;
+
 use super::{DOWN, ENTER, ESC, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, UP, digit_to_number, mode_row};
 use crate::cluster::story::Step;
 use crate::input::key::KeyCode;
 use crate::input::keymap::{Key, Mode, Row};
 use crate::state::action::{Action, Exit};
 use crate::state::course::{Learn, Tool};
+use crate::state::opening::Opening;
 
 pub(super) fn rows() -> Vec<Row> {
     let mut rows = navigation_rows();
@@ -93,14 +96,18 @@ fn cluster_control_rows() -> Vec<Row> {
 fn exercise_and_help_rows() -> Vec<Row> {
     vec![
         course_row("D", "open the drill", &[Key::Char('D')], Learn::Drill),
-        course_row("Q", "open the quiz", &[Key::Char('Q')], Learn::Quiz(None)),
+        mode_row(Mode::Course, "Q", "open the quiz").bind(
+            &[Key::Char('Q')],
+            Action::Open(Opening::Quiz(None, quiz::EXERCISES)),
+            "",
+        ),
         mode_row(Mode::Course, "T", "open a homework task").bind(
             &[Key::Char('T')],
-            Action::Open("task two-down".to_owned()),
+            Action::open("task two-down"),
             "",
         ),
         course_row("?", "give a hint", &[Key::Char('?')], Learn::Hint),
-        mode_row(Mode::Course, "/", "search for an answer").bind(&[Key::Char('/')], Action::Help, ""),
+        mode_row(Mode::Course, "/", "search for an answer").bind(&[Key::Char('/')], Action::Help(None), ""),
         course_row("s", "show a solution", &[Key::Char('s')], Learn::Show),
         // `w` still works, but isn't advertised: in the playground, it starts a workload.
         course_row(

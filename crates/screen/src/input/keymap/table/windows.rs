@@ -4,7 +4,7 @@ use raft_simulator::playground::Command;
 
 use super::{
     DOWN, END, ENTER, ESC, HOME, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TAB, UP, digit_to_number, main_row,
-    mode_row, typed_command_action, up_down_row, with_lowest_priority,
+    mode_row, up_down_row, with_lowest_priority,
 };
 use crate::cluster::story::Step;
 use crate::input::keymap::{Key, KeyGroup, Mode, Row};
@@ -45,8 +45,8 @@ fn help_and_explanation_rows() -> Vec<Row> {
             .bind(&[ENTER], Action::Confirm, ""),
         mode_row(Mode::Why, "←→", "other outcomes")
             .with_description("explain the previous or the next outcome")
-            .bind(&[LEFT], typed_command_action("previous-row"), "")
-            .bind(&[RIGHT], typed_command_action("next-row"), ""),
+            .bind(&[LEFT], Action::ToRow(Step::Back), "")
+            .bind(&[RIGHT], Action::ToRow(Step::Forward), ""),
         mode_row(Mode::Why, "Esc", "back").bind(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
         mode_row(Mode::Point, "←→", "entry")
             .with_description("select an entry")
@@ -205,7 +205,7 @@ pub(super) fn palette_and_help_rows() -> impl Iterator<Item = Row> {
         mode,
         ..main_row(KeyGroup::Rest, ": ?", "all commands; keys")
             .bind(&[Key::Char(':')], Action::Ask(Question::Palette("")), "")
-            .bind(&[Key::Char('?')], Action::Help, "")
+            .bind(&[Key::Char('?')], Action::Help(None), "")
     })
 }
 

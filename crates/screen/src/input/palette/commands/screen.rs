@@ -12,7 +12,6 @@ use crate::cluster::story::Step;
 use crate::input::palette::CommandScope;
 use crate::state::action::{Action, Question};
 use crate::state::explanation::Explainable;
-use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::view::{Motion, Pane, Tab, ThemeName};
 
@@ -38,10 +37,10 @@ pub(super) fn parse_scroll_direction(text: &str, _: &CommandScope<'_>) -> Result
 }
 
 /// Parses the argument of `status`: nothing to enlarge the logs, or `json` to print a report.
-pub(super) fn parse_status_format(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+pub(super) fn parse_status_format(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     match text {
-        "" => Ok(PaletteIntent::Action(Action::Zoom(Some(Pane::Logs)))),
-        "json" => Ok(PaletteIntent::Report),
+        "" => Ok(Action::Zoom(Some(Pane::Logs))),
+        "json" => Ok(Action::Report),
         _ => Err("Examples: status, status 3, status json".to_owned()),
     }
 }
@@ -96,14 +95,14 @@ pub(super) fn parse_inspector_tab(text: &str, _: &CommandScope<'_>) -> Result<Ac
 }
 
 /// Parses the name of a lecture and, optionally, its first slide: `raft-basics --from 3.2`.
-pub(super) fn parse_lecture(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+pub(super) fn parse_lecture(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     let Some((name, slide)) = require_argument(text)?.rsplit_once(" --from ") else {
-        return Ok(PaletteIntent::Action(Action::Lecture(text.to_owned())));
+        return Ok(Action::Open(Opening::Lecture(text.to_owned(), (1, 1))));
     };
 
     // Parts and slides are numbered from 1.
     match parse_place(slide.trim()) {
-        Ok(part_and_slide @ (1.., 1..)) => Ok(PaletteIntent::Open(Opening::Lecture(
+        Ok(part_and_slide @ (1.., 1..)) => Ok(Action::Open(Opening::Lecture(
             name.trim().to_owned(),
             part_and_slide,
         ))),
@@ -114,14 +113,12 @@ pub(super) fn parse_lecture(text: &str, _: &CommandScope<'_>) -> Result<PaletteI
 }
 
 /// Parses the number of a slide, such as `3.1`, or a word such as `hide`.
-pub(super) fn parse_notes_navigation(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+pub(super) fn parse_notes_navigation(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     if let Some(address) = SlideAddress::parse(text) {
-        return Ok(PaletteIntent::Slide(address));
+        return Ok(Action::GoToSlide(address));
     }
 
-    parse_notes_word(text)
-        .map(PaletteIntent::Action)
-        .map_err(|error| format!("{error}, or the number of a slide, such as 3.1"))
+    parse_notes_word(text).map_err(|error| format!("{error}, or the number of a slide, such as 3.1"))
 }
 
 /// Parses a word that turns, hides or shows the notes, e.g. `back`.
@@ -138,14 +135,14 @@ fn parse_notes_word(text: &str) -> Result<Action, String> {
 /// Parses the text of a new slide, e.g. `Who wins?`, or `off` to delete the last slide.
 ///
 /// `note hide` and the like are short for `notes hide`.
-pub(super) fn parse_slide_text(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+pub(super) fn parse_slide_text(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     if let Ok(action) = parse_notes_word(text) {
-        return Ok(PaletteIntent::Action(action));
+        return Ok(action);
     }
 
     match require_argument(text)? {
-        "off" => Ok(PaletteIntent::Note(None)),
-        slide_text => Ok(PaletteIntent::Note(Some(slide_text.to_owned()))),
+        "off" => Ok(Action::DeleteSlide),
+        slide_text => Ok(Action::AddSlide(slide_text.to_owned())),
     }
 }
 

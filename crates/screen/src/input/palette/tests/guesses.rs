@@ -23,7 +23,7 @@ fn cluster_after(lines: &[&str]) -> Keyboard {
 fn describe_effect(line: &str, scope: &CommandScope<'_>) -> Result<String, String> {
     let mut palette = palette_with_line(line, scope);
     match handle_enter(&mut palette, scope) {
-        Some(typed_line) => Ok(format!("{:?}", typed_line.intent)),
+        Some(typed_line) => Ok(format!("{:?}", typed_line.action)),
         None => Err(palette.error.unwrap_or_default()),
     }
 }

@@ -7,8 +7,8 @@ use super::super::complete::{
     suggest_non_leader_servers, suggest_on_and_off, suggest_rule_stories, suggest_rules_to_break,
     suggest_servers,
 };
-use super::super::{PaletteCommand, cluster_command, intent_command};
-use crate::state::intent::PaletteIntent;
+use super::super::{PaletteCommand, action_command, cluster_command};
+use crate::state::action::Action;
 use crate::state::opening::Opening;
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
@@ -41,7 +41,7 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
                 Some(parse_rule_story(rule_name.trim_end()))
             })
             .with_completions(suggest_rules_to_break),
-        intent_command(
+        action_command(
             "without",
             "without RULE",
             "see what goes wrong without a rule",
@@ -53,8 +53,8 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
     ]
 }
 
-/// Parses the name of a rule, e.g. `one-vote-per-term`, into the intent to open the rule's story.
-fn parse_rule_story(rule_name: &str) -> Result<PaletteIntent, String> {
+/// Parses the name of a rule, e.g. `one-vote-per-term`, into the action to open the rule's story.
+fn parse_rule_story(rule_name: &str) -> Result<Action, String> {
     let rule = parse_rule_or_part(rule_name)?;
-    Ok(PaletteIntent::Open(Opening::Story(rule.to_string())))
+    Ok(Action::Open(Opening::Without(rule)))
 }

@@ -6,11 +6,12 @@ use raft_play_files::language::{
 use raft_play_files::teaching::course::{Course, parse_place};
 use raft_simulator::playground::Switch;
 
-use super::super::{NOTE, PaletteCommand, action_command, intent_command, screen};
+use raft_play_files::teaching::quiz;
+
+use super::super::{NOTE, PaletteCommand, action_command, screen};
 use crate::input::palette::CommandScope;
 use crate::state::action::{Action, Exit};
 use crate::state::course::Learn;
-use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 
 /// The most servers that `nodes` accepts.
@@ -44,19 +45,19 @@ fn file_commands() -> Vec<PaletteCommand> {
             "change the number of servers, and begin again",
             |text, _| {
                 let server_count = parse_count(text, MAX_SERVERS)?;
-                Ok(Action::NewCluster(u64::from(server_count)))
+                Ok(Action::Open(Opening::New(Some(u64::from(server_count)), None)))
             },
         )
         .with_example("nodes 3")
         .with_aliases(&["servers", "new"]),
-        intent_command(
+        action_command(
             "seed",
             "seed NUMBER",
             "begin again with other timeouts and delays",
-            |text, _| parse_seed(require_argument(text)?).map(PaletteIntent::Seed),
+            |text, _| parse_seed(require_argument(text)?).map(Action::Reseed),
         )
         .with_example("seed 7"),
-        intent_command(
+        action_command(
             NOTE,
             "note TEXT",
             "write the slide of this moment, for a saved lecture",
@@ -126,7 +127,7 @@ fn teaching_commands() -> Vec<PaletteCommand> {
             "save the solution of the task",
             |text, _| reject_arguments(text, Action::HandIn),
         ),
-        intent_command(
+        action_command(
             "learn",
             "learn",
             "open the course for beginners, or a part of it",
@@ -139,29 +140,34 @@ fn teaching_commands() -> Vec<PaletteCommand> {
             "logs",
             "logs LOGS",
             "begin a cluster with these logs",
-            |text, _| require_argument(text)?.parse().map(Action::Logs),
+            |text, _| {
+                Ok(Action::Open(Opening::Logs(
+                    require_argument(text)?.parse()?,
+                    None,
+                )))
+            },
         )
         .with_example("logs 1 1 2 / 1 / 1 3"),
-        intent_command(
+        action_command(
             "figure-2",
             "figure-2",
             "begin again without the no-op and conflict hints",
             |text, _| {
                 let setting = optional_argument(text).map_or(Ok(Switch::On), parse_switch)?;
-                Ok(PaletteIntent::Figure2(setting.is_on()))
+                Ok(Action::Figure2(setting.is_on()))
             },
         )
         .with_syntax("figure-2 [off]")
         .with_example("figure-2 off"),
-        intent_command(
+        action_command(
             "possible",
             "possible",
             "ask if this state can occur, or what can follow",
-            |text, scope| Ok(parse_possibility_question(text, scope)),
+            |text, _| Ok(Action::Possible(text.to_owned())),
         )
         .with_syntax("possible [QUESTION|all]")
         .with_example("possible S2 leads next"),
-        intent_command("quiz", "quiz", "answer questions about logs", parse_quiz_seed)
+        action_command("quiz", "quiz", "answer questions about logs", parse_quiz_seed)
             .with_syntax("quiz [SEED]")
             .with_example("quiz g4-7"),
         action_command(
@@ -174,39 +180,26 @@ fn teaching_commands() -> Vec<PaletteCommand> {
 }
 
 /// Parses where to open the course: a number such as `3.2`, a name such as `reads`, or nothing.
-fn parse_course_position(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
-    let begin_at = |position| PaletteIntent::Action(Action::Learn(Learn::Begin(position)));
+fn parse_course_position(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+    let open_at = |position| Action::Open(Opening::Course(position));
     if text.is_empty() {
-        return Ok(begin_at(None));
+        return Ok(open_at(None));
     }
-    if let Ok(chapter_and_step) = parse_place(text) {
-        return Ok(begin_at(Some(chapter_and_step)));
+    if let Ok((chapter, step)) = parse_place(text) {
+        return Ok(open_at(Some(format!("{chapter}.{step}"))));
     }
 
     // Reject a name that the course does not have.
     Course::included().find(text)?;
-    Ok(PaletteIntent::Open(Opening::Course(Some(text.to_owned()))))
-}
-
-/// Parses a question such as `S2 leads next`. If it can't be parsed here, the application gets the
-/// text.
-fn parse_possibility_question(text: &str, scope: &CommandScope<'_>) -> PaletteIntent {
-    // This parser knows only the default names. With custom names, `S1` can be the second server.
-    let has_default_names = scope.names.is_empty();
-    match text.parse() {
-        Ok(question) if has_default_names => PaletteIntent::Action(Action::Possible(question)),
-        Ok(_) | Err(_) => PaletteIntent::Possible(text.to_owned()),
-    }
+    Ok(open_at(Some(text.to_owned())))
 }
 
 /// Parses the optional seed of a quiz, e.g. `g4-7`.
-fn parse_quiz_seed(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+fn parse_quiz_seed(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     if text.is_empty() {
-        return Ok(PaletteIntent::Action(Action::Learn(Learn::Quiz(None))));
+        return Ok(Action::Open(Opening::Quiz(None, quiz::EXERCISES)));
     }
-    Ok(PaletteIntent::Open(Opening::quiz_with_default_length(
-        text.parse()?,
-    )))
+    Ok(Action::Open(Opening::quiz_with_default_length(text.parse()?)))
 }
 
 /// Returns the commands that take a screenshot, show the help and quit.
@@ -219,15 +212,9 @@ fn screenshot_help_and_quit_commands() -> Vec<PaletteCommand> {
             |text, _| require_argument(text).map(Action::export),
         )
         .with_example("export picture.svg"),
-        intent_command(
-            "help",
-            "help",
-            "show the help, or search for words",
-            |text, _| match optional_argument(text) {
-                None => Ok(PaletteIntent::Action(Action::Help)),
-                Some(query) => Ok(PaletteIntent::Help(query.to_owned())),
-            },
-        )
+        action_command("help", "help", "show the help, or search for words", |text, _| {
+            Ok(Action::Help(optional_argument(text).map(str::to_owned)))
+        })
         .with_syntax("help [WORDS]")
         .with_example("help split brain"),
         action_command(

@@ -5,7 +5,6 @@ use raft_play_files::language::reject_arguments;
 use super::super::complete::{suggest_network_shapes, suggest_servers};
 use super::super::{Completion, PaletteCommand, action_command, cluster_command};
 use crate::state::action::{Action, Question};
-use crate::state::intent::PaletteIntent;
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
     vec![
@@ -30,7 +29,7 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
             |text, _| reject_arguments(text, Action::Ask(Question::Sliders)),
         ),
         cluster_command("heal")
-            .with_screen_parser(|text| (text == "all").then_some(Ok(PaletteIntent::EndFaults)))
+            .with_screen_parser(|text| (text == "all").then_some(Ok(Action::EndFaults)))
             .with_completions(|_| vec![Completion::new("all", "end every fault, and start all servers")]),
         cluster_command("loss"),
         cluster_command("duplication"),

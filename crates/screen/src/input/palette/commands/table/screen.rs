@@ -9,7 +9,7 @@ use super::super::screen::{
     parse_inspector_tab, parse_lecture, parse_motion_setting, parse_notes_navigation, parse_scroll_direction,
     parse_status_format, parse_story_filter, parse_subject_to_explain, parse_theme, parse_zoom_target,
 };
-use super::super::{PaletteCommand, STATUS, action_command, intent_command};
+use super::super::{PaletteCommand, STATUS, action_command};
 use crate::state::action::{Action, Question};
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
@@ -29,7 +29,7 @@ fn inspection_commands() -> Vec<PaletteCommand> {
         )
         .with_syntax("why [N [INDEX]]")
         .with_example("why 3"),
-        intent_command(
+        action_command(
             STATUS,
             STATUS,
             "show the role, term and log of each server",
@@ -61,7 +61,7 @@ fn presentation_commands() -> Vec<PaletteCommand> {
             "enlarge everything for a lecture hall",
             |text, _| reject_arguments(text, Action::TogglePresenter),
         ),
-        intent_command(
+        action_command(
             "lecture",
             "lecture NAME",
             "begin a lecture, or a list of scenes",
@@ -97,7 +97,7 @@ fn presentation_commands() -> Vec<PaletteCommand> {
         )
         .with_syntax("scroll back|on")
         .with_example("scroll back"),
-        intent_command(
+        action_command(
             "notes",
             "notes WAY",
             "turn or hide the notes, or go to a slide",

@@ -7,10 +7,9 @@ use super::super::time::{
     parse_bookmark_name, parse_branch_to_compare, parse_branch_to_show, parse_go_target,
     parse_speed_argument, suggest_bookmarks, suggest_branches, suggest_other_branches,
 };
-use super::super::{PaletteCommand, action_command, intent_command};
+use super::super::{PaletteCommand, action_command};
 use crate::cluster::story::Step;
 use crate::state::action::{Action, Question};
-use crate::state::intent::PaletteIntent;
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
     let mut commands = navigation_commands();
@@ -35,17 +34,17 @@ fn navigation_commands() -> Vec<PaletteCommand> {
             reject_arguments(text, Action::PreviousLine)
         })
         .with_aliases(&["back"]),
-        intent_command(
+        action_command(
             "next-row",
             "next-row",
             "go to the next row of the Story",
-            |text, _| reject_arguments(text, PaletteIntent::Row(Step::Forward)),
+            |text, _| reject_arguments(text, Action::ToRow(Step::Forward)),
         ),
-        intent_command(
+        action_command(
             "previous-row",
             "previous-row",
             "go to the previous row of the Story",
-            |text, _| reject_arguments(text, PaletteIntent::Row(Step::Back)),
+            |text, _| reject_arguments(text, Action::ToRow(Step::Back)),
         ),
         action_command(
             "previous-mark",
@@ -79,18 +78,17 @@ fn navigation_commands() -> Vec<PaletteCommand> {
             parse_bookmark_name,
         )
         .with_example("bookmark before-crash"),
-        intent_command(
+        action_command(
             "until",
             "until CONDITION",
             "let time run until a condition is met",
             |text, scope| {
-                WaitCommand::parse_until(require_argument(text)?, &scope.parse_context())
-                    .map(PaletteIntent::Wait)
+                WaitCommand::parse_until(require_argument(text)?, &scope.parse_context()).map(Action::Wait)
             },
         )
         .with_example("until entry x=1 committed"),
-        intent_command("wait", "wait TIME", "let some time pass", |text, _| {
-            WaitCommand::parse_wait(require_argument(text)?).map(PaletteIntent::Wait)
+        action_command("wait", "wait TIME", "let some time pass", |text, _| {
+            WaitCommand::parse_wait(require_argument(text)?).map(Action::Wait)
         })
         .with_example("wait 300ms"),
     ]
