@@ -312,7 +312,7 @@ fn run_app<M: Inspect + Default>(
 
 /// Returns true if the app shows slides that are not part of the course.
 fn is_giving_lecture<W: Playable>(app: &App<W>) -> bool {
-    app.next_turn().is_some() && app.scene().view.course.is_none()
+    app.next_turn().is_some() && app.frame_input().view.course.is_none()
 }
 
 /// Returns the error for a missing terminal. It suggests `headless_command` instead.
@@ -540,7 +540,7 @@ fn find_locale(env_var: impl Fn(&str) -> Option<String>) -> Option<String> {
 
 /// Suggests `--ascii` in East Asian locales, where terminals may draw our symbols two columns wide.
 fn warn_about_wide_symbols<W: Playable>(app: &mut App<W>) {
-    if !app.scene().view.ascii && has_east_asian_locale(read_env_var) {
+    if !app.frame_input().view.ascii && has_east_asian_locale(read_env_var) {
         app.warn("If the picture looks torn, start with --ascii.");
     }
 }

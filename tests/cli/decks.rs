@@ -330,8 +330,8 @@ fn going_back_during_the_block_of_a_skipped_slide_returns_to_the_shown_one() {
     let mut screen = Learner::with_seed(folder.path(), 1);
     screen.does(&format!("lecture {}", folder.path().join("deck.md").display()));
 
-    assert_eq!(screen.does("notes on").app.scene().view.notes.current, 3);
-    assert_eq!(screen.does("notes back").app.scene().view.notes.current, 0);
+    assert_eq!(screen.does("notes on").app.frame_input().view.notes.current, 3);
+    assert_eq!(screen.does("notes back").app.frame_input().view.notes.current, 0);
 }
 
 #[test]

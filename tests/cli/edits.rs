@@ -22,7 +22,7 @@ fn pasted_logs_keep_their_lines() {
         app.update(Action::Paste(text.to_owned()));
         app.update(Action::Confirm);
 
-        let nodes = app.scene().snapshot.nodes.iter();
+        let nodes = app.cluster().nodes.iter();
         let logs: Vec<Vec<u64>> = nodes
             .map(|node| node.log.iter().map(|(_, entry)| entry.term.number()).collect())
             .collect();
@@ -42,17 +42,17 @@ fn an_edited_scene_is_saved_with_its_title_and_notes() {
         .does("notes on; node 2; point")
         .app
         .update(Action::EditLogs(LogEdit::Append));
-    assert_eq!(screen.app.scene().view.notes.current, 1);
+    assert_eq!(screen.app.frame_input().view.notes.current, 1);
     screen.does("save edited");
 
     let mut screen = Learner::load(folder.path(), "edited");
-    let input = screen.app.scene();
+    let input = screen.app.frame_input();
     assert_eq!(
         (input.view.title.as_deref(), input.view.notes.steps.len()),
         (Some("Mine"), 2)
     );
     assert_eq!(input.snapshot.nodes[1].log, input.snapshot.nodes[0].log);
-    assert!(!screen.does("1100").app.scene().snapshot.nodes[0].is_up());
+    assert!(!screen.does("1100").app.cluster().nodes[0].is_up());
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn an_edit_at_any_moment_changes_only_its_server() {
             ));
         }
 
-        let before = screen.app.scene().snapshot.clone();
+        let before = screen.app.cluster().clone();
         let id = 1 + random.below(5);
         let edit = random.one_of(&[LogEdit::Append, LogEdit::Delete, LogEdit::Term(Step::Forward)]);
         screen
@@ -84,7 +84,7 @@ fn an_edit_at_any_moment_changes_only_its_server() {
         }
         edits += 1;
 
-        let after = screen.app.scene().snapshot;
+        let after = screen.app.cluster();
         assert_ne!(
             after.trace_hash,
             before.trace_hash,
@@ -111,8 +111,7 @@ fn an_edit_at_any_moment_changes_only_its_server() {
         screen.does("300");
         let failures = screen
             .app
-            .scene()
-            .snapshot
+            .cluster()
             .nodes
             .iter()
             .filter_map(|node| node.failure.as_ref());

@@ -16,7 +16,7 @@ fn run_in(folder: &Path, arguments: &[&str]) -> Ran {
 
 /// Returns the number of the server for which each server has voted.
 fn list_votes(screen: &Learner) -> Vec<Option<u64>> {
-    let nodes = &screen.app.scene().snapshot.nodes;
+    let nodes = &screen.app.cluster().nodes;
     nodes
         .iter()
         .map(|node| node.vote.map(raft_consensus::types::NodeId::number))

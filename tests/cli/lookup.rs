@@ -159,7 +159,7 @@ fn file_that_hides_another_wins_with_a_warning() {
 fn screen_shows_that_a_file_hides_a_scene() {
     let folder = folder_with(&[("election.ron", SAVE)]);
     let screen = Learner::load(folder.path(), "election");
-    let toast = screen.app.scene().view.toast.clone().unwrap();
+    let toast = screen.app.frame_input().view.toast.clone().unwrap();
     assert!(toast.text.contains("election.ron hides"), "{}", toast.text);
 }
 

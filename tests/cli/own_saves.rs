@@ -41,7 +41,7 @@ fn top_after(lines: &str) -> String {
 /// Presses `s`, and returns the name in the prompt.
 fn offered(screen: &mut Learner) -> String {
     screen.app.update(Action::Ask(Question::Save));
-    match &screen.app.scene().view.overlay {
+    match &screen.app.frame_input().view.overlay {
         Some(Overlay::Save(dialog)) => dialog.name.value().to_owned(),
         other => panic!("{other:?}"),
     }
@@ -50,7 +50,7 @@ fn offered(screen: &mut Learner) -> String {
 /// Presses Enter, and returns true if the screen asks before it replaces a file.
 fn asks(screen: &mut Learner) -> bool {
     screen.app.update(Action::Confirm);
-    screen.app.scene().view.overlay.is_some()
+    screen.app.frame_input().view.overlay.is_some()
 }
 
 #[test]

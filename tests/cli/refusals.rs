@@ -49,7 +49,7 @@ fn a_refusal_names_the_typed_command() {
         screen.app.update(Action::Ask(Question::Palette("")));
         screen.app.update(Action::Paste(line.to_owned()));
         screen.app.update(Action::Confirm);
-        let Some(Overlay::Palette(palette)) = &screen.app.scene().view.overlay else {
+        let Some(Overlay::Palette(palette)) = &screen.app.frame_input().view.overlay else {
             panic!("{line} was not refused");
         };
         assert_eq!(palette.error, Some(refusal));

@@ -53,7 +53,7 @@ const ACTIONS: &[&str] = &[
 
 /// Returns everything that the user can see of the run.
 fn seen(screen: &Learner) -> String {
-    let input = screen.app.scene();
+    let input = screen.app.frame_input();
     let story: Vec<&str> = input.story.iter().map(|line| line.long.as_str()).collect();
     let journey = input.journey;
     format!(
@@ -71,7 +71,7 @@ fn seen(screen: &Learner) -> String {
 }
 
 fn servers(screen: &Learner) -> String {
-    let cluster = screen.app.scene().snapshot;
+    let cluster = screen.app.cluster();
     let nodes = cluster.nodes.iter().map(|node| {
         (
             node.condition,
@@ -121,8 +121,8 @@ fn random_sessions_survive_saving_and_sharing() {
         for copy in &copies {
             assert_eq!(copy.error(), "");
             assert_eq!(
-                copy.app.scene().view.notes.current,
-                original.app.scene().view.notes.current
+                copy.app.frame_input().view.notes.current,
+                original.app.frame_input().view.notes.current
             );
         }
         for next in ["pause", "undo", "branch main", "home"] {
@@ -158,7 +158,7 @@ fn diverging_replay_falls_back_to_the_stored_state_with_a_warning() {
         assert!(copy.error().contains("without its past"), "{}", copy.error());
         assert_eq!(servers(&copy), servers(&original));
         copy.does("heal; 1000; propose x=2; 300");
-        assert!(servers(&copy).contains("x=2") && copy.app.scene().view.violation.is_none());
+        assert!(servers(&copy).contains("x=2") && copy.app.frame_input().view.violation.is_none());
         assert_eq!(seen(&Learner::shared(folder.path(), &copy.code())), seen(&copy));
     }
 }
@@ -192,11 +192,11 @@ fn long_run_shows_its_state_before_its_past() {
         Clock(|| Duration::from_millis(LOOKS.fetch_add(50, Ordering::Relaxed))),
     );
     assert_eq!(screen.does("open long").trace_hash(), whole.trace_hash());
-    assert!(screen.app.scene().story.is_empty());
+    assert!(screen.app.frame_input().story.is_empty());
     assert!(
         screen
             .app
-            .scene()
+            .frame_input()
             .view
             .toast
             .as_ref()
@@ -208,7 +208,7 @@ fn long_run_shows_its_state_before_its_past() {
     assert_eq!(seen(&Learner::load(folder.path(), "last")), seen(&whole));
     (0..100).for_each(|_| screen.app.tick(Duration::ZERO));
     assert_eq!(seen(&screen), seen(&whole));
-    assert!(screen.app.scene().story[0].at.nanos() < 1_000_000_000);
+    assert!(screen.app.frame_input().story[0].at.nanos() < 1_000_000_000);
     screen.does("open long").app.update(Action::Back);
     assert!(screen.error().contains("skipped"));
 }
@@ -323,7 +323,7 @@ fn wrong_but_usable_extension_gets_only_a_warning() {
     assert!(
         screen
             .app
-            .scene()
+            .frame_input()
             .view
             .toast
             .as_ref()
@@ -341,10 +341,10 @@ fn a_save_keeps_its_past_if_its_release_has_missed_a_violation() {
     let save = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases/missed-violation.ron");
     let mut screen = Learner::load(folder.path(), save);
     assert_eq!(screen.error(), "");
-    assert_eq!(screen.app.scene().snapshot.now.nanos(), 100_000_000);
+    assert_eq!(screen.app.cluster().now.nanos(), 100_000_000);
 
     screen.does("go 0");
-    assert_eq!((screen.error(), screen.app.scene().snapshot.now.nanos()), ("", 0));
+    assert_eq!((screen.error(), screen.app.cluster().now.nanos()), ("", 0));
 }
 
 #[test]
@@ -457,7 +457,7 @@ fn one_undo_takes_back_one_line_after_reopening() {
     original.app.leave().unwrap();
 
     let down = |screen: &mut Learner, lines: &str| {
-        let nodes = screen.does(lines).app.scene().snapshot.nodes.iter();
+        let nodes = screen.does(lines).app.cluster().nodes.iter();
         nodes.filter(|node| !node.is_up()).count()
     };
     for name in [Some("last"), Some("mine"), None] {

@@ -146,7 +146,7 @@ fn assert_views_agree(seeds: Range<u64>) {
                 random.below(400)
             ));
         }
-        let end = screen.does("1").app.scene().snapshot.now;
+        let end = screen.does("1").app.cluster().now;
         screen.does(&format!(
             "script {}; lamport {} 0..{end}",
             path("own.ron"),
@@ -162,7 +162,7 @@ fn assert_views_agree(seeds: Range<u64>) {
             expected.len(),
             screen
                 .app
-                .scene()
+                .frame_input()
                 .story
                 .iter()
                 .filter(|line| line.long.starts_with("you propose"))

@@ -314,7 +314,7 @@ fn tasks_and_lectures_open() {
     {
         let screen = Learner::load(folder.path(), file.to_str().unwrap());
         assert!(
-            screen.error().is_empty() && screen.app.scene().view.title.is_some(),
+            screen.error().is_empty() && screen.app.frame_input().view.title.is_some(),
             "{file:?}: {}",
             screen.error()
         );

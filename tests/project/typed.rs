@@ -86,7 +86,7 @@ fn started(folder: &Path, before: &str) -> Learner {
 
 /// Describes everything that a command can change.
 fn state(screen: &Learner, folder: &Path) -> String {
-    let input = screen.app.scene();
+    let input = screen.app.frame_input();
     // The palette explains `reset` and `move`, which mean something else in other programs.
     let toast = input.view.toast.clone();
     let view = View {
@@ -103,7 +103,7 @@ fn state(screen: &Learner, folder: &Path) -> String {
 #[ignore = "slow; ./check runs it"]
 fn each_palette_command_and_alias_works_when_typed() {
     let folder = tempfile::tempdir().unwrap();
-    let message = started(folder.path(), "").app.scene().snapshot.messages[0].id.0;
+    let message = started(folder.path(), "").app.cluster().messages[0].id.0;
 
     let mut wrong = Vec::new();
     for [usage, _, _, aliases] in palette::reference().flat_map(|(_, rows)| rows) {
@@ -164,7 +164,7 @@ fn the_new_commands_of_each_release_can_be_typed() {
             let folder = tempfile::tempdir().unwrap();
             let mut typed = started(folder.path(), before);
             types(&mut typed, &in_folder(line, folder.path()));
-            let error = match &typed.app.scene().view.overlay {
+            let error = match &typed.app.frame_input().view.overlay {
                 Some(Overlay::Palette(palette)) => palette.error.clone().unwrap_or_default(),
                 _ => typed.error().to_owned(),
             };
@@ -219,10 +219,6 @@ fn rewind_goes_back_by_a_time() {
         ("rewind to 1", 1_000),
     ] {
         types(&mut screen, line);
-        assert_eq!(
-            screen.app.scene().snapshot.now.nanos(),
-            millis * 1_000_000,
-            "{line}"
-        );
+        assert_eq!(screen.app.cluster().now.nanos(), millis * 1_000_000, "{line}");
     }
 }

@@ -387,7 +387,7 @@ impl Lab {
             let cursor = self.terminal.backend_mut().get_cursor_position();
             changes.cursor = cursor.ok().map(|position| (position.x, position.y));
         }
-        if let Some(latest_line) = self.app.scene().story.last() {
+        if let Some(latest_line) = self.app.frame_input().story.last() {
             changes.news.clone_from(&latest_line.long);
         }
         to_json(&changes)
@@ -425,7 +425,7 @@ impl Lab {
 
     /// Returns the index of the last story line for the event with this ID.
     fn find_story_line(&self, event: u32) -> Option<usize> {
-        let mut lines = self.app.scene().story.iter();
+        let mut lines = self.app.frame_input().story.iter();
         lines.rposition(|line| line.ordinal == u64::from(event))
     }
 
@@ -441,8 +441,8 @@ impl Lab {
         let target = VirtualTime::default().after(since_start);
 
         // Use short ticks near the target, so that the cluster does not overshoot it by much.
-        while self.app.runs() && self.app.scene().snapshot.now < target {
-            let remaining = target.since(self.app.scene().snapshot.now);
+        while self.app.runs() && self.app.cluster().now < target {
+            let remaining = target.since(self.app.cluster().now);
             let tick = if remaining < NEAR_TARGET {
                 SHORT_TICK
             } else {
@@ -454,21 +454,21 @@ impl Lab {
 
     /// Returns the message that the screen shows, or "".
     pub fn message(&self) -> String {
-        let toast = self.app.scene().view.toast.as_ref();
+        let toast = self.app.frame_input().view.toast.as_ref();
         toast.map_or_else(String::new, |toast| toast.text.clone())
     }
 
     /// True if the message on the screen is an error.
     #[wasm_bindgen(js_name = isError)]
     pub fn is_error(&self) -> bool {
-        let toast = self.app.scene().view.toast.as_ref();
+        let toast = self.app.frame_input().view.toast.as_ref();
         toast.is_some_and(|toast| toast.is_error)
     }
 
     /// Returns the hash of the trace up to this moment. Equal hashes mean equal runs.
     #[wasm_bindgen(js_name = traceHash)]
     pub fn trace_hash(&self) -> String {
-        format_trace_hash(self.app.scene().snapshot.trace_hash)
+        format_trace_hash(self.app.cluster().trace_hash)
     }
 
     /// Moves the timeline to a virtual time.

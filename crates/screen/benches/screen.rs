@@ -120,8 +120,8 @@ fn measure_case(workload: Option<&str>) {
         app.tick(TICK);
     }
     let elapsed = started.elapsed();
-    let end = app.scene().snapshot.now;
-    let lines = app.scene().story.len();
+    let end = app.cluster().now;
+    let lines = app.frame_input().story.len();
     print_result(
         "simulated",
         format!("{end} s in {:.1} s, {lines} lines", elapsed.as_secs_f64()),
@@ -149,7 +149,7 @@ fn measure_case(workload: Option<&str>) {
             app.tick(TICK);
         }
     }
-    let messages = app.scene().snapshot.messages.len();
+    let messages = app.cluster().messages.len();
     measure_frames(&format!("frames, {messages} messages"), &mut app);
 }
 
@@ -170,11 +170,7 @@ fn measure_jumps(app: &mut App<Playground>, end: VirtualTime) {
         let started = Instant::now();
         app.update(Action::GoTo(VirtualTime::from_nanos(nanos)));
         durations.push(started.elapsed());
-        assert_eq!(
-            app.scene().snapshot.now.nanos(),
-            nanos,
-            "the jump must reach its target"
-        );
+        assert_eq!(app.cluster().now.nanos(), nanos, "the jump must reach its target");
     }
     report_durations("jumps", durations);
 }

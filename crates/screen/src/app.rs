@@ -23,6 +23,7 @@ pub mod start;
 mod windows;
 
 use raft_play_files::lesson::Step as Note;
+use raft_simulator::playground::ClusterView;
 
 pub(crate) use self::activity_info::ActivityInfo;
 use self::handlers::saving;
@@ -37,7 +38,7 @@ use crate::cluster::session::Playable;
 use crate::cluster::speed::Speed;
 use crate::input::keymap::{self, KeyHint};
 use crate::state::overlay::Mode;
-use crate::state::view::{Host, Motion, OpenRow, PaneInput};
+use crate::state::view::{Host, Motion, OpenRow};
 pub use crate::store::files::Repeat;
 use crate::workspace::Workspace;
 pub use crate::workspace::pending::AppRequest;
@@ -77,9 +78,9 @@ pub struct Start {
 }
 
 impl<W: Playable> App<W> {
-    /// Returns the cluster, its story and the view.
-    pub fn scene(&self) -> PaneInput<'_> {
-        self.workspace.pane_input()
+    /// Returns the cluster at the current moment. While a step is explained, the frame shows an earlier one.
+    pub fn cluster(&self) -> &ClusterView {
+        self.workspace.session.snapshot()
     }
 
     /// Returns true if the notes are the hints for a user's first cluster.

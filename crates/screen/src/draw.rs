@@ -67,7 +67,7 @@ use crate::input::keymap::KeyHint;
 use crate::state::frame::FrameInput;
 use crate::state::shown::StoryRows;
 use crate::state::sliders::Slider;
-use crate::state::view::{LinkChoice, Pane, PaneInput};
+use crate::state::view::{LinkChoice, Pane};
 
 /// Returns the hints with their arrow keys spelled out, e.g. `Up` for `↑`, if the theme is ASCII.
 fn spell_out_arrows(hints: &[KeyHint], theme: &Theme) -> Vec<KeyHint> {
@@ -116,12 +116,11 @@ pub(crate) fn find_clicked_key(
     screen: Rect,
     position: Position,
 ) -> Option<String> {
-    let input = &frame.pane_input;
     let layout = Layout::from_frame(screen, frame)?;
-    if let Some(panel) = &input.view.course
-        && input.view.overlay.is_none()
+    if let Some(panel) = &frame.view.course
+        && frame.view.overlay.is_none()
     {
-        return course::find_clicked_key_name(input, panel, screen, position);
+        return course::find_clicked_key_name(frame, panel, screen, position);
     }
 
     let bar_area = layout.keys;
@@ -130,8 +129,8 @@ pub(crate) fn find_clicked_key(
     }
 
     // Spelled-out arrows are wider, which moves the hints after them.
-    let spelled_hints = spell_out_arrows(bar_hints, &Theme::of(input.view));
-    let drawn_hints = if input.view.ascii {
+    let spelled_hints = spell_out_arrows(bar_hints, &Theme::of(frame.view));
+    let drawn_hints = if frame.view.ascii {
         &spelled_hints
     } else {
         bar_hints
@@ -147,12 +146,11 @@ pub(crate) fn draw_frame(
     bar_hints: &[KeyHint],
     canvas: &mut Canvas<'_>,
 ) {
-    let input = &frame.pane_input;
-    let theme = Theme::of(input.view)
-        .with_distinct_term_colours(input.snapshot)
-        .with_server_names(input.story.names());
+    let theme = Theme::of(frame.view)
+        .with_distinct_term_colours(frame.snapshot)
+        .with_server_names(frame.story.names());
 
-    if input.view.ascii {
+    if frame.view.ascii {
         let help_hints = spell_out_arrows(help_hints, &theme);
         let bar_hints = spell_out_arrows(bar_hints, &theme);
         draw_layers(frame, &help_hints, &bar_hints, &theme, canvas);
@@ -170,14 +168,13 @@ fn draw_layers(
     theme: &Theme,
     canvas: &mut Canvas<'_>,
 ) {
-    let input = &frame.pane_input;
     let screen = canvas.area();
     let buffer = canvas.buffer_mut();
     buffer.set_style(screen, theme.base);
 
     let slide_layout = layout::lay_out_slide(frame, screen);
     let Some(mut layout) = Layout::from_slide_layout(screen, frame, slide_layout.as_ref()) else {
-        too_small::draw(input.view.host, theme, screen, buffer);
+        too_small::draw(frame.view.host, theme, screen, buffer);
         return;
     };
 
@@ -187,14 +184,14 @@ fn draw_layers(
         layout.header.width -= text::width(header::UNSAVED_WARNING);
     }
 
-    match &input.view.course {
-        Some(panel) => course::draw(input, panel, theme, screen, buffer),
+    match &frame.view.course {
+        Some(panel) => course::draw(frame, panel, theme, screen, buffer),
         None => draw_main_screen(frame, theme, &layout, bar_hints, buffer),
     }
     if let (Some(slide), Some(slide_layout)) = (frame.slide, &slide_layout) {
         slide::draw(slide, slide_layout, theme, buffer);
         if layout.is_bare {
-            let legend = format_footer_log_legend(input, &layout, theme, screen);
+            let legend = format_footer_log_legend(frame, &layout, theme, screen);
             slide::draw_title_underline(slide_layout, theme, buffer);
             slide::draw_footer(frame, slide, slide_layout, legend.as_deref(), theme, buffer);
         }
@@ -205,7 +202,7 @@ fn draw_layers(
 
     let cursor = overlays::draw(frame, theme, &layout, help_hints, buffer);
     // The toast is drawn last, so that nothing covers it.
-    toast::draw(input, theme, overlays::find_toast_row(input, &layout), buffer);
+    toast::draw(frame, theme, overlays::find_toast_row(frame, &layout), buffer);
     if let Some(cursor) = cursor {
         canvas.set_cursor_position(cursor);
     }
@@ -214,7 +211,7 @@ fn draw_layers(
 /// Returns the legend of the logs for a slide's footer, in up to three fifths of the width. Only a
 /// presentation needs it there, because its logs have no frame that could show the legend.
 fn format_footer_log_legend(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     layout: &Layout,
     theme: &Theme,
     screen: Rect,
@@ -239,7 +236,6 @@ fn draw_main_screen(
     bar_hints: &[KeyHint],
     buffer: &mut Buffer,
 ) {
-    let input = &frame.pane_input;
     let faults = frame.active_fault_labels();
     let slide_hides_counts = layout.is_bare && frame.slide.is_some_and(|slide| slide.hides_counts);
     let shows_counts = !slide_hides_counts;
@@ -247,14 +243,14 @@ fn draw_main_screen(
     if !layout.is_bare {
         let has_cards = layout.cluster.is_some();
         header::draw(frame, &faults, has_cards, theme, layout.header, buffer);
-        timeline::draw(input, theme, layout.timeline, buffer);
-        key_bar::draw(input, theme, bar_hints, layout.keys, buffer);
+        timeline::draw(frame, theme, layout.timeline, buffer);
+        key_bar::draw(frame, theme, bar_hints, layout.keys, buffer);
     }
 
     if let Some(area) = layout.banner {
-        banner::draw(input, theme, area, buffer);
+        banner::draw(frame, theme, area, buffer);
     }
-    if let (Some(area), Some(assignment)) = (layout.task, &input.view.assignment) {
+    if let (Some(area), Some(assignment)) = (layout.task, &frame.view.assignment) {
         task::draw_pane(assignment, theme, area, buffer);
     }
     if let Some(area) = layout.notes {
@@ -266,28 +262,28 @@ fn draw_main_screen(
 
     // The logs leave out what the cluster pane already shows.
     let cluster_parts = match layout.cluster {
-        Some(area) => cluster::draw_cluster_pane(input, &faults, shows_counts, theme, area, buffer),
+        Some(area) => cluster::draw_cluster_pane(frame, &faults, shows_counts, theme, area, buffer),
         None => cluster::DrawnClusterParts::default(),
     };
     if let Some(area) = layout.story {
-        story::draw(input, theme, area, buffer);
+        story::draw(frame, theme, area, buffer);
     }
     if let Some(position) = layout.why {
         why::draw(frame, position, theme, buffer);
     }
     if let Some(area) = layout.logs {
-        if input.view.shows_fields {
-            fields::draw_fields_pane(input, theme, area, buffer);
+        if frame.view.shows_fields {
+            fields::draw_fields_pane(frame, theme, area, buffer);
         } else if layout.is_large {
-            let table = LogTableLayout::new(input, area, true)
+            let table = LogTableLayout::new(frame, area, true)
                 .with_replica_counts(shows_counts)
                 .without_remarks_on(cluster_parts.servers_with_remark);
-            logs::draw_table(input, &table, theme, buffer);
+            logs::draw_table(frame, &table, theme, buffer);
         } else {
-            logs::draw_pane(input, cluster_parts.servers_with_remark, theme, area, buffer);
+            logs::draw_pane(frame, cluster_parts.servers_with_remark, theme, area, buffer);
             if !cluster_parts.has_client {
                 status::draw_status_on_pane_edge(
-                    input,
+                    frame,
                     theme,
                     pane::edge_row(area, area.bottom() - 1),
                     buffer,
@@ -300,19 +296,19 @@ fn draw_main_screen(
         state::draw_state_pane(frame, theme, area, buffer);
     }
     if let Some(area) = layout.inspector {
-        inspector::draw(input, theme, area, buffer);
+        inspector::draw(frame, theme, area, buffer);
     }
 }
 
 /// Returns the newest log indices that are visible without a fold, on a screen of this size.
 pub(crate) fn visible_log_indices(frame: &FrameInput<'_>, screen: Rect) -> Option<RangeInclusive<u64>> {
     let layout = Layout::from_frame(screen, frame)?;
-    let table = lay_out_log_table(&frame.pane_input, &layout)?;
+    let table = lay_out_log_table(frame, &layout)?;
     Some(logs::newest_unfolded_range(&table))
 }
 
 /// Returns the layout of the log table, or `None` if the table is not on the screen.
-fn lay_out_log_table<'a>(input: &PaneInput<'a>, layout: &Layout) -> Option<LogTableLayout<'a>> {
+fn lay_out_log_table<'a>(input: &FrameInput<'a>, layout: &Layout) -> Option<LogTableLayout<'a>> {
     if input.view.shows_fields {
         return None;
     }
@@ -330,71 +326,69 @@ fn lay_out_log_table<'a>(input: &PaneInput<'a>, layout: &Layout) -> Option<LogTa
 /// Returns the indices of the story lines that are visible on a screen of this size.
 pub(crate) fn visible_story_lines(frame: &FrameInput<'_>, screen: Rect) -> Option<Range<usize>> {
     let story_area = Layout::from_frame(screen, frame)?.story?;
-    Some(story::visible_line_range(&frame.pane_input, story_area))
+    Some(story::visible_line_range(frame, story_area))
 }
 
 /// Returns the first and the last visible disk record. Records are counted from the start of the
 /// disk's log.
 pub(crate) fn visible_disk_records(frame: &FrameInput<'_>, screen: Rect) -> Option<(u64, u64)> {
     let inspector_area = Layout::from_frame(screen, frame)?.inspector?;
-    inspector::visible_disk_write_range(&frame.pane_input, inspector_area)
+    inspector::visible_disk_write_range(frame, inspector_area)
 }
 
 /// Returns the line of the step at `position` in the open chain of causes.
 pub(crate) fn cause_step_at(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Option<usize> {
     let layout = Layout::from_frame(screen, frame)?;
-    why::step_line_at_position(&frame.pane_input, frame.explanation?, layout.why?, position)
+    why::step_line_at_position(frame, frame.explanation?, layout.why?, position)
 }
 
 /// Returns the index of the story row at `position`, or `None` while the Story is covered.
 pub(crate) fn story_row_at(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Option<usize> {
-    let input = &frame.pane_input;
     let layout = Layout::from_frame(screen, frame)?;
 
     // An open chain of causes is drawn between the rows of the story.
     if let Some(why::ExplanationPosition::Chain(chain_area)) = layout.why
         && let Some(explanation) = frame.explanation
     {
-        return story::opened::closed_row_at_position(input, explanation, chain_area, position);
+        return story::opened::closed_row_at_position(frame, explanation, chain_area, position);
     }
 
-    if input.view.overlay.is_some() || input.view.shown().story != StoryRows::All {
+    if frame.view.overlay.is_some() || frame.view.shown().story != StoryRows::All {
         return None;
     }
-    story::row_at_position(input, layout.story?, position)
+    story::row_at_position(frame, layout.story?, position)
 }
 
 /// Returns the mouse target at `position` on a screen of this size.
 pub(crate) fn hit_test_screen(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Hit {
-    let input = &frame.pane_input;
     let Some(layout) = Layout::from_frame(screen, frame) else {
         return Hit::Nothing;
     };
 
     // An overlay and the course hide the panes.
-    if let Some(hit) = overlays::hit_test(input, &layout, screen, position) {
+    if let Some(hit) = overlays::hit_test(frame, &layout, screen, position) {
         return hit;
     }
-    if let Some(panel) = &input.view.course {
-        return course::hit_test(input, panel, screen, position);
+    if let Some(panel) = &frame.view.course {
+        return course::hit_test(frame, panel, screen, position);
     }
 
-    let is_timeline_active = input.view.overlay.is_none() && !layout.is_bare;
+    let is_timeline_active = frame.view.overlay.is_none() && !layout.is_bare;
     if is_timeline_active && layout.timeline.contains(position) {
-        return timeline::hit_test(input, layout.timeline, position);
+        return timeline::hit_test(frame, layout.timeline, position);
     }
 
     let is_under_mouse = |area: Rect| area.contains(position);
     if let Some(area) = layout.cluster
         && is_under_mouse(area)
     {
-        cluster::hit_test(input, area, position)
+        cluster::hit_test(frame, area, position)
     } else if let Some(area) = layout.story
         && is_under_mouse(area)
     {
-        story::hit_test(input, area, position)
+        story::hit_test(frame, area, position)
     } else if layout.logs.is_some_and(is_under_mouse) {
-        match lay_out_log_table(input, &layout) {
+        match lay_out_log_table(frame, &layout) {
             Some(table) => logs::hit_test(&table, position),
             None => Hit::Pane(Pane::Logs),
         }

@@ -87,7 +87,7 @@ impl Keyboard {
             .press("Enter")
             .wait(2_000)
             .press("Space a");
-        assert_eq!(keyboard.app.scene().snapshot.leaders().len(), 1);
+        assert_eq!(keyboard.app.cluster().leaders().len(), 1);
         keyboard
     }
 
@@ -149,7 +149,7 @@ impl Keyboard {
 
     /// Returns the text of the toast, or else the palette's error, or else an empty string.
     pub(crate) fn toast(&self) -> &str {
-        let view = self.app.scene().view;
+        let view = self.app.frame_input().view;
         match (&view.toast, &view.overlay) {
             (Some(toast), _) => &toast.text,
             (None, Some(Overlay::Palette(palette))) => palette.error.as_deref().unwrap_or_default(),
@@ -159,7 +159,7 @@ impl Keyboard {
 
     /// Returns the short text of the newest story line, or an empty string if there is none.
     pub(crate) fn last_story_line(&self) -> &str {
-        self.app.scene().story.last().map_or("", |line| &line.short)
+        self.app.frame_input().story.last().map_or("", |line| &line.short)
     }
 }
 

@@ -21,7 +21,7 @@ use crate::cluster::values::{highest_x_value_in_logs, parse_x_value};
 use crate::input::palette::CommandScope;
 use crate::state::action::{Exit, Size};
 use crate::state::frame::FrameInput;
-use crate::state::view::{Notes, Pace, PaneInput, Selection, View};
+use crate::state::view::{Notes, Pace, Selection, View};
 use crate::store::files::{OpenedCluster, ScreenFiles};
 use crate::store::history::SaveHash;
 
@@ -208,9 +208,9 @@ impl<W: Playable> Workspace<W> {
         }
     }
 
-    /// Returns the cluster, its Story and the view.
-    pub(crate) fn pane_input(&self) -> PaneInput<'_> {
-        FrameInput::from_session(&self.session, &self.view).pane_input
+    /// Returns the frame of the current moment, without the state of the activity and the windows.
+    pub(crate) fn current_frame(&self) -> FrameInput<'_> {
+        FrameInput::from_session(&self.session, &self.view)
     }
 
     /// Returns true if time runs. Most overlays pause it.

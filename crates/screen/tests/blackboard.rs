@@ -120,7 +120,7 @@ fn nothing_is_marked_while_time_runs_or_a_note_asks() {
     learner.send_command("open figure-8").send_command("fire-timer 5");
     for _ in 0..12 {
         step_to_next_event(&mut learner);
-        assert!(learner.app.scene().view.notes.ask() && !board_text(&learner).contains(']'));
+        assert!(learner.app.frame_input().view.notes.ask() && !board_text(&learner).contains(']'));
     }
 }
 
@@ -242,7 +242,7 @@ fn figure_2_command_restarts_the_run_without_extensions() {
     // `nodes 3` would draw a random seed, and some seeds elect no leader in time.
     learner.app.open(Opening::New(Some(3), Some(1))).unwrap();
     learner.send_command("figure-2").run_frames(80);
-    let cluster = learner.app.scene().snapshot;
+    let cluster = learner.app.cluster();
     assert!(cluster.leaders().len() == 1 && cluster.nodes.iter().all(|node| node.log.is_empty()));
 }
 

@@ -176,7 +176,7 @@ fn assert_fits_and_uses_introduced_words(
 /// they are true of the cluster. Returns the number of claims found.
 fn assert_claims_hold(course: &Course, learner: &Learner) -> usize {
     let panel = learner.panel();
-    let cluster = learner.app.scene().snapshot;
+    let cluster = learner.app.cluster();
     let step = &course.chapters[panel.chapter.0 - 1].steps[panel.step.0 - 1];
     let is_shown = |result: &&String| {
         let last_line = result.lines().last().unwrap_or_default();
@@ -266,7 +266,7 @@ fn the_first_lesson_takes_about_fifteen_minutes_and_no_step_plays_long() {
                 3 + 8
             };
             total += played + Duration::from_millis(300) * words + Duration::from_secs(thinking_seconds);
-            let cluster = learner.app.scene().snapshot;
+            let cluster = learner.app.cluster();
             states.push((cluster.now, cluster.trace_hash));
         };
         play_lesson(lesson, |_| 1, |_| {}, inspect);
@@ -364,7 +364,7 @@ fn the_first_cluster_runs_until_its_leader_is_crashed() {
     let first = learner.send_command("learn core").screen();
     learner.press("Enter");
     learner.advance_frames(100);
-    assert!(learner.app.scene().snapshot.now.nanos() > 1_000_000_000);
+    assert!(learner.app.cluster().now.nanos() > 1_000_000_000);
     assert_eq!(learner.press("b").screen(), first);
 
     learner.press("Enter");
@@ -579,21 +579,14 @@ fn a_crashed_leader_is_replaced_wherever_the_learner_leaves_the_script() {
     ] {
         let mut learner = Learner::new(folder.path());
         learner.send_command(&format!("learn {chapter}"));
-        let newest_term = |learner: &Learner| {
-            learner
-                .app
-                .scene()
-                .snapshot
-                .leaders()
-                .first()
-                .map(|leader| leader.term)
-        };
+        let newest_term =
+            |learner: &Learner| learner.app.cluster().leaders().first().map(|leader| leader.term);
         let before = newest_term(&learner);
         if leaves {
             learner.press("x").press("h");
         }
-        let crash_time = learner.app.scene().snapshot.now;
-        let leader = learner.app.scene().snapshot.leaders()[0].id;
+        let crash_time = learner.app.cluster().now;
+        let leader = learner.app.cluster().leaders()[0].id;
         learner.press(&leader.number().to_string()).press("c");
         if leaves {
             learner.press("Space");
@@ -601,7 +594,7 @@ fn a_crashed_leader_is_replaced_wherever_the_learner_leaves_the_script() {
         while newest_term(&learner) <= before {
             learner.advance_frame();
             assert!(
-                learner.app.runs() && learner.app.scene().snapshot.now.since(crash_time).as_secs() < 1,
+                learner.app.runs() && learner.app.cluster().now.since(crash_time).as_secs() < 1,
                 "{}",
                 learner.screen()
             );

@@ -100,12 +100,12 @@ fn why_on_a_message_walks_through_figure_2() {
         .send_command("logs 1 1 t2 / 1 2 / 1 2")
         .send_command("fire-timer 1");
     for _ in 0..5 {
-        if learner.app.scene().snapshot.messages.is_empty() {
+        if learner.app.cluster().messages.is_empty() {
             learner.press("↓");
             learner.wait_until_paused();
         }
     }
-    let messages = &learner.app.scene().snapshot.messages;
+    let messages = &learner.app.cluster().messages;
     let id = messages.first().expect("S1 has asked").id;
     learner.send_command(&format!("why message {id}")).assert_shows(&[
         "if it arrived now",

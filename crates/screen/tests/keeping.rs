@@ -106,7 +106,7 @@ impl Learner {
         self.app.tick(Duration::ZERO);
 
         // The app polls a running save every 50 ms. No other timeout has that length.
-        while self.app.scene().view.pace == Pace::Paused
+        while self.app.frame_input().view.pace == Pace::Paused
             && self.app.rests_for() == Some(Duration::from_millis(50))
         {
             std::thread::yield_now();
@@ -200,8 +200,7 @@ fn a_series_of_log_edits_makes_one_autosave() {
     );
     let count_entries = |user: &Learner| {
         user.app
-            .scene()
-            .snapshot
+            .cluster()
             .nodes
             .iter()
             .map(|node| node.log.last_index().number())
@@ -304,7 +303,7 @@ fn a_lecture_saves_the_lecturer_s_actions_and_not_its_scenes() {
         .press("PgDn")
         .press("PgDn");
     assert_eq!(
-        user.app.scene().view.title.as_deref(),
+        user.app.frame_input().view.title.as_deref(),
         Some("Elections and commits")
     );
     assert!(home.any_save_contains("x=mine") && home.any_save_contains("Crash(6)"));
@@ -493,30 +492,33 @@ fn a_save_opens_as_it_was_left() {
         .send_command("save running");
     user.advance_frames(125);
     drop(user);
-    assert_eq!(home.start_with_save("undone").app.scene().view.pace, Pace::Paused);
+    assert_eq!(
+        home.start_with_save("undone").app.frame_input().view.pace,
+        Pace::Paused
+    );
     assert_eq!(
         home.start_with_save("undone").send_command("redo").trace_hash(),
         crashed
     );
     assert_eq!(
-        home.start_with_save("running").app.scene().view.pace,
+        home.start_with_save("running").app.frame_input().view.pace,
         Pace::Running
     );
     assert_eq!(
         home.start_user()
             .send_command("open running")
             .app
-            .scene()
+            .frame_input()
             .view
             .pace,
         Pace::Running
     );
     let mut user = home.start_with_save("last");
-    let killed = user.app.scene().snapshot.now;
+    let killed = user.app.cluster().now;
     user.run_frames(4).wait_for_autosave(9);
     drop(user);
     assert!(
-        home.start_with_save("last").app.scene().snapshot.now > killed,
+        home.start_with_save("last").app.cluster().now > killed,
         "time alone is saved, too"
     );
 }
@@ -566,7 +568,7 @@ fn assert_random_play_loses_nothing(seed: u64) {
                     let prefix = random.one_of(&["bookmark ", "propose 1 x=", "propose 2 y="]);
                     user.press("Esc").send_command(&format!("{prefix}{marker}"));
 
-                    let toast = user.app.scene().view.toast.as_ref();
+                    let toast = user.app.frame_input().view.toast.as_ref();
                     let is_refused = toast.is_some_and(|toast| toast.is_error);
                     if !is_refused {
                         recent_markers.push(marker);
@@ -615,14 +617,14 @@ fn undo_takes_back_answers_and_commands_in_their_order() {
     let home = Home::default();
     let mut user = home.start_user();
     let answer = |user: &Learner| {
-        let task = user.app.scene().view.assignment.as_ref();
+        let task = user.app.frame_input().view.assignment.as_ref();
         task.expect("a task is open").questions[0].answer.clone()
     };
     user.send_command("open task two-down");
     user.send_command("answer 1 2")
         .send_command("crash 1")
         .send_command("answer 1 3");
-    let is_up = |user: &Learner| user.app.scene().snapshot.nodes[0].is_up();
+    let is_up = |user: &Learner| user.app.cluster().nodes[0].is_up();
     let mut states = vec![(answer(&user), is_up(&user))];
     for _ in 0..3 {
         user.press("u");

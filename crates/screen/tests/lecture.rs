@@ -150,7 +150,7 @@ fn lecture_state(lecturer: &Learner, store: &SceneStore) -> LectureState {
         scene_number: notes.place.0,
         note_number: notes.note.0,
         text: notes.shown,
-        time: lecturer.app.scene().snapshot.now.to_string(),
+        time: lecturer.app.cluster().now.to_string(),
         trace_hash: lecturer.trace_hash(),
     }
 }
@@ -158,7 +158,7 @@ fn lecture_state(lecturer: &Learner, store: &SceneStore) -> LectureState {
 /// Asserts that the cluster meets the current scene's condition in `END_CONDITIONS`.
 fn assert_scene_end_condition(lecturer: &Learner, store: &SceneStore) {
     let scene = store.latest_speaker_notes().scene;
-    let cluster = lecturer.app.scene().snapshot;
+    let cluster = lecturer.app.cluster();
     let end = match END_CONDITIONS.iter().find(|(title, _)| *title == scene) {
         Some((_, end)) => *end,
         None if cluster.settings.rules.broken().next().is_some() => return,
@@ -193,7 +193,7 @@ fn play_lecture(lecture: &str, is_patient: bool) -> Vec<LectureState> {
         lecturer.press_without_error("PgDn");
         if lecturer.app.is_playing_note() {
             assert_eq!(lecturer.app.next_turn(), Some(NextTurn::Skip));
-            let notes = &lecturer.app.scene().view.notes;
+            let notes = &lecturer.app.frame_input().view.notes;
             let shown = (notes.current + 1, notes.steps.len());
             assert_eq!(shown, before.note, "the note stays while it is played");
             if is_patient {
@@ -347,10 +347,10 @@ fn questions_from_the_audience_do_not_disturb_the_lecture() {
 #[test]
 fn hidden_commit_indices_return_when_the_lecturer_improvises() {
     let (mut lecturer, _) = start_lecture("minority-leader");
-    assert!(lecturer.app.scene().view.notes.hide_answer());
+    assert!(lecturer.app.frame_input().view.notes.hide_answer());
 
     lecturer.press_without_error("c").advance_frame();
-    assert!(!lecturer.app.scene().view.notes.hide_answer());
+    assert!(!lecturer.app.frame_input().view.notes.hide_answer());
 }
 
 /// Clickers have a key that sends `b`, and none that closes a window.
@@ -360,7 +360,10 @@ fn a_clicker_continues_from_any_window() {
     for key in ["b", "?", ":", "o", "p", "N", "m", "L"] {
         let (mut lecturer, store) = start_lecture("election");
         lecturer.press_without_error(key);
-        assert!(lecturer.app.scene().view.overlay.is_some(), "{key} opens nothing");
+        assert!(
+            lecturer.app.frame_input().view.overlay.is_some(),
+            "{key} opens nothing"
+        );
         lecturer.press_without_error("PgDn").watch_note();
         assert_eq!(lecture_state(&lecturer, &store), plan[1], "after {key}");
     }
@@ -373,7 +376,7 @@ fn the_lecture_command_starts_another_lecture() {
     let notes = store.latest_speaker_notes();
     assert_eq!((notes.scene.as_str(), notes.place), ("Figure 8", (1, 2)));
     lecturer.send_command("lecture figure-9");
-    let toast = lecturer.app.scene().view.toast.as_ref();
+    let toast = lecturer.app.frame_input().view.toast.as_ref();
     assert!(toast.is_some_and(|toast| toast.is_error), "{toast:?}");
     lecturer.press_without_error("PgDn");
     assert_eq!(

@@ -351,7 +351,7 @@ fn a_full_disk_blocks_a_write_forever_but_not_with_snapshots() {
         .press("x")
         .send_command("restart 3")
         .run_frames(200);
-    let cluster = learner.app.scene().snapshot;
+    let cluster = learner.app.cluster();
     assert!(cluster.now.nanos() > 2_000_000_000 && cluster.nodes[2].failure.is_some());
     assert_eq!(cluster.nodes[0].commit.number(), 16);
 }
@@ -408,10 +408,10 @@ fn a_delivered_message_travels_before_it_does_its_harm() {
     let mut learner = Learner::new(folder.path());
     play_moves(learner.send_command("learn log"), "n1").assert_shows(&["x=2 stuck"]);
 
-    let length = |learner: &Learner| learner.app.scene().snapshot.nodes[1].log.last_index().number();
+    let length = |learner: &Learner| learner.app.cluster().nodes[1].log.last_index().number();
     assert_eq!(length(learner.press("d").assert_shows(&["x=2 ▾"])), 3);
     assert_eq!(length(learner.watch_step()), 2);
-    assert!(learner.app.scene().snapshot.messages.is_empty());
+    assert!(learner.app.cluster().messages.is_empty());
 }
 
 #[test]
@@ -447,7 +447,7 @@ fn a_replay_says_why_it_ends_without_a_leader() {
         "S2 has too few votes",
         "S3 heard of term 2 from S2, and stepped down",
     ]);
-    assert!(learner.app.scene().snapshot.leaders().is_empty());
+    assert!(learner.app.cluster().leaders().is_empty());
 }
 
 #[test]
@@ -565,18 +565,9 @@ fn a_learner_can_pause_and_step_through_a_turn() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner.send_command("learn majority").press("n").press("t");
-    let now = learner.app.scene().snapshot.now;
+    let now = learner.app.cluster().now;
     assert!(!learner.app.runs() && learner.press(".").app.runs());
-    assert!(
-        learner
-            .watch_step()
-            .assert_shows(&["Skip"])
-            .app
-            .scene()
-            .snapshot
-            .now
-            > now
-    );
+    assert!(learner.watch_step().assert_shows(&["Skip"]).app.cluster().now > now);
 }
 
 #[test]

@@ -39,7 +39,7 @@ struct SlideState {
 impl SlideState {
     /// Combines `text` with the current state of the teacher's cluster.
     fn capture(text: &str, teacher: &Learner) -> Self {
-        let cluster = teacher.app.scene().snapshot;
+        let cluster = teacher.app.cluster();
         Self {
             text: text.to_owned(),
             nanos: cluster.now.nanos(),
@@ -72,7 +72,7 @@ fn present_lecture(folder: &Path, name: &str) -> Learner {
 }
 
 fn current_slide(teacher: &Learner) -> SlideState {
-    let notes = &teacher.app.scene().view.notes;
+    let notes = &teacher.app.frame_input().view.notes;
     let text = notes.steps[notes.current].shown(notes.is_answered);
     SlideState::capture(text, teacher)
 }
@@ -270,7 +270,7 @@ fn a_slide_about_a_copied_entry_shows_it_on_the_disk() {
         let mut teacher = present_markdown(folder.path(), lecture);
         go_to_next_slide(&mut teacher, true);
 
-        let cluster = teacher.app.scene().snapshot;
+        let cluster = teacher.app.cluster();
         assert_eq!(cluster.nodes[1].durable.to_string(), "2", "{goal}");
     }
 }
@@ -437,7 +437,7 @@ fn a_student_gets_the_whole_lecture_from_a_code_or_a_file() {
     let stored = include_str!("../../../tests/released/lesson-1/thursday.txt").to_owned();
     for opening in [Opening::Code(code), Opening::Code(stored), Opening::Name(file)] {
         let mut student = Learner::from_opening(folder.path(), opening, None);
-        assert!(!student.app.scene().view.presents);
+        assert!(!student.app.frame_input().view.presents);
         assert_eq!(collect_slides(&mut student, false), presented);
     }
 }
@@ -469,7 +469,7 @@ fn a_story_during_a_lecture_has_its_choices_and_returns_to_the_slide() {
     teacher.send_command("without one-vote-per-term");
     let mut screens = String::new();
     for _ in 0..30 {
-        if teacher.app.scene().view.course.is_some() {
+        if teacher.app.frame_input().view.course.is_some() {
             screens += &teacher.screen_words();
             teacher.press("PgDn");
         }
@@ -477,5 +477,5 @@ fn a_story_during_a_lecture_has_its_choices_and_returns_to_the_slide() {
     assert!(screens.contains("How many servers lead?") && screens.contains("One term has two leaders."));
     assert!(!screens.contains("Violated"));
     assert_eq!(current_slide(&teacher), slide);
-    assert!(teacher.app.scene().view.presents);
+    assert!(teacher.app.frame_input().view.presents);
 }

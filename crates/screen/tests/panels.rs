@@ -78,7 +78,7 @@ fn a_hidden_answer_hides_values_and_what_the_client_was_told() {
         .send_command("open lost-entry")
         .send_command("propose 1 x=1")
         .run_frames(6);
-    assert!(learner.app.scene().view.notes.hide_answer());
+    assert!(learner.app.frame_input().view.notes.hide_answer());
     assert!(learner.card_values().is_empty());
     learner.assert_shows(&["client x=1 → S1: ?"]);
     learner.press("PgDn").assert_shows(&["client x=1 → S1: ok"]);
@@ -110,14 +110,14 @@ fn the_panel_follows_the_goals_and_the_answers() {
         .assert_shows(&["not checked here: 3"])
         .press("Esc")
         .assert_shows(&["1 open question"]);
-    assert_eq!(learner.app.scene().view.notes.steps.len(), 3);
-    let file = &learner.app.scene().view.assignment.as_ref().unwrap().file;
+    assert_eq!(learner.app.frame_input().view.notes.steps.len(), 3);
+    let file = &learner.app.frame_input().view.assignment.as_ref().unwrap().file;
     assert_eq!(file, "lost-value-Ada.ron");
     assert!(
         learner
             .send_command("open five-nodes")
             .app
-            .scene()
+            .frame_input()
             .view
             .assignment
             .is_none()
@@ -149,7 +149,7 @@ fn scenes_are_found_by_what_they_show() {
 fn the_buttons_of_a_clicker_turn_a_lecture_and_never_leave_it() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    let notes = |learner: &mut Learner| learner.app.scene().view.notes.clone();
+    let notes = |learner: &mut Learner| learner.app.frame_input().view.notes.clone();
     let first = notes(learner.send_command("lecture election"));
     for (forward, back) in [("Right", "Left"), ("Down", "Up")] {
         assert_ne!(
@@ -174,8 +174,8 @@ fn the_buttons_of_a_clicker_turn_a_lecture_and_never_leave_it() {
         ),
         first
     );
-    assert!(learner.app.scene().view.presents);
-    assert!(!learner.send_command("presenter").app.scene().view.presents);
+    assert!(learner.app.frame_input().view.presents);
+    assert!(!learner.send_command("presenter").app.frame_input().view.presents);
 }
 
 #[test]

@@ -7,14 +7,14 @@ use crate::learner::Learner;
 
 /// Returns the cluster in the notation of the `logs` command, e.g. `1 2 t2 / 1 t1 / 1 t1`.
 fn format_logs(learner: &Learner) -> String {
-    plain_state(learner.app.scene().snapshot)
+    plain_state(learner.app.cluster())
         .expect("the cluster is plain")
         .to_string()
 }
 
 fn run_to_last_note(learner: &mut Learner) {
     for _ in 0..2_000 {
-        let notes = &learner.app.scene().view.notes;
+        let notes = &learner.app.frame_input().view.notes;
         if notes.current + 1 == notes.steps.len() {
             return;
         }
@@ -35,7 +35,10 @@ fn a_yes_opens_a_branch_whose_notes_lead_to_the_goal() {
         .send_command("possible entry 1 of term 1 lost")
         .assert_shows(&["Yes. S", "PgDn plays the run"]);
     assert_eq!(
-        (format_logs(&learner), learner.app.scene().journey.branches.len()),
+        (
+            format_logs(&learner),
+            learner.app.frame_input().journey.branches.len()
+        ),
         (before, 2)
     );
 
@@ -43,9 +46,9 @@ fn a_yes_opens_a_branch_whose_notes_lead_to_the_goal() {
     learner.app.leave().unwrap();
     let mut learner = Learner::new(folder.path());
     learner.send_command("open last").app.catch_up();
-    assert!(learner.app.scene().view.notes.steps.len() > 3);
+    assert!(learner.app.frame_input().view.notes.steps.len() > 3);
     run_to_last_note(&mut learner);
-    let cluster = learner.app.scene().snapshot;
+    let cluster = learner.app.cluster();
     assert!(
         cluster
             .nodes
@@ -152,7 +155,7 @@ fn an_impossible_start_opens_with_a_warning_and_gets_the_blame() {
         .send_command("logs 1 2 4 c2 / 1 2 / 1 2 / 1 / 1 3")
         .send_command("freeze 1")
         .send_command("fire-timer 5");
-    while learner.app.scene().view.violation.is_none() {
+    while learner.app.frame_input().view.violation.is_none() {
         learner.run_frames(1);
     }
     learner.assert_shows(&["Leader Completeness. The cause is the impossible start, not Raft."]);
@@ -260,7 +263,7 @@ fn edited_logs_have_only_the_votes_that_they_imply() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     let count_votes = |learner: &Learner| {
-        let nodes = &learner.app.scene().snapshot.nodes;
+        let nodes = &learner.app.cluster().nodes;
         nodes.iter().filter(|node| node.vote.is_some()).count()
     };
 

@@ -15,7 +15,7 @@ use crate::learner::Learner;
 ///
 /// The choice is derived from the logs and the client's responses, independently of the story.
 fn derive_answer(harm: Harm, learner: &Learner) -> String {
-    let input = learner.app.scene();
+    let input = learner.app.frame_input();
     let nodes = &input.snapshot.nodes;
     let leaders = input.snapshot.leaders();
 
@@ -65,7 +65,7 @@ fn assert_story_shows_one_harm(folder: &Path, story: &Story) -> Vec<String> {
     let mut answers = Vec::new();
     let mut harms = 0;
 
-    while let Some(panel) = learner.app.scene().view.course.clone() {
+    while let Some(panel) = learner.app.frame_input().view.course.clone() {
         for paragraph in &panel.paragraphs {
             learner.assert_shows(&[&paragraph.text]);
             harms += usize::from(paragraph.kind == ParagraphKind::Harm);
@@ -81,7 +81,7 @@ fn assert_story_shows_one_harm(folder: &Path, story: &Story) -> Vec<String> {
         let answer = derive_answer(story.harm, learner.press("1").watch_step());
         learner.assert_shows(&[&format!(": {answer}.")]);
         let is_safe = !answers.is_empty() || story.harm == Harm::NoProgress;
-        let is_reported = !learner.app.scene().snapshot.broken.is_empty();
+        let is_reported = !learner.app.cluster().broken.is_empty();
         // The checker reports a leader that counts learners, although its harm is only a stall.
         let may_differ = story.rule == Rule::LearnersDoNotCount && answers.is_empty();
         assert!(is_safe != is_reported || may_differ, "{}", learner.screen());
@@ -136,12 +136,12 @@ fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
         let mut stops = Vec::new();
         for (note_index, note) in story.notes().iter().enumerate() {
             learner.assert_shows(&[note]);
-            while learner.app.scene().view.notes.current == note_index {
+            while learner.app.frame_input().view.notes.current == note_index {
                 learner.send_command("run").advance_frame();
-                stops.extend(learner.app.scene().view.violation.clone());
+                stops.extend(learner.app.frame_input().view.violation.clone());
             }
             // A later moment would give the answer to the next question away.
-            let input = learner.app.scene();
+            let input = learner.app.frame_input();
             let now = format!("time {} ms", input.snapshot.now.nanos() / 1_000_000);
             assert_eq!(
                 now.parse().ok(),
@@ -154,7 +154,7 @@ fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
             usize::from(story.harm != Harm::NoProgress),
             "{rule}: {stops:?}"
         );
-        let mut lines = learner.app.scene().story.iter();
+        let mut lines = learner.app.frame_input().story.iter();
         assert!(lines.all(|line| !line.long.contains("is yours")), "{rule}");
 
         learner
@@ -166,8 +166,7 @@ fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
             .send_command("branch b1")
             .send_command("end")
             .app
-            .scene()
-            .snapshot;
+            .cluster();
         assert!(
             cluster.settings.rules.broken().next().is_none() && cluster.broken.is_empty(),
             "{rule}"
@@ -189,7 +188,7 @@ fn a_rule_that_is_broken_by_hand_stops_time_only_at_its_harm() {
         }
     }
     assert_eq!(stops, 1);
-    assert!(learner.app.scene().snapshot.broken.len() > 1);
+    assert!(learner.app.cluster().broken.len() > 1);
 }
 
 #[test]

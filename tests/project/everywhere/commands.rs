@@ -286,7 +286,7 @@ fn each_command_of_the_screen_has_an_answer_at_the_prompt() {
         assert_eq!((reply.mistake, reply.warnings), (None, Vec::new()), "{line}");
         assert_eq!(reply.printout.is_empty(), usage == "quit", "{line}");
         assert!(
-            !screen.app.runs() && screen.app.scene().view.overlay.is_none(),
+            !screen.app.runs() && screen.app.frame_input().view.overlay.is_none(),
             "{line}"
         );
     }

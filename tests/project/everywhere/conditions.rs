@@ -105,7 +105,7 @@ impl Case {
 
 fn now(screen: &Learner) -> VirtualTime {
     assert_eq!(screen.error(), "");
-    screen.app.scene().snapshot.now
+    screen.app.cluster().now
 }
 
 fn opened(folder: &Path, scene: &str) -> Learner {
@@ -124,7 +124,7 @@ fn in_a_note(case: &Case, folder: &Path) -> VirtualTime {
     screen.does(&case.commands.join(";")).app.update(Action::Run);
 
     for _ in 0..100 {
-        if screen.app.scene().view.notes.current == 0 {
+        if screen.app.frame_input().view.notes.current == 0 {
             screen.app.tick(Duration::from_millis(33));
         }
     }
@@ -245,12 +245,18 @@ fn a_note_can_wait_for_a_server_by_its_custom_name() {
 
     let mut screen = opened(folder.path(), &scene("Cy"));
     screen.does("elect Bob; 100");
-    assert_eq!((screen.error(), screen.app.scene().view.notes.current), ("", 1));
+    assert_eq!(
+        (screen.error(), screen.app.frame_input().view.notes.current),
+        ("", 1)
+    );
 
     // `S1` is the second server here, as in a command.
     let numbered = "(nodes: \"S0: 1 / S1: 1 / S2: 1\", notes: [(text: \"A\", until: \"S1 leads\"), \"B\"])";
     let mut screen = opened(folder.path(), numbered);
-    assert_eq!(screen.does("elect S1; 100").app.scene().view.notes.current, 1);
+    assert_eq!(
+        screen.does("elect S1; 100").app.frame_input().view.notes.current,
+        1
+    );
 
     let error = opened(folder.path(), &scene("Dan")).error().to_owned();
     assert!(

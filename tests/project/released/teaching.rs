@@ -78,7 +78,7 @@ fn the_course_continues_at_its_step() {
         let folder = unpacked(&file);
         let mut screen = Learner::with_seed(folder.path(), 0);
         screen.app.open(Opening::Course(None)).unwrap();
-        let panel = screen.app.scene().view.course.clone().unwrap();
+        let panel = screen.app.frame_input().view.course.clone().unwrap();
         if let Some(title) = expected.get("title") {
             assert_eq!(panel.title, *title);
         }
@@ -128,7 +128,7 @@ fn lectures_keep_their_slides() {
         screen.app.open(opening).unwrap();
         screen.app.catch_up();
 
-        let notes = &screen.app.scene().view.notes;
+        let notes = &screen.app.frame_input().view.notes;
         let text = notes.steps[notes.current].shown(false);
         assert!(text.contains(slide["text"].as_str().unwrap()), "{text}");
         assert_shows(&super::shown(&mut screen, folder.path()), &slide["shows"], "");
@@ -164,7 +164,7 @@ fn slide_numbers_of_included_lectures_open_the_same_slides() {
                 .unwrap();
             screen.app.catch_up();
 
-            let notes = &screen.app.scene().view.notes;
+            let notes = &screen.app.frame_input().view.notes;
             let text = notes.steps[notes.current].shown(notes.is_answered);
             println!("{link}: {text:?}");
             assert_has_words(text, slide["text"].as_str().unwrap());

@@ -21,7 +21,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Collects all the state that is needed to draw a frame.
-    pub(crate) fn frame_input(&self) -> FrameInput<'_> {
+    pub fn frame_input(&self) -> FrameInput<'_> {
         let cx = &self.workspace;
         let activity = &self.navigator.activity;
         let overlay = cx.view.overlay.as_ref();
@@ -45,7 +45,7 @@ impl<W: Playable> App<W> {
             return Vec::new();
         }
 
-        let mut hints = keymap::bar(&self.scene(), width);
+        let mut hints = keymap::bar(&self.workspace.current_frame(), width);
 
         // In a lecture, `F5` is the start button of a presentation clicker.
         if self.navigator.activity.ongoing_lecture().is_some() {

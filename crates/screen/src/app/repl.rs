@@ -275,8 +275,10 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         // The outcome alone would say too little about a single step, so print each of its events.
         if !has_opened_cluster && self.has_single_stepped(command_count_before) {
-            self.printed
-                .print_step(&self.runner.app.scene(), &mut self.reply.printout);
+            self.printed.print_step(
+                &self.runner.app.workspace.current_frame(),
+                &mut self.reply.printout,
+            );
         }
 
         self.run_until_settled_if_needed(has_opened_cluster);
@@ -367,8 +369,9 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         let cx = &self.runner.app.workspace;
         let (_, _, branch_end) = cx.session.position_and_branch_end();
-        let is_new_cluster =
-            branch_end.at.nanos() == 0 && cx.view.notes.steps.is_empty() && !cx.pane_input().is_about_logs();
+        let is_new_cluster = branch_end.at.nanos() == 0
+            && cx.view.notes.steps.is_empty()
+            && !cx.current_frame().is_about_logs();
         let needs_first_election = has_opened_cluster && is_new_cluster;
 
         if self.runner.has_unsettled_commands() || needs_first_election {
@@ -409,7 +412,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         }
 
         // Don't print the rows of the Story that were jumped over.
-        let input = self.runner.app.scene();
+        let input = self.runner.app.workspace.current_frame();
         self.printed.mark_story_as_printed(&input);
 
         let steps_to_event = matches!(
@@ -488,7 +491,8 @@ impl<'a, W: Playable> Repl<'a, W> {
 
         // The answer to `possible` begins a branch, whose first rows belong to its notes.
         if self.runner.run_position() != position_before {
-            self.printed.mark_story_as_printed(&self.runner.app.scene());
+            self.printed
+                .mark_story_as_printed(&self.runner.app.workspace.current_frame());
         }
 
         self.print_and_close_pane(pane);
@@ -506,10 +510,10 @@ impl<'a, W: Playable> Repl<'a, W> {
                 out.push_verbatim(json);
             }
             PrintedPane::Status => {
-                story::print_current_situation(&app.scene(), out);
+                story::print_current_situation(&app.workspace.current_frame(), out);
                 status::print_cluster_status(&app.frame_input(), out);
             }
-            PrintedPane::Story => story::print_whole_story(&app.scene(), out),
+            PrintedPane::Story => story::print_whole_story(&app.workspace.current_frame(), out),
             PrintedPane::Tab(tab) => panes::print_inspector_tab(*tab, &app.frame_input(), out),
             PrintedPane::Note if panes::format_current_note(&app.frame_input()).is_empty() => {
                 out.push_text("No note is shown");
@@ -561,6 +565,6 @@ impl<'a, W: Playable> Repl<'a, W> {
             self.runner.run_position().cluster_number,
             &mut self.reply.printout,
         );
-        story::print_current_situation(&frame.pane_input, &mut self.reply.printout);
+        story::print_current_situation(&frame, &mut self.reply.printout);
     }
 }

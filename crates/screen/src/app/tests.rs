@@ -94,7 +94,7 @@ fn propose_command(to: Option<NodeId>, command: &str) -> Command {
 
 /// Returns the leader of the highest term. Panics if there is no leader.
 fn leader_id(keyboard: &Keyboard) -> NodeId {
-    keyboard.app.scene().snapshot.leaders()[0].id
+    keyboard.app.cluster().leaders()[0].id
 }
 
 /// Returns the commands that the session has recorded, without their times.
@@ -104,30 +104,30 @@ fn recorded_commands(keyboard: &Keyboard) -> Vec<Command> {
 }
 
 fn current_time(keyboard: &Keyboard) -> VirtualTime {
-    keyboard.app.scene().snapshot.now
+    keyboard.app.cluster().now
 }
 
 /// Returns the hash of the run up to the current moment.
 fn trace_hash(keyboard: &Keyboard) -> u128 {
-    keyboard.app.scene().snapshot.trace_hash
+    keyboard.app.cluster().trace_hash
 }
 
 /// Returns the index of the story line at the current moment.
 fn current_line_index(keyboard: &Keyboard) -> Option<usize> {
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     input.journey.here(input.story.len())
 }
 
 /// Returns the texts of all rows of the Story, whether or not they fit on the screen.
 fn story_row_texts(keyboard: &Keyboard) -> Vec<String> {
-    let rows = keyboard.app.scene().story.rows().all();
+    let rows = keyboard.app.frame_input().story.rows().all();
     rows.iter().map(StoryRow::describe_final_state).collect()
 }
 
 /// Returns the sentence that describes the situation, e.g. `S5 leads term 1, but can reach only 1
 /// of 5, so it can't commit.`
 fn headline_text(keyboard: &Keyboard) -> String {
-    unstyled_sentence_text(&keyboard.app.scene().describe_situation())
+    unstyled_sentence_text(&keyboard.app.frame_input().describe_situation())
 }
 
 /// Returns the texts of the steps in the open "Why?" explanation.
@@ -152,7 +152,7 @@ fn format_explanation(keyboard: &Keyboard) -> String {
 
 /// Returns the overlay that explains a server, entry, vote or message. Panics if it isn't open.
 fn because_overlay(keyboard: &Keyboard) -> Because {
-    match &keyboard.app.scene().view.overlay {
+    match &keyboard.app.frame_input().view.overlay {
         Some(Overlay::Because(because)) => because.as_ref().clone(),
         other => panic!("nothing is explained: {other:?} {}", keyboard.toast()),
     }
@@ -160,7 +160,7 @@ fn because_overlay(keyboard: &Keyboard) -> Because {
 
 /// Returns the preview of the save that is selected in the Open dialog.
 fn selected_save_preview(keyboard: &Keyboard) -> Vec<String> {
-    match &keyboard.app.scene().view.overlay {
+    match &keyboard.app.frame_input().view.overlay {
         Some(Overlay::Open(dialog)) => dialog.preview.clone(),
         other => panic!("the open dialog is closed: {other:?}"),
     }

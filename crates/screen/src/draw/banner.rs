@@ -6,14 +6,14 @@ use ratatui::layout::Rect;
 use super::text::{Pen, width, wrap, wrap_rows};
 use crate::cluster::session::Banner;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 const MIN_ROWS: u16 = 2;
 const MAX_ROWS: u16 = 4;
 
 /// Returns the height of the banner. It only grows for a custom state machine, whose violation
 /// shows two states that must both fit.
-pub(super) fn measure_height(input: &PaneInput<'_>, columns: u16) -> u16 {
+pub(super) fn measure_height(input: &FrameInput<'_>, columns: u16) -> u16 {
     let Some(banner) = &input.view.violation else {
         return MIN_ROWS;
     };
@@ -28,7 +28,7 @@ pub(super) fn measure_height(input: &PaneInput<'_>, columns: u16) -> u16 {
 }
 
 /// Returns `✗ <harm>: <unsafe step>. Violated: <property>. <detail>`, without the unknown parts.
-fn format_violation(input: &PaneInput<'_>, banner: &Banner) -> String {
+fn format_violation(input: &FrameInput<'_>, banner: &Banner) -> String {
     let harm = match (input.describe_violation_harm(), input.describe_unsafe_step()) {
         (Some(harm), Some(unsafe_step)) => format!("{harm}: {unsafe_step}. "),
         (Some(harm), None) => format!("{harm}. "),
@@ -42,7 +42,7 @@ fn format_violation(input: &PaneInput<'_>, banner: &Banner) -> String {
     )
 }
 
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let Some(banner) = &input.view.violation else {
         return;
     };

@@ -25,7 +25,8 @@ use crate::describe::election;
 use crate::describe::faults::{FaultLabel, FaultSite};
 use crate::describe::groups::PartitionGroup;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::{Overlay, Pane, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::{Overlay, Pane};
 
 /// Minimum height at which the pane keeps its frame during a partition, when islands have frames
 /// too.
@@ -41,7 +42,7 @@ struct ClusterPaneLayout {
 
 impl ClusterPaneLayout {
     /// Lays out the pane. Returns `None` if the servers don't fit into `area`.
-    fn new(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
+    fn new(input: &FrameInput<'_>, area: Rect) -> Option<Self> {
         let view = input.view;
         let has_frame = !view.presents
             && (area.height >= MIN_HEIGHT_FOR_NESTED_FRAMES
@@ -79,7 +80,7 @@ impl ClusterPaneLayout {
 }
 
 /// True if a pane of this size has room for all servers.
-pub(super) fn has_room_for_servers(input: &PaneInput<'_>, area: Rect) -> bool {
+pub(super) fn has_room_for_servers(input: &FrameInput<'_>, area: Rect) -> bool {
     ClusterPaneLayout::new(input, area).is_some()
 }
 
@@ -94,7 +95,7 @@ pub(super) struct DrawnClusterParts {
 /// Draws the cluster pane: its frame, the servers and the client. Draws nothing if the servers
 /// don't fit.
 pub(super) fn draw_cluster_pane(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     faults: &[FaultLabel],
     shows_counts: bool,
     theme: &Theme,
@@ -123,7 +124,7 @@ pub(super) fn draw_cluster_pane(
 /// Returns the hint in the pane's frame, e.g. `only the links of S3` or `line: a vote`.
 ///
 /// It explains only symbols that stay on the screen for a while. Messages carry their own labels.
-fn format_legend(input: &PaneInput<'_>) -> String {
+fn format_legend(input: &FrameInput<'_>) -> String {
     let cluster = input.snapshot;
     if matches!(input.view.overlay, Some(Overlay::Why(_))) {
         let past_line_count = input.journey.passed(input.story.len());
@@ -159,7 +160,7 @@ fn has_split_vote(cluster: &ClusterView) -> bool {
 /// Draws the islands with their cards, links and messages. Returns the servers that got a remark on
 /// their role, such as `(stale)`.
 pub(super) fn draw_partition_groups(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     layout: &ServerLayout,
     faults: &[FaultLabel],
     theme: &Theme,
@@ -211,7 +212,7 @@ fn draw_partition_group_frame(group: &PartitionGroup, theme: &Theme, area: Rect,
 }
 
 /// Returns what a click at `position` hits: a server's card, or else the pane itself.
-pub(super) fn hit_test(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
+pub(super) fn hit_test(input: &FrameInput<'_>, area: Rect, position: Position) -> Hit {
     if let Some(layout) = ClusterPaneLayout::new(input, area)
         && let Some(server) = layout.servers.find_server_at(position)
     {

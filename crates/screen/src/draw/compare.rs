@@ -12,11 +12,11 @@ use super::story::{LifelineColumns, StoryPaneItem, draw_item};
 use super::text::Pen;
 use super::{label, logs, pane, status};
 use crate::cluster::compare::{ComparedBranch, Comparison};
-use crate::cluster::position::PRESENT;
 use crate::describe::server::ServerStatus;
 use crate::describe::verdict::HiddenFactRemark;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::{Pace, PaneInput, View};
+use crate::state::frame::FrameInput;
+use crate::state::view::{Pace, View};
 
 /// Width of the gap between the branches.
 const GUTTER_WIDTH: u16 = 3;
@@ -27,7 +27,7 @@ const MAX_CARD_ROWS: u16 = 13;
 
 /// Draws two branches side by side: their titles, cards, logs, client requests and stories.
 pub fn draw(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     comparison: &Comparison,
     branches: &[ComparedBranch; 2],
     theme: &Theme,
@@ -44,7 +44,7 @@ pub fn draw(
     };
     let mut rest = pane::draw_box(&box_title, "Esc closes", theme, box_area, buffer);
 
-    // Give each branch a `PaneInput`, so that the usual panes can draw it.
+    // Give each branch a `FrameInput`, so that the usual panes can draw it.
     let views = branches.each_ref().map(|branch| View {
         // Neither story has a cursor.
         pace: Pace::Running,
@@ -52,13 +52,12 @@ pub fn draw(
         requests: branch.requests.clone(),
         ..View::default()
     });
-    let inputs = [0, 1].map(|side| PaneInput {
-        snapshot: &comparison.sides[side].snapshot,
-        story: &branches[side].story,
-        journey: &PRESENT,
-        view: &views[side],
-        clients: None,
-        disk: None,
+    let inputs = [0, 1].map(|side| {
+        FrameInput::new(
+            &comparison.sides[side].snapshot,
+            &branches[side].story,
+            &views[side],
+        )
     });
 
     // The logs get their rows before the cards. Their last row, which counts copies, is left out.
@@ -92,7 +91,13 @@ pub fn draw(
 
 /// Draws the cards of both branches in `height` rows, which it takes from the top of `rest`. Does
 /// nothing unless the cards of both branches fit with their frames.
-fn draw_cards(inputs: &[PaneInput<'_>; 2], height: u16, rest: &mut Rect, theme: &Theme, buffer: &mut Buffer) {
+fn draw_cards(
+    inputs: &[FrameInput<'_>; 2],
+    height: u16,
+    rest: &mut Rect,
+    theme: &Theme,
+    buffer: &mut Buffer,
+) {
     let columns = BranchColumns::split(Rect { height, ..*rest });
     let layouts = [0, 1].map(|side| {
         ServerLayout::new(&inputs[side], columns.sides[side]).filter(ServerLayout::has_framed_cards)
@@ -109,7 +114,7 @@ fn draw_cards(inputs: &[PaneInput<'_>; 2], height: u16, rest: &mut Rect, theme: 
 }
 
 /// Draws the logs of both branches, and marks the servers whose state differs.
-fn draw_logs(inputs: &[PaneInput<'_>; 2], columns: &BranchColumns, theme: &Theme, buffer: &mut Buffer) {
+fn draw_logs(inputs: &[FrameInput<'_>; 2], columns: &BranchColumns, theme: &Theme, buffer: &mut Buffer) {
     let tables = [0, 1].map(|side| LogTableLayout::new(&inputs[side], columns.sides[side], false));
     for (input, table) in inputs.iter().zip(&tables) {
         logs::draw_table(input, table, theme, buffer);
@@ -223,7 +228,7 @@ fn format_leaders(cluster: &ClusterView, names: &ServerNames) -> String {
 
 /// Draws the story of each branch, and marks the rows that the other branch lacks.
 fn draw_stories(
-    inputs: &[PaneInput<'_>; 2],
+    inputs: &[FrameInput<'_>; 2],
     comparison: &Comparison,
     branches: &[ComparedBranch; 2],
     theme: &Theme,

@@ -12,7 +12,8 @@ use super::text::{Pen, width, wrap};
 use super::{Hit, palette, pane};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::course::{Button, LevelProgressPanel, List, Panel, ParagraphKind};
-use crate::state::view::{Host, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::Host;
 
 /// Longer lines are hard to read.
 const MAX_WIDTH: u16 = 100;
@@ -54,7 +55,7 @@ struct PlacedButton {
 }
 
 impl CourseAreas {
-    fn new(input: &PaneInput<'_>, panel: &Panel, screen: Rect) -> Self {
+    fn new(input: &FrameInput<'_>, panel: &Panel, screen: Rect) -> Self {
         let mut rest = pane::center_horizontally(screen, MAX_WIDTH, MAX_HEIGHT, 0);
         let header = take_top(&mut rest, 1);
 
@@ -82,7 +83,7 @@ impl CourseAreas {
     }
 }
 
-pub(super) fn draw(input: &PaneInput<'_>, panel: &Panel, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
+pub(super) fn draw(input: &FrameInput<'_>, panel: &Panel, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
     let areas = CourseAreas::new(input, panel, screen);
     draw_header(panel, theme, areas.header, buffer);
 
@@ -98,7 +99,7 @@ pub(super) fn draw(input: &PaneInput<'_>, panel: &Panel, theme: &Theme, screen: 
     draw_buttons(input, panel, theme, areas.keys, buffer);
 }
 
-fn draw_buttons(input: &PaneInput<'_>, panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+fn draw_buttons(input: &FrameInput<'_>, panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     // The row of tools begins with the server that they act on.
     let shows_tools = !panel.tools.is_empty() && panel.list.is_none();
     if shows_tools && let Some(server) = input.view.selected(input.snapshot) {
@@ -341,7 +342,7 @@ fn draw_list(list: &List, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 }
 
 /// Returns the buttons that are not tools, in the order in which they are shown.
-fn collect_navigation_buttons(input: &PaneInput<'_>, panel: &Panel) -> Vec<Button> {
+fn collect_navigation_buttons(input: &FrameInput<'_>, panel: &Panel) -> Vec<Button> {
     let mut buttons = Vec::new();
 
     // A drill has no text box, whose edge would name these keys.
@@ -363,7 +364,7 @@ fn collect_navigation_buttons(input: &PaneInput<'_>, panel: &Panel) -> Vec<Butto
 }
 
 /// Places the tools in the first row and the other buttons below. A row that is too long wraps.
-fn lay_out_buttons(input: &PaneInput<'_>, panel: &Panel, area: Rect) -> Vec<PlacedButton> {
+fn lay_out_buttons(input: &FrameInput<'_>, panel: &Panel, area: Rect) -> Vec<PlacedButton> {
     let navigation_buttons = collect_navigation_buttons(input, panel);
     let tools = if panel.list.is_some() {
         Vec::new()
@@ -401,7 +402,7 @@ fn lay_out_buttons(input: &PaneInput<'_>, panel: &Panel, area: Rect) -> Vec<Plac
 
 /// Returns the key that a click at `position` presses.
 pub(super) fn find_clicked_key_name(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     panel: &Panel,
     screen: Rect,
     position: Position,
@@ -442,7 +443,7 @@ fn find_clicked_key_in_text_box(panel: &Panel, area: Rect, position: Position) -
 }
 
 /// Returns the server at `position`, unless a list or a drill replaces the picture.
-pub(super) fn hit_test(input: &PaneInput<'_>, panel: &Panel, screen: Rect, position: Position) -> Hit {
+pub(super) fn hit_test(input: &FrameInput<'_>, panel: &Panel, screen: Rect, position: Position) -> Hit {
     if panel.list.is_some() || panel.drill.is_some() {
         return Hit::Nothing;
     }

@@ -13,7 +13,7 @@ use super::text::{Pen, width as text_width};
 use super::{label, pane};
 use crate::cluster::speed::is_routine;
 use crate::draw::theme::Theme;
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Distance from the start of a field's name to the start of its value.
 const NAME_COLUMN_WIDTH: u16 = 15;
@@ -28,7 +28,7 @@ pub(super) struct Figure2FieldGroup {
 }
 
 /// Draws the fields of the selected server, and of a message in flight if there is a suitable one.
-pub fn draw_fields_pane(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn draw_fields_pane(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let inner = pane::draw_titled_frame("Fields", "names as in Figure 2 of the paper", theme, area, buffer);
     let selected_id = input.view.selected(input.snapshot);
     let Some(node) = selected_id.and_then(|id| input.snapshot.node(id)) else {

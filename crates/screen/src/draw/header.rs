@@ -16,7 +16,7 @@ use crate::describe::server::is_stale;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::key::KeyCode;
 use crate::state::frame::FrameInput;
-use crate::state::view::{Pace, PaneInput};
+use crate::state::view::Pace;
 
 /// Shown at the right end of the header while saving fails.
 pub(super) const UNSAVED_WARNING: &str = " ! NOT SAVED ";
@@ -86,22 +86,21 @@ pub fn draw(
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let input = &frame.pane_input;
     buffer.set_style(area, theme.bar);
 
-    let mut parts = build_time_parts(input, theme);
-    parts.extend(build_leader_parts(input, theme));
+    let mut parts = build_time_parts(frame, theme);
+    parts.extend(build_leader_parts(frame, theme));
     if !has_cards {
-        parts.extend(build_stale_leader_parts(input, theme));
+        parts.extend(build_stale_leader_parts(frame, theme));
     }
-    parts.extend(build_fault_parts(faults, input.story.names(), theme));
-    parts.extend(build_settings_parts(input, theme));
-    if let Some(pressed_key) = build_pressed_key_part(input, theme) {
+    parts.extend(build_fault_parts(faults, frame.story.names(), theme));
+    parts.extend(build_settings_parts(frame, theme));
+    if let Some(pressed_key) = build_pressed_key_part(frame, theme) {
         parts.push(pressed_key);
     }
 
     // The safety status is always shown, at the right end. The parts share the remaining width.
-    let (safety, safety_style) = format_safety_status(input, frame.is_failed_lab_test, theme);
+    let (safety, safety_style) = format_safety_status(frame, frame.is_failed_lab_test, theme);
     let parts_area = Rect {
         width: area.width.saturating_sub(width(&safety)),
         ..area
@@ -122,8 +121,6 @@ pub(super) fn draw_title_and_status_in_footer(
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let input = &frame.pane_input;
-
     let mut parts = Vec::new();
     if let Some(title) = lecture_title {
         let title_widths = [area.width.saturating_sub(GAP), 40, 20];
@@ -132,10 +129,10 @@ pub(super) fn draw_title_and_status_in_footer(
     }
     if has_cluster {
         // The second fault part is a hint for the lecturer, not for the audience.
-        let mut fault_parts = build_fault_parts(&frame.active_fault_labels(), input.story.names(), theme);
+        let mut fault_parts = build_fault_parts(&frame.active_fault_labels(), frame.story.names(), theme);
         fault_parts.truncate(1);
         parts.extend(fault_parts);
-        parts.extend(build_settings_parts(input, theme));
+        parts.extend(build_settings_parts(frame, theme));
     }
 
     draw_parts(parts, area, buffer);
@@ -200,7 +197,7 @@ fn next_longer_form_fits(parts: &[HeaderPart], index: usize, max_width: u16) -> 
 }
 
 /// Returns e.g. `safe ✓` or `✗ 2 violations`, and its style.
-fn format_safety_status(input: &PaneInput<'_>, has_test_failed: bool, theme: &Theme) -> (String, Style) {
+fn format_safety_status(input: &FrameInput<'_>, has_test_failed: bool, theme: &Theme) -> (String, Style) {
     let cluster = input.snapshot;
     if input.visible_violation().is_some() {
         return (format!("{} VIOLATION", glyph::DOWN), theme.alarm);
@@ -221,7 +218,7 @@ fn format_safety_status(input: &PaneInput<'_>, has_test_failed: bool, theme: &Th
 }
 
 /// Returns the parts for the pace, the time, the branch and the speed.
-fn build_time_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+fn build_time_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
     let (pace, pace_style) = choose_pace_label(input, theme);
     let now = format!("{} s", input.snapshot.now);
     let time_forms = match input.journey.past {
@@ -244,7 +241,7 @@ fn build_time_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
 }
 
 /// Returns the label that says how time moves, e.g. `PAUSED` between spaces, and its style.
-fn choose_pace_label(input: &PaneInput<'_>, theme: &Theme) -> (&'static str, Style) {
+fn choose_pace_label(input: &FrameInput<'_>, theme: &Theme) -> (&'static str, Style) {
     if input.snapshot.settings.manual {
         return (" MANUAL ", theme.chosen);
     }
@@ -267,7 +264,7 @@ fn choose_pace_label(input: &PaneInput<'_>, theme: &Theme) -> (&'static str, Sty
 
 /// Returns e.g. `speed 1/4`. The automatic speed is only shown during the welcome, because a
 /// newcomer could think that nothing moves.
-fn format_speed(input: &PaneInput<'_>) -> Option<String> {
+fn format_speed(input: &FrameInput<'_>) -> Option<String> {
     match input.view.speed {
         Speed::Auto if input.view.welcomes => Some("slow motion".to_owned()),
         Speed::Auto => None,
@@ -313,7 +310,7 @@ fn build_fault_parts(faults: &[FaultLabel], names: &ServerNames, theme: &Theme) 
 }
 
 /// Returns a part that shows the audience the lecturer's last key, unless a clicker can send it.
-fn build_pressed_key_part(input: &PaneInput<'_>, theme: &Theme) -> Option<HeaderPart> {
+fn build_pressed_key_part(input: &FrameInput<'_>, theme: &Theme) -> Option<HeaderPart> {
     use KeyCode::{Down, Left, PageDown, PageUp, Right, Up};
 
     if !input.view.presents {
@@ -333,7 +330,7 @@ fn build_pressed_key_part(input: &PaneInput<'_>, theme: &Theme) -> Option<Header
 }
 
 /// Returns the parts for cut links, broken rules, extensions and the seed.
-fn build_settings_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+fn build_settings_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
     let cluster = input.snapshot;
     // The settings of real servers are unknown.
     if cluster.is_observed {
@@ -366,7 +363,7 @@ fn build_settings_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart>
 
 /// Returns a long and a short form, e.g. `cut: S1–S2 S3→S4` and `cut links: 2`, or nothing if no
 /// link is cut.
-fn format_cut_links(input: &PaneInput<'_>) -> Wordings {
+fn format_cut_links(input: &FrameInput<'_>) -> Wordings {
     let names = input.story.names();
     let mut links = Vec::new();
     for link in input.cut_links() {
@@ -424,7 +421,7 @@ fn format_extensions(cluster: &ClusterView) -> [String; 2] {
 
 /// Returns a part such as `★ S1 leads term 3` for each leader that is not stale, or a warning if
 /// there is none.
-fn build_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+fn build_leader_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
     let (stale_leaders, working_leaders): (Vec<_>, Vec<_>) = input
         .snapshot
         .leaders()
@@ -471,7 +468,7 @@ fn build_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
 }
 
 /// Returns a part such as `(S1 is a stale leader)` for each stale leader.
-fn build_stale_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+fn build_stale_leader_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
     let style = with_screen_background(theme.hidden_fact_style(), theme);
 
     let mut parts = Vec::new();

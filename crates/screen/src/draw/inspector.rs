@@ -10,10 +10,11 @@ use ratatui::layout::Rect;
 
 use super::pane;
 use crate::draw::theme::Theme;
-use crate::state::view::{PaneInput, Tab};
+use crate::state::frame::FrameInput;
+use crate::state::view::Tab;
 
 /// Draws the inspector's frame and its current tab.
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let cluster = input.snapshot;
     let selected_node = input.view.selected(cluster).and_then(|id| cluster.node(id));
     let names = input.story.names();
@@ -49,12 +50,12 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffe
 
 /// Returns the first and the last write that the disk tab shows, counted from the start of the
 /// disk's log. `area` includes the inspector's frame.
-pub fn visible_disk_write_range(input: &PaneInput<'_>, area: Rect) -> Option<(u64, u64)> {
+pub fn visible_disk_write_range(input: &FrameInput<'_>, area: Rect) -> Option<(u64, u64)> {
     disk::visible_write_range(input, pane::area_inside_frame(area))
 }
 
 /// Formats the footer of a pane that is too small, e.g. `3 more rows (type :zoom inspector)`.
-pub(super) fn format_overflow_footer(omitted_count: usize, label: &str, input: &PaneInput<'_>) -> String {
+pub(super) fn format_overflow_footer(omitted_count: usize, label: &str, input: &FrameInput<'_>) -> String {
     let zoom_hint = if input.view.zoom.is_none() {
         " (type :zoom inspector)"
     } else {

@@ -7,7 +7,7 @@ use super::text::{Pen, width};
 use crate::draw::theme::Theme;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Columns between two hints.
 const GAP: u16 = 2;
@@ -40,7 +40,7 @@ fn lay_out_hints(hints: &[KeyHint], bar_width: u16) -> Vec<(&KeyHint, u16)> {
     placed_hints
 }
 
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, hints: &[KeyHint], area: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, theme: &Theme, hints: &[KeyHint], area: Rect, buffer: &mut Buffer) {
     let idle_keys = keymap::list_inactive_bar_keys(input);
     for (hint, column) in lay_out_hints(hints, area.width) {
         let is_idle = idle_keys.contains(&hint.keys);

@@ -7,7 +7,7 @@ use ratatui::style::{Modifier, Style};
 use crate::describe::server::ServerStatus;
 use crate::draw::text::{count_digits, fit, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Every part of the screen has room for a name of this width. A longer name may be truncated.
 pub(super) const ORDINARY_NAME_WIDTH: u16 = 8;
@@ -59,7 +59,7 @@ pub(super) struct NameColumnWidths {
 impl NameColumnWidths {
     /// Makes room for the widest name, up to `max_name_width`, and for the servers' numbers if the
     /// names don't show them.
-    pub(super) fn measure(input: &PaneInput<'_>, max_name_width: u16) -> Self {
+    pub(super) fn measure(input: &FrameInput<'_>, max_name_width: u16) -> Self {
         let names = input.story.names();
         let ids = || input.snapshot.nodes.iter().map(|node| node.id);
         let name_widths = ids().map(|id| width(&names.of(id).to_string()));

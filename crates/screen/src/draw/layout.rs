@@ -22,7 +22,7 @@ use super::{banner, cluster, notes, state, task, why};
 use crate::state::frame::FrameInput;
 use crate::state::overlay::Mode;
 use crate::state::slide::ShownSlide;
-use crate::state::view::{Overlay, Pane, PaneInput, Tab, View};
+use crate::state::view::{Overlay, Pane, Tab, View};
 
 /// The smallest usable screen.
 pub const SMALLEST: Size = Size::new(40, 12);
@@ -106,7 +106,7 @@ pub struct Layout {
 /// Returns the layout of the frame's slide, or `None` if it has no slide.
 pub(crate) fn lay_out_slide(frame: &FrameInput<'_>, screen: Rect) -> Option<SlideLayout> {
     let slide = frame.slide?;
-    let visibility = effective_cluster_visibility(slide, frame.pane_input.view);
+    let visibility = effective_cluster_visibility(slide, frame.view);
     Some(SlideLayout::new(slide, visibility, screen))
 }
 
@@ -124,11 +124,6 @@ pub(crate) fn effective_cluster_visibility(slide: &ShownSlide, view: &View) -> C
 }
 
 impl Layout {
-    /// Returns the layout for a picture without a slide, or `None` if the screen is too small.
-    pub fn of(area: Rect, input: &PaneInput<'_>) -> Option<Self> {
-        Self::new_without_slide(area, &FrameInput::from_pane_input(*input))
-    }
-
     /// Returns the layout for a frame, or `None` if the screen is too small.
     pub(crate) fn from_frame(screen: Rect, frame: &FrameInput<'_>) -> Option<Self> {
         Self::from_slide_layout(screen, frame, lay_out_slide(frame, screen).as_ref())
@@ -147,30 +142,29 @@ impl Layout {
     }
 
     fn new_without_slide(screen: Rect, frame: &FrameInput<'_>) -> Option<Self> {
-        let input = &frame.pane_input;
-        let (empty_layout, body) = Self::new_without_panes(screen, input)?;
+        let (empty_layout, body) = Self::new_without_panes(screen, frame)?;
 
         let mut layout = empty_layout;
         let mut rest = body;
-        layout.place_top_strips(input, screen, &mut rest);
+        layout.place_top_strips(frame, screen, &mut rest);
 
         // An explanation hides the strips. It keeps their height, so that the picture stays still.
-        if input.view.mode() == Mode::Why {
+        if frame.view.mode() == Mode::Why {
             let strip_rows = rest.y - body.y;
             return Some(empty_layout.with_explanation(frame, screen, body, strip_rows));
         }
 
-        if input.story.machine_vtable().is_custom_machine() {
-            layout.place_state_pane(input, frame.diverging_machine_states(), screen, &mut rest);
+        if frame.story.machine_vtable().is_custom_machine() {
+            layout.place_state_pane(frame, frame.diverging_machine_states(), screen, &mut rest);
         }
         if !rest.is_empty() {
-            layout.place_panes(input, screen, rest);
+            layout.place_panes(frame, screen, rest);
         }
         Some(layout)
     }
 
     /// Places the banner, the notes and the headline, and takes their rows from the top of `rest`.
-    fn place_top_strips(&mut self, input: &PaneInput<'_>, screen: Rect, rest: &mut Rect) {
+    fn place_top_strips(&mut self, input: &FrameInput<'_>, screen: Rect, rest: &mut Rect) {
         let notes = &input.view.notes;
         let has_notes = !notes.hidden && !notes.steps.is_empty() && screen.height >= MIN_HEIGHT_FOR_NOTES;
         let has_banner = input.view.violation.is_some();
@@ -222,9 +216,8 @@ impl Layout {
         slide: &ShownSlide,
         slide_layout: &SlideLayout,
     ) -> Option<Self> {
-        let input = &frame.pane_input;
-        let (mut layout, _) = Self::new_without_panes(screen, input)?;
-        layout.is_bare = slide_layout.is_text_only() || slide.is_presented_without_controls(input.view);
+        let (mut layout, _) = Self::new_without_panes(screen, frame)?;
+        layout.is_bare = slide_layout.is_text_only() || slide.is_presented_without_controls(frame.view);
         layout.header = slide_layout.header;
         let Some(mut rest) = slide_layout.cluster else {
             return Some(layout);
@@ -234,37 +227,37 @@ impl Layout {
         if layout.is_bare && !slide_layout.is_roomy {
             rest.height += 1;
         }
-        if input.view.mode() == Mode::Why {
+        if frame.view.mode() == Mode::Why {
             return Some(layout.with_explanation(frame, screen, rest, 1));
         }
 
-        if input.view.violation.is_some() {
+        if frame.view.violation.is_some() {
             let rows = if screen.height < MIN_HEIGHT_FOR_BANNER_AND_NOTES {
                 1
             } else {
-                banner::measure_height(input, rest.width)
+                banner::measure_height(frame, rest.width)
             };
             layout.banner = Some(take_top(&mut rest, rows));
-        } else if input.is_stepping() && screen.height >= MIN_HEIGHT_FOR_STACKING {
+        } else if frame.is_stepping() && screen.height >= MIN_HEIGHT_FOR_STACKING {
             layout.caption = Some(take_top(&mut rest, 1));
         }
 
         // Beside a text, the logs aren't enlarged, because the client needs separate rows there.
         let is_beside_text = slide_layout.is_text_beside_cluster;
-        let hides_story = is_beside_text || slide.hides_story(input);
-        if layout.is_large && !is_beside_text && slide.is_about_logs(input) {
-            layout.place_logs_as_subject(input, screen, rest);
-        } else if hides_story && !layout.is_large && input.view.zoom.is_none() {
-            layout.place_cluster_and_logs(input, screen, rest);
+        let hides_story = is_beside_text || slide.hides_story(frame);
+        if layout.is_large && !is_beside_text && slide.is_about_logs(frame) {
+            layout.place_logs_as_subject(frame, screen, rest);
+        } else if hides_story && !layout.is_large && frame.view.zoom.is_none() {
+            layout.place_cluster_and_logs(frame, screen, rest);
         } else {
-            layout.place_panes(input, screen, rest);
+            layout.place_panes(frame, screen, rest);
         }
         Some(layout)
     }
 
     /// Returns a layout with only the header, the timeline and the key bar, and the area that is
     /// left for panes. Returns `None` if the screen is too small.
-    fn new_without_panes(screen: Rect, input: &PaneInput<'_>) -> Option<(Self, Rect)> {
+    fn new_without_panes(screen: Rect, input: &FrameInput<'_>) -> Option<(Self, Rect)> {
         if screen.width < SMALLEST.width || screen.height < SMALLEST.height {
             return None;
         }
@@ -297,7 +290,7 @@ impl Layout {
     /// two `compared_states` are the subject, so the pane goes on top and gets more rows.
     fn place_state_pane(
         &mut self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
         compared_states: Option<&[StateComparisonSide; 2]>,
         screen: Rect,
         rest: &mut Rect,
@@ -339,7 +332,7 @@ impl Layout {
     }
 
     /// Gives `rest` to the zoomed pane, or else divides it to suit the screen.
-    fn place_panes(&mut self, input: &PaneInput<'_>, screen: Rect, mut rest: Rect) {
+    fn place_panes(&mut self, input: &FrameInput<'_>, screen: Rect, mut rest: Rect) {
         let is_low_and_wide =
             screen.height < MIN_HEIGHT_FOR_STACKING && screen.width >= MIN_WIDTH_FOR_TWO_PANES;
         match input.view.zoom {
@@ -361,7 +354,7 @@ impl Layout {
 
     /// Places the cluster above the logs, without a story. If the cluster doesn't fit, the logs get
     /// all of `area`.
-    fn place_cluster_and_logs(&mut self, input: &PaneInput<'_>, screen: Rect, area: Rect) {
+    fn place_cluster_and_logs(&mut self, input: &FrameInput<'_>, screen: Rect, area: Rect) {
         let mut cluster_area = area;
         let logs_area = take_bottom(&mut cluster_area, choose_logs_height(input, screen, area));
         if cluster::has_room_for_servers(input, cluster_area) {
@@ -375,7 +368,7 @@ impl Layout {
 
     /// Places the panes for a projector: large cards above the logs, whose rows are spread out if
     /// possible.
-    fn place_presentation_panes(&mut self, input: &PaneInput<'_>, screen: Rect, area: Rect) {
+    fn place_presentation_panes(&mut self, input: &FrameInput<'_>, screen: Rect, area: Rect) {
         // The notes of a presentation can be tall, and the cards must still fit.
         let max_pitch = choose_rows_per_log_lane(input, screen).max(2);
         let log_rows = fit_log_rows_below_cards(input, max_pitch, LARGE_CARDS_ROWS, area);
@@ -383,7 +376,7 @@ impl Layout {
     }
 
     /// Places the panes for a slide about the logs. They get all rows that small cards can spare.
-    fn place_logs_as_subject(&mut self, input: &PaneInput<'_>, screen: Rect, area: Rect) {
+    fn place_logs_as_subject(&mut self, input: &FrameInput<'_>, screen: Rect, area: Rect) {
         let max_pitch = choose_rows_per_log_lane(input, screen).max(USUAL_MAX_PITCH);
         let log_rows = fit_log_rows_below_cards(input, max_pitch, SMALL_CARDS_ROWS, area);
         self.place_cards_above_logs(input, log_rows, area);
@@ -391,7 +384,7 @@ impl Layout {
 
     /// Gives the logs `log_rows` rows, and the cards the others. If the cards don't fit, the logs
     /// get all rows.
-    fn place_cards_above_logs(&mut self, input: &PaneInput<'_>, log_rows: u16, mut rest: Rect) {
+    fn place_cards_above_logs(&mut self, input: &FrameInput<'_>, log_rows: u16, mut rest: Rect) {
         let cards_area = Rect {
             height: rest.height.saturating_sub(log_rows),
             ..rest
@@ -403,7 +396,7 @@ impl Layout {
     }
 
     /// Places the panes in the usual way: the cluster and the story side by side, above the logs.
-    fn place_stacked_panes(&mut self, input: &PaneInput<'_>, screen: Rect, mut rest: Rect) {
+    fn place_stacked_panes(&mut self, input: &FrameInput<'_>, screen: Rect, mut rest: Rect) {
         let log_rows = choose_logs_height(input, screen, rest);
         let has_inspector = screen.width >= MIN_SCREEN_FOR_INSPECTOR.width
             && screen.height >= MIN_SCREEN_FOR_INSPECTOR.height;
@@ -439,7 +432,7 @@ impl Layout {
     }
 
     /// Takes the cluster's columns from the left of `rest`, if both it and a story fit.
-    fn place_cluster_on_left(&mut self, input: &PaneInput<'_>, rest: &mut Rect) {
+    fn place_cluster_on_left(&mut self, input: &FrameInput<'_>, rest: &mut Rect) {
         // The cluster gets 55 % of the width, unless the story would be too narrow or too wide.
         let width = (rest.width * 11 / 20)
             .min(rest.width.saturating_sub(SHORT_STORY_WIDTH))
@@ -453,7 +446,7 @@ impl Layout {
 
     /// Places the task, the story and the server pane below each other. If there is no story, the
     /// server pane gets the whole column.
-    fn place_story_column(&mut self, input: &PaneInput<'_>, has_server_pane: bool, mut column: Rect) {
+    fn place_story_column(&mut self, input: &FrameInput<'_>, has_server_pane: bool, mut column: Rect) {
         if !needs_story_pane(input) {
             self.inspector = Some(column);
             return;
@@ -475,14 +468,14 @@ impl Layout {
 
 /// Returns false if the story would be an empty frame. Its column also shows the welcome, a task
 /// and a filter.
-fn needs_story_pane(input: &PaneInput<'_>) -> bool {
+fn needs_story_pane(input: &FrameInput<'_>) -> bool {
     let view = input.view;
     !input.is_run_untouched() || view.welcomes || view.assignment.is_some() || input.story.filter().is_some()
 }
 
 /// Returns the largest pitch of the logs that leaves enough of the screen to the other panes.
 /// A partition does not change it.
-fn choose_rows_per_log_lane(input: &PaneInput<'_>, screen: Rect) -> u16 {
+fn choose_rows_per_log_lane(input: &FrameInput<'_>, screen: Rect) -> u16 {
     let is_subject = input.is_about_logs();
     let max_pitch = if is_subject {
         table::MAX_PITCH
@@ -508,7 +501,7 @@ fn choose_rows_per_log_lane(input: &PaneInput<'_>, screen: Rect) -> u16 {
 
 /// Returns the height of frameless logs with the largest pitch that leaves `card_rows` of `area` to
 /// the cards. The pitch is 1 if none does.
-fn fit_log_rows_below_cards(input: &PaneInput<'_>, max_pitch: u16, card_rows: u16, area: Rect) -> u16 {
+fn fit_log_rows_below_cards(input: &FrameInput<'_>, max_pitch: u16, card_rows: u16, area: Rect) -> u16 {
     let pitch = (2..=max_pitch)
         .rfind(|pitch| table::height_at_pitch(input, *pitch) + card_rows <= area.height)
         .unwrap_or(1);
@@ -516,7 +509,7 @@ fn fit_log_rows_below_cards(input: &PaneInput<'_>, max_pitch: u16, card_rows: u1
 }
 
 /// Returns the height of the logs below the cluster, with their frame.
-fn choose_logs_height(input: &PaneInput<'_>, screen: Rect, area: Rect) -> u16 {
+fn choose_logs_height(input: &FrameInput<'_>, screen: Rect, area: Rect) -> u16 {
     // Take the most generous table that leaves room above it: first with spread-out rows, then
     // with more and more blocks of servers side by side.
     let max_blocks = (area.width.saturating_sub(2) / table::MIN_BLOCK_WIDTH).max(1);

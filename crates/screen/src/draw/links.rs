@@ -14,7 +14,8 @@ use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
 use crate::draw::label::{NameColumnWidths, ORDINARY_NAME_WIDTH};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::{LinkChoice, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::LinkChoice;
 
 /// Minimum width of the column with the senders' names.
 const MIN_SENDER_WIDTH: u16 = 5;
@@ -49,7 +50,7 @@ struct LinkTableLayout {
 
 impl LinkTableLayout {
     /// Fits the table into `inner`. If not all links fit, scrolls so that `selected` is visible.
-    fn new(input: &PaneInput<'_>, selected: LinkChoice, inner: Rect) -> Self {
+    fn new(input: &FrameInput<'_>, selected: LinkChoice, inner: Rect) -> Self {
         let nodes = &input.snapshot.nodes;
         let max_name_width = (inner.width / 8).max(ORDINARY_NAME_WIDTH);
         let sender_label_widths = NameColumnWidths::measure(input, max_name_width);
@@ -98,7 +99,7 @@ fn overlay_area(screen: Rect) -> Rect {
 }
 
 /// Draws the table of links, and a description of the selected link below it.
-pub fn draw(input: &PaneInput<'_>, selected: LinkChoice, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, selected: LinkChoice, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
     let cluster = input.snapshot;
     let names = input.story.names();
     let area = overlay_area(screen);
@@ -133,7 +134,7 @@ pub fn draw(input: &PaneInput<'_>, selected: LinkChoice, theme: &Theme, screen: 
 }
 
 /// Draws the heading of each visible column: the receiver's name, or its number in a narrow table.
-fn draw_receiver_headings(input: &PaneInput<'_>, table: &LinkTableLayout, theme: &Theme, pen: &mut Pen<'_>) {
+fn draw_receiver_headings(input: &FrameInput<'_>, table: &LinkTableLayout, theme: &Theme, pen: &mut Pen<'_>) {
     // A few letters of a name say less than its number.
     let needed_name_width = table.sender_label_widths.name.min(MIN_SHORTENED_NAME_WIDTH);
     let shows_names = table.cell_width >= MIN_WIDTH_FOR_NAME && table.cell_width > needed_name_width;
@@ -293,7 +294,7 @@ fn describe_fault_rates(settings: &LinkSettings) -> String {
 }
 
 /// Returns the link whose cell is at a position on the screen, or `Hit::Nothing`.
-pub fn hit_test(input: &PaneInput<'_>, selected: LinkChoice, screen: Rect, position: Position) -> Hit {
+pub fn hit_test(input: &FrameInput<'_>, selected: LinkChoice, screen: Rect, position: Position) -> Hit {
     let inner = pane::area_inside_box(overlay_area(screen));
     let table = LinkTableLayout::new(input, selected, inner);
 

@@ -29,9 +29,10 @@ use super::text::{Pen, choose_longest_fitting, width};
 use super::{Hit, pane};
 use crate::describe::content;
 use crate::draw::theme::{Theme, glyph};
+use crate::state::frame::FrameInput;
 use crate::state::servers::Servers;
 use crate::state::shown::EntryNotation;
-use crate::state::view::{Pane, PaneInput};
+use crate::state::view::Pane;
 
 /// The columns of the pane's top edge that the title and the frame need. The hint gets the rest.
 const TITLE_AND_FRAME_WIDTH: u16 = 12;
@@ -39,7 +40,7 @@ const TITLE_AND_FRAME_WIDTH: u16 = 12;
 /// Draws the logs pane with its frame. The lanes of `servers_with_remark` don't repeat the remark
 /// that is already beside their cards.
 pub(super) fn draw_pane(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     servers_with_remark: BTreeSet<NodeId>,
     theme: &Theme,
     mut area: Rect,
@@ -66,7 +67,7 @@ pub(super) fn draw_pane(
 /// Returns the hint in the pane's frame. With a cursor in the logs, it lists the cursor's keys.
 /// Otherwise it is a legend, e.g. `≠ differs from S1 · filled: committed`.
 pub(super) fn format_legend_or_cursor_keys(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     table: &LogTableLayout<'_>,
     theme: &Theme,
     max_width: u16,
@@ -93,7 +94,7 @@ pub(super) fn format_legend_or_cursor_keys(
 }
 
 /// Returns an explanation for each notation that is visible in the table, most important first.
-fn collect_legend_items(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme) -> Vec<String> {
+fn collect_legend_items(input: &FrameInput<'_>, table: &LogTableLayout<'_>, theme: &Theme) -> Vec<String> {
     let cells = collect_visible_cells(input, table);
     let has_marker = |marker| cells.iter().any(|cell| cell.marker == Some(marker));
     let is_simple = table.shown.notation == EntryNotation::Simple;
@@ -149,7 +150,7 @@ fn collect_legend_items(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme
     items
 }
 
-fn collect_visible_cells(input: &PaneInput<'_>, table: &LogTableLayout<'_>) -> Vec<LogCell> {
+fn collect_visible_cells(input: &FrameInput<'_>, table: &LogTableLayout<'_>) -> Vec<LogCell> {
     let mut cells = Vec::new();
     for lane in &table.lanes {
         for column in &table.columns {
@@ -174,7 +175,7 @@ fn has_folded_entries(table: &LogTableLayout<'_>) -> bool {
 }
 
 /// Explains the newest visible command whose short form isn't obvious, such as a read or a delete.
-fn explain_command_shorthand(input: &PaneInput<'_>, table: &LogTableLayout<'_>) -> Option<String> {
+fn explain_command_shorthand(input: &FrameInput<'_>, table: &LogTableLayout<'_>) -> Option<String> {
     if table.shown.notation == EntryNotation::Simple || input.story.machine_vtable().is_custom_machine() {
         return None;
     }
@@ -214,7 +215,7 @@ fn explain_group_letters(table: &LogTableLayout<'_>) -> Option<String> {
 
 /// Draws the table without a frame: the titles, the lanes, the group separators and the footer.
 pub(super) fn draw_table(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     table: &LogTableLayout<'_>,
     theme: &Theme,
     buffer: &mut Buffer,
@@ -244,7 +245,7 @@ pub(super) fn draw_table(
 
 /// Draws one server's row: its heading, its snapshot, its entries and the marks of a decision.
 fn draw_lane(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     table: &LogTableLayout<'_>,
     lane: &ServerLogLane<'_>,
     theme: &Theme,
@@ -283,14 +284,14 @@ fn write_centred(text: &str, style: Style, area: Rect, buffer: &mut Buffer) {
 }
 
 /// Returns the log index of the story line that is being explained, if that line is about an entry.
-fn find_explained_index(input: &PaneInput<'_>) -> Option<LogIndex> {
+fn find_explained_index(input: &FrameInput<'_>) -> Option<LogIndex> {
     let line_index = input.view.explained()?;
     input.story.get(line_index)?.why.index
 }
 
 /// Draws the row above the lanes: the heading's titles, and the log indices of each column.
 fn draw_column_titles(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     table: &LogTableLayout<'_>,
     theme: &Theme,
     row: Rect,
@@ -315,7 +316,7 @@ fn draw_column_titles(
 
 /// Draws the compacted entries of a log as one block. Returns the number of columns that it covers.
 fn draw_snapshot_block(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     table: &LogTableLayout<'_>,
     lane: &ServerLogLane<'_>,
     theme: &Theme,
@@ -375,7 +376,7 @@ fn extend_cell_background(
 
 /// Draws a lane's entries in one column, either filled or outlined.
 fn draw_cell(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     table: &LogTableLayout<'_>,
     lane: &ServerLogLane<'_>,
     column: &LogColumn,
@@ -427,7 +428,7 @@ fn draw_cell(
 
 /// Without colours, draws a bar after the column if it ends at the server's commit index.
 fn draw_commit_index_mark(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     lane: &ServerLogLane<'_>,
     column: &LogColumn,
     theme: &Theme,

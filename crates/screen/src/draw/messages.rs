@@ -12,8 +12,8 @@ use super::{Hit, label, palette, pane};
 use crate::describe::message;
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
+use crate::state::frame::FrameInput;
 use crate::state::message_list::{MessageList, message_of};
-use crate::state::view::PaneInput;
 
 /// Minimum height, including the frame.
 const MIN_HEIGHT: u16 = 7;
@@ -93,7 +93,7 @@ fn rows_area(inner: Rect) -> Rect {
 }
 
 /// Draws the list of events, and a description of the selected event below it.
-pub fn draw(input: &PaneInput<'_>, list: &MessageList, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, list: &MessageList, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
     let cluster = input.snapshot;
     let names = input.story.names();
     let area = overlay_area(layout, *buffer.area());

@@ -10,7 +10,7 @@ use ratatui::layout::Rect;
 use super::text::{Pen, choose_longest_fitting, fill, fit, width, wrap, wrap_rows};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::frame::FrameInput;
-use crate::state::view::{Notes, PaneInput};
+use crate::state::view::Notes;
 
 /// Maximum height of the notes on the usual screen.
 pub(crate) const MAX_ROWS: u16 = 4;
@@ -58,8 +58,7 @@ pub(crate) fn count_note_rows(note: &str, screen_width: u16) -> u16 {
 
 /// Draws the current note with its keys highlighted, and a navigation hint in the last row.
 pub(crate) fn draw_current_note(frame: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let input = &frame.pane_input;
-    let notes = &input.view.notes;
+    let notes = &frame.view.notes;
     let Some(note_text) = notes.format_text(current_step_index(notes), notes.is_answered) else {
         return;
     };
@@ -77,10 +76,10 @@ pub(crate) fn draw_current_note(frame: &FrameInput<'_>, theme: &Theme, area: Rec
     let wait_hint = if frame.resumes_lecture {
         Some("PgDn back to the lecture".to_owned())
     } else {
-        format_wait_hint(input)
+        format_wait_hint(frame)
     };
     let hints = [
-        format_long_navigation_hint(notes, wait_hint.as_deref(), input.view.presents),
+        format_long_navigation_hint(notes, wait_hint.as_deref(), frame.view.presents),
         wait_hint.unwrap_or_else(|| format_short_navigation_hint(notes)),
     ];
     let hint = hints
@@ -127,7 +126,7 @@ pub(super) fn draw_event_or_situation_headline(
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let sentences = frame.pane_input.headline_forms();
+    let sentences = frame.headline_forms();
     let wordings: Wordings = frame
         .headline_of_explained_step()
         .into_iter()
@@ -142,7 +141,7 @@ pub(super) fn draw_event_or_situation_headline(
 }
 
 /// Returns the height of the notes. It is the same for all steps, so that the picture stays still.
-pub(super) fn measure_height(input: &PaneInput<'_>, screen: Rect) -> u16 {
+pub(super) fn measure_height(input: &FrameInput<'_>, screen: Rect) -> u16 {
     let notes = &input.view.notes;
     let steps = &notes.steps;
     // Each step has a text before its answer, and one after it.
@@ -246,7 +245,7 @@ fn format_long_navigation_hint(notes: &Notes, wait_hint: Option<&str>, is_presen
 }
 
 /// Says how the current step ends, e.g. `PgDn answer`. Returns `None` if it doesn't wait.
-fn format_wait_hint(input: &PaneInput<'_>) -> Option<String> {
+fn format_wait_hint(input: &FrameInput<'_>) -> Option<String> {
     let notes = &input.view.notes;
     if notes.is_answered {
         return None;

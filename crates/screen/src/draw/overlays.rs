@@ -13,7 +13,7 @@ use crate::draw::theme::Theme;
 use crate::input::keymap::{self, KeyHint};
 use crate::input::palette::{is_command_list_query, is_listing_rules};
 use crate::state::frame::FrameInput;
-use crate::state::view::{Overlay, PaneInput};
+use crate::state::view::Overlay;
 
 /// Draws the open overlay. Returns the position of the text cursor, if the overlay has one.
 pub fn draw(
@@ -23,8 +23,7 @@ pub fn draw(
     help_hints: &[KeyHint],
     buffer: &mut Buffer,
 ) -> Option<Position> {
-    let input = &frame.pane_input;
-    let names = input.story.names();
+    let names = frame.story.names();
     let screen = *buffer.area();
     // A prompt replaces the timeline and the key bar.
     let prompt_area = Rect {
@@ -32,14 +31,14 @@ pub fn draw(
         ..layout.timeline
     };
 
-    match input.view.overlay.as_ref()? {
+    match frame.view.overlay.as_ref()? {
         // These overlays have a text cursor.
         Overlay::Help(page) => return draw_help_or_search(frame, help_hints, *page, theme, buffer),
         Overlay::Palette(palette) if is_listing_rules(palette) => {
             return rules::draw(palette, theme, screen, buffer);
         }
         Overlay::Palette(palette) => {
-            return palette::draw(palette, input.story.machine_vtable(), theme, screen, buffer);
+            return palette::draw(palette, frame.story.machine_vtable(), theme, screen, buffer);
         }
         Overlay::Open(dialog) => {
             return match frame.search {
@@ -48,7 +47,7 @@ pub fn draw(
             };
         }
         Overlay::Propose(field) => {
-            return prompt::draw_propose_prompt(input, field, theme, prompt_area, buffer);
+            return prompt::draw_propose_prompt(frame, field, theme, prompt_area, buffer);
         }
         Overlay::Filter(field) => {
             return prompt::draw_filter_prompt(field, names, theme, prompt_area, buffer);
@@ -63,10 +62,10 @@ pub fn draw(
         Overlay::Link { from, one_way } => {
             prompt::draw_cut_or_restore_link_prompt(names.of(*from), *one_way, theme, prompt_area, buffer);
         }
-        Overlay::Messages(list) => messages::draw(input, list, theme, layout, buffer),
-        Overlay::Links(selected) => links::draw(input, *selected, theme, screen, buffer),
+        Overlay::Messages(list) => messages::draw(frame, list, theme, layout, buffer),
+        Overlay::Links(selected) => links::draw(frame, *selected, theme, screen, buffer),
         Overlay::Sliders(selected) => {
-            sliders::draw(&input.snapshot.settings, *selected, theme, layout, buffer);
+            sliders::draw(&frame.snapshot.settings, *selected, theme, layout, buffer);
         }
         Overlay::Task(progress) => task::draw_window(progress, theme, layout, buffer),
         Overlay::Compare(comparison) => {
@@ -75,9 +74,9 @@ pub fn draw(
                 None => &comparison
                     .sides
                     .each_ref()
-                    .map(|side| ComparedBranch::from_side(side, input.story)),
+                    .map(|side| ComparedBranch::from_side(side, frame.story)),
             };
-            compare::draw(input, comparison, branches, theme, screen, buffer);
+            compare::draw(frame, comparison, branches, theme, screen, buffer);
         }
 
         // The panes draw these.
@@ -114,7 +113,7 @@ fn draw_help_or_search(
 
 /// Returns the row in which a toast ends. That is the timeline's row, unless the toast would cover
 /// a prompt, or typed logs in a presentation.
-pub fn find_toast_row(input: &PaneInput<'_>, layout: &Layout) -> Rect {
+pub fn find_toast_row(input: &FrameInput<'_>, layout: &Layout) -> Rect {
     let presents_typed_logs =
         layout.is_large && input.story.labels().is_some() && input.view.overlay.is_none();
     if presents_typed_logs && let (Some(cluster), Some(logs)) = (layout.cluster, layout.logs) {
@@ -146,7 +145,7 @@ pub fn find_toast_row(input: &PaneInput<'_>, layout: &Layout) -> Rect {
 
 /// Returns the overlay's mouse target at `position`. Returns `None` if no overlay is open, or if it
 /// lets the mouse through to the panes.
-pub fn hit_test(input: &PaneInput<'_>, layout: &Layout, screen: Rect, position: Position) -> Option<Hit> {
+pub fn hit_test(input: &FrameInput<'_>, layout: &Layout, screen: Rect, position: Position) -> Option<Hit> {
     match input.view.overlay.as_ref()? {
         Overlay::Palette(palette) if is_listing_rules(palette) => {
             Some(rules::hit_test(palette, screen, position))

@@ -15,8 +15,9 @@ use unicode_ellipsis::truncate_str_leading;
 use super::label;
 use super::text::{Pen, fit, width};
 use crate::draw::theme::Theme;
+use crate::state::frame::FrameInput;
 use crate::state::servers::Servers;
-use crate::state::view::{PaneInput, PartitionDraft, SaveDialog};
+use crate::state::view::{PartitionDraft, SaveDialog};
 
 const SAVE_LABEL: &str = " Save as: ";
 /// The number of examples to request from a custom state machine. Duplicates are dropped.
@@ -71,7 +72,7 @@ fn skip_columns(text: &str, columns: usize) -> &str {
 
 /// Draws the prompt for a value to propose. Returns the position of the text cursor.
 pub fn draw_propose_prompt(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     field: &Input,
     theme: &Theme,
     area: Rect,

@@ -81,7 +81,7 @@ pub(super) fn draw_footer(
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
-    let mut right_items = collect_footer_hints(slide, layout, frame.pane_input.view.presents);
+    let mut right_items = collect_footer_hints(slide, layout, frame.view.presents);
     if let Some(legend) = log_legend
         && !legend.is_empty()
     {

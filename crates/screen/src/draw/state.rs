@@ -38,12 +38,11 @@ pub(super) fn comparison_pane_height(sides: &[StateComparisonSide; 2], pane_widt
 
 /// Draws the two states that show a mistake, or else the state of the selected server.
 pub(super) fn draw_state_pane(frame: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let input = &frame.pane_input;
-    let selected_id = input.view.selected(input.snapshot);
+    let selected_id = frame.view.selected(frame.snapshot);
 
     let hidden_row_count = if let Some(sides) = frame.diverging_machine_states() {
         draw_state_comparison(sides, theme, area, buffer)
-    } else if let Some(node) = selected_id.and_then(|id| input.snapshot.node(id)) {
+    } else if let Some(node) = selected_id.and_then(|id| frame.snapshot.node(id)) {
         draw_server_state(frame, node, theme, area, buffer)
     } else {
         return;
@@ -52,7 +51,7 @@ pub(super) fn draw_state_pane(frame: &FrameInput<'_>, theme: &Theme, area: Rect,
     if hidden_row_count > 0 {
         let noun = choose_form(hidden_row_count, "more row", "more rows");
         pane::draw_footer(
-            &inspector::format_overflow_footer(hidden_row_count, noun, input),
+            &inspector::format_overflow_footer(hidden_row_count, noun, frame),
             theme,
             area,
             buffer,
@@ -86,7 +85,7 @@ fn draw_server_state(
     area: Rect,
     buffer: &mut Buffer,
 ) -> usize {
-    let title = format!("State of {}", frame.pane_input.story.names().of(node.id));
+    let title = format!("State of {}", frame.story.names().of(node.id));
     let change = frame.machine_facts.last_change_of(node);
     let hint = change.map(format_change_summary).unwrap_or_default();
     let hint_room = area.width.saturating_sub(width(&title) + TITLE_AND_HINT_PADDING);

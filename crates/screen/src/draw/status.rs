@@ -12,8 +12,8 @@ use super::text::{Pen, choose_longest_fitting, fit, width};
 use crate::describe::prediction::counted;
 use crate::describe::{request, server};
 use crate::draw::theme::Theme;
+use crate::state::frame::FrameInput;
 use crate::state::shown::CopyCounts;
-use crate::state::view::PaneInput;
 
 /// The maximum number of status lines.
 pub(super) const MAX_ROWS: u16 = 2;
@@ -22,7 +22,7 @@ pub(super) const MAX_ROWS: u16 = 2;
 type StatusLine = Vec<(String, Style)>;
 
 /// Draws the latest request and the leader's progress, or else the latest two requests.
-pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub(super) fn draw(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let lines = build_status_lines(input, theme, area.width.saturating_sub(2));
     let first_visible = lines.len().saturating_sub(usize::from(area.height));
     for (row, line) in (0..).zip(&lines[first_visible..]) {
@@ -31,7 +31,7 @@ pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mu
 }
 
 /// Draws the requests, one per row, without the leader's progress.
-pub(super) fn draw_requests(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub(super) fn draw_requests(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     for (row, request) in (0..).zip(&input.view.requests) {
         let line = build_request_line(request, input, theme, area.width.saturating_sub(1));
         write_spans(&line, Pen::new(buffer, area, row).skip(1));
@@ -40,7 +40,7 @@ pub(super) fn draw_requests(input: &PaneInput<'_>, theme: &Theme, area: Rect, bu
 
 /// Like [`draw`], but puts the lines side by side on the lower edge of a pane.
 pub(super) fn draw_status_on_pane_edge(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     theme: &Theme,
     edge: Rect,
     buffer: &mut Buffer,
@@ -80,7 +80,7 @@ fn write_spans(line: &StatusLine, pen: &mut Pen<'_>) {
 }
 
 /// Builds a line for each request and one for the leader's progress. Returns the last `MAX_ROWS`.
-fn build_status_lines(input: &PaneInput<'_>, theme: &Theme, max_width: u16) -> Vec<StatusLine> {
+fn build_status_lines(input: &FrameInput<'_>, theme: &Theme, max_width: u16) -> Vec<StatusLine> {
     let mut lines = Vec::new();
     for request in &input.view.requests {
         lines.push(build_request_line(request, input, theme, max_width));
@@ -95,7 +95,7 @@ fn build_status_lines(input: &PaneInput<'_>, theme: &Theme, max_width: u16) -> V
 
 /// Describes the copies that the leader still waits for, or else its lease. Returns `None` if that
 /// would distract or mislead.
-pub(super) fn describe_leader_progress(input: &PaneInput<'_>) -> Option<Wordings> {
+pub(super) fn describe_leader_progress(input: &FrameInput<'_>) -> Option<Wordings> {
     let view = input.view;
     let cluster = input.snapshot;
     let leader = cluster.node(view.proposal_goal(cluster)?)?;
@@ -126,7 +126,7 @@ pub(super) fn describe_leader_progress(input: &PaneInput<'_>) -> Option<Wordings
 }
 
 /// Returns what the client was told, and its style.
-pub(super) fn describe_outcome(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme) -> (String, Style) {
+pub(super) fn describe_outcome(bar: &ClientBar, input: &FrameInput<'_>, theme: &Theme) -> (String, Style) {
     let style = match bar.end {
         _ if !input.view.shown().values => return ("?".to_owned(), theme.faint),
         BarEnd::Waiting => theme.warn,
@@ -137,7 +137,7 @@ pub(super) fn describe_outcome(bar: &ClientBar, input: &PaneInput<'_>, theme: &T
 }
 
 /// Returns e.g. `client x=1 → S2: pending (will be lost)`.
-fn build_request_line(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme, max_width: u16) -> StatusLine {
+fn build_request_line(bar: &ClientBar, input: &FrameInput<'_>, theme: &Theme, max_width: u16) -> StatusLine {
     let command = request::describe_request(bar);
     let receiver = match request::last_receiver(bar) {
         Some(id) => format!(" → {}: ", input.story.names().of(id)),

@@ -26,7 +26,8 @@ use crate::describe::signs::RowLifelineSigns;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::keymap;
 use crate::state::first_steps::RAFT_PURPOSE;
-use crate::state::view::{Pane, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::Pane;
 
 /// Width of the sentences from which they leave room for their times.
 const MIN_WIDTH_FOR_TIME: u16 = 46;
@@ -42,7 +43,7 @@ const FILTER_RESERVED_WIDTH: u16 = 17;
 const MIN_SHORTENED_PART_WIDTH: u16 = 8;
 
 /// Returns the text that the pane shows if it has no rows.
-fn empty_story_notice(input: &PaneInput<'_>) -> &'static str {
+fn empty_story_notice(input: &FrameInput<'_>) -> &'static str {
     if !input.story.is_empty() {
         "No event matches. Esc shows all"
     } else if input.view.welcomes {
@@ -55,7 +56,7 @@ fn empty_story_notice(input: &PaneInput<'_>) -> &'static str {
 }
 
 /// Draws the Story pane: its frame, the lifelines and the visible rows.
-pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub(super) fn draw(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let inner = draw_frame(input, theme, area, buffer);
     if input.story.shown_len() == 0 {
         let notice_lines = wrap(empty_story_notice(input), inner.width.saturating_sub(2));
@@ -75,7 +76,7 @@ pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mu
 }
 
 /// Draws the pane's frame with its hints and the label of the filter. Returns the area inside.
-fn draw_frame(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
+fn draw_frame(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
     let story = input.story;
     let has_hint = !story.is_empty() && story.filter().is_none();
     let hint = if has_hint { "Enter: why?" } else { "" };
@@ -109,7 +110,7 @@ fn draw_frame(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buf
 
 /// Returns the columns of the lifelines if they are shown, and the area of the list of rows.
 /// `area` includes the pane's frame.
-fn lay_out_lifelines_and_list(input: &PaneInput<'_>, area: Rect) -> (Option<LifelineColumns>, Rect) {
+fn lay_out_lifelines_and_list(input: &FrameInput<'_>, area: Rect) -> (Option<LifelineColumns>, Rect) {
     let story = input.story;
     let mut list_area = pane::area_inside_frame(area);
 
@@ -129,7 +130,7 @@ fn lay_out_lifelines_and_list(input: &PaneInput<'_>, area: Rect) -> (Option<Life
 }
 
 /// Returns the items that a pane with this area shows, from top to bottom.
-fn visible_items(input: &PaneInput<'_>, area: Rect) -> Vec<StoryPaneItem> {
+fn visible_items(input: &FrameInput<'_>, area: Rect) -> Vec<StoryPaneItem> {
     let (lifelines, list_area) = lay_out_lifelines_and_list(input, area);
     let lifelines_width = lifelines.as_ref().map_or(0, LifelineColumns::width);
     let reason_width = list_area
@@ -139,7 +140,7 @@ fn visible_items(input: &PaneInput<'_>, area: Rect) -> Vec<StoryPaneItem> {
 }
 
 /// Returns the index of the Story line that an item stands for. For a row, that is its first line.
-fn line_index_of_item(input: &PaneInput<'_>, item: &StoryPaneItem) -> usize {
+fn line_index_of_item(input: &FrameInput<'_>, item: &StoryPaneItem) -> usize {
     match *item {
         StoryPaneItem::Row(row) | StoryPaneItem::Gap(row) | StoryPaneItem::Reason(row, _) => {
             input.story.rows().all()[row].first_line_index
@@ -150,7 +151,7 @@ fn line_index_of_item(input: &PaneInput<'_>, item: &StoryPaneItem) -> usize {
 
 /// Returns the states of the servers that the lifelines show beside an item.
 fn lifeline_states_for_item<'a>(
-    input: &PaneInput<'a>,
+    input: &FrameInput<'a>,
     item: &StoryPaneItem,
     passed_lines: usize,
 ) -> &'a [LifelineServerState] {
@@ -167,7 +168,7 @@ fn lifeline_states_for_item<'a>(
 
 /// Draws one item of the pane, with the cursor if the item has it.
 pub(super) fn draw_item(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     item: &StoryPaneItem,
     lifelines: Option<&LifelineColumns>,
     theme: &Theme,
@@ -178,7 +179,7 @@ pub(super) fn draw_item(
 }
 
 /// True if the cursor is drawn on this item.
-fn is_cursor_on_item(input: &PaneInput<'_>, item: &StoryPaneItem) -> bool {
+fn is_cursor_on_item(input: &FrameInput<'_>, item: &StoryPaneItem) -> bool {
     if let Some(row) = selected_row(input) {
         return *item == StoryPaneItem::Row(row);
     }
@@ -194,7 +195,7 @@ fn is_cursor_on_item(input: &PaneInput<'_>, item: &StoryPaneItem) -> bool {
 
 /// Draws an item's lifelines and its text. The caller decides whether the item has the cursor.
 fn draw_item_with_cursor_state(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     item: &StoryPaneItem,
     has_cursor: bool,
     lifelines: Option<&LifelineColumns>,
@@ -218,12 +219,12 @@ fn draw_item_with_cursor_state(
 }
 
 /// True if the item lies after the shown moment, because the user has gone back in time.
-fn is_future_item(input: &PaneInput<'_>, item: &StoryPaneItem) -> bool {
+fn is_future_item(input: &FrameInput<'_>, item: &StoryPaneItem) -> bool {
     line_index_of_item(input, item) >= input.journey.passed(input.story.len())
 }
 
 /// Returns the Story row if `item` is the row itself, and not a line that belongs to it.
-fn item_as_row<'a>(input: &PaneInput<'a>, item: &StoryPaneItem) -> Option<&'a StoryRow> {
+fn item_as_row<'a>(input: &FrameInput<'a>, item: &StoryPaneItem) -> Option<&'a StoryRow> {
     match *item {
         StoryPaneItem::Row(row) => Some(&input.story.rows().all()[row]),
         StoryPaneItem::Event(_)
@@ -235,7 +236,7 @@ fn item_as_row<'a>(input: &PaneInput<'a>, item: &StoryPaneItem) -> Option<&'a St
 
 /// Draws the lifelines beside an item, with signs on the servers that took part in it.
 fn draw_item_lifelines(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     item: &StoryPaneItem,
     lifelines: &LifelineColumns,
     theme: &Theme,
@@ -260,7 +261,7 @@ fn draw_item_lifelines(
 
 /// Draws the cursor, the sentence and the time of a row or an event.
 fn draw_item_sentence(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     item: &StoryPaneItem,
     has_cursor: bool,
     theme: &Theme,
@@ -304,7 +305,7 @@ fn draw_item_sentence(
 
 /// Returns the style for the plain parts of an item's sentence. It shows the item's importance.
 fn choose_sentence_style(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     item: &StoryPaneItem,
     has_cursor: bool,
     theme: &Theme,
@@ -397,7 +398,7 @@ fn draw_text_in_tone(text: &str, tone: SentenceTone, plain_style: Style, theme: 
 
 /// Returns the indices of the Story lines from the first line of the top row to the first line of
 /// the bottom row. Returns `0..1` if no row is visible.
-pub(super) fn visible_line_range(input: &PaneInput<'_>, area: Rect) -> Range<usize> {
+pub(super) fn visible_line_range(input: &FrameInput<'_>, area: Rect) -> Range<usize> {
     let mut rows = visible_items(input, area);
     rows.retain(|item| matches!(item, StoryPaneItem::Row(_) | StoryPaneItem::Match(_)));
 
@@ -407,7 +408,7 @@ pub(super) fn visible_line_range(input: &PaneInput<'_>, area: Rect) -> Range<usi
 }
 
 /// Returns the item that is drawn at a position on the screen.
-fn item_at_position(input: &PaneInput<'_>, area: Rect, position: Position) -> Option<StoryPaneItem> {
+fn item_at_position(input: &FrameInput<'_>, area: Rect, position: Position) -> Option<StoryPaneItem> {
     let (_, list_area) = lay_out_lifelines_and_list(input, area);
     if !list_area.contains(position) {
         return None;
@@ -418,7 +419,7 @@ fn item_at_position(input: &PaneInput<'_>, area: Rect, position: Position) -> Op
 }
 
 /// Returns the index of the row whose sentence or reason is drawn at a position on the screen.
-pub(super) fn row_at_position(input: &PaneInput<'_>, area: Rect, position: Position) -> Option<usize> {
+pub(super) fn row_at_position(input: &FrameInput<'_>, area: Rect, position: Position) -> Option<usize> {
     match item_at_position(input, area, position)? {
         StoryPaneItem::Row(row) | StoryPaneItem::Reason(row, _) => Some(row),
         StoryPaneItem::Event(_) | StoryPaneItem::Match(_) | StoryPaneItem::Gap(_) => None,
@@ -426,7 +427,7 @@ pub(super) fn row_at_position(input: &PaneInput<'_>, area: Rect, position: Posit
 }
 
 /// Returns what a click at `position` hits: a Story line, or else the pane itself.
-pub(super) fn hit_test(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
+pub(super) fn hit_test(input: &FrameInput<'_>, area: Rect, position: Position) -> Hit {
     match item_at_position(input, area, position) {
         Some(StoryPaneItem::Gap(_)) | None => Hit::Pane(Pane::Story),
         Some(item) => Hit::Line(line_index_of_item(input, &item)),

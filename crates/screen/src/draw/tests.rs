@@ -25,7 +25,7 @@ use crate::testing::fixture::{self, id, index, time_from_micros};
 
 /// Draws the screen with the fixture's key hints. `size` is the width and the height.
 fn render_screen(cluster: &ClusterView, story: &Story, view: &View, size: (u16, u16)) -> Buffer {
-    let frame = FrameInput::from_pane_input(fixture::pane_input(cluster, story, view));
+    let frame = FrameInput::new(cluster, story, view);
     render_frame(&frame, &fixture::help_hints(), &fixture::key_bar_hints(), size)
 }
 
@@ -372,13 +372,8 @@ fn help_pages_list_every_key_at_every_size() {
         let screen_text: String = (0..pages)
             .map(|page| {
                 let view = view_with_overlay(Overlay::Help(page));
-                let input = fixture::pane_input(&cluster, &fixture::EMPTY_STORY, &view);
-                picture::text(&render_frame(
-                    &FrameInput::from_pane_input(input),
-                    &keys,
-                    &[],
-                    size,
-                ))
+                let input = FrameInput::new(&cluster, &fixture::EMPTY_STORY, &view);
+                picture::text(&render_frame(&input, &keys, &[], size))
             })
             .collect();
 
@@ -406,17 +401,11 @@ fn hit_test_returns_what_is_drawn_at_position() {
     let cluster = fixture::minority_leader();
     let story = fixture::minority_leader_story();
     let view = fixture::paused_view();
-    let input = fixture::pane_input(&cluster, &story, &view);
+    let input = FrameInput::new(&cluster, &story, &view);
     let area = Rect::new(0, 0, 120, 30);
     let buffer = render_screen(&cluster, &story, &view, (120, 30));
 
-    let hit_on = |text: &str| {
-        hit_test_screen(
-            &FrameInput::from_pane_input(input),
-            area,
-            find_text(&buffer, text).unwrap(),
-        )
-    };
+    let hit_on = |text: &str| hit_test_screen(&input, area, find_text(&buffer, text).unwrap());
     assert_eq!(hit_on("S2 ─"), Hit::Node(id(2)));
     assert_eq!(hit_on("S4 ● follower"), Hit::Node(id(4)));
     assert_eq!(
@@ -451,11 +440,8 @@ fn the_mouse_finds_rows_of_lists() {
         let view = view_with_overlay(overlay);
         let buffer = render_screen(&cluster, &story, &view, (80, 24));
         let position = find_text(&buffer, third_row).unwrap();
-        let input = fixture::pane_input(&cluster, &story, &view);
-        assert_eq!(
-            hit_test_screen(&FrameInput::from_pane_input(input), area, position),
-            Hit::Row(2)
-        );
+        let input = FrameInput::new(&cluster, &story, &view);
+        assert_eq!(hit_test_screen(&input, area, position), Hit::Row(2));
     }
 }
 
@@ -475,8 +461,8 @@ fn a_message_moves_from_its_sender_to_its_receiver() {
         message.sent = time_from_micros(12_402_000 - permille * 10);
         message.due = time_from_micros(12_402_000 + (1000 - permille) * 10);
         let buffer = render_screen(&cluster_view, &fixture::EMPTY_STORY, &view, (200, 50));
-        let input = fixture::pane_input(&cluster_view, &fixture::EMPTY_STORY, &view);
-        let cluster = pane::area_inside_frame(Layout::of(area, &input).unwrap().cluster.unwrap());
+        let input = FrameInput::new(&cluster_view, &fixture::EMPTY_STORY, &view);
+        let cluster = pane::area_inside_frame(Layout::from_frame(area, &input).unwrap().cluster.unwrap());
 
         // A message is an arrow on a coloured background.
         let is_message = |position: &Position| {
@@ -536,16 +522,15 @@ fn scrolled_logs_start_at_requested_index() {
             log_scroll: first,
             ..View::default()
         };
-        let input = fixture::pane_input(&cluster, &fixture::EMPTY_STORY, &view);
-        let indices =
-            visible_log_indices(&FrameInput::from_pane_input(input), Rect::new(0, 0, 120, 30)).unwrap();
+        let input = FrameInput::new(&cluster, &fixture::EMPTY_STORY, &view);
+        let indices = visible_log_indices(&input, Rect::new(0, 0, 120, 30)).unwrap();
         assert_eq!(*indices.start(), expected);
     }
 
     // Without scrolling, the logs end at the newest entry.
     let view = View::default();
-    let input = fixture::pane_input(&cluster, &fixture::EMPTY_STORY, &view);
-    let indices = visible_log_indices(&FrameInput::from_pane_input(input), Rect::new(0, 0, 120, 30)).unwrap();
+    let input = FrameInput::new(&cluster, &fixture::EMPTY_STORY, &view);
+    let indices = visible_log_indices(&input, Rect::new(0, 0, 120, 30)).unwrap();
     assert_eq!(*indices.end(), 100);
 }
 
@@ -672,8 +657,8 @@ proptest! {
         let snapshot = &sample_clusters()[world].1;
         let story = if has_story { fixture::minority_leader_story() } else { Story::default() };
         let buffer = render_screen(snapshot, &story, &view, (width, height));
-        let scene = fixture::pane_input(snapshot, &story, &view);
-        hit_test_screen(&FrameInput::from_pane_input(scene), *buffer.area(), position.into());
+        let scene = FrameInput::new(snapshot, &story, &view);
+        hit_test_screen(&scene, *buffer.area(), position.into());
         for cell in buffer.content() {
             prop_assert!(!view.ascii || cell.symbol().is_ascii(), "{:?}", cell.symbol());
             let is_plain = [cell.fg, cell.bg].iter().all(|&colour| colour == ratatui::style::Color::Reset);
@@ -702,7 +687,7 @@ fn draws_empty_cluster_and_empty_help_without_panic() {
             overlay: Some(Overlay::Help(0)),
             ..View::default()
         };
-        let input = fixture::pane_input(&cluster, &fixture::EMPTY_STORY, &view);
-        render_frame(&FrameInput::from_pane_input(input), &[], &[], size);
+        let input = FrameInput::new(&cluster, &fixture::EMPTY_STORY, &view);
+        render_frame(&input, &[], &[], size);
     }
 }

@@ -9,13 +9,13 @@ use ratatui::style::Style;
 use super::Hit;
 use super::text::Pen;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Columns before the line.
 const LEFT_MARGIN: u16 = 1;
 
 /// Draws the timeline. A dot shows the current time: on the line in the past, or else after it.
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let line_width = measure_line_width(area);
     let is_past = input.journey.past.is_some();
     let current_column = time_to_column(input.snapshot.now, run_end_time(input), line_width);
@@ -46,12 +46,12 @@ fn measure_line_width(area: Rect) -> u16 {
 }
 
 /// Returns the latest time that the run has reached.
-fn run_end_time(input: &PaneInput<'_>) -> VirtualTime {
+fn run_end_time(input: &FrameInput<'_>) -> VirtualTime {
     input.journey.past.map_or(input.snapshot.now, |past| past.end)
 }
 
 /// Returns the time at `position`. The dot after the line counts as the end of the run.
-pub fn hit_test(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
+pub fn hit_test(input: &FrameInput<'_>, area: Rect, position: Position) -> Hit {
     let line_width = measure_line_width(area);
     let Some(column) = position.x.checked_sub(area.x + LEFT_MARGIN) else {
         return Hit::Nothing;
@@ -68,7 +68,7 @@ pub fn hit_test(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
 }
 
 /// Returns the most important mark for each column of the line.
-fn choose_top_priority_mark_per_column(input: &PaneInput<'_>, line_width: u16) -> Vec<Option<Mark>> {
+fn choose_top_priority_mark_per_column(input: &FrameInput<'_>, line_width: u16) -> Vec<Option<Mark>> {
     let end_time = run_end_time(input);
 
     let mut marks = vec![None; usize::from(line_width)];

@@ -6,12 +6,12 @@ use ratatui::layout::Rect;
 use super::pane;
 use super::text::{Pen, fit, width, wrap_rows};
 use crate::draw::theme::Theme;
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 pub(super) const MAX_ROWS: u16 = 5;
 
 /// Draws the toast, if there is one. It ends in `last_row` and grows upwards.
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, last_row: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, theme: &Theme, last_row: Rect, buffer: &mut Buffer) {
     let Some(toast) = &input.view.toast else {
         return;
     };

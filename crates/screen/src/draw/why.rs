@@ -13,7 +13,6 @@ use super::{pane, story};
 use crate::describe::why::RowExplanation;
 use crate::draw::theme::Theme;
 use crate::state::frame::FrameInput;
-use crate::state::view::PaneInput;
 
 /// Maximum width of a text. Longer lines are hard to read.
 const MAX_TEXT_WIDTH: u16 = 100;
@@ -50,7 +49,7 @@ pub(super) fn draw(
     match position {
         ExplanationPosition::Chain(area) => {
             if let Some(explanation) = frame.explanation {
-                story::opened::draw(&frame.pane_input, explanation, theme, area, buffer);
+                story::opened::draw(frame, explanation, theme, area, buffer);
             }
         }
         ExplanationPosition::Single(area) => {
@@ -78,7 +77,7 @@ pub(super) fn lay_out_title(explanation: &RowExplanation, columns: u16) -> Vec<E
 
 /// Returns the index of the Story line whose step is drawn at `point`. Only a chain has steps.
 pub(super) fn step_line_at_position(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     explanation: &RowExplanation,
     position: ExplanationPosition,
     point: Position,

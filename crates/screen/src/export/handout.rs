@@ -185,7 +185,7 @@ fn render_slide(frame: &FrameInput<'_>, slide: &ShownSlide, area: Rect) -> Buffe
 
 /// Converts `buffer` to SVG, with the default colours of the frame's theme.
 fn to_themed_svg(frame: &FrameInput<'_>, buffer: &Buffer) -> String {
-    let (background, foreground) = default_colours_for_theme(frame.pane_input.view.theme);
+    let (background, foreground) = default_colours_for_theme(frame.view.theme);
     picture::svg(buffer, background, foreground)
 }
 
@@ -196,7 +196,7 @@ fn render_cluster_svg(frame: &FrameInput<'_>, slide: &ShownSlide) -> String {
         is_picture: true,
         ..ShownSlide::default()
     };
-    let server_count = u16::try_from(frame.pane_input.snapshot.nodes.len()).unwrap_or(0);
+    let server_count = u16::try_from(frame.snapshot.nodes.len()).unwrap_or(0);
     let extra_rows = server_count.saturating_sub(SERVERS_IN_CLUSTER_AREA);
     let area = Rect {
         height: CLUSTER_AREA.height + extra_rows,

@@ -37,7 +37,6 @@ use self::slide::PageSlide;
 use self::verbs::PageActionButton;
 use crate::app::{ActivityInfo, App, NextTurn};
 use crate::cluster::session::Playable;
-use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
 use crate::describe::groups::PartitionGroup;
 use crate::describe::prediction::Count;
@@ -46,10 +45,10 @@ use crate::draw::links;
 use crate::input::keymap;
 use crate::state::assignment::Assignment;
 use crate::state::first_steps::RAFT_PURPOSE;
+use crate::state::frame::FrameInput;
 use crate::state::overlay::{Mode, Overlay};
 use crate::state::search::SearchSession;
 use crate::state::shown::Shown;
-use crate::state::view::PaneInput;
 
 /// Maximum number of log indices that the page shows at a time, one per column.
 const MAX_LOG_COLUMNS: u64 = 24;
@@ -212,7 +211,7 @@ pub enum Open {
 }
 
 impl Open {
-    fn from_overlay(overlay: &Overlay, input: &PaneInput<'_>) -> Self {
+    fn from_overlay(overlay: &Overlay, input: &FrameInput<'_>) -> Self {
         let cluster = input.snapshot;
         let names = input.story.names();
 
@@ -286,15 +285,14 @@ impl<W: Playable> App<W> {
     /// serialized as JSON. `first_column` is the first log index to show.
     pub fn facts(&self, first_column: Option<u64>) -> impl Serialize + use<W> {
         let frame = self.frame_input();
-        let input = frame.pane_input;
         let slide = frame.slide.map(|slide| PageSlide::new(slide, &frame));
         let stage = self.stage(first_column);
         let can_undo = self.navigator.has_undoable_action(&self.workspace);
         let lists_commands = self.windows.is_help_listing_commands(&self.workspace);
 
-        let mut picture = PageClusterDiagram::new(&input, frame.active_fault_labels(), stage.first);
+        let mut picture = PageClusterDiagram::new(&frame, frame.active_fault_labels(), stage.first);
         if slide.as_ref().is_some_and(|slide| slide.hides_counts) {
-            picture.hide_copy_counts(&input);
+            picture.hide_copy_counts(&frame);
         }
         if let Some(headline) = frame.headline_of_explained_step() {
             picture.replace_headline(headline);
@@ -302,14 +300,14 @@ impl<W: Playable> App<W> {
 
         PageFrameData {
             stage,
-            groups: input.visible_or_drafted_partition_groups(),
+            groups: frame.visible_or_drafted_partition_groups(),
             doing: ActivityInfo::from_app(self),
-            shown: input.view.shown(),
+            shown: frame.view.shown(),
             picture,
             outcomes: PageStory::from_frame(&frame),
-            verbs: match &input.view.course {
-                Some(panel) => course::build_course_buttons(&self.scene(), panel),
-                None => verbs::build_action_buttons(&self.scene(), can_undo),
+            verbs: match &frame.view.course {
+                Some(panel) => course::build_course_buttons(&self.workspace.current_frame(), panel),
+                None => verbs::build_action_buttons(&self.workspace.current_frame(), can_undo),
             },
             slide,
             search: frame
@@ -322,13 +320,13 @@ impl<W: Playable> App<W> {
     /// default, the newest entries are shown.
     pub fn stage(&self, first_column: Option<u64>) -> Stage {
         let frame = self.frame_input();
-        let mut stage = Stage::new(&frame.pane_input, frame.lost_messages, self.runs(), first_column);
+        let mut stage = Stage::new(&frame, self.runs(), first_column);
 
         // An explained message shows the steps of Figure 2 instead of the values of a rule.
         if let Some(explanation) = &mut stage.why
             && let Some(arrival) = frame.arrival_preview
         {
-            let steps = arrival.format_lines(frame.pane_input.story.names());
+            let steps = arrival.format_lines(frame.story.names());
             explanation.values = steps.into_iter().map(|(text, _)| text).collect();
             explanation.otherwise.clear();
         }
@@ -356,7 +354,7 @@ impl<W: Playable> App<W> {
             dialog.choices = self.list_help_search_choices(search);
         }
 
-        course::adapt_stage_to_course(&mut stage, &frame.pane_input);
+        course::adapt_stage_to_course(&mut stage, &frame);
         stage
     }
 
@@ -375,12 +373,7 @@ impl<W: Playable> App<W> {
 impl Stage {
     /// Builds the stage from the same input that the terminal's panes are drawn from.
     /// `requested_column` is the first log index that the user wants to see.
-    fn new(
-        input: &PaneInput<'_>,
-        lost_messages: &[LostMessage],
-        is_time_running: bool,
-        requested_column: Option<u64>,
-    ) -> Self {
+    fn new(input: &FrameInput<'_>, is_time_running: bool, requested_column: Option<u64>) -> Self {
         let cluster = input.snapshot;
         let view = input.view;
         let names = input.story.names();
@@ -422,7 +415,7 @@ impl Stage {
             copies: count_copies_per_entry(reference_server, cluster, first_column),
             first: first_column,
             messages,
-            lost: message::collect_recently_lost_messages(lost_messages, cluster),
+            lost: message::collect_recently_lost_messages(input.lost_messages, cluster),
             partition,
             cut: list_individually_cut_links(cluster),
             story: events,
@@ -487,7 +480,7 @@ fn list_enabled_extensions(cluster: &ClusterView) -> Vec<&'static str> {
 }
 
 /// Lists the keys of the open overlay, each with its effect.
-fn list_overlay_keys(input: &PaneInput<'_>) -> Vec<(String, String)> {
+fn list_overlay_keys(input: &FrameInput<'_>) -> Vec<(String, String)> {
     let Some(overlay) = &input.view.overlay else {
         return Vec::new();
     };
@@ -505,7 +498,7 @@ fn list_overlay_keys(input: &PaneInput<'_>) -> Vec<(String, String)> {
 
 /// Returns the first log index to show. That is the requested one if possible. Without a request,
 /// the newest entries are shown.
-fn choose_first_visible_log_index(input: &PaneInput<'_>, requested_column: Option<u64>) -> u64 {
+fn choose_first_visible_log_index(input: &FrameInput<'_>, requested_column: Option<u64>) -> u64 {
     let newest_start = first_column_showing_newest_entries(input.snapshot);
     let mut first_column = match requested_column {
         Some(column) => column.clamp(1, newest_start),
@@ -588,7 +581,7 @@ fn list_individually_cut_links(cluster: &ClusterView) -> Vec<(NodeId, NodeId)> {
 }
 
 /// Returns `None` if there is no current note, or if the user has hidden the notes.
-fn build_current_note(input: &PaneInput<'_>) -> Option<Note> {
+fn build_current_note(input: &FrameInput<'_>) -> Option<Note> {
     let notes = &input.view.notes;
     if notes.hidden {
         return None;

@@ -238,7 +238,7 @@ impl<W: Playable> ReplLoop<'_, W> {
 
         // If a signal has interrupted the line, the line itself is not at fault.
         if !self.signals.is_empty() {
-            print_to_stderr(&format!("Stopped at {} s", self.repl.app().scene().snapshot.now));
+            print_to_stderr(&format!("Stopped at {} s", self.repl.app().cluster().now));
             return Ok(None);
         }
 
@@ -281,11 +281,13 @@ impl<W: Playable> ReplLoop<'_, W> {
     fn print_reply_and_return_line_error(&mut self, reply: ReplReply) -> io::Result<Option<LineError>> {
         let app = self.repl.app();
         append_events_to_log(app, &mut self.log);
-        if !app.scene().snapshot.broken.is_empty() {
+        if !app.workspace.current_frame().snapshot.broken.is_empty() {
             self.has_violation = true;
         }
 
-        let text = reply.printout.text(terminal::columns(), app.scene().view.ascii);
+        let text = reply
+            .printout
+            .text(terminal::columns(), app.workspace.current_frame().view.ascii);
         stdout().write_all(text.as_bytes())?;
         stdout().flush()?;
 

@@ -20,7 +20,7 @@ use crate::state::frame::FrameInput;
 
 pub use crate::state::overlay::Mode;
 use crate::state::servers::Servers;
-use crate::state::view::{Host, PaneInput};
+use crate::state::view::Host;
 
 /// A key in the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -120,7 +120,7 @@ pub struct Bar {
     /// The priority if there is not enough room. 0 is the highest.
     pub rank: u8,
     /// Returns true if the hint is useful now.
-    pub applies: fn(&PaneInput<'_>) -> bool,
+    pub applies: fn(&FrameInput<'_>) -> bool,
 }
 
 /// Returns the action of a key in this mode, or `None` if it has none.
@@ -238,7 +238,7 @@ pub(crate) fn list_lecture_keys(frame: &FrameInput<'_>) -> Vec<KeyHint> {
         hint(":notes 3.1", "go to slide 3.1"),
     ];
 
-    let view = frame.pane_input.view;
+    let view = frame.view;
     if view.presents {
         hints.push(match view.host {
             Host::Terminal => hint("raft-play notes", "show your speaker notes, in a second terminal"),
@@ -331,12 +331,12 @@ const FIXED_BAR_COMMANDS: [&str; 10] = [
 ];
 
 /// Returns the hints for the key bar: the most important ones that fit into `width` columns.
-pub fn bar(input: &PaneInput<'_>, width: u16) -> Vec<KeyHint> {
+pub fn bar(input: &FrameInput<'_>, width: u16) -> Vec<KeyHint> {
     fit_hints_to_width(collect_bar_candidates(input), usize::from(width))
 }
 
 /// Returns the labels of the key bar's keys that can do nothing at the moment.
-pub(crate) fn list_inactive_bar_keys(input: &PaneInput<'_>) -> Vec<String> {
+pub(crate) fn list_inactive_bar_keys(input: &FrameInput<'_>) -> Vec<String> {
     collect_bar_candidates(input)
         .into_iter()
         .filter(|candidate| !candidate.is_active)
@@ -358,7 +358,7 @@ struct KeyHintCandidate {
 
 impl KeyHintCandidate {
     /// Returns the row's key bar hint, or `None` if the row has nothing to show at the moment.
-    fn from_row(row: &Row, input: &PaneInput<'_>) -> Option<Self> {
+    fn from_row(row: &Row, input: &FrameInput<'_>) -> Option<Self> {
         let active_bar = row.bars.iter().find(|bar| (bar.applies)(input));
         let bar = match active_bar {
             Some(bar) => bar,
@@ -393,7 +393,7 @@ impl KeyHintCandidate {
 }
 
 /// Returns all hints that the key bar would show with unlimited room, in display order.
-fn collect_bar_candidates(input: &PaneInput<'_>) -> Vec<KeyHintCandidate> {
+fn collect_bar_candidates(input: &FrameInput<'_>) -> Vec<KeyHintCandidate> {
     let vtable = input.story.machine_vtable();
     let mut rows: Vec<&Row> = rows_in(input.view.mode())
         .filter(|row| row.works_with(input.view.servers, vtable))

@@ -10,9 +10,10 @@ use std::collections::BTreeSet;
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{MessageId, MessageView, NodeView, Whereabouts};
 
-use super::view::{Overlay, Pace, PaneInput, Selection};
+use super::view::{Overlay, Pace, Selection};
 use crate::describe::election::CandidateVote;
 use crate::describe::server::ServerStatus;
+use crate::state::frame::FrameInput;
 
 /// In a group of at least this many servers, only the links of a focused server are drawn.
 const CROWDED_GROUP_SIZE: usize = 7;
@@ -22,7 +23,7 @@ pub(crate) fn is_crowded(group: &BTreeSet<NodeId>) -> bool {
     group.len() >= CROWDED_GROUP_SIZE
 }
 
-impl PaneInput<'_> {
+impl FrameInput<'_> {
     /// Returns the one server of a crowded group whose links are drawn: that of the current step,
     /// or else the selected one. Returns `None` if neither is a follower, or the group is small.
     pub(crate) fn focused_server_if_group_is_crowded(&self, group: &BTreeSet<NodeId>) -> Option<NodeId> {

@@ -2,32 +2,44 @@
 //! [`FrameInput`].
 
 use raft_play_files::language::DiskOverrides;
-use raft_simulator::playground::StateComparisonSide;
+use raft_simulator::playground::{ClientsView, ClusterView, DiskRecords, StateComparisonSide};
 
 use super::explanation::MessageArrivalPreview;
 use super::search::SearchSession;
 use super::slide::ShownSlide;
-use super::view::{PaneInput, Tab, View};
+use super::view::{Tab, View};
 use crate::cluster::compare::ComparedBranch;
 use crate::cluster::machine::StateMachineFacts;
+use crate::cluster::position::{Journey, PRESENT};
 use crate::cluster::session::{Playable, Session};
 use crate::cluster::simulated::LostMessage;
+use crate::cluster::story::Story;
 use crate::describe::faults::{FaultLabel, label_active_faults};
 use crate::describe::why::{CauseStep, RowExplanation};
 
 /// Everything that one frame shows. If a pane needs more data, add a field here.
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
-pub(crate) struct FrameInput<'a> {
-    /// The cluster, its story and the view. Most panes need nothing else.
-    pub(crate) pane_input: PaneInput<'a>,
+pub struct FrameInput<'a> {
+    /// The state of the cluster.
+    pub snapshot: &'a ClusterView,
+    /// The known story, oldest line first. It leaves out heartbeats.
+    pub story: &'a Story,
+    /// The position in time.
+    pub journey: &'a Journey,
+    /// The view settings.
+    pub view: &'a View,
+    /// The client history, if the clients tab is open.
+    pub clients: Option<&'a ClientsView>,
+    /// The records of the selected server's disk, if the disk tab is open.
+    pub disk: Option<&'a DiskRecords>,
     /// The servers whose disks have custom settings.
     pub(crate) disk_overrides: &'a DiskOverrides,
     /// The latest changes in a custom state machine, and its mistake if one was found.
     pub(crate) machine_facts: &'a StateMachineFacts,
     /// The messages that were lost recently.
     pub(crate) lost_messages: &'a [LostMessage],
-    /// Both branches of the last comparison. `None` if the frame has only a `PaneInput`.
+    /// Both branches of the last comparison.
     pub(crate) compared_branches: Option<&'a [ComparedBranch; 2]>,
     /// True if the run comes from a failed test of the Go lab.
     pub(crate) is_failed_lab_test: bool,
@@ -61,22 +73,16 @@ impl<'a> FrameInput<'a> {
         } else {
             None
         };
-        let input = PaneInput {
-            snapshot: session.snapshot(),
-            story: session.story(),
+        Self {
             journey: session.journey(),
-            view,
             clients,
             disk: session.disk(),
-        };
-
-        Self {
             disk_overrides: session.disk_overrides(),
             machine_facts: session.machine_facts(),
             lost_messages: session.lost(),
             compared_branches: Some(session.compared_branches()),
             is_failed_lab_test: session.has_failed,
-            ..Self::from_pane_input(input)
+            ..Self::new(session.snapshot(), session.story(), view)
         }
     }
 
@@ -85,8 +91,8 @@ impl<'a> FrameInput<'a> {
     pub(crate) fn from_session_with_preview<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
         let mut frame = Self::from_session(session, view);
         if let Some(moment_preview) = session.moment_preview() {
-            frame.pane_input.snapshot = &moment_preview.cluster;
-            frame.pane_input.journey = &moment_preview.journey;
+            frame.snapshot = &moment_preview.cluster;
+            frame.journey = &moment_preview.journey;
             frame.lost_messages = &moment_preview.lost;
             frame.disk_overrides = &moment_preview.disks;
             frame.machine_facts = &moment_preview.machine;
@@ -94,13 +100,18 @@ impl<'a> FrameInput<'a> {
         frame
     }
 
-    /// Returns a frame that has only a `PaneInput`.
-    pub(crate) fn from_pane_input(input: PaneInput<'a>) -> Self {
+    /// Creates a frame that shows only a cluster and its story, at the end of the run.
+    pub(crate) fn new(snapshot: &'a ClusterView, story: &'a Story, view: &'a View) -> Self {
         static NO_DISK_OVERRIDES: DiskOverrides = DiskOverrides::new();
         static NO_FACTS: StateMachineFacts = StateMachineFacts::empty();
 
         Self {
-            pane_input: input,
+            snapshot,
+            story,
+            journey: &PRESENT,
+            view,
+            clients: None,
+            disk: None,
             disk_overrides: &NO_DISK_OVERRIDES,
             machine_facts: &NO_FACTS,
             lost_messages: &[],
@@ -120,13 +131,13 @@ impl<'a> FrameInput<'a> {
     /// unless the violation's banner is visible.
     pub(crate) fn diverging_machine_states(&self) -> Option<&'a [StateComparisonSide; 2]> {
         let states = self.machine_facts.mismatched_states()?;
-        let is_banner_visible = self.pane_input.visible_violation().is_some();
+        let is_banner_visible = self.visible_violation().is_some();
         if is_banner_visible { Some(states) } else { None }
     }
 
     /// Returns the selected step of the open chain of causes.
     pub(crate) fn explained_step(&self) -> Option<&'a CauseStep> {
-        self.explanation?.find_step(self.pane_input.view.explained()?)
+        self.explanation?.find_step(self.view.explained()?)
     }
 
     /// Returns the headline for the selected step of a chain of causes, if the step's event alone
@@ -138,6 +149,6 @@ impl<'a> FrameInput<'a> {
 
     /// Returns a label for each active fault of a link, a disk or a clock.
     pub(crate) fn active_fault_labels(&self) -> Vec<FaultLabel> {
-        label_active_faults(self.pane_input.snapshot, self.disk_overrides)
+        label_active_faults(self.snapshot, self.disk_overrides)
     }
 }

@@ -3,12 +3,13 @@
 use raft_simulator::explain::story::{StyledSentence, line_sentence_variants, plain_part};
 use raft_simulator::explain::{EventReason, StoryEvent, Wordings};
 
-use super::view::{Overlay, Pace, PaneInput};
+use super::view::{Overlay, Pace};
 use crate::cluster::session::Banner;
 use crate::describe::decision::DecisionAnnotations;
 use crate::describe::why::subject;
+use crate::state::frame::FrameInput;
 
-impl PaneInput<'_> {
+impl FrameInput<'_> {
     /// True if notes take the place of the headline.
     fn shows_notes(&self) -> bool {
         !self.view.notes.hidden && !self.view.notes.steps.is_empty()

@@ -8,7 +8,8 @@ use raft_play_files::teaching::slides::{
 };
 use raft_simulator::playground::Command;
 
-use super::view::{PaneInput, View};
+use super::view::View;
+use crate::state::frame::FrameInput;
 
 /// A text with more blocks than this can't be a caption or a cover.
 const CAPTION_BLOCK_LIMIT: usize = 4;
@@ -114,13 +115,13 @@ impl ShownSlide {
 
     /// True while the Story is hidden, because it could answer a question about this cluster. It
     /// reappears when the user acts on the cluster.
-    pub(crate) fn hides_story(&self, input: &PaneInput<'_>) -> bool {
+    pub(crate) fn hides_story(&self, input: &FrameInput<'_>) -> bool {
         !self.is_touched && !input.may_reveal_hidden_facts()
     }
 
     /// True if the slide is about the logs rather than the servers. That is the case unless the
     /// logs only contain no-ops.
-    pub(crate) fn is_about_logs(&self, input: &PaneInput<'_>) -> bool {
+    pub(crate) fn is_about_logs(&self, input: &FrameInput<'_>) -> bool {
         let has_content = |log: &Log| {
             let is_compacted = log.base().index > LogIndex::GENESIS;
             is_compacted || log.iter().any(|(_, entry)| entry.payload != Payload::Noop)

@@ -8,7 +8,7 @@ use raft_play_files::lesson::{self, CommandKind};
 use raft_play_files::save::topic;
 use raft_play_files::save::topic::About;
 use raft_play_files::teaching::slides::{INCLUDED_MARKDOWN_LECTURES, find_included_lecture_title};
-use raft_simulator::playground::{ClientBar, ClientsView, ClusterView, DiskRecords};
+use raft_simulator::playground::{ClientBar, ClusterView};
 use tui_input::Input;
 
 use super::action::Action;
@@ -18,28 +18,10 @@ use super::explanation::Cause;
 use super::overlay::Mode;
 pub use super::overlay::Overlay;
 use super::servers::Servers;
-use crate::cluster::position::Journey;
 use crate::cluster::session::Banner;
 use crate::cluster::speed::Speed;
-use crate::cluster::story::{Step, Story};
+use crate::cluster::story::Step;
 use crate::describe::beginner::IntroducedVocabulary;
-
-/// The cluster, its story and the view: the main part of a picture.
-#[derive(Clone, Copy, Debug)]
-pub struct PaneInput<'a> {
-    /// The state of the cluster.
-    pub snapshot: &'a ClusterView,
-    /// The known story, oldest line first. It leaves out heartbeats.
-    pub story: &'a Story,
-    /// The position in time.
-    pub journey: &'a Journey,
-    /// The view settings.
-    pub view: &'a View,
-    /// The client history, if the clients tab is open.
-    pub clients: Option<&'a ClientsView>,
-    /// The records of the selected server's disk, if the disk tab is open.
-    pub disk: Option<&'a DiskRecords>,
-}
 
 /// The view settings: what the user has chosen to see.
 #[expect(clippy::struct_excessive_bools, reason = "independent settings")]

@@ -21,7 +21,7 @@ use raft_simulator::playground::{
 use crate::cluster::session::Banner;
 use crate::cluster::story::Story;
 use crate::input::keymap::{KeyGroup, KeyHint};
-use crate::state::view::{Notes, Pace, PaneInput, Selection, View};
+use crate::state::view::{Notes, Pace, Selection, View};
 
 pub fn id(number: u64) -> NodeId {
     NodeId::new(number)
@@ -650,16 +650,4 @@ pub fn help_hints() -> Vec<KeyHint> {
         hint("?", "this help", KeyGroup::Rest),
         hint("q", "quit; the cluster is kept as `last`", KeyGroup::Rest),
     ]
-}
-
-/// Combines a cluster state, a story and a view into the input for drawing the present moment.
-pub fn pane_input<'a>(cluster: &'a ClusterView, story: &'a Story, view: &'a View) -> PaneInput<'a> {
-    PaneInput {
-        snapshot: cluster,
-        story,
-        journey: &crate::cluster::position::PRESENT,
-        view,
-        clients: None,
-        disk: None,
-    }
 }

@@ -165,7 +165,7 @@ impl<W: Playable> Workspace<W> {
     /// Shows that there is no leader. If no server can win an election, waiting won't help, so the
     /// error gives that reason instead of `advice_to_wait`.
     pub(crate) fn show_no_leader_error(&mut self, advice_to_wait: String) {
-        match self.pane_input().explain_why_no_leader() {
+        match self.current_frame().explain_why_no_leader() {
             Some(reason) => self.show_error(format!("There is no leader. {reason}")),
             None => self.show_error(advice_to_wait),
         }

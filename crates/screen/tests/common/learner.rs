@@ -183,18 +183,18 @@ impl Learner {
 
     /// Returns the hash of the run so far. Equal hashes mean equal runs.
     pub(crate) fn trace_hash(&self) -> u128 {
-        self.app.scene().snapshot.trace_hash
+        self.app.cluster().trace_hash
     }
 
     /// Returns the text of the toast, or an empty string if there is none.
     pub(crate) fn toast(&self) -> String {
-        let toast = self.app.scene().view.toast.clone();
+        let toast = self.app.frame_input().view.toast.clone();
         toast.map(|toast| toast.text).unwrap_or_default()
     }
 
     /// Returns the error on the screen. The string is empty if no error is shown.
     pub(crate) fn error(&self) -> &str {
-        match &self.app.scene().view.toast {
+        match &self.app.frame_input().view.toast {
             Some(toast) if toast.is_error => &toast.text,
             Some(_) | None => "",
         }
@@ -202,7 +202,13 @@ impl Learner {
 
     /// Returns the panel of the course, which must be open.
     pub(crate) fn panel(&self) -> Panel {
-        *self.app.scene().view.course.clone().expect("the course is open")
+        *self
+            .app
+            .frame_input()
+            .view
+            .course
+            .clone()
+            .expect("the course is open")
     }
 
     pub(crate) fn draw(&self, width: u16, height: u16) -> Buffer {

@@ -218,7 +218,7 @@ fn assert_no_loss_is_revealed_early(name: &str) {
         let before = teacher.screen_words();
         go_to_next_slide(&mut teacher, false);
 
-        if teacher.app.scene().view.notes.ask() {
+        if teacher.app.frame_input().view.notes.ask() {
             let both = before + &teacher.screen_words();
             assert!(!both.contains("will be lost)"), "{name}: {both}");
             assert!(!teacher.screen_words().contains(" ≠ "), "{name}: {both}");

@@ -195,7 +195,7 @@ fn a_student_can_choose_an_answer_and_sees_the_verdict() {
 
     // A lecturer's keys keep their meaning, because some clickers send `b`.
     let mut teacher = present_markdown(folder.path(), THURSDAY);
-    assert!(teacher.press("b").app.scene().view.overlay.is_some());
+    assert!(teacher.press("b").app.frame_input().view.overlay.is_some());
 }
 
 fn assert_each_slide_has_a_link(opening: &Opening) {
@@ -297,7 +297,7 @@ fn a_clicker_plays_the_answer_to_a_question_and_then_the_lecture_goes_on() {
                 teacher.advance_frame();
             }
         }
-        let cluster = teacher.app.scene().snapshot;
+        let cluster = teacher.app.cluster();
         assert!(
             is_at_end(&teacher) && cluster.nodes.iter().all(|node| node.term.number() >= 2),
             "{question}"

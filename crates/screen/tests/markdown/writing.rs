@@ -149,8 +149,24 @@ fn an_until_that_times_out_leaves_the_time_unchanged() {
 fn the_short_forms_of_notes_keep_their_meaning() {
     let folder = tempfile::tempdir().unwrap();
     let mut teacher = Learner::from_opening(folder.path(), Opening::Name("election".to_owned()), None);
-    assert!(teacher.send_command("note hide").app.scene().view.notes.hidden);
-    assert!(!teacher.send_command("not show").app.scene().view.notes.hidden);
+    assert!(
+        teacher
+            .send_command("note hide")
+            .app
+            .frame_input()
+            .view
+            .notes
+            .hidden
+    );
+    assert!(
+        !teacher
+            .send_command("not show")
+            .app
+            .frame_input()
+            .view
+            .notes
+            .hidden
+    );
 }
 
 /// Records a lecture, and returns its Markdown. Its second slide is in the middle of routine

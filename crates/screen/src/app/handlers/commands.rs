@@ -122,7 +122,7 @@ pub(crate) fn propose<W: Playable>(cx: &mut Workspace<W>, to: Option<NodeId>, co
 
     let receiver = to
         .or(cx.view.proposal_goal(cx.session.snapshot()))
-        .or_else(|| cx.pane_input().write_target_without_leader());
+        .or_else(|| cx.current_frame().write_target_without_leader());
     let is_default_receiver = to.is_none();
     let notice = receiver.and_then(|id| format_proposal_notice(cx, command, id, is_default_receiver));
 
@@ -196,7 +196,7 @@ fn show_proposal_error<W: Playable>(cx: &mut Workspace<W>, error: &CommandError)
     let colon = cx.toast_state.command_prefix();
     cx.show_no_leader_error(format!("{error}: {colon}propose 3 {example}"));
 
-    let can_elect_leader = cx.pane_input().explain_why_no_leader().is_none();
+    let can_elect_leader = cx.current_frame().explain_why_no_leader().is_none();
     if can_elect_leader {
         cx.set_toast_text_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
     }

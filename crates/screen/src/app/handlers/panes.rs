@@ -21,7 +21,7 @@ pub(crate) fn select_server<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
 /// Selects the previous or the next server in the order of the rows on the screen. Wraps around
 /// at both ends.
 pub(crate) fn select_adjacent_server<W: Playable>(cx: &mut Workspace<W>, step: Step) {
-    let groups = cx.pane_input().visible_or_drafted_partition_groups();
+    let groups = cx.current_frame().visible_or_drafted_partition_groups();
     let ids: Vec<NodeId> = groups.into_iter().flat_map(|group| group.servers).collect();
     let selected = cx.view.selected(cx.session.snapshot());
     let Some(index) = ids.iter().position(|id| Some(*id) == selected) else {

@@ -5,8 +5,9 @@ use raft_consensus::types::VirtualTime;
 use crate::cluster::session::{Playable, Undone};
 use crate::cluster::story::Step;
 use crate::describe::why::subject;
+use crate::state::frame::FrameInput;
 use crate::state::servers::Servers;
-use crate::state::view::{Overlay, Pace, PaneInput};
+use crate::state::view::{Overlay, Pace};
 use crate::workspace::Workspace;
 
 /// The message for a moment that is no longer stored.
@@ -24,7 +25,7 @@ enum StoryCursorTarget {
 
 /// Returns where `↑` or `↓` moves the cursor in the Story, or `None` if the key must step by a
 /// single event instead.
-fn find_story_cursor_target(input: &PaneInput<'_>, step: Step) -> Option<StoryCursorTarget> {
+fn find_story_cursor_target(input: &FrameInput<'_>, step: Step) -> Option<StoryCursorTarget> {
     let story = input.story;
     let journey = input.journey;
     let is_at_beginning = journey.here(story.len()).is_none();
@@ -64,7 +65,7 @@ fn find_story_cursor_target(input: &PaneInput<'_>, step: Step) -> Option<StoryCu
 ///
 /// Without a current row, the shown moment decides: back leads to the last row that has begun, and
 /// forward to the first row that is not decided yet.
-fn find_adjacent_row(input: &PaneInput<'_>, current_row: Option<usize>, step: Step) -> Option<usize> {
+fn find_adjacent_row(input: &FrameInput<'_>, current_row: Option<usize>, step: Step) -> Option<usize> {
     let story = input.story;
     let row_count = story.rows().all().len();
     let passed_lines = input.journey.passed(story.len());
@@ -119,7 +120,7 @@ pub(crate) fn go_to_previous_line<W: Playable>(cx: &mut Workspace<W>) {
 /// Goes to the previous or the next row of the Story. In an unfolded row, steps through its
 /// events first. Returns false if there is no row to go to, and the caller must step by an event.
 pub(crate) fn go_to_adjacent_row<W: Playable>(cx: &mut Workspace<W>, step: Step) -> bool {
-    let scene = cx.pane_input();
+    let scene = cx.current_frame();
     let target = if scene.steps_by_rows() {
         find_story_cursor_target(&scene, step)
     } else {

@@ -6,7 +6,6 @@ use crate::cluster::session::Banner;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::state::frame::FrameInput;
-use crate::state::view::PaneInput;
 
 /// What the prompt has already printed about the current cluster.
 #[derive(Default)]
@@ -25,13 +24,13 @@ pub(super) struct PrintedSoFar {
 
 impl PrintedSoFar {
     /// Treats the Story up to the shown moment as printed, e.g. after a jump in time.
-    pub(super) fn mark_story_as_printed(&mut self, input: &PaneInput<'_>) {
+    pub(super) fn mark_story_as_printed(&mut self, input: &FrameInput<'_>) {
         self.story_line_count = story::count_lines_so_far(input);
         self.newest_message = input.snapshot.messages.iter().map(|message| message.id).max();
     }
 
     /// Prints every new event, after the user has executed a single step.
-    pub(super) fn print_step(&mut self, input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    pub(super) fn print_step(&mut self, input: &FrameInput<'_>, out: &mut PlainPrintout) {
         story::print_single_step_effects(input, self.story_line_count, self.newest_message, out);
         self.mark_story_as_printed(input);
     }
@@ -43,13 +42,12 @@ impl PrintedSoFar {
         cluster_number: u64,
         out: &mut PlainPrintout,
     ) {
-        let input = &frame.pane_input;
         if self.cluster_number == Some(cluster_number) {
-            story::print_story_updates(input, self.story_line_count, out);
+            story::print_story_updates(frame, self.story_line_count, out);
         } else {
             self.print_cluster_intro_and_reset(frame, cluster_number, out);
         }
-        self.mark_story_as_printed(input);
+        self.mark_story_as_printed(frame);
     }
 
     /// Prints the greeting and the status of a newly opened cluster, and forgets the previous one.
@@ -62,7 +60,7 @@ impl PrintedSoFar {
         let is_first_cluster = self.cluster_number.is_none();
         help::print_greeting(frame, is_first_cluster, out);
 
-        let nodes = &frame.pane_input.snapshot.nodes;
+        let nodes = &frame.snapshot.nodes;
         let has_begun_term = nodes.iter().any(|node| node.term.number() > 0);
         if has_begun_term && !frame.shows_only_text() {
             status::print_cluster_status(frame, out);
@@ -80,7 +78,7 @@ impl PrintedSoFar {
         frame: &FrameInput<'_>,
         out: &mut PlainPrintout,
     ) {
-        let view = frame.pane_input.view;
+        let view = frame.view;
         let has_new_violation = view.violation.is_some() && view.violation != self.violation;
         if has_new_violation && !frame.shows_only_text() {
             out.push_text("A violation has stopped time. `why` explains it, and `run` goes on");

@@ -34,7 +34,7 @@ impl WindowStates {
     /// Explains the row with the cursor, or the last row that was not routine, or else the event at
     /// the shown moment.
     pub(crate) fn explain_current_moment<W: Playable>(&mut self, cx: &mut Workspace<W>) {
-        if let Some(row) = cx.pane_input().row_to_explain() {
+        if let Some(row) = cx.current_frame().row_to_explain() {
             return self.explain_story_row(cx, row);
         }
         let Some(line) = find_line_to_explain(cx) else {
@@ -58,7 +58,7 @@ impl WindowStates {
         cx.session.end_moment_preview();
         let story = cx.session.story();
         let explanation =
-            RowExplanation::for_row(story, row, passed_line_count(cx), &cx.pane_input().outlook());
+            RowExplanation::for_row(story, row, passed_line_count(cx), &cx.current_frame().outlook());
 
         show_explanation_step(cx, explanation.deciding_line);
         self.explanation = Some(explanation);

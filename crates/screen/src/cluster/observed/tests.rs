@@ -231,7 +231,7 @@ fn the_screen_offers_only_what_is_possible() {
         assert_eq!(offers("write"), proposes, "{servers:?}");
     }
     app.update(Action::Ask(Question::Palette("")));
-    let Some(Overlay::Palette(palette)) = &app.scene().view.overlay else {
+    let Some(Overlay::Palette(palette)) = &app.frame_input().view.overlay else {
         panic!("no palette")
     };
     let names: Vec<&str> = palette.candidates.iter().map(|row| row.words.as_str()).collect();
@@ -245,12 +245,17 @@ fn the_screen_offers_only_what_is_possible() {
     for _ in 0..1_000 {
         app.tick(Duration::from_millis(100));
     }
-    assert_eq!(app.scene().view.pace, Pace::Paused);
-    let toast_text =
-        |app: &App<ObservedWorld>| app.scene().view.toast.as_ref().map(|toast| toast.text.clone());
+    assert_eq!(app.frame_input().view.pace, Pace::Paused);
+    let toast_text = |app: &App<ObservedWorld>| {
+        app.frame_input()
+            .view
+            .toast
+            .as_ref()
+            .map(|toast| toast.text.clone())
+    };
     app.update(Action::ToggleRun);
     assert!(toast_text(&app).unwrap().contains("Home goes to the beginning"));
     app.update(Action::Ask(Question::Partition));
     assert!(toast_text(&app).unwrap().contains("This is a recording"));
-    assert!(app.scene().view.overlay.is_none());
+    assert!(app.frame_input().view.overlay.is_none());
 }

@@ -20,7 +20,7 @@ struct FakeCluster {
 
 impl FakeCluster {
     fn new(due_micros: &[u64]) -> Self {
-        let cluster = Keyboard::new(1, 1).app.scene().snapshot.clone();
+        let cluster = Keyboard::new(1, 1).app.cluster().clone();
         let event_times = due_micros.iter().rev().map(|micros| micros * 1000).collect();
         Self {
             now: VirtualTime::default(),

@@ -14,7 +14,7 @@ use crate::draw::label::{NameColumnWidths, ORDINARY_NAME_WIDTH};
 use crate::draw::text::{Pen, choose_longest_fitting, count_digits, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{label, pane};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Maximum width of a name on a card.
 const MAX_NAME_WIDTH: u16 = 14;
@@ -27,7 +27,7 @@ const TIMER_WARNING_PERMILLE: u64 = 200;
 
 /// Returns the width that a card's top row needs for everything but the name. A card without a
 /// frame has its role symbol and a space instead of the two corners.
-fn top_row_width_without_name(input: &PaneInput<'_>) -> u16 {
+fn top_row_width_without_name(input: &FrameInput<'_>) -> u16 {
     let terms = input.snapshot.nodes.iter().map(|node| node.term.number());
     let highest_term = terms.max().unwrap_or(0);
     MARKER_AND_CORNERS_WIDTH + width(" t") + count_digits(highest_term)
@@ -35,7 +35,7 @@ fn top_row_width_without_name(input: &PaneInput<'_>) -> u16 {
 
 /// Returns the card sizes to try, widest first. Each is `min_size`, widened to fit the server
 /// names.
-pub(super) fn list_card_sizes_widest_first(input: &PaneInput<'_>, min_size: Size) -> Vec<Size> {
+pub(super) fn list_card_sizes_widest_first(input: &FrameInput<'_>, min_size: Size) -> Vec<Size> {
     let width_without_name = top_row_width_without_name(input);
     let long_names = NameColumnWidths::measure(input, MAX_NAME_WIDTH);
     let ordinary_names = NameColumnWidths::measure(input, ORDINARY_NAME_WIDTH);
@@ -67,7 +67,7 @@ struct TopRowLayout {
 }
 
 impl TopRowLayout {
-    fn new(input: &PaneInput<'_>, card: Rect) -> Self {
+    fn new(input: &FrameInput<'_>, card: Rect) -> Self {
         let full_name_column = NameColumnWidths::measure(input, MAX_NAME_WIDTH);
         let room_beside_term = card.width.saturating_sub(top_row_width_without_name(input));
 
@@ -89,7 +89,7 @@ impl TopRowLayout {
 
 /// Draws a server's card: with a frame, or as plain text if `area` has only one row.
 pub(super) fn draw_server_card(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     node: &NodeView,
     fault: Option<&FaultLabel>,
     theme: &Theme,
@@ -147,7 +147,7 @@ impl ServerCard<'_> {
     }
 
     /// Writes the selection marker, the server's number if needed, and its name, e.g. `▸2 Bob`.
-    fn write_name(&self, input: &PaneInput<'_>, pen: &mut Pen<'_>) {
+    fn write_name(&self, input: &FrameInput<'_>, pen: &mut Pen<'_>) {
         let theme = self.theme;
         let id = self.node.id;
         let name_column = self.top_row.name_column;
@@ -162,7 +162,7 @@ impl ServerCard<'_> {
     }
 
     /// Draws a card without a frame: the name, the role symbol, and the vote or the term.
-    fn draw_as_single_row(&self, input: &PaneInput<'_>, area: Rect, buffer: &mut Buffer) {
+    fn draw_as_single_row(&self, input: &FrameInput<'_>, area: Rect, buffer: &mut Buffer) {
         let mut pen = Pen::new(buffer, area, 0);
         self.write_name(input, &mut pen);
         pen.put(' ', Style::new())
@@ -176,7 +176,7 @@ impl ServerCard<'_> {
     }
 
     /// Draws the frame, with the name, the term and the election timer on its edges.
-    fn draw_frame(&self, input: &PaneInput<'_>, area: Rect, buffer: &mut Buffer) {
+    fn draw_frame(&self, input: &FrameInput<'_>, area: Rect, buffer: &mut Buffer) {
         let term_style = self.term_style();
         let frame_style = if self.texts.status.is_leader_or_candidate() {
             term_style
@@ -229,7 +229,7 @@ impl ServerCard<'_> {
     }
 
     /// Writes the term at the right end of the top edge, as `term 3` or `t3`.
-    fn write_term_after_name(&self, input: &PaneInput<'_>, term: &str, edge_width: u16, pen: &mut Pen<'_>) {
+    fn write_term_after_name(&self, input: &FrameInput<'_>, term: &str, edge_width: u16, pen: &mut Pen<'_>) {
         // Custom names differ in length. Measure from the end of the name column, which has the
         // marker before it and a space after it, so that all cards use the same wording.
         let has_custom_names = !input.story.names().is_empty();
@@ -312,7 +312,7 @@ impl ServerCard<'_> {
 
 /// Formats a server's vote for a single-row card, e.g. `→S2` or `→2`. Returns `None` if the
 /// candidate isn't campaigning, or if the vote doesn't fit.
-fn format_campaign_vote(input: &PaneInput<'_>, voter: &NodeView, max_width: u16) -> Option<String> {
+fn format_campaign_vote(input: &FrameInput<'_>, voter: &NodeView, max_width: u16) -> Option<String> {
     let candidate_id = input.vote_shown_on_card(voter)?;
     let candidate = input.snapshot.node(candidate_id)?;
     if !is_campaigning(candidate) {

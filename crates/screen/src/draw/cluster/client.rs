@@ -15,7 +15,7 @@ use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::draw::text::{Pen, fit, width, wrap};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{pane, status};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Minimum width of the pane for the client to be beside the servers instead of below them.
 const MIN_WIDTH_FOR_SIDE_CARD: u16 = 76;
@@ -105,7 +105,7 @@ impl ClientCardAreas {
     /// Draws the verdicts on the requests, and then the leader's progress if `shows_progress`.
     pub(super) fn draw_verdicts_and_progress(
         &self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
         shows_progress: bool,
         theme: &Theme,
         buffer: &mut Buffer,
@@ -122,14 +122,14 @@ impl ClientCardAreas {
     }
 
     /// Returns the latest requests, as many as the card has rows for.
-    fn visible_requests<'a>(&self, input: &PaneInput<'a>) -> &'a [ClientBar] {
+    fn visible_requests<'a>(&self, input: &FrameInput<'a>) -> &'a [ClientBar] {
         let requests = &input.view.requests;
         let row_count = usize::from(pane::area_inside_frame(self.card).height);
         &requests[requests.len().saturating_sub(row_count)..]
     }
 
     /// Writes the verdicts one below the other. Returns the area for the leader's progress.
-    fn draw_verdicts_below_card(&self, input: &PaneInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
+    fn draw_verdicts_below_card(&self, input: &FrameInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
         let mut free_area = self.verdicts;
         for request in self.visible_requests(input) {
             if let Some(verdict) = input.hidden_fact_about_request(request) {
@@ -151,7 +151,7 @@ impl ClientCardAreas {
 
     /// Writes each verdict in the row of its request. Returns the area for the leader's progress.
     /// It starts at the first pending request after the last verdict, or else below all requests.
-    fn draw_verdicts_beside_card(&self, input: &PaneInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
+    fn draw_verdicts_beside_card(&self, input: &FrameInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
         let mut free_area = self.verdicts;
         let mut progress_area = None;
         for request in self.visible_requests(input) {
@@ -179,7 +179,7 @@ impl ClientCardAreas {
     /// The link uses only blank cells, so draw the servers and the texts first.
     pub(super) fn draw_card_and_link(
         &self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
         servers: &ServerLayout,
         pane_area: Rect,
         theme: &Theme,
@@ -216,7 +216,7 @@ impl ClientCardAreas {
 }
 
 /// Draws one row of the client's card: the request on the left, and its outcome on the right.
-fn draw_request_row(request: &ClientBar, input: &PaneInput<'_>, theme: &Theme, pen: &mut Pen<'_>) {
+fn draw_request_row(request: &ClientBar, input: &FrameInput<'_>, theme: &Theme, pen: &mut Pen<'_>) {
     // One space before, between and after the two texts.
     let spacing = 3;
     let request_text = request::describe_request(request);

@@ -11,7 +11,8 @@ use crate::describe::election::{self, is_campaigning};
 use crate::describe::server::ServerStatus;
 use crate::draw::theme::Theme;
 use crate::state::focus::is_crowded;
-use crate::state::view::{Host, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::Host;
 
 /// Up to this many cut links are easy to tell apart.
 const MAX_DISTINGUISHABLE_CUTS: usize = 4;
@@ -36,7 +37,7 @@ impl PartitionGroupLayout {
     /// only true for the links of the focused server.
     pub(super) fn build_focus_filter(
         &self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
     ) -> impl Fn(UndirectedLink) -> bool + use<> {
         let has_room_for_all = !is_crowded(&self.group.servers);
         let focused_server = input.focused_server_if_group_is_crowded(&self.group.servers);
@@ -47,7 +48,7 @@ impl PartitionGroupLayout {
 /// Returns the links that work in at least one direction, if they are easier to show than the cut
 /// ones. That is the case if the cluster isn't partitioned, but many links, and at least half, are
 /// cut.
-pub(super) fn working_links_if_mostly_cut(input: &PaneInput<'_>) -> Option<Vec<UndirectedLink>> {
+pub(super) fn working_links_if_mostly_cut(input: &FrameInput<'_>) -> Option<Vec<UndirectedLink>> {
     let cluster = input.snapshot;
     let mut working_links = Vec::new();
     let mut cut_count = 0;
@@ -73,12 +74,12 @@ pub(super) fn working_links_if_mostly_cut(input: &PaneInput<'_>) -> Option<Vec<U
 
 /// True if lines are drawn with plain dots instead of Braille patterns, which the font of the web
 /// page lacks.
-pub(super) fn uses_plain_dots(input: &PaneInput<'_>, theme: &Theme) -> bool {
+pub(super) fn uses_plain_dots(input: &FrameInput<'_>, theme: &Theme) -> bool {
     theme.is_ascii || input.view.host == Host::Page
 }
 
 /// Returns the style of an ordinary line. Plain dots are faint enough without dimming.
-pub(super) fn faint_line_style(term: Term, input: &PaneInput<'_>, theme: &Theme) -> Style {
+pub(super) fn faint_line_style(term: Term, input: &FrameInput<'_>, theme: &Theme) -> Style {
     if uses_plain_dots(input, theme) {
         theme.term(term)
     } else {
@@ -89,7 +90,7 @@ pub(super) fn faint_line_style(term: Term, input: &PaneInput<'_>, theme: &Theme)
 /// Returns the lines from each leader to the members of its cluster, and from each candidate to its
 /// voters.
 pub(super) fn collect_leader_and_vote_lines(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     island: &PartitionGroupLayout,
     theme: &Theme,
 ) -> LinkLines {

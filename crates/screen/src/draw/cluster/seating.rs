@@ -7,7 +7,7 @@ use ratatui::layout::{Position, Rect, Size};
 use super::card;
 use crate::describe::groups::PartitionGroup;
 use crate::draw::pane;
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// The sizes of cards with a frame, largest first.
 const FRAMED_CARD_SIZES: [Size; 5] = [
@@ -68,7 +68,7 @@ impl PartitionGroupLayout {
 impl ServerLayout {
     /// Lays out the servers with the largest cards that fit. Returns `None` if even the smallest
     /// cards don't fit.
-    pub(in crate::draw) fn new(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
+    pub(in crate::draw) fn new(input: &FrameInput<'_>, area: Rect) -> Option<Self> {
         let groups = input.visible_or_drafted_partition_groups();
         let group_sizes: Vec<u16> = groups
             .iter()
@@ -119,7 +119,7 @@ fn saturate_to_u16(count: usize) -> u16 {
 
 /// Tries card sizes from large to small, and returns the areas of the first layout that fits.
 fn lay_out_groups_with_largest_cards(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     group_sizes: &[u16],
     area: Rect,
 ) -> Option<Vec<IslandAreas>> {

@@ -26,7 +26,8 @@ use crate::describe::election::{
 use crate::describe::faults::{FaultLabel, FaultSite};
 use crate::draw::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::{Motion, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::Motion;
 
 /// Fixed position of all messages if motion is reduced, in thousandths of their route.
 const REDUCED_MOTION_PERMILLE: u64 = 700;
@@ -56,7 +57,7 @@ struct NetworkLinkCanvas<'a> {
 /// Draws everything on an island but its frame and its cards. Returns the servers that got a remark
 /// on their role, such as `(stale)`.
 pub(super) fn draw_links_and_labels(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     island: &PartitionGroupLayout,
     faults: &[FaultLabel],
     theme: &Theme,
@@ -109,7 +110,7 @@ pub(super) fn draw_links_and_labels(
 
 /// True if a line is drawn for the link that `message` travels on.
 fn should_draw_line_for_message(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     message: &MessageView,
     is_contested: bool,
     shows_working_links: bool,
@@ -130,7 +131,7 @@ fn should_draw_line_for_message(
 
 /// Adds the line that a message travels on. An election message doesn't restyle an existing line,
 /// unless it is selected.
-fn add_message_line(input: &PaneInput<'_>, message: &MessageView, lines: &mut LinkLines, theme: &Theme) {
+fn add_message_line(input: &FrameInput<'_>, message: &MessageView, lines: &mut LinkLines, theme: &Theme) {
     let link = undirected_link_of(message);
     let style = faint_line_style(message.envelope.term, input, theme);
 
@@ -190,7 +191,7 @@ enum MessageDetailLevel {
 /// Chooses the detail for a message that may have a label. `is_first_copy` is false if an earlier
 /// message has the same sender and content.
 fn choose_detail_level(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     message: &MessageView,
     is_first_copy: bool,
     is_contested: bool,
@@ -210,7 +211,7 @@ fn choose_detail_level(
 
 /// Returns the wordings of a message's label, e.g. ` x=1 ▸`, `x=1▸` and `▸`.
 fn format_message_label_variants(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     message: &MessageView,
     detail: MessageDetailLevel,
     direction: Direction,
@@ -250,7 +251,7 @@ fn format_message_label_variants(
     wordings
 }
 
-fn message_label_style(input: &PaneInput<'_>, message: &MessageView, theme: &Theme) -> Style {
+fn message_label_style(input: &FrameInput<'_>, message: &MessageView, theme: &Theme) -> Style {
     let envelope = &message.envelope;
     let style = if input.is_message_selected(message) {
         theme.chosen
@@ -267,7 +268,7 @@ fn message_label_style(input: &PaneInput<'_>, message: &MessageView, theme: &The
 }
 
 /// Returns how far along its route a message is drawn, in thousandths.
-fn message_progress_permille(message: &MessageView, input: &PaneInput<'_>, theme: &Theme) -> u64 {
+fn message_progress_permille(message: &MessageView, input: &FrameInput<'_>, theme: &Theme) -> u64 {
     match theme.motion {
         Motion::Smooth => {
             // The animation can start later than the message was sent, if the message was stuck.
@@ -328,7 +329,7 @@ impl NetworkLinkCanvas<'_> {
     /// Draws the labels next to the cards: verdicts such as `(stale)`, and the voters of each
     /// candidate whose card is too small for them. Returns the servers whose verdict on their role
     /// was drawn.
-    fn draw_card_labels(&mut self, input: &PaneInput<'_>, theme: &Theme) -> BTreeSet<NodeId> {
+    fn draw_card_labels(&mut self, input: &FrameInput<'_>, theme: &Theme) -> BTreeSet<NodeId> {
         let mut servers_with_remark = BTreeSet::new();
         for &(id, card) in &self.island.cards {
             let Some(node) = input.snapshot.node(id) else {
@@ -390,7 +391,7 @@ impl NetworkLinkCanvas<'_> {
     /// arrow.
     fn mark_cut_links_and_add_lines(
         &mut self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
         shows_working_links: bool,
         lines: &mut LinkLines,
         theme: &Theme,
@@ -462,7 +463,7 @@ impl NetworkLinkCanvas<'_> {
     /// candidates.
     fn draw_messages(
         &mut self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
         messages: &[&MessageView],
         lines: &LinkLines,
         is_contested: bool,
@@ -497,7 +498,7 @@ impl NetworkLinkCanvas<'_> {
     }
 
     /// Records a short line behind a message, which `draw_lines` draws later.
-    fn queue_message_trail(&mut self, input: &PaneInput<'_>, message: &MessageView, theme: &Theme) {
+    fn queue_message_trail(&mut self, input: &FrameInput<'_>, message: &MessageView, theme: &Theme) {
         let route = self.find_route(message.envelope.from, message.envelope.to);
         let message_index = route_index_at(&route, message_progress_permille(message, input, theme));
         let trail_start = message_index.saturating_sub(TRAIL_LENGTH);
@@ -509,7 +510,7 @@ impl NetworkLinkCanvas<'_> {
     }
 
     /// Draws a heartbeat, or the response to one, as a dot on its link.
-    fn draw_heartbeat_dot(&mut self, input: &PaneInput<'_>, message: &MessageView, theme: &Theme) {
+    fn draw_heartbeat_dot(&mut self, input: &FrameInput<'_>, message: &MessageView, theme: &Theme) {
         let envelope = &message.envelope;
         let route = self.find_route(envelope.from, envelope.to);
         let permille = message_progress_permille(message, input, theme);
@@ -541,7 +542,7 @@ impl NetworkLinkCanvas<'_> {
     /// Draws a message at its current position on its link, with up to the given detail.
     fn draw_message_label(
         &mut self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
         message: &MessageView,
         detail: MessageDetailLevel,
         theme: &Theme,

@@ -14,7 +14,7 @@ use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::draw::text::{Pen, fill};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{logs, status};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Minimum width of a picture with panes beside the servers.
 const MIN_WIDTH_FOR_SIDE_PANES: u16 = 76;
@@ -33,7 +33,7 @@ const ROLE_SYMBOLS: [(char, &str); 6] = [
 
 /// Returns the layout of the servers, and the area beside them for the logs, the client's requests
 /// and the legend.
-fn lay_out_picture(input: &PaneInput<'_>, mut area: Rect) -> (Option<ServerLayout>, Rect) {
+fn lay_out_picture(input: &FrameInput<'_>, mut area: Rect) -> (Option<ServerLayout>, Rect) {
     let servers_width = if area.width < MIN_WIDTH_FOR_SIDE_PANES {
         area.width
     } else if input.view.shown().logs {
@@ -47,7 +47,7 @@ fn lay_out_picture(input: &PaneInput<'_>, mut area: Rect) -> (Option<ServerLayou
 
 /// Draws the servers on the left, and the logs, the client's requests and the legend on the right.
 pub(super) fn draw(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     vocabulary: &IntroducedVocabulary,
     theme: &Theme,
     area: Rect,
@@ -112,7 +112,7 @@ fn is_symbol_drawn(symbol: char, buffer: &Buffer) -> bool {
 
 /// Returns an item such as `★ leader` for each symbol in the picture that needs an explanation.
 fn build_legend(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     vocabulary: &IntroducedVocabulary,
     cards_name_roles: bool,
     has_fold: bool,
@@ -171,7 +171,7 @@ fn build_legend(
 }
 
 /// Returns the server whose card is at `position`.
-pub(super) fn server_at(input: &PaneInput<'_>, area: Rect, position: Position) -> Option<NodeId> {
+pub(super) fn server_at(input: &FrameInput<'_>, area: Rect, position: Position) -> Option<NodeId> {
     let (server_layout, _) = lay_out_picture(input, area);
     server_layout?.find_server_at(position)
 }

@@ -7,10 +7,10 @@ use ratatui::layout::Rect;
 use super::super::text::{Pen, wrap};
 use crate::cluster::position::BranchRow;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Draws the tree of branches, scrolled so that the current branch is visible.
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     let journey = input.journey;
     if journey.branches.is_empty() {
         draw_single_branch_hint(theme, inner, buffer);

@@ -15,7 +15,7 @@ use unicode_width::UnicodeWidthChar;
 
 use super::super::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Width of the column with the clients' names.
 const NAME_WIDTH: u16 = 22;
@@ -31,7 +31,7 @@ const NANOS_PER_MILLI: u64 = 1_000_000;
 const NO_REQUESTS_HINT: &str = "No requests yet. n proposes a value, :read x reads, w starts a workload.";
 
 /// Draws the verdict, the lanes, the time scale, and descriptions of the latest requests.
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     let Some(clients) = input.clients else {
         return;
     };
@@ -71,7 +71,7 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buff
 /// Draws the verdict in the first row, in the longest wording that fits, or else the shortest.
 fn draw_linearizability_verdict(
     clients: &ClientsView,
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     theme: &Theme,
     inner: Rect,
     buffer: &mut Buffer,
@@ -104,7 +104,7 @@ pub(in crate::draw) fn list_requests_newest_first(clients: &ClientsView) -> Vec<
 /// `linearizable so far   (3 requests)`.
 pub(in crate::draw) fn describe_linearizability(
     clients: &ClientsView,
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     theme: &Theme,
 ) -> (char, Wordings, Style) {
     let counts = format_request_counts(clients, input);
@@ -165,7 +165,7 @@ pub(in crate::draw) fn describe_linearizability(
 }
 
 /// Returns e.g. `12 requests, 2 without an answer; 5 a second`. The rate is that of the workload.
-fn format_request_counts(clients: &ClientsView, input: &PaneInput<'_>) -> String {
+fn format_request_counts(clients: &ClientsView, input: &FrameInput<'_>) -> String {
     let counts = match (clients.calls, clients.unknown) {
         (1, 0) => "1 request".to_owned(),
         (total, 0) => format!("{total} requests"),

@@ -15,7 +15,7 @@ use super::super::text::{Pen, width};
 use super::node::{format_duration, has_failed_without_state};
 use crate::describe::command_prefix::CommandPrefix;
 use crate::draw::theme::Theme;
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Width of the column with the questions.
 const QUESTION_WIDTH: u16 = 34;
@@ -84,7 +84,7 @@ pub(in crate::draw) fn answer_disk_questions(
 }
 
 /// Draws the answers, and the records next to them or below.
-pub fn draw(input: &PaneInput<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     let areas = DiskTabAreas::split(inner, count_essential_answers(node));
 
     let answers = answer_disk_questions(node, input.snapshot, CommandPrefix::Colon);
@@ -103,7 +103,7 @@ pub fn draw(input: &PaneInput<'_>, node: &NodeView, theme: &Theme, inner: Rect, 
 }
 
 /// Returns the first and the last visible write, counted from the start of the disk's log.
-pub fn visible_write_range(input: &PaneInput<'_>, inner: Rect) -> Option<(u64, u64)> {
+pub fn visible_write_range(input: &FrameInput<'_>, inner: Rect) -> Option<(u64, u64)> {
     let disk_records = input.disk?;
     let node = input.snapshot.node(disk_records.node)?;
     let areas = DiskTabAreas::split(inner, count_essential_answers(node));

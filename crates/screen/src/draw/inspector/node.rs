@@ -20,7 +20,7 @@ use crate::describe::prediction::{self, ReadOutlook, Round};
 use crate::draw::label::NameColumnWidths;
 use crate::draw::text::fill;
 use crate::draw::theme::Theme;
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Width of the column with the questions, if no name is wider than [`SHORT_NAME_WIDTH`].
 const QUESTION_WIDTH: u16 = 31;
@@ -42,7 +42,7 @@ pub(crate) type QuestionAndAnswer = (String, String);
 /// are left out.
 pub fn draw(
     node: &NodeView,
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     theme: &Theme,
     inner: Rect,
     buffer: &mut Buffer,
@@ -148,7 +148,7 @@ fn fit_lines_into_spare_rows(lines: &[String], separator: &str, spare_rows: &mut
 /// `reveal_hint` tells the user how to see the note's answer, e.g. `PgDn shows the answer`.
 pub(crate) fn answer_server_questions(
     node: &NodeView,
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     reveal_hint: &str,
 ) -> Vec<QuestionAndAnswer> {
     let outlook = input.outlook();
@@ -183,7 +183,7 @@ fn answer_for_observed_server(
 /// Returns all answers about a server whose state is fully known, the most important first.
 fn answer_for_simulated_server(
     node: &NodeView,
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     outlook: &ClusterOutlook<'_>,
     reveal_hint: &str,
 ) -> Vec<QuestionAndAnswer> {
@@ -319,7 +319,7 @@ pub(super) fn format_duration(duration: Duration) -> String {
 }
 
 /// Answers what a read would return, e.g. `its own state is x=1. Other reads go to S3`.
-fn describe_read_results(node: &NodeView, input: &PaneInput<'_>) -> QuestionAndAnswer {
+fn describe_read_results(node: &NodeView, input: &FrameInput<'_>) -> QuestionAndAnswer {
     let question = "What would a read return?".to_owned();
     match node.condition {
         Condition::Up => {}

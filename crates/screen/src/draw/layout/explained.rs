@@ -11,7 +11,7 @@ use crate::draw::logs::table;
 use crate::draw::story::opened;
 use crate::draw::why::{self, ExplanationPosition};
 use crate::state::frame::FrameInput;
-use crate::state::view::{Pane, PaneInput, Selection, Tab, View};
+use crate::state::view::{Pane, Selection, Tab, View};
 
 /// Minimum height of the area below an explanation. A lower area stays empty.
 const MIN_PICTURE_ROWS: u16 = 3;
@@ -31,20 +31,20 @@ impl Layout {
             selection: Selection::Leader,
             tab: Tab::Node,
             assignment: None,
-            zoom: frame.pane_input.view.zoom.filter(|pane| *pane != Pane::Inspector),
-            ..frame.pane_input.view.clone()
+            zoom: frame.view.zoom.filter(|pane| *pane != Pane::Inspector),
+            ..frame.view.clone()
         };
-        let input = &PaneInput {
+        let picture = &FrameInput {
             view: &view,
-            ..frame.pane_input
+            ..*frame
         };
 
         // First choice: the explanation replaces the story in the usual layout.
         let mut picture_area = area;
         let headline_area = take_top(&mut picture_area, top_rows);
-        let mut layout = self.with_picture_panes(frame, input, screen, picture_area, true);
+        let mut layout = self.with_picture_panes(picture, screen, picture_area, true);
         if let Some(story_area) = layout.story
-            && let Some(position) = fit_explanation_into_story(frame, input, story_area)
+            && let Some(position) = fit_explanation_into_story(picture, story_area)
         {
             layout.story = None;
             layout.why = Some(position);
@@ -64,7 +64,8 @@ impl Layout {
         // Otherwise, the explanation goes above the picture.
         let mut picture_area = area;
         let position = if let Some(chain) = frame.explanation {
-            let rows = opened::min_pane_height_for_explanation(input, chain, area.width).max(area.height / 3);
+            let rows =
+                opened::min_pane_height_for_explanation(picture, chain, area.width).max(area.height / 3);
             ExplanationPosition::Chain(take_top(&mut picture_area, rows))
         } else {
             let rows = why::single_explanation_height(frame, area.width);
@@ -73,34 +74,32 @@ impl Layout {
         Self {
             why: Some(position),
             story: None,
-            ..self.with_picture_panes(frame, input, screen, picture_area, false)
+            ..self.with_picture_panes(picture, screen, picture_area, false)
         }
     }
 
-    /// Returns the layout with the panes of the picture placed in `area`. `input` replaces
-    /// `frame.pane_input`.
+    /// Returns the layout with the panes of the picture placed in `area`.
     fn with_picture_panes(
         mut self,
         frame: &FrameInput<'_>,
-        input: &PaneInput<'_>,
         screen: Rect,
         mut area: Rect,
         includes_story: bool,
     ) -> Self {
-        if input.story.machine_vtable().is_custom_machine() {
-            self.place_state_pane(input, frame.diverging_machine_states(), screen, &mut area);
+        if frame.story.machine_vtable().is_custom_machine() {
+            self.place_state_pane(frame, frame.diverging_machine_states(), screen, &mut area);
         }
         if area.height < MIN_PICTURE_ROWS {
             return self;
         }
 
-        if includes_story || self.is_large || input.view.zoom.is_some() {
-            self.place_panes(input, screen, area);
-        } else if area.height < table::table_height_for_block_count(input, 1) + 2 + ROWS_ABOVE_LOGS {
+        if includes_story || self.is_large || frame.view.zoom.is_some() {
+            self.place_panes(frame, screen, area);
+        } else if area.height < table::table_height_for_block_count(frame, 1) + 2 + ROWS_ABOVE_LOGS {
             // Drop the cards: logs in two blocks, with one-line cards, would be hard to read.
             self.logs = Some(area);
         } else {
-            self.place_cluster_and_logs(input, screen, area);
+            self.place_cluster_and_logs(frame, screen, area);
         }
         self
     }
@@ -108,15 +107,11 @@ impl Layout {
 
 /// Returns the position of the explanation in the story's pane, or `None` if the pane is too low.
 /// A chain of causes always takes a zoomed pane.
-fn fit_explanation_into_story(
-    frame: &FrameInput<'_>,
-    input: &PaneInput<'_>,
-    story_area: Rect,
-) -> Option<ExplanationPosition> {
+fn fit_explanation_into_story(frame: &FrameInput<'_>, story_area: Rect) -> Option<ExplanationPosition> {
     if let Some(chain) = frame.explanation {
-        let is_zoomed = input.view.zoom.is_some();
+        let is_zoomed = frame.view.zoom.is_some();
         let fits = is_zoomed
-            || opened::min_pane_height_for_explanation(input, chain, story_area.width) <= story_area.height;
+            || opened::min_pane_height_for_explanation(frame, chain, story_area.width) <= story_area.height;
         fits.then_some(ExplanationPosition::Chain(story_area))
     } else {
         let fits = why::single_explanation_height(frame, story_area.width) <= story_area.height;

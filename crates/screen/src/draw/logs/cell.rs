@@ -12,8 +12,8 @@ use super::table::cell_overhang;
 use crate::draw::pane;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
+use crate::state::frame::FrameInput;
 use crate::state::shown::EntryNotation;
-use crate::state::view::PaneInput;
 
 /// The entries of one server in one column.
 pub(super) struct LogCell {
@@ -33,7 +33,7 @@ pub(super) struct LogCell {
 impl LogCell {
     /// Builds the cell for the entries of `node` in `span`. Returns `None` if the log ends before
     /// the span, or is unknown.
-    pub(super) fn new(input: &PaneInput<'_>, node: &NodeView, span: IndexSpan) -> Option<Self> {
+    pub(super) fn new(input: &FrameInput<'_>, node: &NodeView, span: IndexSpan) -> Option<Self> {
         let first_index = LogIndex::new(span.first);
         let last_index = LogIndex::new(span.last).min(node.log.last_index());
         if last_index < first_index || node.unknown.log {
@@ -218,7 +218,7 @@ fn abbreviate_payload(payload: &Payload) -> Option<String> {
 }
 
 /// Returns e.g. `2` or `t2`, or nothing while terms are not shown.
-fn format_term(input: &PaneInput<'_>, term: Term) -> String {
+fn format_term(input: &FrameInput<'_>, term: Term) -> String {
     let shown = input.view.shown();
     match shown.notation {
         _ if !shown.terms => String::new(),
@@ -229,7 +229,7 @@ fn format_term(input: &PaneInput<'_>, term: Term) -> String {
 
 /// Chooses the symbol after the entry that `node` has at `index`.
 fn choose_entry_status_symbol(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     node: &NodeView,
     index: LogIndex,
     entry_term: Term,
@@ -262,7 +262,7 @@ pub(super) struct LogCellStyle<'t> {
 }
 
 /// Returns the character between the term and the command.
-pub(super) fn choose_divider(input: &PaneInput<'_>, theme: &Theme) -> char {
+pub(super) fn choose_divider(input: &FrameInput<'_>, theme: &Theme) -> char {
     if input.view.shown().notation == EntryNotation::Simple {
         // `t2` needs no divider.
         ' '

@@ -13,8 +13,8 @@ use super::fold::{ImportantIndices, IndexSpan};
 use super::heading::LogHeadingLayout;
 use crate::draw::text::width;
 use crate::draw::theme::glyph;
+use crate::state::frame::FrameInput;
 use crate::state::shown::EntryNotation;
-use crate::state::view::PaneInput;
 
 /// Maximum width that padding adds to a cell.
 const MAX_PADDING: u16 = 6;
@@ -65,7 +65,7 @@ pub(super) struct LogColumn {
 
 /// Chooses the columns for one width of the table.
 struct LogColumnPlanner<'s, 'a> {
-    input: &'s PaneInput<'a>,
+    input: &'s FrameInput<'a>,
     heading: &'s LogHeadingLayout,
     /// The width that all columns together may use.
     available_width: u16,
@@ -97,7 +97,7 @@ enum LogCellDetailLevel {
 
 /// Chooses the columns that fit beside `heading`, in lanes that are `pitch` rows apart.
 pub(super) fn choose_columns(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     heading: &LogHeadingLayout,
     lane_width: u16,
     pitch: u16,
@@ -113,7 +113,7 @@ pub(super) fn choose_columns(
 }
 
 /// Returns the indices that should stay visible when the logs are folded.
-fn collect_important_indices(input: &PaneInput<'_>) -> ImportantIndices {
+fn collect_important_indices(input: &FrameInput<'_>) -> ImportantIndices {
     let mut highlighted_indices = Vec::new();
     if let Some(index) = find_explained_index(input) {
         highlighted_indices.push(index);
@@ -140,7 +140,7 @@ fn collect_important_indices(input: &PaneInput<'_>) -> ImportantIndices {
 }
 
 /// Returns the index of the last command among the newest entries of the reference log.
-fn find_last_command_index(input: &PaneInput<'_>) -> Option<LogIndex> {
+fn find_last_command_index(input: &FrameInput<'_>) -> Option<LogIndex> {
     let log = &input.snapshot.reference()?.log;
     let has_command = |index: &LogIndex| {
         log.entry(*index)
@@ -153,12 +153,12 @@ fn find_last_command_index(input: &PaneInput<'_>) -> Option<LogIndex> {
 
 /// True if any server has membership changes or sessions. Their entries need wider cells, because a
 /// few letters of their names would say nothing.
-pub(super) fn has_membership_changes_or_sessions(input: &PaneInput<'_>) -> bool {
+pub(super) fn has_membership_changes_or_sessions(input: &FrameInput<'_>) -> bool {
     let mut nodes = input.snapshot.nodes.iter();
     nodes.any(|node| node.log.configurations().len() > 1) || has_sessions(input)
 }
 
-fn has_sessions(input: &PaneInput<'_>) -> bool {
+fn has_sessions(input: &FrameInput<'_>) -> bool {
     let mut nodes = input.snapshot.nodes.iter();
     nodes.any(|node| node.sessions.iter().next().is_some())
 }

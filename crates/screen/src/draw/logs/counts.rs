@@ -15,8 +15,8 @@ use super::{cell_area, write_centred};
 use crate::describe::prediction::{Count, QuorumCount, count_copies_on_disk};
 use crate::draw::text::{Pen, choose_longest_fitting};
 use crate::draw::theme::{Theme, glyph};
+use crate::state::frame::FrameInput;
 use crate::state::shown::CopyCounts;
-use crate::state::view::PaneInput;
 
 /// The replica count of the last entry in a column.
 struct ColumnCount<'t> {
@@ -60,7 +60,7 @@ impl VoterSet {
 }
 
 /// Returns the selected server, unless it is down. The footer counts this server's entries.
-fn find_counted_server<'a>(input: &PaneInput<'a>) -> Option<&'a NodeView> {
+fn find_counted_server<'a>(input: &FrameInput<'a>) -> Option<&'a NodeView> {
     let selected_id = input.view.selected(input.snapshot)?;
     let node = input.snapshot.node(selected_id)?;
     if node.condition == Condition::Down {
@@ -72,7 +72,7 @@ fn find_counted_server<'a>(input: &PaneInput<'a>) -> Option<&'a NodeView> {
 
 /// Returns the old and the new voters, if the selected server's last entry needs a majority of
 /// both.
-pub(super) fn find_joint_voters<'a>(input: &PaneInput<'a>) -> Option<[&'a BTreeSet<NodeId>; 2]> {
+pub(super) fn find_joint_voters<'a>(input: &FrameInput<'a>) -> Option<[&'a BTreeSet<NodeId>; 2]> {
     let node = find_counted_server(input)?;
     if !input.view.shown().tallies || !node.log.configuration().is_joint() {
         return None;
@@ -89,7 +89,7 @@ pub(super) fn find_joint_voters<'a>(input: &PaneInput<'a>) -> Option<[&'a BTreeS
 
 /// Draws below each column how many servers have the selected server's entry on disk.
 pub(super) fn draw_replica_counts(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     table: &LogTableLayout<'_>,
     theme: &Theme,
     area: Rect,
@@ -124,7 +124,7 @@ pub(super) fn draw_replica_counts(
 
 impl<'t> ReplicaCounts<'t> {
     /// Counts the replicas of each visible entry of `node`. Returns `None` if it has no such entry.
-    fn new(input: &PaneInput<'_>, table: &'t LogTableLayout<'_>, node: &'t NodeView) -> Option<Self> {
+    fn new(input: &FrameInput<'_>, table: &'t LogTableLayout<'_>, node: &'t NodeView) -> Option<Self> {
         let mut columns = Vec::new();
         for column in &table.columns {
             let index = LogIndex::new(column.span.last);
@@ -146,7 +146,7 @@ impl<'t> ReplicaCounts<'t> {
     /// Draws a label such as `S1's copies (needs 3)`, and one number for each entry.
     fn draw_single_row(
         &self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
         table: &LogTableLayout<'_>,
         theme: &Theme,
         row: Rect,
@@ -184,7 +184,7 @@ impl<'t> ReplicaCounts<'t> {
     /// `has 1` for each uncommitted entry.
     fn draw_voter_set_row(
         &self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
         voter_set: VoterSet,
         voters: &BTreeSet<NodeId>,
         theme: &Theme,

@@ -12,7 +12,7 @@ use crate::draw::label::{self, NameColumnWidths};
 use crate::draw::layout::take_left;
 use crate::draw::text::{Pen, choose_longest_fitting, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Minimum width of a lane for the full names of roles.
 const MIN_WIDTH_FOR_FULL_ROLES: u16 = 96;
@@ -53,7 +53,7 @@ impl LogHeadingColumn {
     }
 
     /// Formats this column's value for a server, e.g. `3`, or a symbol if it is unknown or hidden.
-    fn format_value(self, input: &PaneInput<'_>, node: &NodeView) -> String {
+    fn format_value(self, input: &FrameInput<'_>, node: &NodeView) -> String {
         match self {
             Self::Term if node.unknown.term => glyph::UNKNOWN.to_string(),
             Self::Term => node.term.to_string(),
@@ -76,7 +76,7 @@ impl LogHeadingColumn {
     }
 
     /// Returns the width for the title and for every server's value, with a space before them.
-    fn measure_width(self, input: &PaneInput<'_>) -> u16 {
+    fn measure_width(self, input: &FrameInput<'_>) -> u16 {
         let nodes = input.snapshot.nodes.iter();
         let widest_value = nodes.map(|node| width(&self.format_value(input, node))).max();
         widest_value.unwrap_or(0).max(width(self.title())) + 1
@@ -84,7 +84,7 @@ impl LogHeadingColumn {
 }
 
 /// Returns a peer's replication progress, as the leader that the user has selected knows it.
-fn find_peer_progress<'a>(input: &PaneInput<'a>, peer: NodeId) -> Option<&'a PeerView> {
+fn find_peer_progress<'a>(input: &FrameInput<'a>, peer: NodeId) -> Option<&'a PeerView> {
     match &input.explicitly_selected_server()?.role {
         RoleView::Leader { peers, .. } => peers.get(&peer),
         _ => None,
@@ -101,7 +101,7 @@ fn format_next_index(peer: &PeerView) -> String {
 }
 
 /// Chooses the numeric columns before the log entries.
-fn choose_leading_columns(input: &PaneInput<'_>, lane_width: u16) -> &'static [LogHeadingColumn] {
+fn choose_leading_columns(input: &FrameInput<'_>, lane_width: u16) -> &'static [LogHeadingColumn] {
     use LogHeadingColumn::{Commit, Last, Term};
     if !input.view.shown().log_headings {
         return &[];
@@ -123,7 +123,7 @@ fn choose_leading_columns(input: &PaneInput<'_>, lane_width: u16) -> &'static [L
 }
 
 /// Chooses the numeric columns after the log entries: `match` and `next` if a leader is selected.
-fn choose_trailing_columns(input: &PaneInput<'_>, lane_width: u16) -> &'static [LogHeadingColumn] {
+fn choose_trailing_columns(input: &FrameInput<'_>, lane_width: u16) -> &'static [LogHeadingColumn] {
     let is_leader_selected = input
         .explicitly_selected_server()
         .is_some_and(|node| matches!(node.role, RoleView::Leader { .. }));
@@ -136,7 +136,7 @@ fn choose_trailing_columns(input: &PaneInput<'_>, lane_width: u16) -> &'static [
 }
 
 /// Chooses the width of the role column, which shows a symbol and, in a wide lane, the role's name.
-fn choose_role_width(input: &PaneInput<'_>, lane_width: u16) -> u16 {
+fn choose_role_width(input: &FrameInput<'_>, lane_width: u16) -> u16 {
     if !input.view.shown().log_headings {
         return 0;
     }
@@ -171,7 +171,7 @@ pub(super) struct LogHeadingLayout {
 }
 
 impl LogHeadingLayout {
-    pub(super) fn new(input: &PaneInput<'_>, lane_width: u16, has_group_letters: bool) -> Self {
+    pub(super) fn new(input: &FrameInput<'_>, lane_width: u16, has_group_letters: bool) -> Self {
         let with_widths = |columns: &[LogHeadingColumn]| {
             columns
                 .iter()
@@ -207,7 +207,7 @@ impl LogHeadingLayout {
     }
 
     /// Returns the name of a server, truncated as in its heading.
-    pub(super) fn format_name(&self, id: NodeId, input: &PaneInput<'_>) -> String {
+    pub(super) fn format_name(&self, id: NodeId, input: &FrameInput<'_>) -> String {
         self.name_column.format_name(id, input.story.names())
     }
 
@@ -266,7 +266,7 @@ impl LogHeadingLayout {
     /// name of its role.
     pub(super) fn draw_server_heading(
         &self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
         lane: &ServerLogLane<'_>,
         shows_remark: bool,
         theme: &Theme,
@@ -305,7 +305,7 @@ impl LogHeadingLayout {
     /// Draws the selection marker, the server's number if needed, and its name.
     fn draw_name(
         &self,
-        input: &PaneInput<'_>,
+        input: &FrameInput<'_>,
         node: &NodeView,
         theme: &Theme,
         area: Rect,
@@ -334,7 +334,7 @@ impl LogHeadingLayout {
 /// Draws the symbol of a server's role, followed by the role's name or by a remark such as
 /// `(stale)`.
 fn draw_role(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     node: &NodeView,
     shows_remark: bool,
     theme: &Theme,

@@ -14,8 +14,8 @@ use super::table::{LogTableLayout, ServerLogLane};
 use crate::describe::decision::{DecisionAnnotations, LogColumnCaption, LogComparisonLabel};
 use crate::draw::text::{Pen, choose_longest_fitting, width};
 use crate::draw::theme::{Theme, glyph};
+use crate::state::frame::FrameInput;
 use crate::state::shown::EntryNotation;
-use crate::state::view::PaneInput;
 
 /// A comparison such as `term 4 ≠ 5`, and where it fits into a lane.
 struct PlacedComparison {
@@ -66,7 +66,7 @@ pub(super) fn annotate_lane(
 /// Writes a decision's comparison on the pane's bottom edge, e.g. `S2: term 4 ≠ 5`, if it doesn't
 /// fit into its server's lane.
 pub(super) fn draw_comparison_on_edge(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     table: &LogTableLayout<'_>,
     theme: &Theme,
     edge: Rect,

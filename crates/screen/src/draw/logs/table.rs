@@ -13,8 +13,8 @@ use super::columns::{self, LogColumn};
 use super::heading::LogHeadingLayout;
 use crate::describe::decision::DecisionAnnotations;
 use crate::describe::groups::PartitionGroup;
+use crate::state::frame::FrameInput;
 use crate::state::shown::Shown;
-use crate::state::view::PaneInput;
 
 /// Minimum width of a block of lanes.
 pub(in crate::draw) const MIN_BLOCK_WIDTH: u16 = 38;
@@ -56,7 +56,7 @@ pub(in crate::draw) struct LogTableLayout<'a> {
 }
 
 /// Returns the height that the table needs with one row per lane, split into `block_count` blocks.
-pub(in crate::draw) fn table_height_for_block_count(input: &PaneInput<'_>, block_count: u16) -> u16 {
+pub(in crate::draw) fn table_height_for_block_count(input: &FrameInput<'_>, block_count: u16) -> u16 {
     let server_count = saturate_to_u16(input.snapshot.nodes.len());
     let mut height = TITLE_HEIGHT + server_count.div_ceil(block_count);
 
@@ -68,7 +68,7 @@ pub(in crate::draw) fn table_height_for_block_count(input: &PaneInput<'_>, block
 }
 
 /// Returns the height that the table needs in one block, with lanes that are `pitch` rows apart.
-pub(in crate::draw) fn height_at_pitch(input: &PaneInput<'_>, pitch: u16) -> u16 {
+pub(in crate::draw) fn height_at_pitch(input: &FrameInput<'_>, pitch: u16) -> u16 {
     height_with_separators(
         input,
         pitch,
@@ -76,7 +76,7 @@ pub(in crate::draw) fn height_at_pitch(input: &PaneInput<'_>, pitch: u16) -> u16
     )
 }
 
-fn height_with_separators(input: &PaneInput<'_>, pitch: u16, separator_count: u16) -> u16 {
+fn height_with_separators(input: &FrameInput<'_>, pitch: u16, separator_count: u16) -> u16 {
     // With an even pitch, the gap between two lanes is a whole row, which can hold a separator.
     let extra_rows = if pitch.is_multiple_of(2) {
         0
@@ -87,7 +87,7 @@ fn height_with_separators(input: &PaneInput<'_>, pitch: u16, separator_count: u1
 }
 
 /// Returns the height that the table needs in one block at this pitch, if there is no partition.
-pub(in crate::draw) fn height_without_separators(input: &PaneInput<'_>, pitch: u16) -> u16 {
+pub(in crate::draw) fn height_without_separators(input: &FrameInput<'_>, pitch: u16) -> u16 {
     // Each lane but the last takes `pitch` rows. The last one needs no gap below it.
     let upper_lane_count = saturate_to_u16(input.snapshot.nodes.len().saturating_sub(1));
     let lanes_height = upper_lane_count
@@ -114,7 +114,7 @@ fn count_separators(groups: &[PartitionGroup]) -> u16 {
 /// keeps typed entries from being folded, or membership changes and sessions from losing their
 /// names.
 fn choose_heading_and_columns(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     full_heading: LogHeadingLayout,
     lane_width: u16,
     pitch: u16,
@@ -141,7 +141,7 @@ fn choose_heading_and_columns(
 }
 
 /// Returns the number of rows below the lanes.
-fn footer_height(input: &PaneInput<'_>) -> u16 {
+fn footer_height(input: &FrameInput<'_>) -> u16 {
     // Joint consensus has a row of replica counts for the old voters, and one for the new voters.
     if super::counts::find_joint_voters(input).is_some() {
         return 2;
@@ -164,7 +164,7 @@ fn saturate_to_u16(count: usize) -> u16 {
 /// A server, and the index of its partition group.
 type GroupedServer<'a> = (&'a NodeView, usize);
 
-fn list_servers_by_group<'a>(input: &PaneInput<'a>, groups: &[PartitionGroup]) -> Vec<GroupedServer<'a>> {
+fn list_servers_by_group<'a>(input: &FrameInput<'a>, groups: &[PartitionGroup]) -> Vec<GroupedServer<'a>> {
     let mut servers = Vec::new();
     for (group_index, group) in groups.iter().enumerate() {
         for node in group.servers.iter().filter_map(|id| input.snapshot.node(*id)) {
@@ -175,7 +175,7 @@ fn list_servers_by_group<'a>(input: &PaneInput<'a>, groups: &[PartitionGroup]) -
 }
 
 /// Returns the largest pitch at which the table fits into `max_height` rows, or 1 if none does.
-fn find_largest_pitch(input: &PaneInput<'_>, separator_count: u16, max_height: u16) -> u16 {
+fn find_largest_pitch(input: &FrameInput<'_>, separator_count: u16, max_height: u16) -> u16 {
     let fits = |pitch: &u16| height_with_separators(input, *pitch, separator_count) <= max_height;
     (2..=MAX_PITCH).rfind(fits).unwrap_or(1)
 }
@@ -299,7 +299,7 @@ impl<'a> LogTableLayout<'a> {
 
     /// Lays out the table. With `spreads_lanes`, the lanes are as high and as far apart as `area`
     /// allows.
-    pub(in crate::draw) fn new(input: &PaneInput<'a>, area: Rect, spreads_lanes: bool) -> Self {
+    pub(in crate::draw) fn new(input: &FrameInput<'a>, area: Rect, spreads_lanes: bool) -> Self {
         let groups = input.visible_or_drafted_partition_groups();
         let servers = list_servers_by_group(input, &groups);
         let separator_count = count_separators(&groups);

@@ -50,13 +50,12 @@ pub(crate) const TASK_HELP: &str = "`grade` lists your goals, `answer 1 TEXT` an
 /// Introduces a cluster that has just been opened, e.g. `5 servers, seed 1.` The first cluster of a
 /// session also gets advice on what to type.
 pub(crate) fn print_greeting(frame: &FrameInput<'_>, is_first_cluster: bool, out: &mut PlainPrintout) {
-    let input = &frame.pane_input;
     let size_and_seed = format!(
         "{}, seed {}",
-        format_server_count(input.snapshot.nodes.len()),
-        input.snapshot.seed
+        format_server_count(frame.snapshot.nodes.len()),
+        frame.snapshot.seed
     );
-    let introduction = match &input.view.title {
+    let introduction = match &frame.view.title {
         Some(title) if frame.shows_only_text() => format!("{title}:"),
         Some(title) => format!("{title}: {size_and_seed}."),
         None => format!("{size_and_seed}."),
@@ -64,10 +63,10 @@ pub(crate) fn print_greeting(frame: &FrameInput<'_>, is_first_cluster: bool, out
 
     let advice = if !is_first_cluster {
         String::new()
-    } else if input.view.title.is_some() {
+    } else if frame.view.title.is_some() {
         "`help` lists the commands.".to_owned()
     } else {
-        let example = (input.story.machine_vtable().example)(1);
+        let example = (frame.story.machine_vtable().example)(1);
         format!("Try `write {example}`, `crash leader`, `status` or `help`.")
     };
     out.push_text(&format!("{introduction} {advice}"));

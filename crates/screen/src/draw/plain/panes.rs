@@ -7,7 +7,6 @@ use raft_simulator::playground::{NodeView, RoleView};
 
 use super::{PlainPrintout, status, story};
 use crate::cluster::compare::Comparison;
-use crate::cluster::position::PRESENT;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::describe::content;
 use crate::describe::server::ServerStatus;
@@ -19,7 +18,7 @@ use crate::input::palette::needs_full_screen;
 use crate::state::frame::FrameInput;
 use crate::state::message_list::MessageList;
 use crate::state::overlay::TaskProgress;
-use crate::state::view::{LinkChoice, Overlay, PaneInput, Tab};
+use crate::state::view::{LinkChoice, Overlay, Tab};
 
 /// Maximum number of a server's log entries, and of a compared branch's Story rows, that are
 /// printed.
@@ -28,23 +27,22 @@ const CONTINUE_HINT: &str = "`notes on` continues.";
 
 /// Prints a tab of the inspector.
 pub(crate) fn print_inspector_tab(tab: Tab, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
-    let input = &frame.pane_input;
-    let selected_id = input.view.selected(input.snapshot);
-    let Some(server) = selected_id.and_then(|id| input.snapshot.node(id)) else {
+    let selected_id = frame.view.selected(frame.snapshot);
+    let Some(server) = selected_id.and_then(|id| frame.snapshot.node(id)) else {
         out.push_text("There is no server");
         return;
     };
 
     match tab {
-        Tab::Node => print_server_tab(server, input, out),
-        Tab::Disk => print_disk_tab(server, input, out),
-        Tab::Branches => print_branches_tab(input, out),
-        Tab::Clients => print_requests_and_linearizability(input, out),
+        Tab::Node => print_server_tab(server, frame, out),
+        Tab::Disk => print_disk_tab(server, frame, out),
+        Tab::Branches => print_branches_tab(frame, out),
+        Tab::Clients => print_requests_and_linearizability(frame, out),
     }
 }
 
 /// Prints a server's fields, its log and its state machine, followed by questions and answers.
-fn print_server_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
+fn print_server_tab(server: &NodeView, input: &FrameInput<'_>, out: &mut PlainPrintout) {
     let hides_commits = !input.view.shown().commits;
     let field_group = fields::collect_server_fields(server, input.story.names(), hides_commits);
     out.push_text(&field_group.heading);
@@ -73,7 +71,7 @@ fn print_server_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPri
 
 /// Returns table rows for a server's snapshot and its last entries, e.g. `log[2]` and `term 1:
 /// x=1`.
-fn format_log_rows(server: &NodeView, input: &PaneInput<'_>) -> Vec<Vec<String>> {
+fn format_log_rows(server: &NodeView, input: &FrameInput<'_>) -> Vec<Vec<String>> {
     let log = &server.log;
     let mut rows = Vec::new();
     if log.last_index() == LogIndex::GENESIS {
@@ -101,14 +99,14 @@ fn format_log_rows(server: &NodeView, input: &PaneInput<'_>) -> Vec<Vec<String>>
 }
 
 /// Prints the questions and answers about a server's disk.
-fn print_disk_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
+fn print_disk_tab(server: &NodeView, input: &FrameInput<'_>, out: &mut PlainPrintout) {
     out.push_text(&format!("Disk of {}", input.story.names().of(server.id)));
     let answers = disk::answer_disk_questions(server, input.snapshot, CommandPrefix::Nothing).into_iter();
     out.push_table(answers.map(|(question, answer)| vec![question.to_owned(), answer]));
 }
 
 /// Prints the name of the current branch, and a table of all branches.
-fn print_branches_tab(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+fn print_branches_tab(input: &FrameInput<'_>, out: &mut PlainPrintout) {
     let journey = input.journey;
     if journey.branches.is_empty() {
         out.push_text("There is one branch. `undo` and another command begin a second one");
@@ -124,7 +122,7 @@ fn print_branches_tab(input: &PaneInput<'_>, out: &mut PlainPrintout) {
 }
 
 /// Prints the clients' requests, oldest first, and whether their history is linearizable.
-fn print_requests_and_linearizability(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+fn print_requests_and_linearizability(input: &FrameInput<'_>, out: &mut PlainPrintout) {
     let Some(history) = input.clients.filter(|history| !history.lanes.is_empty()) else {
         out.push_text("No requests are recorded");
         return;
@@ -143,7 +141,7 @@ fn print_requests_and_linearizability(input: &PaneInput<'_>, out: &mut PlainPrin
 /// Returns the current note, with hints on how to continue. It is empty if no note is shown.
 pub(crate) fn format_current_note(frame: &FrameInput<'_>) -> PlainPrintout {
     let mut out = PlainPrintout::default();
-    let notes = &frame.pane_input.view.notes;
+    let notes = &frame.view.notes;
     if notes.hidden {
         return out;
     }
@@ -197,8 +195,7 @@ fn list_command_hints_for_note_keys(note_text: &str) -> Vec<String> {
 
 /// Says how the user gets past the current note, e.g. `` `notes on` continues.``
 fn describe_how_to_continue(step: &Step, frame: &FrameInput<'_>) -> Option<String> {
-    let input = &frame.pane_input;
-    let notes = &input.view.notes;
+    let notes = &frame.view.notes;
     if step.asks() && !notes.is_answered {
         return Some("`notes on` shows the answer.".to_owned());
     }
@@ -209,13 +206,13 @@ fn describe_how_to_continue(step: &Step, frame: &FrameInput<'_>) -> Option<Strin
     if let Some(condition) = &step.until
         && !notes.is_answered
     {
-        let hint = match (input.view.can_play_note(), step.is_question()) {
+        let hint = match (frame.view.can_play_note(), step.is_question()) {
             (true, true) => "`notes on` shows the answer.".to_owned(),
             (true, false) => CONTINUE_HINT.to_owned(),
             // Naming the condition of a question would give away its answer.
             (false, true) => "`run` lets time pass, and `notes on` skips this note.".to_owned(),
             (false, false) => {
-                let description = format_condition_with_names(condition, input.story.names());
+                let description = format_condition_with_names(condition, frame.story.names());
                 format!("It waits for: {description}.")
             }
         };
@@ -240,8 +237,7 @@ pub(crate) fn print_task_progress(progress: &TaskProgress, out: &mut PlainPrinto
 
 /// Prints the open overlay, if there is one and it has a plain form.
 pub(crate) fn print_open_overlay(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
-    let input = &frame.pane_input;
-    match &input.view.overlay {
+    match &frame.view.overlay {
         Some(Overlay::Why(_) | Overlay::Because(_)) => story::print_explanation(frame, out),
         Some(Overlay::Task(progress)) => print_task_progress(progress, out),
         Some(Overlay::Compare(comparison)) => print_branch_comparison(frame, comparison, out),
@@ -256,14 +252,14 @@ pub(crate) fn print_open_overlay(frame: &FrameInput<'_>, out: &mut PlainPrintout
             let candidates = palette.candidates.iter();
             out.push_table(candidates.map(|row| vec![row.words.clone(), row.explanation.clone()]));
         }
-        Some(Overlay::Messages(list)) => print_message_list(list, input, out),
-        Some(Overlay::Links(_)) => print_all_links(input, out),
+        Some(Overlay::Messages(list)) => print_message_list(list, frame, out),
+        Some(Overlay::Links(_)) => print_all_links(frame, out),
         Some(_) | None => {}
     }
 }
 
 /// Prints the messages in flight. In manual mode, prints all events that can happen next.
-fn print_message_list(list: &MessageList, input: &PaneInput<'_>, out: &mut PlainPrintout) {
+fn print_message_list(list: &MessageList, input: &FrameInput<'_>, out: &mut PlainPrintout) {
     let cluster = input.snapshot;
     let events = list.rows(cluster);
     if cluster.settings.manual {
@@ -278,7 +274,7 @@ fn print_message_list(list: &MessageList, input: &PaneInput<'_>, out: &mut Plain
 }
 
 /// Prints a sentence about the link from each server to each other server.
-fn print_all_links(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+fn print_all_links(input: &FrameInput<'_>, out: &mut PlainPrintout) {
     let cluster = input.snapshot;
     for sender in &cluster.nodes {
         for receiver in cluster.nodes.iter().filter(|receiver| receiver.id != sender.id) {
@@ -306,12 +302,6 @@ fn print_branch_comparison(frame: &FrameInput<'_>, comparison: &Comparison, out:
             out.push_with_time(time, &row.describe_final_state());
         }
 
-        let branch_input = PaneInput {
-            snapshot: &side.snapshot,
-            story: &branch.story,
-            journey: &PRESENT,
-            ..frame.pane_input
-        };
-        status::print_cluster_status(&FrameInput::from_pane_input(branch_input), out);
+        status::print_cluster_status(&FrameInput::new(&side.snapshot, &branch.story, frame.view), out);
     }
 }

@@ -8,14 +8,13 @@ use raft_server::machine::Inspect;
 use raft_simulator::playground::{NodeView, Place, World};
 
 use super::{GAP, PlainPrintout};
-use crate::cluster::position::PRESENT;
 use crate::cluster::story::Story;
 use crate::describe::content;
 use crate::describe::server::ServerStatus;
 use crate::draw::logs::fold::{ImportantIndices, IndexSpan};
 use crate::draw::text::{fit, width};
 use crate::state::frame::FrameInput;
-use crate::state::view::{PaneInput, View};
+use crate::state::view::View;
 
 /// The width of a line, if there is no terminal.
 const DEFAULT_LINE_WIDTH: u16 = 80;
@@ -31,32 +30,26 @@ pub fn format_cluster_status<M: Inspect + Default>(
     world: &mut World<M>,
     labels: Option<&LogTableLabels>,
 ) -> PlainPrintout {
-    let input = PaneInput {
-        snapshot: &world.snapshot(),
-        story: &Story::for_state_machine(world.machine_vtable(), labels),
-        journey: &PRESENT,
-        view: &View::default(),
-        clients: None,
-        disk: None,
-    };
+    let cluster = world.snapshot();
+    let story = Story::for_state_machine(world.machine_vtable(), labels);
+    let view = View::default();
     let frame = FrameInput {
         disk_overrides: &world.disk_overrides(),
-        ..FrameInput::from_pane_input(input)
+        ..FrameInput::new(&cluster, &story, &view)
     };
 
     let mut out = PlainPrintout::default();
-    out.push_with_time(input.snapshot.now, "status:");
+    out.push_with_time(cluster.now, "status:");
     print_cluster_status(&frame, &mut out);
     out
 }
 
 /// Prints a table of the servers and their logs, followed by the faults and the changed settings.
 pub(crate) fn print_cluster_status(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
-    let input = &frame.pane_input;
     let headings = ["id", "role", "term", "commit"];
     let mut rows = vec![headings.map(str::to_owned).to_vec()];
-    for node in &input.snapshot.nodes {
-        rows.push(format_server_cells(input, node));
+    for node in &frame.snapshot.nodes {
+        rows.push(format_server_cells(frame, node));
     }
 
     // The logs get the width that these columns leave.
@@ -66,9 +59,9 @@ pub(crate) fn print_cluster_status(frame: &FrameInput<'_>, out: &mut PlainPrinto
     let line_width = out.columns.unwrap_or(DEFAULT_LINE_WIDTH);
     let logs_width = line_width.saturating_sub(used_width).max(MIN_LOGS_WIDTH);
 
-    let spans = choose_log_columns(input, logs_width);
+    let spans = choose_log_columns(frame, logs_width);
     for span in &spans {
-        for (row, cell) in rows.iter_mut().zip(format_log_column(input, *span)) {
+        for (row, cell) in rows.iter_mut().zip(format_log_column(frame, *span)) {
             row.push(cell);
         }
     }
@@ -76,13 +69,13 @@ pub(crate) fn print_cluster_status(frame: &FrameInput<'_>, out: &mut PlainPrinto
     out.push_table(rows);
 
     if !spans.is_empty() {
-        out.push_indented(&format_legend(input, has_folds));
+        out.push_indented(&format_legend(frame, has_folds));
     }
     print_faults_and_settings(frame, out);
 }
 
 /// Returns a server's name, role, term and commit index. The last is `-` if it is not shown.
-fn format_server_cells(input: &PaneInput<'_>, node: &NodeView) -> Vec<String> {
+fn format_server_cells(input: &FrameInput<'_>, node: &NodeView) -> Vec<String> {
     let name = input.story.names().of(node.id).to_string();
     let role = ServerStatus::as_believed_by(node, input.snapshot).long_and_short_name()[0].to_owned();
     let commit = match input.visible_commit_index(node) {
@@ -100,7 +93,7 @@ fn column_width<'a>(cells: impl IntoIterator<Item = &'a String>) -> u16 {
 
 /// Chooses the log indices of each column, as the screen does. Keeps the indices at which the logs
 /// differ, and folds the rest to fit into `max_width`.
-fn choose_log_columns(input: &PaneInput<'_>, max_width: u16) -> Vec<IndexSpan> {
+fn choose_log_columns(input: &FrameInput<'_>, max_width: u16) -> Vec<IndexSpan> {
     let fits = |spans: &[IndexSpan]| {
         let total_width: u32 = spans
             .iter()
@@ -114,7 +107,7 @@ fn choose_log_columns(input: &PaneInput<'_>, max_width: u16) -> Vec<IndexSpan> {
 }
 
 /// Returns the heading of a column, e.g. `#4` or `#1-3`, followed by its cell for each server.
-fn format_log_column(input: &PaneInput<'_>, span: IndexSpan) -> Vec<String> {
+fn format_log_column(input: &FrameInput<'_>, span: IndexSpan) -> Vec<String> {
     let IndexSpan { first, last } = span;
     let heading = if span.is_folded() {
         format!("#{first}-{last}")
@@ -137,7 +130,7 @@ fn format_log_column(input: &PaneInput<'_>, span: IndexSpan) -> Vec<String> {
 }
 
 /// Returns e.g. `Each entry is term:command. * means not known to be committed.`
-fn format_legend(input: &PaneInput<'_>, has_folds: bool) -> String {
+fn format_legend(input: &FrameInput<'_>, has_folds: bool) -> String {
     let term_only_form = if input.uses_blackboard_notation() {
         "a term, or "
     } else {
@@ -159,7 +152,7 @@ fn format_legend(input: &PaneInput<'_>, has_folds: bool) -> String {
 }
 
 /// True if a server's entry gets the `*` that means "not known to be committed".
-fn is_marked_as_uncommitted(input: &PaneInput<'_>, node: &NodeView, index: LogIndex) -> bool {
+fn is_marked_as_uncommitted(input: &FrameInput<'_>, node: &NodeView, index: LogIndex) -> bool {
     if let Some(commit_index) = input.visible_commit_index(node) {
         return index > commit_index;
     }
@@ -170,7 +163,7 @@ fn is_marked_as_uncommitted(input: &PaneInput<'_>, node: &NodeView, index: LogIn
 
 /// Returns e.g. `2:x=1*` for an entry, `snapshot` if it was compacted, and an empty string if the
 /// log ends before `index`.
-fn format_entry_cell(input: &PaneInput<'_>, node: &NodeView, index: LogIndex) -> String {
+fn format_entry_cell(input: &FrameInput<'_>, node: &NodeView, index: LogIndex) -> String {
     let Some(entry) = node.log.entry(index) else {
         let is_compacted = index < node.log.first_index();
         let placeholder = if is_compacted { "snapshot" } else { "" };
@@ -194,9 +187,8 @@ fn format_entry_cell(input: &PaneInput<'_>, node: &NodeView, index: LogIndex) ->
 /// Prints one line for each kind of fault or changed setting, e.g. `Partition: S1 S2 | S3`. Prints
 /// nothing for a healthy cluster with the default settings.
 fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
-    let input = &frame.pane_input;
-    let cluster = input.snapshot;
-    let names = input.story.names();
+    let cluster = frame.snapshot;
+    let names = frame.story.names();
     let mut print_list = |title: &str, items: Vec<String>, separator: &str| {
         if !items.is_empty() {
             out.push_indented(&format!("{title}: {}", items.join(separator)));
@@ -216,7 +208,7 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     let groups = cluster.partition.iter().map(|group| names.format_list(group));
     print_list("Partition", groups.collect(), " | ");
 
-    let cuts = input.cut_links().into_iter().map(|cut| {
+    let cuts = frame.cut_links().into_iter().map(|cut| {
         let direction = if cut.is_both_ways { '-' } else { '→' };
         format!("{}{direction}{}", names.of(cut.from), names.of(cut.to))
     });
@@ -233,7 +225,7 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
         selected: None,
         disks: frame.disk_overrides,
         names: ServerNameResolver::for_screen(names),
-        machine_vtable: input.story.machine_vtable(),
+        machine_vtable: frame.story.machine_vtable(),
     };
     print_list("Settings", format_changed_settings(&context), ", ");
 

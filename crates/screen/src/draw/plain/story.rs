@@ -18,17 +18,16 @@ use crate::describe::situation::describe_who_leads;
 use crate::describe::why::{self, RowExplanation};
 use crate::draw::why::sheet;
 use crate::state::frame::FrameInput;
-use crate::state::view::PaneInput;
 
 /// Returns the number of Story lines that the run has produced up to the shown moment. Unlike an
 /// index, this number stays valid when the Story is shortened.
-pub(crate) fn count_lines_so_far(input: &PaneInput<'_>) -> u64 {
+pub(crate) fn count_lines_so_far(input: &FrameInput<'_>) -> u64 {
     let first_future_line = input.journey.passed(input.story.len());
     input.story.history().line_number_in_run(first_future_line)
 }
 
 /// Prints the time and the situation, e.g. `Now: S3 leads term 4.`
-pub(crate) fn print_current_situation(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+pub(crate) fn print_current_situation(input: &FrameInput<'_>, out: &mut PlainPrintout) {
     let situation = if input.view.shown().conclusions {
         unstyled_sentence_text(&input.describe_situation())
     } else {
@@ -39,7 +38,7 @@ pub(crate) fn print_current_situation(input: &PaneInput<'_>, out: &mut PlainPrin
 
 /// Prints one Story line with its time. If the line is the first effect of an AppendEntries, it is
 /// preceded by the reason why the server accepted that request.
-pub(crate) fn print_event(input: &PaneInput<'_>, line_index: usize, out: &mut PlainPrintout) {
+pub(crate) fn print_event(input: &FrameInput<'_>, line_index: usize, out: &mut PlainPrintout) {
     let story = input.story;
     let line = &story[line_index];
 
@@ -105,7 +104,7 @@ fn describe_event(story: &Story, line_index: usize) -> String {
 /// `printed_lines` is the number of lines in the run before the step, and `newest_old_message` is
 /// the newest message that was in flight then.
 pub(crate) fn print_single_step_effects(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     printed_lines: u64,
     newest_old_message: Option<MessageId>,
     out: &mut PlainPrintout,
@@ -126,7 +125,7 @@ pub(crate) fn print_single_step_effects(
 
 /// Prints the requests that became doomed or lost during `new_lines`. No event reports that.
 fn print_newly_lost_or_doomed_requests(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     new_lines: &Range<usize>,
     out: &mut PlainPrintout,
 ) {
@@ -151,7 +150,7 @@ fn print_newly_lost_or_doomed_requests(
 /// Prints the messages after `newest_old_message` that were sent just now, e.g. `S2 sends
 /// “AppendEntries accepted” to S1`. Consecutive messages of one sender and kind share a line.
 fn print_sent_messages(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     newest_old_message: Option<MessageId>,
     out: &mut PlainPrintout,
 ) {
@@ -192,7 +191,7 @@ fn print_sent_messages(
 
 /// Returns the indices of the Story lines after the first `printed_lines` of the run, up to the
 /// shown moment.
-fn unprinted_line_range(input: &PaneInput<'_>, printed_lines: u64) -> Range<usize> {
+fn unprinted_line_range(input: &FrameInput<'_>, printed_lines: u64) -> Range<usize> {
     let start = input.story.history().count_retained_lines(printed_lines);
     let end = input.journey.passed(input.story.len());
     start..end
@@ -200,7 +199,7 @@ fn unprinted_line_range(input: &PaneInput<'_>, printed_lines: u64) -> Range<usiz
 
 /// Returns the rows that have begun or changed during `new_lines`, each with its index. `new_lines`
 /// must not be empty.
-fn find_changed_rows<'a>(input: &PaneInput<'a>, new_lines: &Range<usize>) -> Vec<(usize, &'a StoryRow)> {
+fn find_changed_rows<'a>(input: &FrameInput<'a>, new_lines: &Range<usize>) -> Vec<(usize, &'a StoryRow)> {
     let Range { start, end } = *new_lines;
     let begun_rows = &input.story.rows().all()[..input.story.history().count_begun_rows(end)];
 
@@ -223,14 +222,14 @@ fn find_changed_rows<'a>(input: &PaneInput<'a>, new_lines: &Range<usize>) -> Vec
 }
 
 /// Prints the Story from its beginning, followed by the current situation.
-pub(crate) fn print_whole_story(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+pub(crate) fn print_whole_story(input: &FrameInput<'_>, out: &mut PlainPrintout) {
     print_story_updates(input, 0, out);
     print_current_situation(input, out);
 }
 
 /// Prints the rows that have begun or changed after the first `printed_lines` lines of the run.
 /// With a filter, prints the new events that match it instead.
-pub(crate) fn print_story_updates(input: &PaneInput<'_>, printed_lines: u64, out: &mut PlainPrintout) {
+pub(crate) fn print_story_updates(input: &FrameInput<'_>, printed_lines: u64, out: &mut PlainPrintout) {
     let story = input.story;
     let new_lines = unprinted_line_range(input, printed_lines);
     if new_lines.is_empty() {
@@ -259,7 +258,7 @@ pub(crate) fn print_story_updates(input: &PaneInput<'_>, printed_lines: u64, out
 
 /// Describes what `new_lines` have added to a row. Returns sentences, each with its time.
 fn describe_row_change(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     row_index: usize,
     row: &StoryRow,
     new_lines: &Range<usize>,
@@ -326,7 +325,7 @@ fn describe_new_commands(
 /// Prints the open explanation: a chain of causes, or the details of one event or object.
 pub(super) fn print_explanation(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     if let Some(explanation) = frame.explanation {
-        print_cause_chain(&frame.pane_input, explanation, out);
+        print_cause_chain(frame, explanation, out);
         return;
     }
 
@@ -337,7 +336,7 @@ pub(super) fn print_explanation(frame: &FrameInput<'_>, out: &mut PlainPrintout)
 }
 
 /// Prints the steps that led to an outcome, followed by the verdict or the deciding rule.
-fn print_cause_chain(input: &PaneInput<'_>, explanation: &RowExplanation, out: &mut PlainPrintout) {
+fn print_cause_chain(input: &FrameInput<'_>, explanation: &RowExplanation, out: &mut PlainPrintout) {
     if let Some(title) = explanation.titles.first() {
         out.push_text(&format!("Why? {title}"));
     }

@@ -15,7 +15,7 @@ use crate::draw::theme::Theme;
 use crate::draw::why::chain::ChainLayout;
 use crate::draw::why::sheet::ExplanationLine;
 use crate::draw::{pane, why};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Height that the earlier rows leave to the open row and a short chain. It is the same for each
 /// selected step, so that nothing jumps.
@@ -40,7 +40,7 @@ enum ExpandedStoryLine {
 /// Returns the pane's lines from top to bottom: earlier rows, the open row's title, its chain of
 /// causes, and later rows.
 fn lay_out_pane_lines(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     explanation: &RowExplanation,
     area: Rect,
 ) -> Vec<ExpandedStoryLine> {
@@ -79,7 +79,7 @@ fn lay_out_pane_lines(
 /// Returns the height that a pane needs for the user's commands and the selected step, whichever
 /// step that is. The height includes the frame.
 pub(in crate::draw) fn min_pane_height_for_explanation(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     explanation: &RowExplanation,
     pane_width: u16,
 ) -> u16 {
@@ -95,7 +95,7 @@ pub(in crate::draw) fn min_pane_height_for_explanation(
 
 /// Draws the Story pane with the explained row open.
 pub(in crate::draw) fn draw(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     explanation: &RowExplanation,
     theme: &Theme,
     area: Rect,
@@ -139,7 +139,7 @@ pub(in crate::draw) fn draw(
 
 /// Returns the pane's line that is drawn at a position on the screen.
 fn pane_line_at_position(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     explanation: &RowExplanation,
     area: Rect,
     position: Position,
@@ -157,7 +157,7 @@ fn pane_line_at_position(
 
 /// Returns the index of the Story line whose step is drawn at a position on the screen.
 pub(in crate::draw) fn step_line_at_position(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     explanation: &RowExplanation,
     area: Rect,
     position: Position,
@@ -170,7 +170,7 @@ pub(in crate::draw) fn step_line_at_position(
 
 /// Returns the index of the closed row that is drawn at a position on the screen.
 pub(in crate::draw) fn closed_row_at_position(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     explanation: &RowExplanation,
     area: Rect,
     position: Position,

@@ -10,7 +10,8 @@ use super::REASON_INDENT;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::describe::why::{self, RowExplanation, subject};
 use crate::draw::text::{width, wrap_rows};
-use crate::state::view::{Pace, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::Pace;
 
 /// Number of events that a row unfolds while the user steps at the present.
 const UNFOLDED_EVENTS_AT_PRESENT: usize = 2;
@@ -39,7 +40,7 @@ struct MainReason {
 }
 
 /// Returns the index of the highlighted line: the explained one, or else the current one.
-pub(super) fn cursor_line(input: &PaneInput<'_>) -> Option<usize> {
+pub(super) fn cursor_line(input: &FrameInput<'_>) -> Option<usize> {
     let newest_line = input.story.len().checked_sub(1)?;
     match input.view.explained() {
         Some(line) => Some(line.min(newest_line)),
@@ -48,7 +49,7 @@ pub(super) fn cursor_line(input: &PaneInput<'_>) -> Option<usize> {
 }
 
 /// Returns the index of the row with the cursor, or `None` if an event has the cursor.
-pub(super) fn selected_row(input: &PaneInput<'_>) -> Option<usize> {
+pub(super) fn selected_row(input: &FrameInput<'_>) -> Option<usize> {
     if input.view.explained().is_some() {
         return None;
     }
@@ -56,19 +57,19 @@ pub(super) fn selected_row(input: &PaneInput<'_>) -> Option<usize> {
 }
 
 /// True if the user has gone to a line, or asks about one.
-fn is_browsing(input: &PaneInput<'_>) -> bool {
+fn is_browsing(input: &FrameInput<'_>) -> bool {
     input.view.explained().is_some() || input.journey.past.is_some() || input.journey.cursor.is_some()
 }
 
 /// True if the cursor is shown, and unfolds its row. Pausing alone doesn't show it.
-pub(super) fn is_cursor_shown(input: &PaneInput<'_>) -> bool {
+pub(super) fn is_cursor_shown(input: &FrameInput<'_>) -> bool {
     let is_stepping = input.view.pace == Pace::ToNextLine || input.snapshot.settings.manual;
     is_browsing(input) || is_stepping
 }
 
 /// Returns up to `height` items, from top to bottom. Reasons are wrapped to `reason_width`.
 pub(super) fn choose_visible_items(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     height: u16,
     reason_width: u16,
 ) -> Vec<StoryPaneItem> {
@@ -112,7 +113,7 @@ pub(super) fn choose_visible_items(
 
 /// Returns the reason of the selected row. Without a selection, returns that of the latest outcome,
 /// unless the user is browsing.
-fn find_selected_or_latest_row_reason(input: &PaneInput<'_>, reason_width: u16) -> Option<MainReason> {
+fn find_selected_or_latest_row_reason(input: &FrameInput<'_>, reason_width: u16) -> Option<MainReason> {
     let row = match selected_row(input) {
         Some(row) => row,
         None if is_browsing(input) => return None,
@@ -128,7 +129,7 @@ fn find_selected_or_latest_row_reason(input: &PaneInput<'_>, reason_width: u16) 
 
 /// Returns the lines that say why a row is stuck or has gone wrong. If neither is the case, the
 /// selected row names its cause, and a win continues with the words that its row has no room for.
-fn lay_out_row_problem_or_cause(input: &PaneInput<'_>, row: usize, reason_width: u16) -> Vec<StoryPaneItem> {
+fn lay_out_row_problem_or_cause(input: &FrameInput<'_>, row: usize, reason_width: u16) -> Vec<StoryPaneItem> {
     let story = input.story;
     let passed_lines = input.journey.passed(story.len());
 
@@ -150,7 +151,7 @@ fn lay_out_row_problem_or_cause(input: &PaneInput<'_>, row: usize, reason_width:
 }
 
 /// Returns e.g. `after failed elections`, if the row of a win is too narrow for these words.
-fn find_rest_of_win(input: &PaneInput<'_>, row: usize, reason_width: u16) -> Option<String> {
+fn find_rest_of_win(input: &FrameInput<'_>, row: usize, reason_width: u16) -> Option<String> {
     let row = &input.story.rows().all()[row];
     let passed_lines = input.journey.passed(input.story.len());
     row.content_after(passed_lines).winner()?;
@@ -163,7 +164,7 @@ fn find_rest_of_win(input: &PaneInput<'_>, row: usize, reason_width: u16) -> Opt
 /// Inserts reasons beneath their rows: the main reason, and as many others as fit into `max_items`,
 /// starting with the newest row.
 fn insert_reasons(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     items: &mut Vec<StoryPaneItem>,
     mut main_reason: Option<MainReason>,
     max_items: usize,
@@ -193,7 +194,7 @@ fn insert_reasons(
 }
 
 /// Returns up to `max_items` items of consecutive rows, for a user who browses, scrolls or filters.
-fn choose_items_around_cursor(input: &PaneInput<'_>, max_items: usize) -> Vec<StoryPaneItem> {
+fn choose_items_around_cursor(input: &FrameInput<'_>, max_items: usize) -> Vec<StoryPaneItem> {
     let (anchor_row, wanted_items_below) = choose_anchor_row_and_count_below(input, max_items);
     let mut items = VecDeque::from(build_items_for_row(input, anchor_row, max_items));
 
@@ -220,7 +221,7 @@ fn choose_items_around_cursor(input: &PaneInput<'_>, max_items: usize) -> Vec<St
 }
 
 /// Returns the index of the row that must be visible, and the number of items to show below it.
-fn choose_anchor_row_and_count_below(input: &PaneInput<'_>, max_items: usize) -> (usize, usize) {
+fn choose_anchor_row_and_count_below(input: &FrameInput<'_>, max_items: usize) -> (usize, usize) {
     let (anchor_line, items_below) = if let Some(explained_line) = input.view.explained() {
         (Some(explained_line), max_items / 2)
     } else if let Some(scroll_line) = input.view.story_scroll {
@@ -245,7 +246,7 @@ fn choose_anchor_row_and_count_below(input: &PaneInput<'_>, max_items: usize) ->
 
 /// Returns up to `max_items` items for a user who follows the present. If there are more rows, the
 /// less important ones are left out.
-fn choose_important_recent_items(input: &PaneInput<'_>, max_items: usize) -> Vec<StoryPaneItem> {
+fn choose_important_recent_items(input: &FrameInput<'_>, max_items: usize) -> Vec<StoryPaneItem> {
     let rows = input.story.rows();
     let row_count = rows.all().len();
 
@@ -283,7 +284,7 @@ fn choose_important_recent_items(input: &PaneInput<'_>, max_items: usize) -> Vec
 
 /// Returns up to `max_items` items for a row: the row itself, and some of its events if one of them
 /// has the cursor. With a filter, each row is one matching line.
-fn build_items_for_row(input: &PaneInput<'_>, row: usize, max_items: usize) -> Vec<StoryPaneItem> {
+fn build_items_for_row(input: &FrameInput<'_>, row: usize, max_items: usize) -> Vec<StoryPaneItem> {
     let story = input.story;
     if story.filter().is_some() {
         return match story.shown_at(row) {
@@ -326,7 +327,7 @@ fn build_items_for_row(input: &PaneInput<'_>, row: usize, max_items: usize) -> V
 /// Adds an empty line before each action of the user, if that hides nothing: the items must begin
 /// with the Story's first row, and still fit into `max_items`.
 fn add_gaps_before_user_actions(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     items: Vec<StoryPaneItem>,
     max_items: usize,
 ) -> Vec<StoryPaneItem> {

@@ -14,7 +14,7 @@ use crate::draw::theme::Theme;
 use crate::draw::{Hit, draw_frame, lay_out_log_table, logs};
 use crate::state::action::Action;
 use crate::state::frame::FrameInput;
-use crate::state::view::{PaneInput, ThemeName, View};
+use crate::state::view::{ThemeName, View};
 use crate::testing::Keyboard;
 
 /// The theme, the size, and whether the view is that of a presenter.
@@ -36,14 +36,10 @@ fn assert_only_committed_entries_are_filled(keyboard: &Keyboard, situation: &str
             theme,
             presents,
             toast: None,
-            ..app_frame.pane_input.view.clone()
-        };
-        let input = PaneInput {
-            view: &view,
-            ..app_frame.pane_input
+            ..app_frame.view.clone()
         };
         let frame = FrameInput {
-            pane_input: input,
+            view: &view,
             ..app_frame
         };
 
@@ -52,16 +48,16 @@ fn assert_only_committed_entries_are_filled(keyboard: &Keyboard, situation: &str
             .draw(|canvas| draw_frame(&frame, &[], &[], canvas))
             .unwrap();
         let layout = Layout::from_frame(Rect::new(0, 0, width, height), &frame).unwrap();
-        let Some(table) = lay_out_log_table(&input, &layout) else {
+        let Some(table) = lay_out_log_table(&frame, &layout) else {
             continue;
         };
 
-        let colours = Theme::of(&view).with_distinct_term_colours(input.snapshot);
+        let colours = Theme::of(&view).with_distinct_term_colours(frame.snapshot);
         // An entry has several cells. It is filled if any of them has the term's colour.
         let mut entries = BTreeMap::new();
         for position in layout.logs.unwrap().positions() {
             if let Hit::Entry { node, index } = logs::hit_test(&table, position) {
-                let term = input.snapshot.node(node).unwrap().log.term_at(index).unwrap();
+                let term = frame.snapshot.node(node).unwrap().log.term_at(index).unwrap();
                 let is_filled = Some(terminal.backend().buffer()[position].bg) == colours.term(term).fg;
                 *entries.entry((node, index)).or_insert(false) |= is_filled;
             }
@@ -69,8 +65,8 @@ fn assert_only_committed_entries_are_filled(keyboard: &Keyboard, situation: &str
 
         checked_count += entries.len();
         for ((id, index), is_filled) in entries {
-            let node = input.snapshot.node(id).unwrap();
-            let is_known_committed = input.visible_commit_index(node).is_some() && index <= node.commit;
+            let node = frame.snapshot.node(id).unwrap();
+            let is_known_committed = frame.visible_commit_index(node).is_some() && index <= node.commit;
             assert_eq!(
                 is_filled,
                 is_known_committed,

@@ -21,7 +21,7 @@ fn run_commands(keyboard: &mut Keyboard, commands: &[&str]) {
             keyboard.wait(3_000);
         }
 
-        let view = keyboard.app.scene().view;
+        let view = keyboard.app.frame_input().view;
         let has_error = view.toast.as_ref().is_some_and(|toast| toast.is_error);
         let is_prompt_open = view
             .overlay
@@ -51,9 +51,9 @@ fn render_without_toast(keyboard: &Keyboard, size: (u16, u16)) -> Buffer {
     let mut frame = keyboard.app.frame_input();
     let view = View {
         toast: None,
-        ..frame.pane_input.view.clone()
+        ..frame.view.clone()
     };
-    frame.pane_input.view = &view;
+    frame.view = &view;
 
     render_frame(&frame, &fixture::help_hints(), &fixture::key_bar_hints(), size)
 }
@@ -108,7 +108,7 @@ fn assert_names_in_every_view(keyboard: &mut Keyboard) {
         "Enter", "N", "/", "p", "x", "X", "l", "L", "m", "m 2", "m Enter", "e", "s", "?",
     ] {
         assert_no_default_name(keyboard.press(keys), keys);
-        while keyboard.app.scene().view.overlay.is_some() {
+        while keyboard.app.frame_input().view.overlay.is_some() {
             keyboard.press("Esc");
         }
     }
@@ -146,7 +146,7 @@ fn events_and_comparisons_use_custom_names() {
         &mut keyboard,
         &["isolate 1", "propose 1 x=2", "wait 500ms", "heal", "wait 300ms"],
     );
-    for _ in 0..keyboard.app.scene().story.len() {
+    for _ in 0..keyboard.app.frame_input().story.len() {
         assert_no_default_name(keyboard.press("↑"), "an event");
         assert_no_default_name(keyboard.press("Enter"), "its reason");
         keyboard.press("Esc");
@@ -154,7 +154,7 @@ fn events_and_comparisons_use_custom_names() {
 
     run_commands(&mut keyboard, &["elect 2", "wait 300ms", "compare main"]);
     assert!(matches!(
-        keyboard.app.scene().view.overlay,
+        keyboard.app.frame_input().view.overlay,
         Some(Overlay::Compare(_))
     ));
     assert_no_default_name(&keyboard, "the comparison");
@@ -170,7 +170,7 @@ fn violation_banner_uses_custom_names() {
     );
     keyboard.type_text(":wait 100ms").press("Enter").wait(3_000);
 
-    assert!(keyboard.app.scene().view.violation.is_some());
+    assert!(keyboard.app.frame_input().view.violation.is_some());
     assert_no_default_name(&keyboard, "the banner");
 }
 
@@ -214,7 +214,7 @@ fn the_filter_finds_a_server_by_its_name_and_by_its_number() {
     let mut keyboard = open_named_cluster(&FIVE_NAMES);
     let mut lines_for = |word: &str| -> Vec<usize> {
         keyboard.press("/").type_text(word).press("Enter");
-        let story = keyboard.app.scene().story;
+        let story = keyboard.app.frame_input().story;
         assert_eq!(story.filter().unwrap().text(), word);
         let lines = story.shown(0..story.shown_len()).collect();
         keyboard.press("/ Esc");

@@ -22,7 +22,8 @@ use crate::draw::theme::ascii;
 use crate::export::picture;
 use crate::state::action::Action;
 use crate::state::course::Panel;
-use crate::state::view::{PaneInput, ThemeName, View};
+use crate::state::frame::FrameInput;
+use crate::state::view::{ThemeName, View};
 use crate::testing::Keyboard;
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 36), (200, 50)];
@@ -109,7 +110,7 @@ fn first_conflict_indices(cluster: &ClusterView) -> BTreeSet<u64> {
 /// Draws the screen, and asserts that everything readable on it matches the cluster. Returns true if
 /// the screen has cards.
 #[track_caller]
-fn assert_screen_matches_cluster(input: &PaneInput<'_>, view: &View, size: (u16, u16)) -> bool {
+fn assert_screen_matches_cluster(input: &FrameInput<'_>, view: &View, size: (u16, u16)) -> bool {
     let cluster = input.snapshot;
 
     // Nothing may be drawn over other content.
@@ -272,7 +273,7 @@ fn random_command(random: &mut Random, nodes: u64) -> String {
 }
 
 /// Returns a course panel in which all words have been introduced.
-fn course_panel_with_all_words(input: &PaneInput<'_>) -> Box<Panel> {
+fn course_panel_with_all_words(input: &FrameInput<'_>) -> Box<Panel> {
     let words = Course::included()
         .words
         .iter()
@@ -297,7 +298,7 @@ fn course_panel_with_all_words(input: &PaneInput<'_>) -> Box<Panel> {
 /// Runs four random commands, each followed by a random wait.
 fn run_random_commands(keyboard: &mut Keyboard, random: &mut Random) {
     for _ in 0..4 {
-        let nodes = keyboard.app.scene().snapshot.nodes.len() as u64;
+        let nodes = keyboard.app.cluster().nodes.len() as u64;
         keyboard.app.update(Action::Words(random_command(random, nodes)));
         keyboard.app.update(Action::Run);
         keyboard
@@ -323,7 +324,7 @@ fn assert_random_runs_read_back(seeds: Range<u64>) {
         for moment in 0..12 {
             run_random_commands(&mut keyboard, &mut random);
 
-            let input = keyboard.app.scene();
+            let input = keyboard.app.frame_input();
             let plain_view = View {
                 toast: None,
                 ..input.view.clone()
@@ -379,7 +380,7 @@ fn each_split_of_five_servers_has_its_islands() {
         keyboard
             .app
             .update(Action::Words(format!("partition {server},{other}")));
-        let input = keyboard.app.scene();
+        let input = keyboard.app.frame_input();
         for size in &SIZES[..2] {
             assert!(assert_screen_matches_cluster(&input, input.view, *size));
 
@@ -406,7 +407,7 @@ fn log_ends_and_conflicts_are_never_folded() {
     run_and_wait(&["workload off", "isolate leader", "x=lost"], 1_000);
     run_and_wait(&["workload 100"], 2_000);
 
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     let view = View {
         toast: None,
         ..input.view.clone()
@@ -433,7 +434,7 @@ fn log_ends_and_conflicts_are_never_folded() {
 fn each_included_scene_is_read_back() {
     for (index, name) in shipped_names().enumerate() {
         let keyboard = Keyboard::open_by_name(name);
-        let input = keyboard.app.scene();
+        let input = keyboard.app.frame_input();
         for (presents, size) in [(false, SIZES[index % 2]), (true, SIZES[0])] {
             let view = View {
                 presents,

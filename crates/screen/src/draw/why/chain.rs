@@ -17,7 +17,7 @@ use super::sheet::{ExplanationLine, ExplanationTextRole, lay_out_rule_and_values
 use crate::describe::why::{CauseStep, RowExplanation};
 use crate::draw::text::{choose_longest_fitting, width};
 use crate::draw::theme::glyph;
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Width from which each step begins with its time.
 const MIN_WIDTH_FOR_TIME: u16 = 46;
@@ -34,14 +34,14 @@ enum StepDetail {
 
 /// Lays out a chain of causes for a given width.
 pub(in crate::draw) struct ChainLayout<'a> {
-    input: &'a PaneInput<'a>,
+    input: &'a FrameInput<'a>,
     explanation: &'a RowExplanation,
     columns: u16,
 }
 
 impl<'a> ChainLayout<'a> {
     pub(in crate::draw) const fn new(
-        input: &'a PaneInput<'a>,
+        input: &'a FrameInput<'a>,
         explanation: &'a RowExplanation,
         columns: u16,
     ) -> Self {

@@ -8,7 +8,7 @@ use crate::draw::text::{Pen, width, wrap};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::explanation::{Because, Cause};
 use crate::state::frame::FrameInput;
-use crate::state::view::{Overlay, PaneInput};
+use crate::state::view::Overlay;
 
 /// The purpose of a text, which decides its style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -132,9 +132,8 @@ pub(in crate::draw) fn lay_out_single_explanation(
     frame: &FrameInput<'_>,
     columns: u16,
 ) -> Vec<ExplanationLine> {
-    let input = &frame.pane_input;
-    match &input.view.overlay {
-        Some(Overlay::Why(line_index)) => lay_out_event_explanation(input, *line_index, columns).concat(),
+    match &frame.view.overlay {
+        Some(Overlay::Why(line_index)) => lay_out_event_explanation(frame, *line_index, columns).concat(),
         Some(Overlay::Because(because)) => lay_out_object_explanation(frame, because, columns).concat(),
         Some(_) | None => Vec::new(),
     }
@@ -142,7 +141,7 @@ pub(in crate::draw) fn lay_out_single_explanation(
 
 /// Returns the paragraphs that explain a Story line: a headline with its time, and its details.
 fn lay_out_event_explanation(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     line_index: usize,
     columns: u16,
 ) -> Vec<Vec<ExplanationLine>> {
@@ -169,7 +168,6 @@ fn lay_out_object_explanation(
     because: &Because,
     columns: u16,
 ) -> Vec<Vec<ExplanationLine>> {
-    let input = &frame.pane_input;
     let mut paragraphs = vec![wrap_paragraph(
         " ",
         &because.thing,
@@ -179,7 +177,7 @@ fn lay_out_object_explanation(
 
     match &because.cause {
         Cause::Line(line_index) => {
-            let mut event_paragraphs = lay_out_event_explanation(input, *line_index, columns);
+            let mut event_paragraphs = lay_out_event_explanation(frame, *line_index, columns);
             // The steps of Figure 2 take the place of the details, so only the headline stays.
             if frame.arrival_preview.is_some() {
                 event_paragraphs.truncate(1);
@@ -194,7 +192,7 @@ fn lay_out_object_explanation(
     }
 
     if let Some(arrival) = &frame.arrival_preview {
-        for (text, is_deciding_step) in arrival.format_lines(input.story.names()) {
+        for (text, is_deciding_step) in arrival.format_lines(frame.story.names()) {
             let role = if is_deciding_step {
                 ExplanationTextRole::Main
             } else {

@@ -8,7 +8,7 @@ use super::verbs::{NOTHING_TO_UNDO, PageActionButton, UNDO_KEY};
 use super::{Cell, Server, Stage};
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::state::course::{Button, Panel, Tool};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// The course at one moment.
 #[derive(Clone, Debug, Serialize)]
@@ -22,7 +22,7 @@ pub struct Course {
 }
 
 /// If the course is open, adds it to the stage and removes what it has not introduced.
-pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &PaneInput<'_>) {
+pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &FrameInput<'_>) {
     let Some(panel) = input.view.course.as_deref() else {
         return;
     };
@@ -60,7 +60,7 @@ pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &PaneInput<'_>) {
 
 /// Removes routine messages until the course has introduced heartbeats, and sets the departure
 /// times that the course animates.
-fn filter_and_retime_course_messages(stage: &mut Stage, input: &PaneInput<'_>) {
+fn filter_and_retime_course_messages(stage: &mut Stage, input: &FrameInput<'_>) {
     let cluster = input.snapshot;
 
     // The stage has one parcel for each of the cluster's messages, in the same order.
@@ -99,7 +99,7 @@ fn reword_values_and_entries_for_course(
 }
 
 /// Builds a button for each tool that the course offers, followed by Undo if it offers that.
-pub(super) fn build_course_buttons(input: &PaneInput<'_>, panel: &Panel) -> Vec<PageActionButton> {
+pub(super) fn build_course_buttons(input: &FrameInput<'_>, panel: &Panel) -> Vec<PageActionButton> {
     let undo_button = panel.buttons.iter().filter(|button| button.key == UNDO_KEY);
     panel
         .tools
@@ -115,7 +115,7 @@ pub(super) fn build_course_buttons(input: &PaneInput<'_>, panel: &Panel) -> Vec<
 
 /// Returns why a button of the course is disabled, e.g. `Choose an answer first.`, or `None` if it
 /// is enabled.
-fn explain_disabled_course_button(button: &Button, panel: &Panel, input: &PaneInput<'_>) -> Option<String> {
+fn explain_disabled_course_button(button: &Button, panel: &Panel, input: &FrameInput<'_>) -> Option<String> {
     let Some(tool) = button.key.chars().next().and_then(Tool::from_key) else {
         // The only button without a tool is Undo.
         return match &panel.level {

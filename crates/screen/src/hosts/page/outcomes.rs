@@ -16,7 +16,7 @@ use crate::describe::signs::RowLifelineSigns;
 use crate::describe::why::{self, RowExplanation};
 use crate::state::frame::FrameInput;
 use crate::state::shown::StoryRows;
-use crate::state::view::{Overlay, PaneInput};
+use crate::state::view::Overlay;
 
 /// Maximum number of rows that have begun by the current moment.
 const MAX_PAST_ROWS: usize = 40;
@@ -119,18 +119,17 @@ struct PageStoryRow {
 
 impl PageStory {
     pub(super) fn from_frame(frame: &FrameInput<'_>) -> Self {
-        let input = &frame.pane_input;
-        let story = input.story;
+        let story = frame.story;
 
-        match input.view.shown().story {
+        match frame.view.shown().story {
             StoryRows::None => return Self::default(),
-            StoryRows::MovesFrom(first_line) => return Self::from_moves(input, first_line),
+            StoryRows::MovesFrom(first_line) => return Self::from_moves(frame, first_line),
             StoryRows::All => {}
         }
 
-        let past_line_count = input.journey.passed(story.len());
+        let past_line_count = frame.journey.passed(story.len());
         let rows = if story.filter().is_some() {
-            build_filtered_event_rows(input, past_line_count)
+            build_filtered_event_rows(frame, past_line_count)
         } else {
             build_outcome_rows(frame, past_line_count)
         };
@@ -139,20 +138,20 @@ impl PageStory {
             rows,
             filter: story.filter().map(|filter| filter.text().to_owned()),
             wins: collect_election_wins(story),
-            is_at_event: input.row_to_explain().is_none(),
-            hides_last_event: story.is_at_note && !input.view.shown().events,
+            is_at_event: frame.row_to_explain().is_none(),
+            hides_last_event: story.is_at_note && !frame.view.shown().events,
             chain: frame
                 .explanation
                 .map(|explanation| PageCauseChain::from_explanation(explanation, story)),
             compared: frame
                 .compared_branches
-                .and_then(|branches| build_comparison_rows(input, branches)),
+                .and_then(|branches| build_comparison_rows(frame, branches)),
         }
     }
 
     /// Builds a Story of the learner's moves and their outcomes. The first `setup_line_count` lines
     /// only set the level up, so their rows are left out.
-    fn from_moves(input: &PaneInput<'_>, setup_line_count: usize) -> Self {
+    fn from_moves(input: &FrameInput<'_>, setup_line_count: usize) -> Self {
         let story = input.story;
         let line_count = story.len();
 
@@ -192,7 +191,7 @@ impl PageStory {
 }
 
 /// Builds a row for each event around the current moment that matches the Story's filter.
-fn build_filtered_event_rows(input: &PaneInput<'_>, past_line_count: usize) -> Vec<PageStoryRow> {
+fn build_filtered_event_rows(input: &FrameInput<'_>, past_line_count: usize) -> Vec<PageStoryRow> {
     let past_match_count = input.story.shown_before(past_line_count);
     let start = past_match_count.saturating_sub(MAX_PAST_ROWS);
     let end = past_match_count + MAX_FUTURE_ROWS;
@@ -206,8 +205,7 @@ fn build_filtered_event_rows(input: &PaneInput<'_>, past_line_count: usize) -> V
 
 /// Builds the rows of the unfiltered Story, in which a row can summarize many events.
 fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<PageStoryRow> {
-    let input = &frame.pane_input;
-    let story = input.story;
+    let story = frame.story;
     let selected_row = match frame.explanation {
         Some(explanation) => Some(explanation.row),
         None => story.chosen_row(),
@@ -215,19 +213,19 @@ fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<Pag
 
     let mut rows = Vec::new();
     let row_indices = select_visible_story_rows(frame, past_line_count).into_iter();
-    for row_index in row_indices.filter(|row| !input.omits_row(*row)) {
-        let mut row = PageStoryRow::from_story_row(story, row_index, past_line_count, input.view.explained());
+    for row_index in row_indices.filter(|row| !frame.omits_row(*row)) {
+        let mut row = PageStoryRow::from_story_row(story, row_index, past_line_count, frame.view.explained());
 
-        if input.hides_result_of_row(row_index) {
+        if frame.hides_result_of_row(row_index) {
             row.sentence = vec![plain_part(story.rows().all()[row_index].describe_command())];
             row.signs = RowLifelineSigns::default();
         }
-        if input.view.shown().conclusions {
+        if frame.view.shown().conclusions {
             row.reason = why::describe_row_problem(
                 story,
                 row_index,
                 past_line_count,
-                &input.outlook(),
+                &frame.outlook(),
                 CommandPrefix::Colon,
             );
         }
@@ -241,17 +239,16 @@ fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<Pag
 
 /// Returns the indices of the Story rows to show, oldest first.
 fn select_visible_story_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<usize> {
-    let input = &frame.pane_input;
-    let rows = input.story.rows();
+    let rows = frame.story.rows();
     let row_count = rows.all().len();
 
     // In the past, or during an explanation, show all rows around the current moment.
-    let is_in_past = past_line_count < input.story.len();
-    if is_in_past || input.view.explained().is_some() {
+    let is_in_past = past_line_count < frame.story.len();
+    if is_in_past || frame.view.explained().is_some() {
         let past_row_count = match frame.explanation {
             // The explained row stays visible, however long ago its selected step happened.
             Some(explanation) => explanation.row + 1,
-            None => input.story.history().count_begun_rows(past_line_count),
+            None => frame.story.history().count_begun_rows(past_line_count),
         };
         let start = past_row_count.saturating_sub(MAX_PAST_ROWS);
         let end = row_count.min(past_row_count + MAX_FUTURE_ROWS);
@@ -277,7 +274,7 @@ fn select_visible_story_rows(frame: &FrameInput<'_>, past_line_count: usize) -> 
 
 /// Builds the rows of both branches. Returns `None` unless the comparison is open.
 fn build_comparison_rows(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     branches: &[ComparedBranch; 2],
 ) -> Option<[Vec<PageStoryRow>; 2]> {
     let Some(Overlay::Compare(comparison)) = &input.view.overlay else {
@@ -343,7 +340,7 @@ impl PageStoryRow {
     }
 
     /// Builds a row for the single event at `line_index` in the story.
-    fn from_event(input: &PaneInput<'_>, line_index: usize, past_line_count: usize) -> Self {
+    fn from_event(input: &FrameInput<'_>, line_index: usize, past_line_count: usize) -> Self {
         let line = &input.story[line_index];
         let facts = input.story.line_facts(line_index);
         Self {

@@ -19,8 +19,8 @@ use crate::describe::prediction::{self, Count};
 use crate::describe::server::{self, ServerStatus};
 use crate::describe::verdict::HiddenFactRemark;
 use crate::describe::{content, request, situation};
+use crate::state::frame::FrameInput;
 use crate::state::shown::{CopyCounts, EntryNotation, Headline};
-use crate::state::view::PaneInput;
 
 #[expect(clippy::struct_excessive_bools, reason = "independent facts for the page")]
 #[derive(Serialize)]
@@ -149,7 +149,7 @@ struct PageRequestCard {
 
 impl PageClusterDiagram {
     /// Removes the leaders' remarks and tallies, which say how many copies an entry has.
-    pub(super) fn hide_copy_counts(&mut self, input: &PaneInput<'_>) {
+    pub(super) fn hide_copy_counts(&mut self, input: &FrameInput<'_>) {
         let leaders = input.snapshot.leaders();
         for server in &mut self.servers {
             if leaders.iter().any(|leader| leader.id == server.id) {
@@ -164,7 +164,7 @@ impl PageClusterDiagram {
     }
 
     /// Builds the diagram. `first_column` is the first visible log index.
-    pub(super) fn new(input: &PaneInput<'_>, faults: Vec<FaultLabel>, first_column: u64) -> Self {
+    pub(super) fn new(input: &FrameInput<'_>, faults: Vec<FaultLabel>, first_column: u64) -> Self {
         let cluster = input.snapshot;
         let shown = input.view.shown();
 
@@ -220,7 +220,7 @@ impl PageClusterDiagram {
 }
 
 /// Returns a label for each message of the stage, in the same order.
-fn label_messages(input: &PaneInput<'_>) -> Vec<String> {
+fn label_messages(input: &FrameInput<'_>) -> Vec<String> {
     let mut labels = Vec::new();
     for message in &input.snapshot.messages {
         // The stage leaves out the same messages.
@@ -239,7 +239,7 @@ fn label_messages(input: &PaneInput<'_>) -> Vec<String> {
 }
 
 /// Builds a card for each request of the stage. Returns `None` if the picture has no client.
-fn build_request_cards(input: &PaneInput<'_>) -> Option<Vec<PageRequestCard>> {
+fn build_request_cards(input: &FrameInput<'_>) -> Option<Vec<PageRequestCard>> {
     let build_card = |bar| PageRequestCard::from_client_bar(bar, input);
     let cards = input.view.requests.iter().map(build_card);
     input.view.shown().client.then(|| cards.collect())
@@ -267,7 +267,7 @@ fn map_default_to_custom_names(cluster: &ClusterView, names: &ServerNames) -> BT
 ///
 /// The stage has these entries in the released notation. In the simple notation, it already has
 /// them in words, so the result is empty.
-fn label_non_command_entries(input: &PaneInput<'_>, first_column: u64) -> BTreeMap<String, String> {
+fn label_non_command_entries(input: &FrameInput<'_>, first_column: u64) -> BTreeMap<String, String> {
     /// The large cells of a slide would cut off a longer label.
     const MAX_LENGTH_ON_SLIDE: usize = 10;
 
@@ -299,7 +299,7 @@ fn label_non_command_entries(input: &PaneInput<'_>, first_column: u64) -> BTreeM
 }
 
 /// Builds the sentence above the diagram. A violation takes precedence.
-fn build_headline(input: &PaneInput<'_>) -> StyledSentence {
+fn build_headline(input: &FrameInput<'_>) -> StyledSentence {
     if let Some(violation) = input.describe_visible_violation() {
         return vec![styled_part(violation, SentenceTone::Bad)];
     }
@@ -315,7 +315,7 @@ fn build_headline(input: &PaneInput<'_>) -> StyledSentence {
 }
 
 impl PageServer {
-    fn from_node(node: &NodeView, input: &PaneInput<'_>) -> Self {
+    fn from_node(node: &NodeView, input: &FrameInput<'_>) -> Self {
         let card = input.server_card_texts(node);
 
         // A count of votes or copies takes precedence over any other activity.
@@ -359,7 +359,7 @@ impl PageServer {
 
 /// Returns the values that a server has applied, e.g. `x=1 y=2`, or an empty string if the picture
 /// leaves them out.
-fn format_values_if_relevant(node: &NodeView, input: &PaneInput<'_>) -> String {
+fn format_values_if_relevant(node: &NodeView, input: &FrameInput<'_>) -> String {
     let view = input.view;
 
     // A prepared cluster has a title, and shows the values. In a new one, the logs say enough until
@@ -378,7 +378,7 @@ fn format_values_if_relevant(node: &NodeView, input: &PaneInput<'_>) -> String {
 
 /// Describes the votes that a candidate has, or the copies that a leader is waiting for. Returns
 /// `None` if the server has no count to show.
-fn describe_votes_or_copies(node: &NodeView, input: &PaneInput<'_>) -> Option<VoteOrCopyCount> {
+fn describe_votes_or_copies(node: &NodeView, input: &FrameInput<'_>) -> Option<VoteOrCopyCount> {
     if !node.is_up() {
         return None;
     }
@@ -397,7 +397,7 @@ fn describe_votes_or_copies(node: &NodeView, input: &PaneInput<'_>) -> Option<Vo
 fn describe_candidate_votes(
     node: &NodeView,
     vote_count: usize,
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
 ) -> Option<VoteOrCopyCount> {
     let cluster = input.snapshot;
     if !input.view.shown().tallies {
@@ -428,7 +428,7 @@ fn describe_candidate_votes(
 
 /// Describes the copies of the entry that a leader is trying to commit, e.g.
 /// `knows of 2 copies of x=1, needs 3`. Returns `None` if there is no such entry to show.
-fn describe_leader_copies(leader: &NodeView, input: &PaneInput<'_>) -> Option<VoteOrCopyCount> {
+fn describe_leader_copies(leader: &NodeView, input: &FrameInput<'_>) -> Option<VoteOrCopyCount> {
     if !should_show_copies(leader, input) {
         return None;
     }
@@ -475,7 +475,7 @@ fn describe_leader_copies(leader: &NodeView, input: &PaneInput<'_>) -> Option<Vo
 }
 
 /// True if the picture may show how many copies this leader has counted.
-fn should_show_copies(leader: &NodeView, input: &PaneInput<'_>) -> bool {
+fn should_show_copies(leader: &NodeView, input: &FrameInput<'_>) -> bool {
     let view = input.view;
 
     // If a term has two leaders, their voters matter more than their copies.
@@ -519,7 +519,7 @@ impl VoteOrCopyCount {
     /// e.g. `2 votes: S1 S3, needs 3`, `✓ S1 S3, needs 3`, `✓ S1 S3` and `2/5`.
     ///
     /// A `caveat`, such as `but of term 2`, takes the place of `needs 3`.
-    fn new(count: Count, [long, short]: [String; 2], caveat: Option<String>, input: &PaneInput<'_>) -> Self {
+    fn new(count: Count, [long, short]: [String; 2], caveat: Option<String>, input: &FrameInput<'_>) -> Self {
         let shown = input.view.shown();
         let suffix = if !shown.majority_of_servers {
             String::new()
@@ -554,7 +554,7 @@ impl VoteOrCopyCount {
 }
 
 impl PageRequestCard {
-    fn from_client_bar(bar: &ClientBar, input: &PaneInput<'_>) -> Self {
+    fn from_client_bar(bar: &ClientBar, input: &FrameInput<'_>) -> Self {
         let entry = input
             .find_tracked_write(bar)
             .and_then(|write| write.entry.as_ref());

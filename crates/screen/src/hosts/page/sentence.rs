@@ -7,7 +7,8 @@ use super::Millis;
 use crate::cluster::story::Story;
 use crate::describe::why::strip_section_reference;
 use crate::state::explanation::Cause;
-use crate::state::view::{Overlay, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::Overlay;
 
 /// Maximum length of a headline, in characters. It must be readable from the last row of a lecture
 /// hall.
@@ -118,7 +119,7 @@ fn mark_symbol(mark: Mark) -> char {
 
 /// Returns the explanation that the user asked for, or else that of the current event.
 pub(super) fn explain_requested_or_current_event(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     current_line: Option<usize>,
 ) -> Option<Reason> {
     let explain_line = |line_index: usize| input.story.get(line_index).map(Reason::from_story_line);

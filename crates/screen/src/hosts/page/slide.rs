@@ -42,7 +42,7 @@ pub(super) struct PageSlide {
 
 impl PageSlide {
     pub(super) fn new(slide: &ShownSlide, frame: &FrameInput<'_>) -> Self {
-        let view = frame.pane_input.view;
+        let view = frame.view;
         let visibility = effective_cluster_visibility(slide, view);
         let version = if slide.is_note {
             None
@@ -65,8 +65,8 @@ impl PageSlide {
             },
             is_cover: slide.is_cover && visibility == ClusterVisibility::Hidden,
             is_bare: slide.is_presented_without_controls(view),
-            is_about_logs: slide.is_about_logs(&frame.pane_input),
-            hides_story: slide.hides_story(&frame.pane_input),
+            is_about_logs: slide.is_about_logs(frame),
+            hides_story: slide.hides_story(frame),
             hides_counts: slide.is_presented_without_controls(view) && slide.hides_counts,
             choices: slide.open_choice_count,
         }

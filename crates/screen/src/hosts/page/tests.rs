@@ -59,11 +59,11 @@ fn stage_matches_cluster_at_every_frame_of_a_run() {
         keyboard.wait(33);
 
         let stage = keyboard.app.stage(None);
-        assert_stage_matches_cluster(&stage, keyboard.app.scene().snapshot);
+        assert_stage_matches_cluster(&stage, keyboard.app.cluster());
         lost_count += stage.lost.len();
 
         let current_event = stage.here.map(|index| stage.story[index].id);
-        let newest_event = keyboard.app.scene().story.last().map(|line| line.ordinal);
+        let newest_event = keyboard.app.frame_input().story.last().map(|line| line.ordinal);
         assert_eq!(current_event, newest_event);
     }
     assert!(lost_count > 0, "the crash and the partition lose messages");
@@ -417,7 +417,7 @@ fn explanation_refers_to_its_event_by_id() {
         let event = stage.story.iter().find(|event| Some(event.id) == why.id).unwrap();
         let line = keyboard
             .app
-            .scene()
+            .frame_input()
             .story
             .iter()
             .find(|line| line.ordinal == event.id);

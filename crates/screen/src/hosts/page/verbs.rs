@@ -5,7 +5,7 @@ use raft_simulator::playground::{Condition, RoleView};
 use serde::Serialize;
 
 use crate::state::course::{Button, Tool};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 #[derive(Serialize)]
 pub(super) struct PageActionButton {
@@ -31,7 +31,7 @@ const TOOLS: [(Tool, CommandKind); 6] = [
 ];
 
 /// Builds a button for each tool, followed by the Undo button.
-pub(super) fn build_action_buttons(input: &PaneInput<'_>, may_undo: bool) -> Vec<PageActionButton> {
+pub(super) fn build_action_buttons(input: &FrameInput<'_>, may_undo: bool) -> Vec<PageActionButton> {
     let mut buttons = Vec::new();
     for (tool, command_kind) in TOOLS {
         let button = tool.button();
@@ -62,7 +62,7 @@ pub(super) fn build_action_buttons(input: &PaneInput<'_>, may_undo: bool) -> Vec
 
 /// Returns why a tool is disabled, e.g. `S1 is down. Click another server.`, or `None` if it is
 /// enabled.
-fn explain_disabled_tool(tool: Tool, command_kind: CommandKind, input: &PaneInput<'_>) -> Option<String> {
+fn explain_disabled_tool(tool: Tool, command_kind: CommandKind, input: &FrameInput<'_>) -> Option<String> {
     let view = input.view;
     let cluster = input.snapshot;
     let Some(node) = view.selected(cluster).and_then(|id| cluster.node(id)) else {

@@ -17,8 +17,9 @@ use crate::cluster::story::Step;
 use crate::input::key::KeyCode;
 use crate::input::keymap::KeyGroup;
 use crate::state::action::{Action, Exit, Question, Verb};
+use crate::state::frame::FrameInput;
 use crate::state::opening::Opening;
-use crate::state::view::{Pace, PaneInput};
+use crate::state::view::Pace;
 
 const ENTER: Key = Key::Named(KeyCode::Enter);
 const ESC: Key = Key::Named(KeyCode::Esc);
@@ -612,7 +613,7 @@ impl Row {
         rank: u8,
         label: &'static str,
         description: &'static str,
-        applies: fn(&PaneInput<'_>) -> bool,
+        applies: fn(&FrameInput<'_>) -> bool,
     ) -> Self {
         self.bars.push(Bar {
             keys: label,
@@ -624,89 +625,89 @@ impl Row {
     }
 }
 
-fn is_story_filtered(input: &PaneInput<'_>) -> bool {
+fn is_story_filtered(input: &FrameInput<'_>) -> bool {
     input.story.filter().is_some()
 }
 
-fn is_stepping_by_events(input: &PaneInput<'_>) -> bool {
+fn is_stepping_by_events(input: &FrameInput<'_>) -> bool {
     !input.steps_by_rows()
 }
 
-fn is_stepping_by_rows(input: &PaneInput<'_>) -> bool {
+fn is_stepping_by_rows(input: &FrameInput<'_>) -> bool {
     input.steps_by_rows()
 }
 
-fn is_zoomed_without_filter(input: &PaneInput<'_>) -> bool {
+fn is_zoomed_without_filter(input: &FrameInput<'_>) -> bool {
     input.view.zoom.is_some() && !is_story_filtered(input)
 }
 
-fn is_presenting_notes(input: &PaneInput<'_>) -> bool {
+fn is_presenting_notes(input: &FrameInput<'_>) -> bool {
     input.view.presents && !input.view.notes.steps.is_empty()
 }
 
-fn is_presenting(input: &PaneInput<'_>) -> bool {
+fn is_presenting(input: &FrameInput<'_>) -> bool {
     input.view.presents
 }
 
-fn is_showing_figure_2_fields(input: &PaneInput<'_>) -> bool {
+fn is_showing_figure_2_fields(input: &FrameInput<'_>) -> bool {
     input.view.shows_fields
 }
 
-fn is_in_manual_mode(input: &PaneInput<'_>) -> bool {
+fn is_in_manual_mode(input: &FrameInput<'_>) -> bool {
     input.snapshot.settings.manual
 }
 
-fn always_applies(_: &PaneInput<'_>) -> bool {
+fn always_applies(_: &FrameInput<'_>) -> bool {
     true
 }
 
 /// True if time is stopped, other than by manual mode.
-fn is_paused(input: &PaneInput<'_>) -> bool {
+fn is_paused(input: &FrameInput<'_>) -> bool {
     !is_running(input) && !is_in_manual_mode(input)
 }
 
-fn is_running(input: &PaneInput<'_>) -> bool {
+fn is_running(input: &FrameInput<'_>) -> bool {
     input.view.pace == Pace::Running
 }
 
-fn is_selected_server_in(input: &PaneInput<'_>, condition: Condition) -> bool {
+fn is_selected_server_in(input: &FrameInput<'_>, condition: Condition) -> bool {
     let selected_id = input.view.selected(input.snapshot);
     let selected_node = selected_id.and_then(|id| input.snapshot.node(id));
     selected_node.is_some_and(|node| node.condition == condition)
 }
 
-fn may_crash(input: &PaneInput<'_>) -> bool {
+fn may_crash(input: &FrameInput<'_>) -> bool {
     is_selected_server_in(input, Condition::Up) && input.view.permits(CommandKind::Crash)
 }
 
-fn may_fire_timer(input: &PaneInput<'_>) -> bool {
+fn may_fire_timer(input: &FrameInput<'_>) -> bool {
     is_selected_server_in(input, Condition::Up) && input.view.permits(CommandKind::Time)
 }
 
-fn may_restart(input: &PaneInput<'_>) -> bool {
+fn may_restart(input: &FrameInput<'_>) -> bool {
     is_last_stopped_server_in(input, Condition::Down) && input.view.permits(CommandKind::Restart)
 }
 
-fn may_thaw(input: &PaneInput<'_>) -> bool {
+fn may_thaw(input: &FrameInput<'_>) -> bool {
     is_last_stopped_server_in(input, Condition::Frozen) && input.view.permits(CommandKind::Thaw)
 }
 
 /// True if the server that `r` would restart or thaw is in this condition.
-fn is_last_stopped_server_in(input: &PaneInput<'_>, condition: Condition) -> bool {
+fn is_last_stopped_server_in(input: &FrameInput<'_>, condition: Condition) -> bool {
     let stopped_node = input.view.stopped_last.and_then(|id| input.snapshot.node(id));
     stopped_node.is_some_and(|node| node.condition == condition)
 }
 
-fn may_propose(input: &PaneInput<'_>) -> bool {
+fn may_propose(input: &FrameInput<'_>) -> bool {
     let has_leader = !input.snapshot.leaders().is_empty();
     has_leader && input.view.permits(CommandKind::Propose)
 }
 
-fn may_partition(input: &PaneInput<'_>) -> bool {
+fn may_partition(input: &FrameInput<'_>) -> bool {
     input.view.permits(CommandKind::Partition)
 }
 
-fn may_heal(input: &PaneInput<'_>) -> bool {
+fn may_heal(input: &FrameInput<'_>) -> bool {
     let has_cut_links = !input.snapshot.cut.is_empty();
     has_cut_links && input.view.permits(CommandKind::Heal)
 }

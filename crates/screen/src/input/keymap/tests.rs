@@ -156,14 +156,17 @@ fn format_hints(hints: &[KeyHint]) -> Vec<String> {
 #[test]
 fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
     let mut keyboard = Keyboard::new(5, 1);
-    let initial_hints = format_hints(&bar(&keyboard.app.scene(), 120));
+    let initial_hints = format_hints(&bar(&keyboard.app.frame_input(), 120));
     let expected =
         "Space run, n write, c crash, r restart, g timer, p partition, h heal, u undo, s save, o open";
     assert!(
         initial_hints.join(", ").starts_with(expected),
         "{initial_hints:?}"
     );
-    assert_eq!(list_inactive_bar_keys(&keyboard.app.scene()), ["n", "r", "h"]);
+    assert_eq!(
+        list_inactive_bar_keys(&keyboard.app.frame_input()),
+        ["n", "r", "h"]
+    );
 
     keyboard = Keyboard::with_leader(5, 1);
     for (keys, idle) in [
@@ -173,7 +176,7 @@ fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
         ("p Enter", ""),
         ("r h", "r h"),
     ] {
-        let input = keyboard.press(keys).app.scene();
+        let input = keyboard.press(keys).app.frame_input();
         assert_eq!(list_inactive_bar_keys(&input).join(" "), idle, "{keys}");
         assert_eq!(format_hints(&bar(&input, 120)), initial_hints, "{keys}");
     }
@@ -192,7 +195,7 @@ fn the_bar_fits_and_keeps_what_matters_most() {
         (110, "h heal"),
         (120, "o open"),
     ] {
-        let hints = format_hints(&bar(&keyboard.app.scene(), width));
+        let hints = format_hints(&bar(&keyboard.app.frame_input(), width));
         assert!(hints.join("  ").width() < usize::from(width), "{width}");
         for expected_hint in ["Space run", extra_hint, "q quit", "? help"] {
             assert!(hints.contains(&expected_hint.to_owned()), "{width}: {hints:?}");
@@ -211,13 +214,13 @@ fn heal_key_gives_the_same_command_as_a_script() {
 #[test]
 fn the_bar_dims_what_a_task_does_not_permit() {
     let keyboard = Keyboard::with_leader(3, 1);
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     let view = &crate::state::view::View {
         permitted: Some(vec![raft_play_files::lesson::CommandKind::Crash]),
         ..input.view.clone()
     };
     assert_eq!(
-        list_inactive_bar_keys(&PaneInput { view, ..input }),
+        list_inactive_bar_keys(&FrameInput { view, ..input }),
         ["n", "r", "g", "p", "h"]
     );
 }

@@ -12,9 +12,10 @@ use crate::describe::content;
 use crate::describe::server::{self, ServerStatus};
 use crate::describe::verdict::HiddenFactRemark;
 use crate::describe::why::subject;
-use crate::state::view::{PaneInput, Selection};
+use crate::state::frame::FrameInput;
+use crate::state::view::Selection;
 
-impl<'a> PaneInput<'a> {
+impl<'a> FrameInput<'a> {
     /// Returns the server that the user has selected. Following the leader does not count.
     pub(crate) fn explicitly_selected_server(&self) -> Option<&'a NodeView> {
         match self.view.selection {

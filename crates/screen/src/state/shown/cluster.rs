@@ -12,9 +12,10 @@ use crate::describe::groups::{
 use crate::describe::situation;
 use crate::describe::why::subject;
 use crate::state::course::{Paragraph, ParagraphKind};
-use crate::state::view::{Pace, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::Pace;
 
-impl<'a> PaneInput<'a> {
+impl<'a> FrameInput<'a> {
     /// Returns which outcomes are still possible at the shown moment.
     pub(crate) fn outlook(&self) -> ClusterOutlook<'a> {
         self.story.outlook(self.snapshot)

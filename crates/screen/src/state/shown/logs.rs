@@ -5,9 +5,9 @@ use raft_simulator::playground::{Condition, NodeView};
 
 use super::EntryNotation;
 use crate::describe::content;
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
-impl PaneInput<'_> {
+impl FrameInput<'_> {
     /// Returns the commit index of a server. Returns `None` if the server is down, or if its commit
     /// index is unknown or must be hidden.
     pub(crate) fn visible_commit_index(&self, node: &NodeView) -> Option<LogIndex> {

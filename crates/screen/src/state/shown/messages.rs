@@ -9,9 +9,10 @@ use crate::cluster::speed::is_routine;
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::describe::election::{self, ElectionContention};
 use crate::describe::{content, message};
-use crate::state::view::{Overlay, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::Overlay;
 
-impl<'a> PaneInput<'a> {
+impl<'a> FrameInput<'a> {
     /// Returns the visible messages: the selected one first, and heartbeats last.
     pub(crate) fn visible_messages(&self) -> Vec<&'a MessageView> {
         let hidden = self.hidden_messages();

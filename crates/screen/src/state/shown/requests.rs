@@ -7,10 +7,10 @@ use raft_simulator::playground::{BarEnd, ClientBar, NodeView};
 
 use crate::describe::request;
 use crate::describe::verdict::HiddenFactRemark;
+use crate::state::frame::FrameInput;
 use crate::state::servers::Servers;
-use crate::state::view::PaneInput;
 
-impl<'a> PaneInput<'a> {
+impl<'a> FrameInput<'a> {
     /// Returns a remark about a request that its client does not know: that the answer is wrong, or
     /// what has become of a write.
     pub(crate) fn hidden_fact_about_request(&self, request: &ClientBar) -> Option<HiddenFactRemark> {

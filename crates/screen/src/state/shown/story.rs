@@ -4,9 +4,9 @@ use raft_simulator::explain::story::{RequestStatus, RowContent};
 use raft_simulator::playground::Mark;
 
 use crate::describe::why::requests::is_retried;
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
-impl PaneInput<'_> {
+impl FrameInput<'_> {
     /// True if a row must not say how its request has ended. It then shows only the command.
     pub(crate) fn hides_result_of_row(&self, row_index: usize) -> bool {
         let story = self.story;

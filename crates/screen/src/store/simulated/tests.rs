@@ -80,18 +80,18 @@ fn run_for_seconds(app: &mut Screen, seconds: u64) {
 }
 
 fn trace_hash(app: &Screen) -> u128 {
-    app.scene().snapshot.trace_hash
+    app.cluster().trace_hash
 }
 
 fn toast_text(app: &Screen) -> String {
-    let toast = app.scene().view.toast.as_ref();
+    let toast = app.frame_input().view.toast.as_ref();
     toast.map_or_else(String::new, |toast| toast.text.clone())
 }
 
 /// Asks for the grade, and returns the content of the task's dialog.
 fn request_grade(app: &mut Screen) -> TaskProgress {
     app.update(Action::Grade);
-    match &app.scene().view.overlay {
+    match &app.frame_input().view.overlay {
         Some(Overlay::Task(progress)) => (**progress).clone(),
         _ => panic!("{}", toast_text(app)),
     }
@@ -122,7 +122,7 @@ fn assert_task_continues(app: &mut Screen, saved_hash: u128) {
 
     app.update(Action::Back);
     app.update(Action::Home);
-    assert_eq!(app.scene().snapshot.now, VirtualTime::default());
+    assert_eq!(app.cluster().now, VirtualTime::default());
     app.update(Action::End);
     assert_eq!(trace_hash(app), saved_hash);
 }
@@ -144,7 +144,7 @@ fn unfinished_task_survives_quitting_and_other_clusters() {
     let mut other = home.start_screen(Opening::New(Some(3), Some(1)), None);
     run_for_seconds(&mut other, 1);
     other.save_last().unwrap();
-    assert_eq!(home.load_save("last").scene().snapshot.nodes.len(), 3);
+    assert_eq!(home.load_save("last").cluster().nodes.len(), 3);
     assert_task_continues(&mut home.load_save("unfinished-two-down"), saved_hash);
 
     // Another attempt does not replace the first one. Continuing it does.
@@ -198,7 +198,7 @@ fn every_kind_of_save_continues_the_task() {
     assert_task_continues(&mut app, saved_hash);
 
     app.update(Action::open("task two-down"));
-    let note = &app.scene().view.notes.steps[0].text;
+    let note = &app.frame_input().view.notes.steps[0].text;
     assert!(note.contains("`:open unfinished-two-down`"), "{note}");
     app.update(Action::open("unfinished-two-down"));
     assert_task_continues(&mut app, saved_hash);
@@ -219,8 +219,8 @@ fn a_save_opens_at_the_note_at_which_it_was_made() {
     let home = Home::new();
     let mut app = home.start_task("two-down", None);
     app.update(Action::open("figure-8"));
-    let current_note = |app: &Screen| app.scene().view.notes.current;
-    let note_count = app.scene().view.notes.steps.len();
+    let current_note = |app: &Screen| app.frame_input().view.notes.current;
+    let note_count = app.frame_input().view.notes.steps.len();
 
     for note in [0, 1, note_count - 1] {
         while current_note(&app) < note {
@@ -323,9 +323,12 @@ fn opens_further_tasks_in_the_variant_of_the_student() {
     app.update(Action::open("task grow"));
 
     let annas_variant = TaskText::named("grow").unwrap().task(Some("anna")).unwrap();
-    assert_eq!(app.scene().view.notes.steps, build_task_notes(&annas_variant));
     assert_eq!(
-        app.scene().snapshot.trace_hash,
+        app.frame_input().view.notes.steps,
+        build_task_notes(&annas_variant)
+    );
+    assert_eq!(
+        app.cluster().trace_hash,
         trace_hash(&home.start_task("grow", Some("anna")))
     );
 }
@@ -338,8 +341,8 @@ fn time_stops_when_the_task_is_over() {
     for _ in 0..200 {
         app.tick(Duration::from_millis(100));
     }
-    assert_eq!(app.scene().snapshot.now, VirtualTime::from_nanos(10_000_000_000));
-    assert_eq!(app.scene().view.pace, Pace::Paused);
+    assert_eq!(app.cluster().now, VirtualTime::from_nanos(10_000_000_000));
+    assert_eq!(app.frame_input().view.pace, Pace::Paused);
 
     app.update(Action::Run);
     assert!(
@@ -348,14 +351,14 @@ fn time_stops_when_the_task_is_over() {
         toast_text(&app)
     );
     app.update(Action::NextLine);
-    assert_eq!(app.scene().snapshot.now, VirtualTime::from_nanos(10_000_000_000));
+    assert_eq!(app.cluster().now, VirtualTime::from_nanos(10_000_000_000));
     app.update(Action::PreviousLine);
-    assert!(app.scene().snapshot.now < VirtualTime::from_nanos(10_000_000_000));
+    assert!(app.cluster().now < VirtualTime::from_nanos(10_000_000_000));
 
     // Another cluster has no such limit.
     app.update(Action::Open(Opening::New(Some(3), None)));
     run_for_seconds(&mut app, 11);
-    assert!(app.scene().snapshot.now > VirtualTime::from_nanos(10_000_000_000));
+    assert!(app.cluster().now > VirtualTime::from_nanos(10_000_000_000));
 }
 
 #[test]
@@ -393,7 +396,7 @@ fn the_panel_returns_after_a_stored_or_refused_answer() {
     for (answer, expected_detail) in [("9 servers, so 4", "A number"), ("4", "here: 4")] {
         app.update(Action::EditAnswer(1));
         app.update(Action::Answer(1, answer.to_owned()));
-        let Some(Overlay::Task(panel)) = &app.scene().view.overlay else {
+        let Some(Overlay::Task(panel)) = &app.frame_input().view.overlay else {
             panic!("the panel is closed after `{answer}`");
         };
         assert!(panel.rows[3].detail.contains(expected_detail), "{panel:?}");

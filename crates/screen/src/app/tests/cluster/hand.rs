@@ -18,7 +18,7 @@ fn start_with_entry_in_flight() -> Keyboard {
 }
 
 fn has_message_titled(keyboard: &Keyboard, is_wanted: impl Fn(&str) -> bool) -> bool {
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     let labels = input.snapshot.messages.iter().map(|message| {
         crate::describe::message::format_kind_and_route(
             message,
@@ -30,7 +30,7 @@ fn has_message_titled(keyboard: &Keyboard, is_wanted: impl Fn(&str) -> bool) -> 
 
 /// Returns the selected row of the message list, or `None` if the list is closed or empty.
 fn selected_choice(keyboard: &Keyboard) -> Option<Choice> {
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     match &input.view.overlay {
         Some(Overlay::Messages(hand)) => hand.chosen(&hand.rows(input.snapshot)).map(|(_, choice)| choice),
         _ => None,
@@ -38,7 +38,7 @@ fn selected_choice(keyboard: &Keyboard) -> Option<Choice> {
 }
 
 fn message_whereabouts(keyboard: &Keyboard, choice: Choice) -> Option<Whereabouts> {
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     crate::state::message_list::message_of(input.snapshot, choice).map(|message| message.whereabouts)
 }
 
@@ -70,9 +70,9 @@ fn a_message_is_chosen_held_released_and_dropped() {
         Some(Whereabouts::OnTheWire)
     );
     keyboard.press("d");
-    let count = keyboard.app.scene().snapshot.messages.len();
+    let count = keyboard.app.cluster().messages.len();
     keyboard.press("x");
-    assert_eq!(keyboard.app.scene().snapshot.messages.len(), count - 1);
+    assert_eq!(keyboard.app.cluster().messages.len(), count - 1);
     assert!(
         keyboard.last_story_line().starts_with("you drop"),
         "{}",
@@ -96,8 +96,8 @@ fn the_list_is_filtered_by_node_and_by_what_is_new() {
         "{}",
         keyboard.toast()
     );
-    let rows = |keyboard: &Keyboard| match &keyboard.app.scene().view.overlay {
-        Some(Overlay::Messages(hand)) => hand.rows(keyboard.app.scene().snapshot).len(),
+    let rows = |keyboard: &Keyboard| match &keyboard.app.frame_input().view.overlay {
+        Some(Overlay::Messages(hand)) => hand.rows(keyboard.app.cluster()).len(),
         _ => panic!("the list is open"),
     };
     let all = rows(&keyboard);
@@ -118,15 +118,15 @@ fn events_are_chosen_one_by_one_in_manual_mode() {
     assert!(matches!(selected_choice(&keyboard), Some(Choice::Timer(_))));
     keyboard.press("x");
     assert!(keyboard.toast().contains("not a message"), "{}", keyboard.toast());
-    let now = keyboard.app.scene().snapshot.now;
+    let now = keyboard.app.cluster().now;
     // The first event in the list is the one that would happen next without manual mode.
     for _ in 0..20 {
-        if keyboard.app.scene().snapshot.leaders().is_empty() {
+        if keyboard.app.cluster().leaders().is_empty() {
             keyboard.press("g");
         }
     }
-    assert_eq!(keyboard.app.scene().snapshot.leaders().len(), 1);
-    assert_eq!(keyboard.app.scene().snapshot.now, now, "no time has passed");
+    assert_eq!(keyboard.app.cluster().leaders().len(), 1);
+    assert_eq!(keyboard.app.cluster().now, now, "no time has passed");
     keyboard.press("Esc Space");
     assert!(
         keyboard.toast().starts_with("Manual mode"),
@@ -135,7 +135,7 @@ fn events_are_chosen_one_by_one_in_manual_mode() {
     );
     assert!(!keyboard.app.runs());
     keyboard.type_text(":manual off").press("Enter Space").wait(400);
-    assert!(keyboard.app.scene().snapshot.now > now);
+    assert!(keyboard.app.cluster().now > now);
 }
 
 #[test]
@@ -174,7 +174,7 @@ fn the_message_list_is_visible_at_every_size() {
         }
     }
     keyboard.press("Esc");
-    let bar = keymap::bar(&keyboard.app.scene(), 80);
+    let bar = keymap::bar(&keyboard.app.frame_input(), 80);
     assert!(
         bar.iter()
             .any(|hint| hint.keys == "m" && hint.what == "choose event"),

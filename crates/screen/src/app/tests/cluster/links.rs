@@ -11,23 +11,19 @@ use crate::testing::Keyboard;
 
 /// Returns the sender and the receiver of the link that is selected in the table.
 fn selected_link(keyboard: &Keyboard) -> (u64, u64) {
-    match keyboard.app.scene().view.overlay {
+    match keyboard.app.frame_input().view.overlay {
         Some(Overlay::Links(LinkChoice { from, to })) => (from.number(), to.number()),
         _ => panic!("the table of links is open"),
     }
 }
 
 fn link_settings(keyboard: &Keyboard, from: u64, to: u64) -> LinkSettings {
-    keyboard
-        .app
-        .scene()
-        .snapshot
-        .link(NodeId::new(from), NodeId::new(to))
+    keyboard.app.cluster().link(NodeId::new(from), NodeId::new(to))
 }
 
 fn is_cut(keyboard: &Keyboard, from: u64, to: u64) -> bool {
     let ends = (NodeId::new(from), NodeId::new(to));
-    keyboard.app.scene().snapshot.cut.contains(&ends)
+    keyboard.app.cluster().cut.contains(&ends)
 }
 
 #[test]
@@ -57,7 +53,7 @@ fn links_are_changed_by_keys() {
     keyboard.press("h ← ← x");
     assert_eq!(keyboard.toast(), "S2 has no link to itself");
     keyboard.press("Esc");
-    assert!(keyboard.app.scene().view.overlay.is_none());
+    assert!(keyboard.app.frame_input().view.overlay.is_none());
     assert!(!is_cut(&keyboard, 2, 4));
 }
 
@@ -108,23 +104,30 @@ fn the_inspector_cycles_through_its_tabs_and_fills_a_small_screen() {
     assert!(!keyboard.app.is_inspector_visible() && keyboard.press("Tab").app.is_inspector_visible());
     keyboard.press("Tab");
     assert_eq!(
-        (keyboard.app.scene().view.tab, keyboard.app.scene().view.zoom),
+        (
+            keyboard.app.frame_input().view.tab,
+            keyboard.app.frame_input().view.zoom
+        ),
         (Tab::Branches, None)
     );
     keyboard.press("n < < f < < c");
     insta::assert_snapshot!("branches_120x34", render_screen(&mut keyboard, 120, 34));
     render_screen(&mut keyboard, 80, 24);
     keyboard.press("Tab");
-    let view = keyboard.app.scene().view;
+    let view = keyboard.app.frame_input().view;
     assert_eq!((view.tab, view.zoom), (Tab::Branches, Some(Pane::Inspector)));
     insta::assert_snapshot!("branches_80x24", render_screen(&mut keyboard, 80, 24));
     keyboard.press("Esc");
-    assert_eq!(keyboard.app.scene().view.zoom, None);
-    keyboard.press("Tab");
-    assert_eq!(keyboard.app.scene().view.tab, Tab::Branches, "where one was");
+    assert_eq!(keyboard.app.frame_input().view.zoom, None);
     keyboard.press("Tab");
     assert_eq!(
-        keyboard.app.scene().view.tab,
+        keyboard.app.frame_input().view.tab,
+        Tab::Branches,
+        "where one was"
+    );
+    keyboard.press("Tab");
+    assert_eq!(
+        keyboard.app.frame_input().view.tab,
         Tab::Branches.next(Servers::Simulated)
     );
 }
@@ -135,7 +138,7 @@ fn the_node_tab_truncates_no_answer_on_a_small_screen() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     render_screen(&mut keyboard, 80, 24);
     keyboard.press("n Tab");
-    assert_eq!(keyboard.app.scene().view.tab, Tab::Node);
+    assert_eq!(keyboard.app.frame_input().view.tab, Tab::Node);
     let screen = render_screen(&mut keyboard, 80, 24);
     let inside: Vec<&str> = screen.lines().filter(|line| line.contains("│ ")).collect();
     assert!(inside.iter().all(|line| !line.contains('…')), "{screen}");
@@ -151,7 +154,7 @@ fn the_palette_and_the_help_open_from_other_overlays() {
             let mut keyboard = Keyboard::with_leader(5, 42);
             render_screen(&mut keyboard, 80, 24);
             keyboard.press(over).press(key);
-            let overlay = format!("{:?}", keyboard.app.scene().view.overlay);
+            let overlay = format!("{:?}", keyboard.app.frame_input().view.overlay);
             assert!(overlay.contains(name), "{over} {key}: {overlay}");
         }
     }

@@ -106,7 +106,7 @@ fn the_names_stay_through_saves_time_travel_and_exports() {
 
     let story: String = keyboard
         .app
-        .scene()
+        .frame_input()
         .story
         .iter()
         .map(|line| &*line.long)
@@ -174,7 +174,7 @@ fn a_configuration_entry_uses_the_custom_names() {
         "{picture}"
     );
 
-    let story = keyboard.app.scene().story;
+    let story = keyboard.app.frame_input().story;
     let lines: String = story.iter().map(|line| &*line.long).collect();
     assert!(
         lines.contains("commits entry 3 (remove S0)") && !lines.contains("{2 3}"),

@@ -9,12 +9,12 @@ fn node_ids(numbers: &[u64]) -> Vec<NodeId> {
 }
 
 fn selected_server(keyboard: &Keyboard) -> Option<NodeId> {
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     input.view.selected(input.snapshot)
 }
 
 fn server_condition(keyboard: &Keyboard, id: NodeId) -> Condition {
-    keyboard.app.scene().snapshot.node(id).unwrap().condition
+    keyboard.app.cluster().node(id).unwrap().condition
 }
 
 #[test]
@@ -22,7 +22,7 @@ fn a_crashed_leader_stays_selected_and_can_be_restarted() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     let first = leader_id(&keyboard);
     keyboard.press("c");
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     assert_eq!(input.snapshot.node(first).unwrap().condition, Condition::Down);
     assert_eq!(input.view.selected(input.snapshot), Some(first));
     keyboard.press("r f");
@@ -50,7 +50,7 @@ fn a_stopped_server_does_not_answer_its_client() {
     for key in ["c", "C"] {
         let mut keyboard = Keyboard::with_leader(5, 1);
         keyboard.press("n").press(key);
-        let input = keyboard.app.scene();
+        let input = keyboard.app.frame_input();
         let lines: Vec<&str> = input.story.iter().map(|line| line.long.as_str()).collect();
         assert!(
             lines.iter().any(|line| line.contains("client gets no answer")),
@@ -78,7 +78,7 @@ fn the_label_and_the_inspector_show_the_same_acknowledgement_count() {
     for _ in 0..100 {
         let screen = render_screen(&mut keyboard, 200, 50);
         // The screen may wrap the inspector's answer, so take it from the inspector directly.
-        let input = keyboard.app.scene();
+        let input = keyboard.app.frame_input();
         let label = screen
             .lines()
             .filter(|line| line.contains("x=1 has "))
@@ -123,7 +123,7 @@ fn p_enter_isolates_the_selected_node() {
         [Command::Partition(vec![node_ids(&[3]), node_ids(&[1, 2, 4, 5])])]
     );
     keyboard.press("h");
-    assert!(keyboard.app.scene().snapshot.cut.is_empty());
+    assert!(keyboard.app.cluster().cut.is_empty());
 }
 
 #[test]
@@ -149,7 +149,7 @@ fn a_partition_with_one_group_is_refused() {
         "All servers are in one group. Move one to another group"
     );
     assert!(matches!(
-        keyboard.app.scene().view.overlay,
+        keyboard.app.frame_input().view.overlay,
         Some(Overlay::Partition(_))
     ));
 }
@@ -184,8 +184,7 @@ fn zero_cycles_through_the_leaders() {
         .press("Space");
     let leaders = keyboard
         .app
-        .scene()
-        .snapshot
+        .cluster()
         .leaders()
         .iter()
         .map(|node| node.id)
@@ -255,7 +254,7 @@ fn a_command_can_name_several_servers() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     let mut down_after = |line: &str| {
         keyboard.press("Esc").type_text(line).press("Enter");
-        let nodes = keyboard.app.scene().snapshot.nodes.iter();
+        let nodes = keyboard.app.cluster().nodes.iter();
         let down: Vec<u64> = nodes
             .filter(|node| !node.is_up())
             .map(|node| node.id.number())
@@ -276,8 +275,5 @@ fn a_command_can_name_several_servers() {
     );
     down_after(":partition 1-2|3-5");
     let id_set = crate::testing::fixture::ids;
-    assert_eq!(
-        keyboard.app.scene().snapshot.partition,
-        [id_set(1..=2), id_set(3..=5)]
-    );
+    assert_eq!(keyboard.app.cluster().partition, [id_set(1..=2), id_set(3..=5)]);
 }

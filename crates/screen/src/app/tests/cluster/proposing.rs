@@ -18,7 +18,7 @@ fn n_at_a_follower_goes_to_the_leader_and_says_so() {
     let leader = leader_id(&keyboard);
     let follower = if leader == NodeId::new(1) { "2" } else { "1" };
     keyboard.press(follower).press("n");
-    let term = keyboard.app.scene().snapshot.leaders()[0].term;
+    let term = keyboard.app.cluster().leaders()[0].term;
     assert_eq!(
         keyboard.toast(),
         format!("Sent x=1 to {leader}, which is in term {term}")
@@ -30,7 +30,7 @@ fn a_story_row_shows_that_a_write_without_a_leader_is_refused() {
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.press("n");
 
-    let rows = keyboard.app.scene().story.rows().all();
+    let rows = keyboard.app.frame_input().story.rows().all();
     assert_eq!(
         rows[0].describe_final_state(),
         "You write x=1 at S1: refused (S1 knows of no leader)"

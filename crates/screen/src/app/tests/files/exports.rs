@@ -29,7 +29,7 @@ fn export_svg(keyboard: &mut Keyboard) -> String {
 
 /// Records the run, plays the recording in a terminal emulator, and returns the last frame.
 fn record_last_frame(keyboard: &mut Keyboard) -> String {
-    let now = keyboard.app.scene().snapshot.now;
+    let now = keyboard.app.cluster().now;
     resize_and_run_script(keyboard, &format!("record film.cast 0..{now} steps"));
 
     let mut player = vt100::Parser::new(SIZE.height.try_into().unwrap(), SIZE.width.try_into().unwrap(), 0);

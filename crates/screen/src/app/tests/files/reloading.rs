@@ -18,7 +18,7 @@ fn play_moves(keyboard: &mut Keyboard, moves: &[(&str, u64)]) {
 }
 
 fn timed_story_rows(keyboard: &Keyboard) -> Vec<String> {
-    let rows = keyboard.app.scene().story.rows().all();
+    let rows = keyboard.app.frame_input().story.rows().all();
     rows.iter()
         .map(|row| format!("{} {}", row.head_line.at, row.describe_final_state()))
         .collect()
@@ -37,7 +37,7 @@ fn assert_reload_keeps_story(seed: u64, before: &[(&str, u64)], after: &[(&str, 
         if reloads {
             keyboard.type_text(":save middle").press("Enter");
             keyboard.type_text(":open middle").press("Enter");
-            assert_eq!(keyboard.app.scene().view.title.as_deref(), Some("middle"));
+            assert_eq!(keyboard.app.frame_input().view.title.as_deref(), Some("middle"));
         }
         play_moves(&mut keyboard, after);
         timed_story_rows(&keyboard)

@@ -14,7 +14,7 @@ fn overwriting_a_save_asks_for_confirmation_once() {
         .press("Enter n s")
         .type_text("mine")
         .press("Enter");
-    let overwrite = |keyboard: &Keyboard| match &keyboard.app.scene().view.overlay {
+    let overwrite = |keyboard: &Keyboard| match &keyboard.app.frame_input().view.overlay {
         Some(Overlay::Save(dialog)) => dialog.overwrite.clone(),
         _ => None,
     };
@@ -36,21 +36,21 @@ fn an_opened_save_is_paused_and_has_its_notes_and_its_past() {
     keyboard.type_text(":elect 1").press("Enter");
     keyboard.press("n s").type_text("mine").press("Enter").wait(33);
     let saved_commands = recorded_commands(&keyboard);
-    let saved_hash = keyboard.app.scene().snapshot.trace_hash;
+    let saved_hash = keyboard.app.cluster().trace_hash;
     keyboard
         .press("Space")
         .wait(1_000)
         .press("o")
         .type_text("min")
         .press("Enter");
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     assert_eq!(input.snapshot.trace_hash, saved_hash);
     assert_eq!(input.view.pace, Pace::Paused);
     assert_eq!(input.view.notes.steps, ["Look at it", "Run it"].map(Into::into));
     assert_eq!(input.view.title.as_deref(), Some("mine"));
     assert_eq!(recorded_commands(&keyboard), saved_commands);
     keyboard.press("PgDn PgDn");
-    assert_eq!(keyboard.app.scene().view.notes.current, 1);
+    assert_eq!(keyboard.app.frame_input().view.notes.current, 1);
 }
 
 #[test]
@@ -70,16 +70,16 @@ fn a_click_in_the_open_dialog_previews_the_clicked_row() {
 #[test]
 fn a_save_that_can_not_be_opened_changes_nothing() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let before = keyboard.app.scene().snapshot.trace_hash;
+    let before = keyboard.app.cluster().trace_hash;
     keyboard.press("o").type_text("qwerty zxcv").press("Enter");
     assert_eq!(keyboard.toast(), "there is no save `qwerty zxcv`");
-    assert_eq!(keyboard.app.scene().snapshot.trace_hash, before);
+    assert_eq!(keyboard.app.cluster().trace_hash, before);
 }
 
 #[test]
 fn an_exported_script_has_the_commands_and_their_times() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let at = keyboard.app.scene().snapshot.now;
+    let at = keyboard.app.cluster().now;
     keyboard
         .press("n")
         .type_text(":script homework.ron")

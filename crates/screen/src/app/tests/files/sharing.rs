@@ -36,7 +36,7 @@ fn replaying_a_recording_reproduces_the_run_exactly() {
     theirs.press("Space").wait(500).press("Space");
     let commands = theirs.app.workspace.session.commands().to_vec();
     assert!(commands.len() >= 5, "{commands:?}");
-    let until = theirs.app.scene().snapshot.now;
+    let until = theirs.app.cluster().now;
     let mut mine = Keyboard::new(5, 3);
     let recording = Recording {
         commands: &commands,
@@ -44,18 +44,15 @@ fn replaying_a_recording_reproduces_the_run_exactly() {
         events: u32::MAX,
     };
     assert_eq!(mine.app.replay(recording), Ok(()));
-    assert_eq!(
-        mine.app.scene().snapshot.trace_hash,
-        theirs.app.scene().snapshot.trace_hash
-    );
-    assert_eq!(mine.app.scene().snapshot.now, until);
+    assert_eq!(mine.app.cluster().trace_hash, theirs.app.cluster().trace_hash);
+    assert_eq!(mine.app.cluster().now, until);
     assert_eq!(mine.app.workspace.session.commands(), commands);
-    assert_eq!(mine.app.scene().story, theirs.app.scene().story);
-    assert_eq!(mine.app.scene().view.pace, Pace::Paused);
+    assert_eq!(mine.app.frame_input().story, theirs.app.frame_input().story);
+    assert_eq!(mine.app.frame_input().view.pace, Pace::Paused);
     mine.press("u");
     assert!(mine.toast().starts_with("back to"), "{}", mine.toast());
     mine.press("U");
-    assert_eq!(mine.app.scene().snapshot.now, until);
+    assert_eq!(mine.app.cluster().now, until);
 }
 
 #[test]
@@ -94,14 +91,14 @@ fn a_task_refuses_forbidden_commands_and_records_answers() {
         keyboard.toast(),
         "There is no question 3. The questions are 1 to 2"
     );
-    let assignment = keyboard.app.scene().view.assignment.as_ref().unwrap();
+    let assignment = keyboard.app.frame_input().view.assignment.as_ref().unwrap();
     assert_eq!(assignment.questions[1].answer, "it waits");
 }
 
 #[test]
 fn a_diagram_covers_the_given_range_or_the_recent_past() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let now = keyboard.app.scene().snapshot.now;
+    let now = keyboard.app.cluster().now;
     let at = |millis: u64| VirtualTime::from_nanos(millis * 1_000_000);
     let recent = VirtualTime::from_nanos(now.nanos() - 300_000_000);
     for (file, stretch, from, to) in [

@@ -52,7 +52,7 @@ fn two_digits_name_a_server_if_it_exists() {
     assert_eq!(selected(keyboard.wait(1_100).press("3")), 3, "too late for S13");
     keyboard.press("p 1 5 Enter");
     assert_eq!(
-        keyboard.app.scene().snapshot.partition[0],
+        keyboard.app.cluster().partition[0],
         crate::testing::fixture::ids([3, 15])
     );
 }
@@ -66,7 +66,7 @@ fn the_help_can_be_searched() {
         "{screen}"
     );
     assert!(render_screen(keyboard.press("Esc"), 80, 24).contains("run or pause"));
-    assert!(keyboard.press("Esc").app.scene().view.overlay.is_none());
+    assert!(keyboard.press("Esc").app.frame_input().view.overlay.is_none());
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn a_link_waits_for_the_second_digit_of_its_other_end() {
         .press("2 x 1 Enter x 2 p :")
         .type_text("cut 4-5")
         .press("Enter");
-    let cluster = keyboard.app.scene().snapshot;
+    let cluster = keyboard.app.cluster();
     let cut = cluster.cut.iter().map(|(from, to)| (from.number(), to.number()));
     let cut: Vec<_> = cut.filter(|(from, to)| from < to).collect();
     assert_eq!(cut, [(1, 3), (2, 3), (3, 12), (4, 5)]);

@@ -62,7 +62,7 @@ fn play_at_random(keyboard: &mut Keyboard, seed: u64, input_count: usize) -> usi
             keyboard.app.tick(Duration::from_millis(33));
         }
 
-        let input = keyboard.app.scene();
+        let input = keyboard.app.frame_input();
         longest_story = longest_story.max(input.story.len());
         assert!(input.view.selected(input.snapshot).is_some());
         let _ = keymap::bar(&input, 80);

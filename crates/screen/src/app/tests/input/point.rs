@@ -10,7 +10,7 @@ use crate::testing::Keyboard;
 
 /// Returns the log index under the cursor, or `None` if the cursor is on the server itself.
 fn cursor_index(keyboard: &Keyboard) -> Option<u64> {
-    match keyboard.app.scene().view.finger() {
+    match keyboard.app.frame_input().view.finger() {
         Some(entry) => entry.map(LogIndex::number),
         None => panic!("there is no finger: {:?}", keyboard.app.mode()),
     }
@@ -61,7 +61,7 @@ fn the_arrows_reach_every_entry_and_node() {
         keyboard.press("End");
         assert_eq!(cursor_index(&keyboard), Some(3));
         keyboard.press("→ ↓");
-        let below = keyboard.app.scene().view.selection;
+        let below = keyboard.app.frame_input().view.selection;
         assert_ne!(below, Selection::Node(lead));
         keyboard.press("Enter");
         assert_eq!(keyboard.app.mode(), Mode::Point);
@@ -107,7 +107,7 @@ fn the_logs_scroll_to_keep_the_cursor_visible() {
     assert_eq!(cursor_index(&keyboard), Some(last));
     keyboard.press("Esc Esc Esc");
     assert_eq!(
-        keyboard.app.scene().view.log_scroll,
+        keyboard.app.frame_input().view.log_scroll,
         None,
         "the end is in view again"
     );

@@ -3,7 +3,7 @@
 use crate::app::tests::*;
 
 fn prompt_text(keyboard: &Keyboard) -> &str {
-    let overlay = keyboard.app.scene().view.overlay.as_ref();
+    let overlay = keyboard.app.frame_input().view.overlay.as_ref();
     overlay.and_then(Overlay::input).map_or("", |input| input.value())
 }
 
@@ -36,7 +36,7 @@ fn each_prompt_recalls_its_earlier_input() {
     keyboard.press("↓ ↓");
     assert_eq!(prompt_text(&keyboard), "", "back at the new line");
     keyboard.press("↑ Enter");
-    assert_eq!(keyboard.app.scene().view.tab, Tab::Disk);
+    assert_eq!(keyboard.app.frame_input().view.tab, Tab::Disk);
     keyboard.press("N").type_text("x=7").press("Enter N ↑");
     assert_eq!(prompt_text(&keyboard), "x=7");
     keyboard.press("Esc s ↑");
@@ -77,8 +77,8 @@ fn an_unbound_key_shows_a_hint() {
 fn the_nodes_command_replaces_the_cluster() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.type_text(":nodes 7").press("Enter");
-    assert_eq!(keyboard.app.scene().snapshot.nodes.len(), 7);
-    assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 0);
+    assert_eq!(keyboard.app.cluster().nodes.len(), 7);
+    assert_eq!(keyboard.app.cluster().now.nanos(), 0);
 }
 
 #[test]
@@ -95,10 +95,10 @@ fn a_rule_that_cannot_be_broken_now_leaves_the_cluster_as_it_is() {
         let mut keyboard = Keyboard::with_leader(3, 42);
         let line = format!("break {rule}");
         keyboard.run_command(&line);
-        let before = keyboard.app.scene().snapshot.trace_hash;
+        let before = keyboard.app.cluster().trace_hash;
 
         keyboard.press(":").type_text(&line).press("Enter");
-        assert_eq!(keyboard.app.scene().snapshot.trace_hash, before, "{rule}");
+        assert_eq!(keyboard.app.cluster().trace_hash, before, "{rule}");
         let screen = render_screen(&mut keyboard, 120, 36);
         assert!(
             screen.contains("already broken") || screen.contains("only from the start"),

@@ -136,7 +136,7 @@ fn a_result_opens_its_target_and_saves_the_previous_run() {
     ] {
         let mut keyboard = Keyboard::with_leader(5, 1);
         keyboard.press("c");
-        let hash = keyboard.app.scene().snapshot.trace_hash;
+        let hash = keyboard.app.cluster().trace_hash;
 
         paste(keyboard.press("?"), question);
         keyboard.press("Enter").app.catch_up();
@@ -144,7 +144,7 @@ fn a_result_opens_its_target_and_saves_the_previous_run() {
         assert!(picture.contains(shown), "{picture}");
 
         keyboard.app.update(Action::open("previous"));
-        assert_eq!(keyboard.app.scene().snapshot.trace_hash, hash, "{question}");
+        assert_eq!(keyboard.app.cluster().trace_hash, hash, "{question}");
     }
 }
 
@@ -152,7 +152,7 @@ fn a_result_opens_its_target_and_saves_the_previous_run() {
 fn undo_returns_from_a_series_of_results() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     keyboard.press("c");
-    let hash = keyboard.app.scene().snapshot.trace_hash;
+    let hash = keyboard.app.cluster().trace_hash;
 
     for (question, keys) in [
         ("quorum", "Enter PgDn"),
@@ -161,10 +161,10 @@ fn undo_returns_from_a_series_of_results() {
     ] {
         paste(keyboard.press("?"), question);
         keyboard.press(keys).app.catch_up();
-        assert_ne!(keyboard.app.scene().snapshot.trace_hash, hash);
+        assert_ne!(keyboard.app.cluster().trace_hash, hash);
     }
 
-    let input = keyboard.press("u").app.scene();
+    let input = keyboard.press("u").app.frame_input();
     assert_eq!((input.snapshot.trace_hash, input.view.presents), (hash, false));
 }
 
@@ -173,15 +173,11 @@ fn undo_returns_from_a_series_of_results() {
 fn undo_returns_from_a_result_after_the_commands_given_there() {
     for question in ["Minority leader", "split brain"] {
         let mut keyboard = Keyboard::with_leader(3, 1);
-        let hash = keyboard.press("c").app.scene().snapshot.trace_hash;
+        let hash = keyboard.press("c").app.cluster().trace_hash;
 
         paste(keyboard.press("?"), question);
-        assert_eq!(keyboard.press("Enter n u").app.scene().snapshot.nodes.len(), 5);
-        assert_eq!(
-            keyboard.press("u").app.scene().snapshot.trace_hash,
-            hash,
-            "{question}"
-        );
+        assert_eq!(keyboard.press("Enter n u").app.cluster().nodes.len(), 5);
+        assert_eq!(keyboard.press("u").app.cluster().trace_hash, hash, "{question}");
     }
 }
 
@@ -217,20 +213,20 @@ fn undo_returns_through_each_changed_result() {
 
     let mut hashes = Vec::new();
     for question in ["Minority leader", "split brain", "One-way link"] {
-        hashes.push(keyboard.app.scene().snapshot.trace_hash);
+        hashes.push(keyboard.app.cluster().trace_hash);
         paste(keyboard.press("?"), question);
         keyboard.press("Enter n").app.catch_up();
     }
 
     while let Some(hash) = hashes.pop() {
-        assert_eq!(keyboard.press("u u").app.scene().snapshot.trace_hash, hash);
+        assert_eq!(keyboard.press("u u").app.cluster().trace_hash, hash);
     }
 }
 
 /// Searches once for each element of `keys`, presses those keys, and then quits.
 fn assert_farewell_names_save_from_before_search(keys: &[&str]) {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let hash = keyboard.press("c").app.scene().snapshot.trace_hash;
+    let hash = keyboard.press("c").app.cluster().trace_hash;
     for (question, keys) in ["split brain", "Minority leader"].iter().zip(keys) {
         paste(keyboard.press("?"), question);
         keyboard.press(keys);
@@ -241,7 +237,7 @@ fn assert_farewell_names_save_from_before_search(keys: &[&str]) {
         .split_once("before the search: raft-play --load ")
         .unwrap();
     keyboard.app.update(Action::open(name.lines().next().unwrap()));
-    assert_eq!(keyboard.app.scene().snapshot.trace_hash, hash, "{farewell}");
+    assert_eq!(keyboard.app.cluster().trace_hash, hash, "{farewell}");
 }
 
 #[test]
@@ -311,7 +307,7 @@ fn undo_returns_from_the_course_and_from_a_counterexample() {
         ("Three copies", &["p", "u"]),
     ] {
         let mut keyboard = Keyboard::with_leader(3, 1);
-        let hash = keyboard.press("c").app.scene().snapshot.trace_hash;
+        let hash = keyboard.press("c").app.cluster().trace_hash;
 
         paste(keyboard.press("?"), question);
         keyboard.press("Enter");
@@ -320,11 +316,7 @@ fn undo_returns_from_the_course_and_from_a_counterexample() {
         }
 
         assert!(keyboard.app.workspace.view.course.is_some(), "{question}");
-        assert_eq!(
-            keyboard.press("u").app.scene().snapshot.trace_hash,
-            hash,
-            "{question}"
-        );
+        assert_eq!(keyboard.press("u").app.cluster().trace_hash, hash, "{question}");
     }
 }
 
@@ -384,16 +376,9 @@ fn a_command_result_fills_the_palette_without_running() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     keyboard.type_text("?/join").press("Enter");
     assert_eq!(keyboard.app.mode(), Mode::Palette);
-    assert_eq!(keyboard.app.scene().snapshot.nodes.len(), 5);
+    assert_eq!(keyboard.app.cluster().nodes.len(), 5);
     assert_eq!(
-        keyboard
-            .press("Enter Space")
-            .wait(5000)
-            .app
-            .scene()
-            .snapshot
-            .nodes
-            .len(),
+        keyboard.press("Enter Space").wait(5000).app.cluster().nodes.len(),
         6
     );
 }

@@ -100,7 +100,7 @@ fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
                 "{word}"
             );
 
-            let cluster = app.scene().snapshot;
+            let cluster = app.cluster();
             let is_harm_right = cluster.broken.is_empty() != ENTRIES_WITH_BROKEN_RULE.contains(&word);
 
             let (_, condition) = SLIDE_CONDITIONS

@@ -22,7 +22,7 @@ fn execute(keyboard: &mut Keyboard, command: Command) {
 }
 
 fn clients_view(keyboard: &Keyboard) -> ClientsView {
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     input.clients.expect("the tab is shown").clone()
 }
 
@@ -125,8 +125,8 @@ fn showing_the_clients_tab_does_not_change_the_run() {
             keyboard.press("n").wait(500);
             drop(render_screen(&mut keyboard, 120, 34));
         }
-        assert_eq!(keyboard.app.scene().clients.is_some(), tab == Tab::Clients);
-        format!("{:?}", keyboard.app.scene().snapshot)
+        assert_eq!(keyboard.app.frame_input().clients.is_some(), tab == Tab::Clients);
+        format!("{:?}", keyboard.app.cluster())
     };
     assert!(
         run(Tab::Clients) == run(Tab::Node),

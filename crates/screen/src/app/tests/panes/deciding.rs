@@ -181,16 +181,16 @@ fn marks_agree_with_the_decisions_of_seeded_runs() {
 
         for turn in 0..250 {
             if random.below(4) == 0 {
-                let nodes = app.scene().snapshot.nodes.len() as u64;
+                let nodes = app.cluster().nodes.len() as u64;
                 app.update(Action::Words(actions::action(&mut random, nodes, turn)));
             }
-            let before = app.scene().snapshot.clone();
+            let before = app.cluster().clone();
             app.update(Action::NextLine);
             while app.runs() {
                 app.tick(Duration::from_millis(100));
             }
 
-            let input = app.scene();
+            let input = app.frame_input();
             let Some(annotations) = input.decision_annotations() else {
                 continue;
             };

@@ -41,7 +41,7 @@ fn the_disk_tab_predicts_what_a_power_failure_loses() {
     insta::assert_snapshot!("disk_80x24", render_screen(&mut keyboard, 80, 24));
     insta::assert_snapshot!("disk_200x50", render_screen(&mut keyboard, 200, 50));
     keyboard.press("C");
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     let node = input.snapshot.node(lead).unwrap();
     assert_eq!((node.log.last_index().number(), node.disk.unsynced), (1, 0));
     assert_screen_shows(
@@ -90,7 +90,7 @@ fn synced_records_survive_a_power_failure() {
     }
     keyboard.app.update(Action::ShowTab(Tab::Disk));
     keyboard.press("0 n n");
-    let records = |keyboard: &Keyboard| keyboard.app.scene().disk.expect("the tab is shown").clone();
+    let records = |keyboard: &Keyboard| keyboard.app.frame_input().disk.expect("the tab is shown").clone();
     let before = records(&keyboard);
     let safe = before.safe();
     assert!(0 < safe && safe < before.writes.len(), "{before:?}");
@@ -104,7 +104,7 @@ fn synced_records_survive_a_power_failure() {
         sequences.windows(2).all(|pair| pair[0] + 1 == pair[1]),
         "{sequences:?}"
     );
-    let node = keyboard.app.scene().snapshot.node(lead).unwrap();
+    let node = keyboard.app.cluster().node(lead).unwrap();
     let under_way: Vec<u64> = node
         .writes
         .iter()

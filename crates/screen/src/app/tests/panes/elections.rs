@@ -62,7 +62,7 @@ fn assert_cards_show_votes(ties: &[Tie]) -> (usize, usize) {
     let mut votes = 0;
     for_each_frame(ties, |keyboard| {
         let buffer = render_buffer(keyboard, (200, 50));
-        for node in &keyboard.app.scene().snapshot.nodes {
+        for node in &keyboard.app.cluster().nodes {
             let expected: BTreeSet<u64> = match &node.role {
                 RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. } => {
                     lists += usize::from(granted.len() > 1);
@@ -114,7 +114,7 @@ fn links_with_vote_messages(cluster: &ClusterView) -> BTreeSet<(NodeId, NodeId)>
 fn a_link_of_an_election_has_at_most_one_label() {
     let mut shared_links = 0;
     for_each_frame(&TIES, |keyboard| {
-        let input = keyboard.app.scene();
+        let input = keyboard.app.frame_input();
         let groups = input.visible_or_drafted_partition_groups();
         let yielding: BTreeSet<_> = groups
             .iter()
@@ -144,7 +144,7 @@ fn a_crowded_election_shows_one_request_of_each_candidate_and_no_refusal() {
 
     run_without_toasts(&mut keyboard, &["wait 13ms"]);
     let answering = render_screen(&mut keyboard, 200, 50);
-    let results = keyboard.app.scene().snapshot.messages.iter();
+    let results = keyboard.app.cluster().messages.iter();
     let results: Vec<_> = results
         .filter_map(|message| message.envelope.message.result())
         .collect();
@@ -154,7 +154,7 @@ fn a_crowded_election_shows_one_request_of_each_candidate_and_no_refusal() {
     );
 
     // Each of the four followers' votes is drawn. The header has one more check mark.
-    let shown = keyboard.app.scene().visible_messages();
+    let shown = keyboard.app.frame_input().visible_messages();
     let votes = shown
         .iter()
         .filter(|message| message.envelope.message.result() == Some(true))
@@ -168,7 +168,7 @@ fn a_card_of_one_line_names_its_candidate() {
     run_without_toasts(&mut keyboard, &["wait 18ms"]);
     let screen = render_screen(&mut keyboard, 80, 24);
 
-    let nodes = keyboard.app.scene().snapshot.nodes.iter();
+    let nodes = keyboard.app.cluster().nodes.iter();
     let votes: Vec<String> = nodes
         .filter(|node| node.vote != Some(node.id))
         .map(|node| format!("{} ●→{}", node.id, node.vote.unwrap()))

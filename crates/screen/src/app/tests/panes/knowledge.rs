@@ -170,7 +170,7 @@ fn a_small_screen_keeps_the_verdicts() {
 fn a_new_server_does_not_know_that_it_was_added() {
     let mut keyboard = play_without_notes(&["join"]);
     for _ in 0..100 {
-        if keyboard.app.scene().snapshot.nodes.len() == 5 {
+        if keyboard.app.cluster().nodes.len() == 5 {
             run_without_toasts(&mut keyboard, &["wait 1ms"]);
         }
     }
@@ -212,7 +212,7 @@ fn assert_copy_counts_agree(lines: &[&str]) -> BTreeSet<(usize, bool)> {
         for selected in ["node 5", "node 4"] {
             run_without_toasts(&mut keyboard, &[selected]);
             let screen = render_screen(&mut keyboard, 200, 50);
-            let cluster = keyboard.app.scene().snapshot;
+            let cluster = keyboard.app.cluster();
             let leader = cluster.node(NodeId::new(5)).unwrap();
             let last = leader.log.last_index();
             let node = cluster
@@ -288,7 +288,7 @@ fn a_joint_configuration_is_committed_by_old_and_new_voters() {
     let mut keyboard = play_without_notes(&["voters 1,2,5 force"]);
     let commits = (0..60).find_map(|_| {
         keyboard.app.update(Action::NextLine);
-        let decision_annotations = keyboard.wait(1_000).app.scene().decision_annotations()?;
+        let decision_annotations = keyboard.wait(1_000).app.frame_input().decision_annotations()?;
         decision_annotations.sentences[0]
             .contains("commits")
             .then_some(decision_annotations)

@@ -209,10 +209,10 @@ fn assert_broken_rules_are_quoted_as_off(rules: &[Rule]) -> usize {
     for &rule in rules {
         let mut keyboard = play_commands(&[]);
         keyboard.app.update(Action::Do(Command::Break(rule)));
-        let broken_at = keyboard.app.scene().story.len();
+        let broken_at = keyboard.app.frame_input().story.len();
         keyboard.run_commands(&lines);
 
-        for line in &keyboard.app.scene().story[broken_at..] {
+        for line in &keyboard.app.frame_input().story[broken_at..] {
             if line.mark.is_none() && line.why.rule.contains(rule.sentence()) {
                 assert!(
                     line.why.rule.starts_with("This rule is off"),
@@ -260,10 +260,10 @@ fn a_large_cluster_draws_the_messages_of_one_server() {
     for count in [7, 9, 25] {
         let mut keyboard = Keyboard::with_leader(count, 42);
         keyboard.run_commands(&["x=1", "wait 2ms"]);
-        assert_eq!(keyboard.app.scene().focused_servers(), []);
+        assert_eq!(keyboard.app.frame_input().focused_servers(), []);
         for keys in ["3", "2"] {
             let screen = render_screen(keyboard.press(keys), 120, 36);
-            let input = keyboard.app.scene();
+            let input = keyboard.app.frame_input();
             let [focus] = input.focused_servers()[..] else {
                 panic!("{screen}");
             };
@@ -282,7 +282,7 @@ fn a_large_cluster_draws_the_messages_of_one_server() {
 #[test]
 fn a_violation_stops_on_a_picture_without_messages() {
     let keyboard = play_commands(&["break one-vote-per-term", "crash 5", "tie-timers", "wait 1s"]);
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     assert!(input.visible_violation().is_some() && !input.snapshot.messages.is_empty());
     assert!(input.visible_messages().is_empty());
 }

@@ -11,7 +11,7 @@ const SIZES: [(u16, u16); 4] = [(80, 24), (100, 30), (120, 36), (200, 50)];
 
 fn resize_and_lay_out(keyboard: &mut Keyboard, (width, height): (u16, u16)) -> Layout {
     keyboard.resize(width, height);
-    Layout::of(Rect::new(0, 0, width, height), &keyboard.app.scene()).unwrap()
+    Layout::from_frame(Rect::new(0, 0, width, height), &keyboard.app.frame_input()).unwrap()
 }
 
 fn run_and_clear_toast(keyboard: &mut Keyboard, lines: &[&str]) {

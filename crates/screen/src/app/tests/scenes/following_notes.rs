@@ -17,7 +17,7 @@ struct Player<'a> {
 
 impl Player<'_> {
     fn current_note_index(&self) -> usize {
-        self.keyboard.app.scene().view.notes.current
+        self.keyboard.app.frame_input().view.notes.current
     }
 
     /// Presses the keys and types the commands that `text` has in backticks.
@@ -39,7 +39,7 @@ impl Player<'_> {
             self.keyboard.press(keys);
         }
 
-        let view = self.keyboard.app.scene().view;
+        let view = self.keyboard.app.frame_input().view;
         let refusal = view.toast.as_ref().filter(|toast| toast.is_error);
         assert!(
             refusal.is_none(),
@@ -58,7 +58,7 @@ impl Player<'_> {
             if self.current_note_index() != note {
                 return;
             }
-            if self.keyboard.app.scene().view.pace == Pace::Paused {
+            if self.keyboard.app.frame_input().view.pace == Pace::Paused {
                 self.keyboard.press("Space");
             }
             self.keyboard.wait(33);
@@ -68,7 +68,7 @@ impl Player<'_> {
 
 /// Follows the current note by hand. Presses `PgDn` only if the note has no condition to wait for.
 pub(crate) fn follow_current_note(keyboard: &mut Keyboard, scene: &str) {
-    let notes = keyboard.app.scene().view.notes.clone();
+    let notes = keyboard.app.frame_input().view.notes.clone();
     let note = &notes.steps[notes.current];
     let mut player = Player { keyboard, scene };
 
@@ -84,7 +84,7 @@ pub(crate) fn follow_current_note(keyboard: &mut Keyboard, scene: &str) {
 
 /// Follows each note of the open scene by hand, and asserts that this leads to the next note.
 pub(crate) fn follow_all_notes(keyboard: &mut Keyboard, scene: &str) {
-    let steps = keyboard.app.scene().view.notes.steps.clone();
+    let steps = keyboard.app.frame_input().view.notes.steps.clone();
 
     for (index, step) in steps.iter().enumerate() {
         follow_current_note(keyboard, scene);
@@ -93,7 +93,7 @@ pub(crate) fn follow_all_notes(keyboard: &mut Keyboard, scene: &str) {
         }
 
         assert_eq!(
-            keyboard.app.scene().view.notes.current,
+            keyboard.app.frame_input().view.notes.current,
             (index + 1).min(steps.len() - 1),
             "{scene}: the keys and commands of this note do not lead to the next one: {step:?}"
         );

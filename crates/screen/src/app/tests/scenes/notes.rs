@@ -4,14 +4,14 @@ use crate::app::tests::*;
 use crate::state::view::Notes;
 
 fn current_note_index(keyboard: &Keyboard) -> usize {
-    keyboard.app.scene().view.notes.current
+    keyboard.app.frame_input().view.notes.current
 }
 
 #[test]
 fn first_steps_advance_when_the_user_follows_them() {
     let mut keyboard = Keyboard::new(5, 1);
     let note_text = |keyboard: &Keyboard| {
-        let notes = &keyboard.app.scene().view.notes;
+        let notes = &keyboard.app.frame_input().view.notes;
         notes.steps[notes.current].text.clone()
     };
     assert!(note_text(&keyboard).starts_with("Five servers, no leader."));
@@ -49,7 +49,7 @@ fn first_steps_advance_when_the_user_follows_them() {
         "an earlier hint stays while the user reads it"
     );
     keyboard.press("Esc");
-    assert!(keyboard.app.scene().view.notes.hidden);
+    assert!(keyboard.app.frame_input().view.notes.hidden);
 }
 
 #[test]
@@ -122,12 +122,12 @@ fn time_pauses_when_a_note_advances_automatically() {
     };
     keyboard.app.show_steps(vec![waits, "And now?".into()]);
     let view = |keyboard: &Keyboard| {
-        let view = keyboard.app.scene().view;
+        let view = keyboard.app.frame_input().view;
         (view.notes.current, view.pace)
     };
     keyboard.press("Space").wait(20_000);
     assert_eq!(view(&keyboard), (1, Pace::Paused));
-    assert_eq!(keyboard.app.scene().snapshot.leaders().len(), 1);
+    assert_eq!(keyboard.app.cluster().leaders().len(), 1);
     keyboard.press("Space");
     assert_eq!(view(&keyboard), (1, Pace::Running));
 }
@@ -139,7 +139,7 @@ fn first_steps_end_when_the_user_has_gone_past_them() {
         let (before, last) = keys.rsplit_once(' ').unwrap();
         assert!(keyboard.press(before).app.has_first_steps(), "{keys}");
         assert!(
-            keyboard.press(last).app.scene().view.notes.steps.is_empty(),
+            keyboard.press(last).app.frame_input().view.notes.steps.is_empty(),
             "{keys}"
         );
     }

@@ -277,7 +277,7 @@ fn assert_no_terse_notation(text: &str) {
 }
 
 fn assert_story_has_no_terse_notation(keyboard: &Keyboard) {
-    for line in keyboard.app.scene().story.iter() {
+    for line in keyboard.app.frame_input().story.iter() {
         for text in [&line.short, &line.long].into_iter().chain(&line.why.values) {
             assert_no_terse_notation(text);
         }

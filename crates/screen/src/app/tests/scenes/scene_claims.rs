@@ -172,7 +172,7 @@ fn list_claimed_texts(scene: &str) -> Vec<ClaimedText> {
 /// Asserts that `text` is on the screen, and that its claim holds. Returns the hash of the run.
 #[track_caller]
 fn assert_text_is_shown_and_true(keyboard: &Keyboard, scene: &str, text: &ClaimedText) -> u128 {
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     let notes = &input.view.notes;
     let shown_text = notes.steps[notes.current].shown(notes.is_answered);
     assert_no_error_toast(keyboard, scene);

@@ -30,7 +30,7 @@ impl Keyboard {
 }
 
 fn shown_text(keyboard: &Keyboard) -> String {
-    let notes = &keyboard.app.scene().view.notes;
+    let notes = &keyboard.app.frame_input().view.notes;
     notes.steps[notes.current].shown(notes.is_answered).to_owned()
 }
 
@@ -40,7 +40,7 @@ fn assert_shows(keyboard: &Keyboard, text: &str, condition: &str) {
 
     let parsed: NoteCondition = condition.parse().unwrap();
     assert!(
-        Watch::new(parsed).is_met(keyboard.app.scene().snapshot, &[]),
+        Watch::new(parsed).is_met(keyboard.app.cluster(), &[]),
         "not {condition}:\n{}",
         render_plain_text(keyboard, 100, 30)
     );
@@ -69,14 +69,14 @@ fn note_stays_until_its_step_has_been_played() {
 
     keyboard.wait(20_000);
     assert_shows(&keyboard, "S1 told its client", "entry x=1 committed");
-    assert_eq!(keyboard.app.scene().view.pace, Pace::Paused);
+    assert_eq!(keyboard.app.frame_input().view.pace, Pace::Paused);
 }
 
 #[test]
 fn banner_of_a_violation_waits_for_the_answer() {
     let mut keyboard = Keyboard::open_by_name("lost-entry");
-    assert!(keyboard.page_down(1).app.scene().view.violation.is_none());
-    assert!(keyboard.page_down(1).app.scene().view.violation.is_some());
+    assert!(keyboard.page_down(1).app.frame_input().view.violation.is_none());
+    assert!(keyboard.page_down(1).app.frame_input().view.violation.is_some());
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn advice_at_a_question_is_page_down_and_the_answer_survives_running_time() {
     let mut keyboard = Keyboard::open_by_name("lost-entry");
     keyboard.run_command("propose 1 x=1");
     keyboard.press("Space");
-    while keyboard.app.scene().view.pace == Pace::Running {
+    while keyboard.app.frame_input().view.pace == Pace::Running {
         keyboard.wait(33);
     }
     assert_eq!(keyboard.toast(), "Next note. PgDn continues");

@@ -6,7 +6,7 @@ use crate::testing::Keyboard;
 
 fn current_line_text(keyboard: &Keyboard) -> Option<String> {
     let line = current_line_index(keyboard)?;
-    Some(keyboard.app.scene().story[line].short.clone())
+    Some(keyboard.app.frame_input().story[line].short.clone())
 }
 
 #[test]
@@ -14,10 +14,10 @@ fn the_filter_limits_the_lines_that_are_shown_and_stepped_through() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.type_text(":notes hide").press("Enter");
     keyboard.press("n").type_text(":go 10").press("Enter End");
-    let all = keyboard.app.scene().story.shown_len();
+    let all = keyboard.app.frame_input().story.shown_len();
     keyboard.press("/").type_text("s2 ");
     assert_eq!(keyboard.app.mode(), Mode::Filter);
-    let some = keyboard.app.scene().story.shown_len();
+    let some = keyboard.app.frame_input().story.shown_len();
     assert!(0 < some && some < all, "{some} of {all}");
     let screen = render_plain_text(&keyboard, 80, 24);
     assert!(screen.contains("Show only: s2"), "{screen}");
@@ -44,8 +44,8 @@ fn the_filter_limits_the_lines_that_are_shown_and_stepped_through() {
     assert_eq!(keyboard.app.mode(), Mode::Why);
     keyboard.press("Esc Esc");
     assert_eq!(
-        keyboard.app.scene().story.shown_len(),
-        keyboard.app.scene().story.len()
+        keyboard.app.frame_input().story.shown_len(),
+        keyboard.app.frame_input().story.len()
     );
 }
 
@@ -79,10 +79,10 @@ fn running_to_the_next_line_skips_filtered_lines() {
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.type_text(":speed 10").press("Enter");
     keyboard.type_text(":filter leads").press("Enter ↓").wait(4_000);
-    let story = keyboard.app.scene().story;
+    let story = keyboard.app.frame_input().story;
     let at = story.last().map(|line| line.at);
     let mut newest = story.iter().rev().take_while(|line| Some(line.at) == at);
     assert!(newest.any(|line| line.short.contains("leads term")), "{story:?}");
     keyboard.press("/").type_text(" x").press("Esc");
-    assert_eq!(keyboard.app.scene().story.filter(), None);
+    assert_eq!(keyboard.app.frame_input().story.filter(), None);
 }

@@ -9,7 +9,7 @@ use crate::state::action::Action;
 #[ignore = "slow; ./check runs it"]
 fn the_beginning_of_a_long_run_is_still_explained() {
     let mut keyboard = play_script("crash 5; wait 1s; workload 50; wait 110s");
-    let story = keyboard.app.scene().story;
+    let story = keyboard.app.frame_input().story;
     assert!(story.len() <= LINES_MAX && story.history().run_line_count() > 30_000);
 
     let all = story_row_texts(&keyboard);
@@ -28,7 +28,7 @@ fn the_beginning_of_a_long_run_is_still_explained() {
 #[test]
 fn a_branch_can_begin_in_the_shortened_part() {
     let mut keyboard = play_script("isolate 5; write 5 x=1; partition 1,2|3,4|5; timeout 30..60; wait 100s");
-    assert!(keyboard.app.scene().story.history().summary().is_some());
+    assert!(keyboard.app.frame_input().story.history().summary().is_some());
     let main = story_row_texts(&keyboard);
 
     keyboard.run_commands(&[
@@ -39,7 +39,7 @@ fn a_branch_can_begin_in_the_shortened_part() {
         "heal",
         "wait 2s",
     ]);
-    let name = keyboard.app.scene().journey.branch.to_string();
+    let name = keyboard.app.frame_input().journey.branch.to_string();
     let branch = story_row_texts(&keyboard);
     assert_eq!(branch[..5], main[..5]);
     assert!(branch.iter().any(|row| row == "x=1 is lost"), "{branch:#?}");
@@ -56,7 +56,7 @@ fn a_branch_can_begin_in_the_shortened_part() {
 #[ignore = "slow; ./check runs it"]
 fn rows_that_do_not_fit_are_counted() {
     let mut keyboard = play_script("heartbeat 400; wait 200s; crash 1; wait 800s");
-    let story = keyboard.app.scene().story;
+    let story = keyboard.app.frame_input().story;
     assert!(story.len() <= LINES_MAX);
     assert!(
         story

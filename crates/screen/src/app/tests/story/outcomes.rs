@@ -32,7 +32,7 @@ fn random_commands(nodes: u64, seed: u64) -> Vec<TimedCommand> {
             keyboard.app.update(Action::Run);
             keyboard.app.tick(Duration::from_millis(random.below(100)));
         }
-        let nodes = keyboard.app.scene().snapshot.nodes.len() as u64;
+        let nodes = keyboard.app.cluster().nodes.len() as u64;
         keyboard.run_command(&actions::action(&mut random, nodes, turn));
     }
     keyboard.app.workspace.session.commands().to_vec()

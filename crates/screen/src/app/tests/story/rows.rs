@@ -59,7 +59,7 @@ fn the_comma_reaches_each_event_of_a_row() {
     let mut keyboard = play_spaced_commands(&["x=1"]);
     for _ in 0..12 {
         let line_index = current_line_index(keyboard.press(",")).unwrap();
-        let line = keyboard.app.scene().story[line_index].clone();
+        let line = keyboard.app.frame_input().story[line_index].clone();
         let rows = render_story_rows(&mut keyboard);
         let here = rows.iter().find(|row| row.starts_with('▸')).unwrap();
         assert!(
@@ -183,7 +183,7 @@ fn the_row_of_a_failed_disk_gives_the_cause() {
 #[test]
 fn a_win_mentions_the_failed_terms_of_earlier_rows() {
     let mut keyboard = play_spaced_commands(&["crash 3,4,5", "restart 3,4,5"]);
-    let leader = keyboard.app.scene().snapshot.leaders()[0].clone();
+    let leader = keyboard.app.cluster().leaders()[0].clone();
 
     let rows = render_story_rows(&mut keyboard);
     let win = format!("{} wins term {}, after failed", leader.id, leader.term);

@@ -13,7 +13,7 @@ use crate::state::view::{Overlay, Pace};
 use crate::testing::Keyboard;
 
 fn story_lines(keyboard: &Keyboard) -> Vec<StoryLine> {
-    keyboard.app.scene().story.to_vec()
+    keyboard.app.frame_input().story.to_vec()
 }
 
 /// Presses `key` until the current line is `line`, and asserts that the trace hash is `expected`.
@@ -43,13 +43,13 @@ fn k_and_j_step_back_and_forth_through_the_lines() {
     let full_story = story_lines(&keyboard);
     for &expected in passed.iter().rev().skip(1) {
         assert_key_reaches_line(&mut keyboard, "k", expected);
-        assert!(keyboard.app.scene().journey.past.is_some());
+        assert!(keyboard.app.frame_input().journey.past.is_some());
         assert_eq!(story_lines(&keyboard), full_story);
     }
     for &expected in &passed[1..] {
         assert_key_reaches_line(&mut keyboard, "j", expected);
     }
-    assert_eq!(keyboard.app.scene().journey.past, None);
+    assert_eq!(keyboard.app.frame_input().journey.past, None);
     keyboard.press("↓").wait(5_000);
     assert_eq!(
         story_lines(&keyboard).len(),
@@ -77,10 +77,10 @@ fn running_from_the_past_replays_the_run_and_continues_past_its_end() {
     );
     assert!(keyboard.app.workspace.session.commands().is_empty());
     keyboard.press("Space").wait(200);
-    assert!(keyboard.app.scene().journey.past.is_some());
+    assert!(keyboard.app.frame_input().journey.past.is_some());
     keyboard.type_command("speed 10");
     keyboard.wait(3_000).press("Space");
-    assert!(keyboard.app.scene().snapshot.now > end);
+    assert!(keyboard.app.cluster().now > end);
     assert_eq!(keyboard.app.workspace.session.commands().len(), 2);
     assert_eq!(story_lines(&keyboard)[..full_story.len()], full_story);
 }
@@ -98,7 +98,7 @@ fn a_command_in_the_past_starts_a_branch_and_keeps_the_old_one() {
     keyboard.press("c");
     let toast = "New branch b1. :branch main returns, :compare main shows both";
     assert_eq!(keyboard.toast(), toast);
-    assert_eq!(keyboard.app.scene().journey.past, None);
+    assert_eq!(keyboard.app.frame_input().journey.past, None);
     assert_eq!(story_lines(&keyboard)[..=line], full_story[..=line]);
     assert_eq!(keyboard.last_story_line(), format!("you crash {lead}"));
     keyboard.press("Space").wait(8_000).press("Space");
@@ -124,7 +124,7 @@ fn a_command_in_the_past_starts_a_branch_and_keeps_the_old_one() {
     );
     // The second branch starts from the first one. Its story contains the lines of both.
     keyboard.press("Esc n");
-    assert_eq!(keyboard.app.scene().journey.branch.to_string(), "b2");
+    assert_eq!(keyboard.app.frame_input().journey.branch.to_string(), "b2");
     let third = story_lines(&keyboard);
     keyboard.type_command("branch main");
     keyboard.type_command("branch b2");
@@ -150,7 +150,7 @@ fn an_action_can_be_undone_and_redone() {
     );
     keyboard.press("U");
     assert_eq!(trace_hash(&keyboard), after);
-    assert_eq!(keyboard.app.scene().journey.past, None);
+    assert_eq!(keyboard.app.frame_input().journey.past, None);
     keyboard.press("U");
     assert_eq!(keyboard.toast(), "There is nothing to redo");
 }
@@ -172,19 +172,18 @@ fn running_after_undo_continues_without_the_command() {
     assert!(
         keyboard
             .app
-            .scene()
-            .snapshot
+            .cluster()
             .nodes
             .iter()
             .all(raft_simulator::playground::NodeView::is_up)
     );
-    assert_eq!(keyboard.app.scene().journey.branches.len(), 2);
+    assert_eq!(keyboard.app.frame_input().journey.branches.len(), 2);
     keyboard.type_command("branch main");
     assert_eq!(trace_hash(&keyboard), crashed);
     // If the user goes to another moment after the undo, running replays the known future instead.
     keyboard.press("u Home Space").wait(100).press("Space");
-    assert_eq!(keyboard.app.scene().journey.branch.to_string(), "main");
-    assert!(keyboard.app.scene().journey.past.is_some());
+    assert_eq!(keyboard.app.frame_input().journey.branch.to_string(), "main");
+    assert!(keyboard.app.frame_input().journey.past.is_some());
 }
 
 #[test]
@@ -193,11 +192,11 @@ fn keys_jump_to_marks_and_to_both_ends() {
     let end = trace_hash(&keyboard);
     keyboard.press("<");
     let marked = current_line_index(&keyboard).unwrap();
-    assert!(keyboard.app.scene().story[marked].mark.is_some());
+    assert!(keyboard.app.frame_input().story[marked].mark.is_some());
     keyboard.press("< < < < < < <");
-    assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 0);
+    assert_eq!(keyboard.app.cluster().now.nanos(), 0);
     let mut marks = 0;
-    while keyboard.app.scene().journey.past.is_some() {
+    while keyboard.app.frame_input().journey.past.is_some() {
         keyboard.press(">");
         marks += 1;
         assert!(marks < 20);
@@ -216,23 +215,23 @@ fn go_prefers_a_bookmark_whose_name_looks_like_a_time() {
         keyboard.press("End");
 
         keyboard.type_command(&format!("go {name}"));
-        assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 500_000_000, "{name}");
+        assert_eq!(keyboard.app.cluster().now.nanos(), 500_000_000, "{name}");
     }
 }
 
 #[test]
 fn go_jumps_to_a_bookmark_or_a_time() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let end = (trace_hash(&keyboard), keyboard.app.scene().snapshot.now);
+    let end = (trace_hash(&keyboard), keyboard.app.cluster().now);
     keyboard.type_command("go 0.5");
-    assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 500_000_000);
+    assert_eq!(keyboard.app.cluster().now.nanos(), 500_000_000);
     let half = trace_hash(&keyboard);
     keyboard.type_command("bookmark half");
     keyboard.press("n End");
     keyboard.type_command("go half");
     assert_eq!(trace_hash(&keyboard), half);
     keyboard.type_command("go 1000");
-    assert_eq!((trace_hash(&keyboard), keyboard.app.scene().snapshot.now), end);
+    assert_eq!((trace_hash(&keyboard), keyboard.app.cluster().now), end);
     keyboard.type_command("go nowhere");
     assert!(keyboard.toast().contains("neither"), "{}", keyboard.toast());
 }
@@ -243,14 +242,14 @@ fn why_in_the_past_explains_the_current_line() {
     keyboard.press(", ,");
     let line = current_line_index(&keyboard).unwrap();
     keyboard.press("Enter");
-    assert!(matches!(keyboard.app.scene().view.overlay, Some(Overlay::Why(shown)) if shown == line));
+    assert!(matches!(keyboard.app.frame_input().view.overlay, Some(Overlay::Why(shown)) if shown == line));
 }
 
 #[test]
 fn going_back_pauses_time() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("Space").wait(200).press("↑");
-    assert_eq!(keyboard.app.scene().view.pace, Pace::Paused);
+    assert_eq!(keyboard.app.frame_input().view.pace, Pace::Paused);
 }
 
 #[test]
@@ -263,16 +262,16 @@ fn replaying_a_run_repeats_its_violation() {
     keyboard.type_command("speed 10");
     keyboard.press("Space").wait(4_000);
     assert!(
-        keyboard.app.scene().view.violation.is_some(),
+        keyboard.app.frame_input().view.violation.is_some(),
         "both that are left vote for each other"
     );
     let broken = trace_hash(&keyboard);
-    let banner = keyboard.app.scene().view.violation.clone();
+    let banner = keyboard.app.frame_input().view.violation.clone();
     keyboard.press("Home");
-    assert_eq!(keyboard.app.scene().view.violation, None);
+    assert_eq!(keyboard.app.frame_input().view.violation, None);
     keyboard.press("Space").wait(4_000);
     assert_eq!(trace_hash(&keyboard), broken);
-    assert_eq!(keyboard.app.scene().view.violation, banner);
+    assert_eq!(keyboard.app.frame_input().view.violation, banner);
 }
 
 #[test]
@@ -291,7 +290,7 @@ fn the_screen_marks_the_past_and_a_new_branch() {
 }
 
 fn shown_comparison(keyboard: &Keyboard) -> &crate::cluster::compare::Comparison {
-    match &keyboard.app.scene().view.overlay {
+    match &keyboard.app.frame_input().view.overlay {
         Some(Overlay::Compare(comparison)) => comparison,
         _ => panic!("two branches are compared: {}", keyboard.toast()),
     }
@@ -303,9 +302,9 @@ fn shown_comparison(keyboard: &Keyboard) -> &crate::cluster::compare::Comparison
 fn two_branches_are_compared_side_by_side() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     keyboard.press("Esc Esc n Space").wait(6_000).press("Space");
-    let end = keyboard.app.scene().snapshot.now;
+    let end = keyboard.app.cluster().now;
     keyboard.press("< <");
-    let parted = keyboard.app.scene().snapshot.now;
+    let parted = keyboard.app.cluster().now;
     keyboard.press("c");
     keyboard.type_command("speed 10");
     keyboard.press("Space").wait(3_000).press("Space u U");
@@ -314,10 +313,7 @@ fn two_branches_are_compared_side_by_side() {
         trace_hash(&keyboard),
         current_line_index(&keyboard),
     );
-    assert!(
-        keyboard.app.scene().snapshot.now > end,
-        "main is run on for as long"
-    );
+    assert!(keyboard.app.cluster().now > end, "main is run on for as long");
     keyboard.type_command("compare main");
     insta::assert_snapshot!("compared_80x24", render_screen(&mut keyboard, 80, 24));
     insta::assert_snapshot!("compared_120x34", render_screen(&mut keyboard, 120, 34));
@@ -363,7 +359,7 @@ fn two_branches_are_compared_side_by_side() {
     );
     keyboard.type_command("compare main");
     keyboard.press("Enter");
-    assert_eq!(keyboard.app.scene().journey.branch.to_string(), "main");
+    assert_eq!(keyboard.app.frame_input().journey.branch.to_string(), "main");
     keyboard.type_command("compare main");
     assert!(
         keyboard.toast().contains("is the current branch"),
@@ -385,19 +381,19 @@ fn two_branches_are_compared_side_by_side() {
 fn a_click_on_the_timeline_jumps_to_that_time() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     render_screen(&mut keyboard, 120, 34);
-    let end = keyboard.app.scene().snapshot.now;
+    let end = keyboard.app.cluster().now;
     let click = |keyboard: &mut Keyboard, column| keyboard.click(Place { column, row: 32 });
     click(&mut keyboard, 1);
-    assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 0);
+    assert_eq!(keyboard.app.cluster().now.nanos(), 0);
     click(&mut keyboard, 30);
-    let between = keyboard.app.scene().snapshot.now;
+    let between = keyboard.app.cluster().now;
     assert!(between.nanos() > 0 && between < end);
     for column in 3..200 {
         click(&mut keyboard, column);
     }
-    assert_eq!(keyboard.app.scene().snapshot.now, end);
+    assert_eq!(keyboard.app.cluster().now, end);
     click(&mut keyboard, 0);
-    assert_eq!(keyboard.app.scene().snapshot.now, end);
+    assert_eq!(keyboard.app.cluster().now, end);
 }
 
 /// The comparison is slow, because the shorter branch has to run for a long time first.
@@ -411,7 +407,7 @@ fn stopping_a_comparison_leaves_the_session_unchanged() {
     keyboard.type_command("speed 100");
     keyboard.press("Space").wait(330).press("Space");
     let state = |keyboard: &Keyboard| {
-        let input = keyboard.app.scene();
+        let input = keyboard.app.frame_input();
         (
             input.snapshot.trace_hash,
             input.snapshot.now,

@@ -13,7 +13,7 @@ use crate::testing::Keyboard;
 /// Returns the text of the story line that `because` names as the cause.
 fn cause_text(keyboard: &Keyboard, because: &Because) -> String {
     match &because.cause {
-        Cause::Line(line) => keyboard.app.scene().story[*line].short.clone(),
+        Cause::Line(line) => keyboard.app.frame_input().story[*line].short.clone(),
         Cause::Untold(sentence) => panic!("{}: {sentence}", because.thing),
     }
 }
@@ -27,7 +27,7 @@ fn explain_next_message(keyboard: &mut Keyboard, is_wanted: fn(&Message) -> bool
     };
 
     for _ in 0..3_000 {
-        if let Some(id) = find_message(keyboard.app.scene().snapshot) {
+        if let Some(id) = find_message(keyboard.app.cluster()) {
             keyboard.app.update(Action::WhyOf(Explainable::Message(id)));
             let because = because_overlay(keyboard);
             keyboard.press("Esc");
@@ -66,7 +66,7 @@ fn enter_explains_a_listed_message_and_esc_returns_to_the_list() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n");
     let is_sent = |keyboard: &Keyboard| {
-        let messages = &keyboard.app.scene().snapshot.messages;
+        let messages = &keyboard.app.cluster().messages;
         messages
             .iter()
             .any(|message| crate::describe::message::kind(&message.envelope.message) == "append")
@@ -74,7 +74,7 @@ fn enter_explains_a_listed_message_and_esc_returns_to_the_list() {
     while !is_sent(&keyboard) {
         keyboard.press("Space").wait(33).press("Space");
     }
-    let count = keyboard.app.scene().snapshot.messages.len();
+    let count = keyboard.app.cluster().messages.len();
     keyboard.press("m Enter");
     assert_eq!(keyboard.app.mode(), Mode::Why);
     let because = because_overlay(&keyboard);
@@ -93,7 +93,7 @@ fn enter_explains_a_listed_message_and_esc_returns_to_the_list() {
     keyboard.press("Esc");
     assert_eq!(keyboard.app.mode(), Mode::Messages);
     assert_eq!(
-        keyboard.app.scene().snapshot.messages.len(),
+        keyboard.app.cluster().messages.len(),
         count,
         "nothing was done to it"
     );
@@ -131,14 +131,10 @@ fn a_second_click_explains_the_selected_entry_or_server() {
     keyboard.resize(width, height);
     let place_of = |keyboard: &Keyboard, wanted: Hit| {
         let area = ratatui::layout::Rect::new(0, 0, width, height);
-        let input = keyboard.app.scene();
-        let position = area.positions().find(|place| {
-            draw::hit_test_screen(
-                &crate::state::frame::FrameInput::from_pane_input(input),
-                area,
-                *place,
-            ) == wanted
-        });
+        let input = keyboard.app.frame_input();
+        let position = area
+            .positions()
+            .find(|place| draw::hit_test_screen(&input, area, *place) == wanted);
         position.map(|place| Place {
             column: place.x,
             row: place.y,
@@ -160,7 +156,7 @@ fn a_second_click_explains_the_selected_entry_or_server() {
 #[test]
 fn a_cause_without_a_story_line_is_given_as_a_sentence() {
     let keyboard = Keyboard::new(3, 1);
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     let because = explain_cause_of_subject(
         Explainable::Vote(NodeId::new(2)),
         input.snapshot,

@@ -38,7 +38,7 @@ impl Run {
         let mut app = Keyboard::new(nodes, seed).app;
         app.update(Action::Words("wait 400ms".to_owned()));
         for turn in 0..12 {
-            let count = app.scene().snapshot.nodes.len() as u64;
+            let count = app.cluster().nodes.len() as u64;
             app.update(Action::Words(action(&mut random, count, turn)));
             app.update(Action::Words(format!("wait {}ms", 1 + random.below(600))));
         }
@@ -46,7 +46,7 @@ impl Run {
             nodes,
             seed,
             commands: app.workspace.session.commands().to_vec(),
-            end: app.scene().snapshot.now,
+            end: app.cluster().now,
         }
     }
 

@@ -76,10 +76,10 @@ fn enter_on_a_step_jumps_to_its_moment() {
 
     let crashed_at = keyboard.app.workspace.session.commands()[0].at;
     keyboard.press("↑ ↑ ↑ Enter");
-    assert!(keyboard.app.scene().view.overlay.is_none());
-    assert_eq!(keyboard.app.scene().snapshot.now, crashed_at);
+    assert!(keyboard.app.frame_input().view.overlay.is_none());
+    assert_eq!(keyboard.app.cluster().now, crashed_at);
     assert_eq!(
-        unstyled_sentence_text(&keyboard.app.scene().headline_forms()[0]),
+        unstyled_sentence_text(&keyboard.app.frame_input().headline_forms()[0]),
         "You crash S5."
     );
 }
@@ -98,8 +98,7 @@ fn a_click_explains_a_row_and_another_shows_a_step() {
     assert!(format_explanation(&keyboard).contains("* You crash S5"));
     click(&mut keyboard, "times out");
     assert!(
-        unstyled_sentence_text(&keyboard.app.frame_input().pane_input.describe_situation())
-            .ends_with("asks for votes.")
+        unstyled_sentence_text(&keyboard.app.frame_input().describe_situation()).ends_with("asks for votes.")
     );
 }
 
@@ -196,7 +195,7 @@ fn a_small_story_keeps_the_elections_that_fail() {
 #[test]
 fn the_arrows_move_by_rows_and_name_the_cause() {
     let mut keyboard = play_spaced_commands(&["x=1", "crash 5", "x=2"]);
-    let end = keyboard.app.scene().snapshot.now;
+    let end = keyboard.app.cluster().now;
     let mut press = |key: &str| {
         let rows = render_story_rows(keyboard.press(key));
         let here = rows.iter().position(|row| row.starts_with('▸')).unwrap();
@@ -213,13 +212,13 @@ fn the_arrows_move_by_rows_and_name_the_cause() {
     assert!(press("↑")[0].contains("votes for S4"));
 
     keyboard.press("End ↑ ↓");
-    assert_eq!(keyboard.app.scene().snapshot.now, end);
+    assert_eq!(keyboard.app.cluster().now, end);
 }
 
 #[test]
 fn next_and_previous_move_by_events() {
     let mut keyboard = play_spaced_commands(&["x=1"]);
-    let newest = keyboard.app.scene().story.len() - 1;
+    let newest = keyboard.app.frame_input().story.len() - 1;
     for (words, line) in [
         ("previous", newest - 1),
         ("previous", newest - 2),
@@ -233,7 +232,7 @@ fn next_and_previous_move_by_events() {
 #[test]
 fn the_arrows_step_through_each_event_of_typed_logs() {
     let mut keyboard = play_commands(&["logs 1,1;1;1", "elect 1", "wait 200ms"]);
-    let newest = keyboard.app.scene().story.len() - 1;
+    let newest = keyboard.app.frame_input().story.len() - 1;
     keyboard.press("↑ ↑");
     assert_eq!(keyboard.app.workspace.session.here(), Some(newest - 2));
 }
@@ -278,7 +277,7 @@ fn the_message_that_there_is_no_leader_ends_with_the_election() {
     assert!(keyboard.toast().starts_with("There is no leader now"));
 
     keyboard.wait(1_000);
-    assert_eq!(keyboard.app.scene().snapshot.leaders().len(), 1);
+    assert_eq!(keyboard.app.cluster().leaders().len(), 1);
     assert_eq!(keyboard.toast(), "");
 }
 
@@ -301,7 +300,7 @@ fn the_row_of_a_repair_names_the_remaining_faults() {
         (["heal", "partition 1|2"], "You partition S1 | S2 | S3 | S4 | S5"),
     ] {
         let keyboard = play_commands(&[lines[0], "wait 1ms", lines[1]]);
-        let rows = keyboard.app.scene().story.rows().all();
+        let rows = keyboard.app.frame_input().story.rows().all();
         assert_eq!(rows.last().unwrap().describe_final_state(), row);
     }
 }
@@ -316,7 +315,7 @@ fn each_form_of_a_large_partition_is_a_whole_sentence() {
 #[test]
 fn the_copies_of_learners_are_not_counted() {
     let keyboard = play_commands(&["demote 1", "wait 200ms", "crash 2,3", "x=1", "wait 100ms"]);
-    let rows = keyboard.app.scene().story.rows().all();
+    let rows = keyboard.app.frame_input().story.rows().all();
     assert_eq!(
         rows.last().unwrap().describe_final_state(),
         "You write x=1 at S5: pending, with 2 of the 3 copies it needs"

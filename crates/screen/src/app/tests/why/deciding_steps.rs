@@ -87,7 +87,7 @@ fn the_client_shows_the_answer_that_its_retry_has_got() {
     let script = "break session-serial-check; open-session; wait 100ms; propose-in 2 append x a; \
                   wait 200ms; retry; wait 300ms";
     let keyboard = play_script(script);
-    let retry = keyboard.app.scene().view.requests.last().unwrap();
+    let retry = keyboard.app.frame_input().view.requests.last().unwrap();
     assert_eq!(describe_outcome(retry), "aa");
 }
 
@@ -103,7 +103,7 @@ fn a_retry_does_not_show_the_answer_to_the_first_attempt() {
         let keyboard = play_script(&format!(
             "open-session 500ms; wait 100ms; propose-in 2 x=1; wait 100ms; {ending}"
         ));
-        let retry = keyboard.app.scene().view.requests.last().unwrap();
+        let retry = keyboard.app.frame_input().view.requests.last().unwrap();
         assert_eq!(describe_outcome(retry), outcome, "{ending}");
     }
 }
@@ -228,7 +228,7 @@ fn a_timeout_blames_the_fault_that_still_keeps_heartbeats_away() {
         ),
     ] {
         let keyboard = play_script(script);
-        let story = keyboard.app.scene().story;
+        let story = keyboard.app.frame_input().story;
         let mut later_lines = story.partition_point(|line| line.at.nanos() < 500_000_000)..story.len();
         let timeout = later_lines.find_map(|line| story.line_facts(line).cause.timeout_reasons());
 
@@ -306,12 +306,12 @@ fn no_line_promises_what_a_disabled_rule_would_ensure() {
     let script = "disk 1 100; write x=1; wait 30ms; cut-power 1; isolate 2; tie-timers 3,4; wait 300ms";
     let collect_texts = |rule: Option<Rule>| {
         let mut keyboard = play_script("wait 1ms");
-        let first_line = keyboard.app.scene().story.len();
+        let first_line = keyboard.app.frame_input().story.len();
         if let Some(rule) = rule {
             keyboard.app.update(Action::Do(Command::Break(rule)));
         }
         keyboard.run_commands(&script.split("; ").collect::<Vec<_>>());
-        format!("{:?}", &keyboard.app.scene().story[first_line..])
+        format!("{:?}", &keyboard.app.frame_input().story[first_line..])
     };
 
     let usual_texts = collect_texts(None);
@@ -407,7 +407,7 @@ fn the_row_of_a_write_to_a_replaced_leader_names_the_newer_one() {
         let mut keyboard = play_script(&format!("{fault}; wait 1s"));
         keyboard.press("n");
 
-        let input = keyboard.app.scene();
+        let input = keyboard.app.frame_input();
         let last_row = input.story.rows().all().len() - 1;
         let problem = describe_row_problem(
             input.story,

@@ -168,7 +168,7 @@ impl Case {
 
 /// Returns the explanation of the write, if that is still pending.
 fn explain_stuck_write(keyboard: &Keyboard) -> Option<RowExplanation> {
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     let story = input.story;
     let request = story.history().recent_requests(story.len()).next()?;
     if request.status() != RequestStatus::Pending {
@@ -184,7 +184,7 @@ fn explain_stuck_write(keyboard: &Keyboard) -> Option<RowExplanation> {
 
 /// Returns the faults that are steps of the explanation. `times` has the time of each fault.
 fn blamed_faults(keyboard: &Keyboard, explanation: &RowExplanation, times: &[VirtualTime]) -> FaultSet {
-    let story = keyboard.app.scene().story;
+    let story = keyboard.app.frame_input().story;
     let is_blamed = |at: &VirtualTime| {
         let mut lines = explanation.steps.iter().map(|step| step.line);
         lines.any(|line| {

@@ -24,10 +24,10 @@ fn each_step_shows_the_same_cluster_as_travelling_to_its_line() {
                     .session
                     .go_to_line(keyboard.app.workspace.view.explained().unwrap())
             );
-            let input = keyboard.app.frame_input().pane_input;
+            let input = keyboard.app.frame_input();
             assert_eq!(
                 Fingerprint::of(input.snapshot),
-                Fingerprint::of(visitor.app.scene().snapshot),
+                Fingerprint::of(visitor.app.cluster()),
                 "{lines}"
             );
             assert_eq!(
@@ -119,10 +119,10 @@ fn steps_can_be_clicked_on_a_small_screen() {
 #[test]
 fn a_command_acts_at_the_present_and_ends_the_explanation() {
     let mut keyboard = play_script(LOST);
-    let now = keyboard.app.scene().snapshot.now;
+    let now = keyboard.app.cluster().now;
     keyboard.press("Enter ↑ ↑").run_command("crash 1");
 
-    let input = keyboard.app.frame_input().pane_input;
+    let input = keyboard.app.frame_input();
     assert!(input.view.overlay.is_none() && input.journey.branches.is_empty());
     assert_eq!(input.snapshot.now, now);
 }

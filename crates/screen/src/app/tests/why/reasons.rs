@@ -9,7 +9,7 @@ use crate::testing::Keyboard;
 /// Returns all texts that can give a reason: the toast, the headline, the inspector's answers, the
 /// Story's rows, and the explanation of the latest row.
 fn collect_reason_texts(mut keyboard: Keyboard) -> String {
-    let input = keyboard.app.scene();
+    let input = keyboard.app.frame_input();
     let mut texts = vec![keyboard.toast().to_owned(), headline_text(&keyboard)];
     for node in &input.snapshot.nodes {
         let answers = answer_server_questions(node, &input, "").into_iter();

@@ -13,7 +13,7 @@ use super::super::node::format_duration;
 use crate::cluster::story::Story;
 use crate::describe::content;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::PaneInput;
+use crate::state::frame::FrameInput;
 
 /// Width from which the table has a column for the end of each sync.
 const MIN_WIDTH_FOR_SYNC_COLUMN: u16 = 96;
@@ -119,7 +119,7 @@ pub fn visible_write_range(records: &DiskRecords, scroll: Option<u64>, inner: Re
 }
 
 /// Draws the table's header and as many rows as fit.
-pub fn draw(input: &PaneInput<'_>, records: &DiskRecords, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &FrameInput<'_>, records: &DiskRecords, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     if let Some(reason) = &records.unreadable {
         let lines = wrap_rows(reason, inner.width.saturating_sub(2), inner.height);
         for (row, line) in (0..inner.height).zip(lines) {
@@ -204,7 +204,7 @@ fn draw_header(theme: &Theme, pen: &mut Pen<'_>) {
 /// Draws the row of one record. The first record of a write also shows the write's number, its
 /// offset and the end of its sync.
 fn draw_record(
-    input: &PaneInput<'_>,
+    input: &FrameInput<'_>,
     write: &WrittenBatch,
     record_index: usize,
     theme: &Theme,

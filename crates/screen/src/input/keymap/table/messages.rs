@@ -5,7 +5,8 @@ use raft_simulator::playground::{MessageView, Whereabouts};
 use super::{ENTER, ESC, always_applies, main_row, mode_row, up_down_row};
 use crate::input::keymap::{Key, KeyGroup, Mode, Row};
 use crate::state::action::{Action, MessageVerb};
-use crate::state::view::{Overlay, PaneInput};
+use crate::state::frame::FrameInput;
+use crate::state::view::Overlay;
 
 pub(super) fn rows() -> Vec<Row> {
     // The key bar shows a verb only while it applies to the selection, so each adds its own hint.
@@ -68,7 +69,7 @@ fn ranked_row(rank: u8, label: &'static str, description: &'static str) -> Row {
 }
 
 /// True if the message list is open and not empty, so that a message or an event is selected.
-fn has_selected_row(input: &PaneInput<'_>) -> bool {
+fn has_selected_row(input: &FrameInput<'_>) -> bool {
     match &input.view.overlay {
         Some(Overlay::Messages(message_list)) => !message_list.rows(input.snapshot).is_empty(),
         Some(_) | None => false,
@@ -76,22 +77,22 @@ fn has_selected_row(input: &PaneInput<'_>) -> bool {
 }
 
 /// Returns true if a message is selected and satisfies `predicate`.
-fn selected_message_matches(input: &PaneInput<'_>, predicate: fn(&MessageView) -> bool) -> bool {
+fn selected_message_matches(input: &FrameInput<'_>, predicate: fn(&MessageView) -> bool) -> bool {
     match &input.view.overlay {
         Some(Overlay::Messages(message_list)) => message_list.message(input.snapshot).is_some_and(predicate),
         Some(_) | None => false,
     }
 }
 
-fn has_selected_message(input: &PaneInput<'_>) -> bool {
+fn has_selected_message(input: &FrameInput<'_>) -> bool {
     selected_message_matches(input, |_| true)
 }
 
-fn is_selected_message_on_the_wire(input: &PaneInput<'_>) -> bool {
+fn is_selected_message_on_the_wire(input: &FrameInput<'_>) -> bool {
     selected_message_matches(input, |message| message.whereabouts == Whereabouts::OnTheWire)
 }
 
-fn is_selected_message_held(input: &PaneInput<'_>) -> bool {
+fn is_selected_message_held(input: &FrameInput<'_>) -> bool {
     selected_message_matches(input, |message| {
         matches!(message.whereabouts, Whereabouts::Held { .. })
     })

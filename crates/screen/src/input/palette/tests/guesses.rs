@@ -14,7 +14,7 @@ fn cluster_after(lines: &[&str]) -> Keyboard {
         keyboard.wait(if line.starts_with("wait") { 20_000 } else { 0 });
     }
 
-    let toast = keyboard.app.scene().view.toast.as_ref();
+    let toast = keyboard.app.frame_input().view.toast.as_ref();
     assert_eq!(toast.filter(|toast| toast.is_error), None);
     keyboard
 }
