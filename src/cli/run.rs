@@ -1,5 +1,6 @@
 //! `raft-play run`: runs a cluster without a screen.
 
+use raft_play_screen::cluster::session::Playable;
 mod line;
 mod long_notes;
 mod output;
@@ -467,7 +468,7 @@ fn write_animation<M: Inspect + Default>(
 
     let commands = plan.timeline.commands.clone();
     let mut world = NarratedWorld::new(copy.world, copy.narrator).followed_by(commands);
-    raft_play_screen::cluster::details::label(&mut world, copy.scene.labels);
+    world.set_labels(copy.scene.labels);
 
     let contents = animation::record(Session::new(world), &shot, format).map_err(CliError::Usage)?;
     save::write_text(path, &contents, Overwrite::Replace)?;

@@ -2,7 +2,6 @@
 
 pub mod clock;
 pub mod compare;
-pub mod details;
 pub mod filter;
 pub(crate) mod harm;
 pub(crate) mod machine;

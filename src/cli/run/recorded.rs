@@ -68,7 +68,7 @@ fn print_all_events(world: &mut ObservedWorld, prints_story: bool, out: &mut imp
     let mut story = prints_story.then(StoryPrinter::new);
 
     while world.step() || world.is_halted() {
-        let lines = raft_play_screen::cluster::details::drain_narrated_lines(world);
+        let lines = world.drain_narrated_lines();
         if let Some(story) = &mut story {
             story.add_lines(&lines, out)?;
         } else {

@@ -18,10 +18,8 @@ use raft_simulator::check::Property;
 use raft_simulator::explain::story::NarratedLine;
 use raft_simulator::playground::{
     ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind, NodeView, Rewind, RoleView,
-    StoryLine,
 };
 
-use super::details::ClusterDetails;
 use super::progress::Work;
 use super::session::{Banner, Playable};
 
@@ -262,12 +260,6 @@ impl Rewind for ObservedWorld {
     fn run_on(&mut self, _: HostKind) {}
 }
 
-impl ClusterDetails for ObservedWorld {
-    fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
-        std::mem::take(&mut self.lines)
-    }
-}
-
 impl Playable for ObservedWorld {
     fn command(&mut self, command: Command) -> Result<(), CommandError> {
         let Some(live) = &mut self.live else {
@@ -286,15 +278,8 @@ impl Playable for ObservedWorld {
         live.request(&command).map_err(CommandError::Observed)
     }
 
-    fn drain_story(&mut self) -> Vec<StoryLine> {
-        self.drain_narrated_lines()
-            .into_iter()
-            .map(|(line, _)| line)
-            .collect()
-    }
-
-    fn details(&mut self) -> Option<&mut dyn ClusterDetails> {
-        Some(self)
+    fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
+        std::mem::take(&mut self.lines)
     }
 
     fn snapshot(&mut self) -> ClusterView {

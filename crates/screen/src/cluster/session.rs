@@ -45,7 +45,6 @@ use self::run::{NextStoryLineSearch, WallTimeLimit};
 use self::travel::TimeTravelHistory;
 use super::clock::Clock;
 use super::compare::ComparedBranch;
-use super::details::{ClusterDetails, as_cluster_details, drain_narrated_lines};
 use super::filter::Filter;
 use super::machine::StateMachineFacts;
 use super::position::{Journey, PRESENT};
@@ -131,27 +130,12 @@ pub struct Session<W: Playable> {
     pub(crate) has_failed: bool,
 }
 
-fn disk_overrides_of<W: Playable>(world: &mut W) -> DiskOverrides {
-    as_cluster_details(world)
-        .map(|details| details.disk_overrides())
-        .unwrap_or_default()
-}
-
-fn machine_facts_of<W: Playable>(world: &mut W, cluster: &ClusterView) -> StateMachineFacts {
-    as_cluster_details(world)
-        .map(|details| details.machine_facts(cluster))
-        .unwrap_or_default()
-}
-
 impl<W: Playable> Session<W> {
     /// Creates a session for this cluster.
     pub fn new(mut world: W) -> Self {
         let timeline = Timeline::new(&mut world);
-        let mut story = match as_cluster_details(&mut world) {
-            Some(details) => Story::for_state_machine(details.machine_vtable(), details.labels()),
-            None => Story::new(),
-        };
-        story.extend_narrated(drain_narrated_lines(&mut world));
+        let mut story = Story::for_state_machine(world.machine_vtable(), world.labels());
+        story.extend_narrated(world.drain_narrated_lines());
 
         // Only a real cluster that is running has anything to receive.
         let initial_trace_len = world.happened();
@@ -161,7 +145,7 @@ impl<W: Playable> Session<W> {
         });
 
         let cluster = world.snapshot();
-        story.trace_facts = as_cluster_details(&mut world).and_then(ClusterDetails::trace_facts);
+        story.trace_facts = world.trace_facts();
         story.initial_facts = Some(InitialClusterFacts::from_cluster(
             &cluster,
             story.labels().is_some(),
@@ -169,8 +153,8 @@ impl<W: Playable> Session<W> {
 
         // A hand-written state has no trace.
         let has_impossible_start = initial_trace_len == 0 && possible::obstacle(&cluster).is_some();
-        let machine = machine_facts_of(&mut world, &cluster);
-        let disk_overrides = disk_overrides_of(&mut world);
+        let machine = world.machine_facts(&cluster);
+        let disk_overrides = world.disk_overrides();
         let lines_before_session = world.told().saturating_sub(story.len() as u64);
 
         Self {
@@ -317,8 +301,7 @@ impl<W: Playable> Session<W> {
             return false;
         }
 
-        let is_secondary =
-            as_cluster_details(&mut self.world).is_some_and(|details| details.is_secondary_violation());
+        let is_secondary = self.world.is_secondary_violation();
         if is_secondary {
             self.world.go_on();
         }
@@ -476,7 +459,7 @@ impl<W: Playable> Session<W> {
     /// Moves the cluster's new lines into the story and the journal. Returns true if the cluster
     /// had any lines, even if the story has them already.
     fn collect_story_lines(&mut self) -> bool {
-        let mut lines = drain_narrated_lines(&mut self.world);
+        let mut lines = self.world.drain_narrated_lines();
         if self.is_scripted {
             attribute_commands_to_script(&mut lines);
         }

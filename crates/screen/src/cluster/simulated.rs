@@ -15,10 +15,9 @@ use raft_simulator::explain::{TraceFacts, attribute_commands_to_script};
 use raft_simulator::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind,
     ImageError, Loss, MachineVtable, MessageId, Narrator, Record, Requests, Rewind, ServerNames, Settings,
-    Spacetime, StoryLine, TimedCommand, TraceEvent, World, WorldOptions,
+    Spacetime, TimedCommand, TraceEvent, World, WorldOptions,
 };
 
-use super::details::ClusterDetails;
 use super::harm;
 use super::machine::StateMachineFacts;
 use super::progress::Work;
@@ -52,7 +51,7 @@ pub struct NarratedWorld<M> {
     schedule: CommandSchedule,
     /// The scheduled commands that repeat commands of the user, and so don't count as scripted.
     user_commands: Vec<TimedCommand>,
-    /// See [`ClusterDetails::take_refusal`].
+    /// See [`Playable::take_refusal`].
     refusal: Option<String>,
     /// Lines of the story that were not returned yet.
     lines: Vec<NarratedLine>,
@@ -432,7 +431,11 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
     }
 }
 
-impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
+impl<M: Inspect + Default> Playable for NarratedWorld<M> {
+    fn command(&mut self, command: Command) -> Result<(), CommandError> {
+        self.world.command(command)
+    }
+
     fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
         self.narrate_new_records();
         std::mem::take(&mut self.lines)
@@ -447,8 +450,8 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
         self.narrator.trace_facts()
     }
 
-    fn view_without_contents(&mut self) -> Option<ClusterView> {
-        Some(self.world.view_without_contents())
+    fn view_without_contents(&mut self) -> ClusterView {
+        self.world.view_without_contents()
     }
 
     fn disk_overrides(&self) -> DiskOverrides {
@@ -487,23 +490,6 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
     fn set_labels(&mut self, labels: Option<LogTableLabels>) {
         self.labels = labels;
         self.narrator = self.narrator.clone().with_server_names(self.server_names());
-    }
-}
-
-impl<M: Inspect + Default> Playable for NarratedWorld<M> {
-    fn command(&mut self, command: Command) -> Result<(), CommandError> {
-        self.world.command(command)
-    }
-
-    fn drain_story(&mut self) -> Vec<StoryLine> {
-        self.drain_narrated_lines()
-            .into_iter()
-            .map(|(line, _)| line)
-            .collect()
-    }
-
-    fn details(&mut self) -> Option<&mut dyn ClusterDetails> {
-        Some(self)
     }
 
     fn create_spare(&self) -> Option<Self> {

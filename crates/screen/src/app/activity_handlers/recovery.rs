@@ -13,7 +13,6 @@ use raft_play_files::save::{Fingerprint, Past, Save, shipped};
 use super::refresh;
 use crate::activity::UserActivity;
 use crate::app::handlers::travel;
-use crate::cluster::details::label;
 use crate::cluster::progress::WORK_TIMEOUT;
 use crate::cluster::session::{Playable, Recording, SessionHistoryRecovery};
 use crate::state::view::{Pace, Toast};
@@ -67,7 +66,7 @@ pub(crate) fn begin_recovering_past<W: Playable>(
 
     match cx.files.create_cluster_at_start_of_past(&past) {
         Ok(mut initial_world) => {
-            label(&mut initial_world, cx.session.story().labels().cloned());
+            initial_world.set_labels(cx.session.story().labels().cloned());
             cx.recovery = Some(Box::new(SessionHistoryRecovery::new(initial_world, past, pose)));
         }
         Err(error) => apply_recovery_result(cx, activity, Err(error.to_string())),

@@ -104,7 +104,10 @@ fn play_to_end(recording: Vec<Observation>) -> (Vec<String>, Vec<Property>) {
     while world.step() || world.is_halted() {
         world.go_on();
     }
-    let story = world.drain_story().into_iter().map(|line| line.short);
+    let story = world
+        .drain_narrated_lines()
+        .into_iter()
+        .map(|(line, _)| line.short);
     (story.collect(), world.broken().collect())
 }
 

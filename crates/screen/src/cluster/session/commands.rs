@@ -5,7 +5,6 @@ use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_simulator::playground::{Command, CommandError, PORTION, TimedCommand};
 
 use super::{Playable, REPLAY_MOST, Session};
-use crate::cluster::details::as_cluster_details;
 
 /// A recorded run.
 #[derive(Clone, Copy, Debug)]
@@ -193,6 +192,6 @@ impl<W: Playable> Session<W> {
 
     /// Returns a sentence about a scheduled command that the cluster has refused since the last call.
     pub(crate) fn take_refusal(&mut self) -> Option<String> {
-        as_cluster_details(&mut self.world)?.take_refusal()
+        self.world.take_refusal()
     }
 }

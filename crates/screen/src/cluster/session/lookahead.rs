@@ -10,7 +10,6 @@ use raft_simulator::playground::{ClusterView, Command, CommandError, TimedComman
 
 use super::moment_preview::with_scratch_world;
 use super::{Playable, Session, WaitOutcome};
-use crate::cluster::details::as_cluster_details;
 
 impl<W: Playable> Session<W> {
     /// Runs `work` on a scratch cluster in the current state. Returns `None` if the state can't be
@@ -28,9 +27,7 @@ impl<W: Playable> Session<W> {
             }
 
             // Nothing reads the events of a lookahead, and those of a few hours would fill the memory.
-            if let Some(details) = as_cluster_details(world) {
-                details.discard_new_events();
-            }
+            world.discard_new_events();
             Some(work(&mut LookaheadCluster { world, commands }))
         })?
     }
@@ -104,11 +101,7 @@ impl<W: Playable> Session<W> {
     /// does. See [`run_ahead_to_find_last_change`].
     pub(crate) fn run_until_commands_take_effect(&mut self, awaits_elections: bool) -> WaitOutcome {
         let mut has_time = self.start_wait_timer();
-        let count_requests = |cluster: &mut LookaheadCluster<'_, W>| {
-            as_cluster_details(cluster.world)
-                .map(|details| details.request_counts())
-                .unwrap_or_default()
-        };
+        let count_requests = |cluster: &mut LookaheadCluster<'_, W>| cluster.world.request_counts();
         let play_event = |cluster: &mut LookaheadCluster<'_, W>| {
             CommandPlayer::for_event_count(1).play(cluster);
             if has_time() {
@@ -192,6 +185,6 @@ impl<W: Playable> PlayableCluster for LookaheadCluster<'_, W> {
     }
 
     fn view_without_contents(&mut self) -> ClusterView {
-        crate::cluster::details::view_without_contents(self.world)
+        self.world.view_without_contents()
     }
 }

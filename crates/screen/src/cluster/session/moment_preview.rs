@@ -6,8 +6,7 @@ use raft_play_files::language::DiskOverrides;
 use raft_simulator::explain::StoryEvent;
 use raft_simulator::playground::{ClientBar, ClusterView};
 
-use super::{Playable, Session, disk_overrides_of, machine_facts_of};
-use crate::cluster::details::{ClusterDetails, as_cluster_details};
+use super::{Playable, Session};
 use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::position::{Journey, Past};
 use crate::cluster::simulated::LostMessage;
@@ -73,15 +72,15 @@ impl<W: Playable> Session<W> {
             };
             let is_past = past.passed < self.story.len() || cluster.now < past.end;
 
-            self.story.trace_facts = as_cluster_details(world).and_then(ClusterDetails::trace_facts);
+            self.story.trace_facts = world.trace_facts();
             self.moment_preview = Some(Box::new(MomentPreview {
                 journey: Journey {
                     cursor: Some(line),
                     past: is_past.then_some(past),
                     ..self.journey.clone()
                 },
-                disks: disk_overrides_of(world),
-                machine: machine_facts_of(world, &cluster),
+                disks: world.disk_overrides(),
+                machine: world.machine_facts(&cluster),
                 requests: world.requests(request_count),
                 lost: world.lost().to_vec(),
                 cluster,
@@ -94,8 +93,7 @@ impl<W: Playable> Session<W> {
     pub(crate) fn end_moment_preview(&mut self) {
         if self.moment_preview.is_some() {
             self.moment_preview = None;
-            self.story.trace_facts =
-                as_cluster_details(&mut self.world).and_then(ClusterDetails::trace_facts);
+            self.story.trace_facts = self.world.trace_facts();
         }
     }
 }

@@ -1,16 +1,22 @@
 //! The interface between a session and its cluster.
 
 use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::language::DiskOverrides;
+use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::save::Past;
+use raft_simulator::explain::TraceFacts;
+use raft_simulator::explain::story::NarratedLine;
 use raft_simulator::playground::{
-    ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, Rewind, StoryLine,
+    ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, MachineVtable, Requests, Rewind,
 };
 
-use crate::cluster::details::ClusterDetails;
+use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::progress::Work;
 use crate::cluster::simulated::LostMessage;
 
 /// A cluster that the user interface can run, inspect and rewind.
+///
+/// The default methods suit real servers, or a recording of them.
 pub trait Playable: Rewind + Sized {
     /// Executes a command now.
     ///
@@ -19,13 +25,59 @@ pub trait Playable: Rewind + Sized {
     /// Returns the reason if the command is invalid. The cluster has not changed then.
     fn command(&mut self, command: Command) -> Result<(), CommandError>;
 
-    /// Returns the lines of the story since the last call. They leave out heartbeats.
-    fn drain_story(&mut self) -> Vec<StoryLine>;
+    /// Returns the story lines since the last call, each with its facts. They leave out heartbeats.
+    fn drain_narrated_lines(&mut self) -> Vec<NarratedLine>;
 
-    /// Returns the extra information that only raft-play's clusters provide.
-    fn details(&mut self) -> Option<&mut dyn ClusterDetails> {
+    /// Like [`snapshot`](Self::snapshot), but may leave out the contents of the state machines to save time.
+    fn view_without_contents(&mut self) -> ClusterView {
+        self.snapshot()
+    }
+
+    /// Stops collecting events for the story, until the cluster returns to a checkpoint.
+    fn discard_new_events(&mut self) {}
+
+    /// Returns the facts from the trace that the current [`ClusterView`] lacks.
+    fn trace_facts(&mut self) -> Option<TraceFacts> {
         None
     }
+
+    /// Returns the per-server overrides of the disk settings.
+    fn disk_overrides(&self) -> DiskOverrides {
+        DiskOverrides::new()
+    }
+
+    /// Counts the requests of clients.
+    fn request_counts(&self) -> Requests {
+        Requests::default()
+    }
+
+    /// True if the latest violation is not the first one that a client can notice.
+    fn is_secondary_violation(&self) -> bool {
+        false
+    }
+
+    /// Returns a sentence about a scheduled command that was refused since the last call.
+    fn take_refusal(&mut self) -> Option<String> {
+        None
+    }
+
+    /// Returns the vtable of the state machine that the servers run.
+    fn machine_vtable(&self) -> &'static MachineVtable {
+        MachineVtable::key_value()
+    }
+
+    /// Returns the facts about a user's state machine. `cluster` must be the current one.
+    fn machine_facts(&mut self, _cluster: &ClusterView) -> StateMachineFacts {
+        StateMachineFacts::empty()
+    }
+
+    /// Returns the labels of the typed logs with which the run began.
+    fn labels(&self) -> Option<&LogTableLabels> {
+        None
+    }
+
+    /// Sets the labels of the typed logs. Later story lines use the server names in them.
+    fn set_labels(&mut self, _labels: Option<LogTableLabels>) {}
 
     /// Returns a cluster without files, which can return to the checkpoints of this one.
     fn create_spare(&self) -> Option<Self> {

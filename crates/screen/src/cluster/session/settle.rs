@@ -8,7 +8,6 @@ use raft_play_files::rehearsal::default_effect_duration;
 use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, Whereabouts};
 
 use super::{Playable, Session, WaitOutcome};
-use crate::cluster::details::{as_cluster_details, view_without_contents};
 use crate::cluster::speed::is_routine;
 
 /// Maximum virtual time. A workload never settles, and neither does a minority without a leader.
@@ -79,13 +78,12 @@ impl<W: Playable> Session<W> {
     /// True if only routine messages are under way after the round that began at `round_start`, and
     /// no election will begin before `deadline`.
     fn is_cluster_idle(&mut self, round_start: VirtualTime, deadline: VirtualTime) -> bool {
-        let has_pending_request =
-            as_cluster_details(&mut self.world).is_some_and(|details| details.request_counts().waiting() > 0);
+        let has_pending_request = self.world.request_counts().waiting() > 0;
         if has_pending_request || self.timeline.next_command().is_some() {
             return false;
         }
 
-        let cluster = view_without_contents(&mut self.world);
+        let cluster = self.world.view_without_contents();
         let has_workload = cluster.settings.load.is_some();
         let has_important_message = cluster
             .messages

@@ -1,5 +1,7 @@
 //! Tests of sessions with a fake cluster, whose events happen at fixed times.
 
+use raft_simulator::explain::LineFacts;
+use raft_simulator::explain::story::NarratedLine;
 use raft_simulator::playground::{Command, CommandError, HostKind, Rewind, Weight};
 
 use super::run::SEARCH_LIMIT;
@@ -105,8 +107,9 @@ impl Playable for FakeCluster {
             _ => Err(CommandError::Up(NodeId::new(1))),
         }
     }
-    fn drain_story(&mut self) -> Vec<StoryLine> {
-        std::mem::take(&mut self.new_lines)
+    fn drain_narrated_lines(&mut self) -> Vec<NarratedLine> {
+        let lines = self.new_lines.drain(..);
+        lines.map(|line| (line, LineFacts::default())).collect()
     }
     fn snapshot(&mut self) -> ClusterView {
         let now = self.now;

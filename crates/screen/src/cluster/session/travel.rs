@@ -9,7 +9,6 @@ use raft_simulator::explain::story::{NarratedLine, StoryHistory};
 use raft_simulator::playground::{Branch, BranchId, Moment, ReturnPoint, TimedCommand, Weight};
 
 use super::{Playable, Session};
-use crate::cluster::details::{ClusterDetails, as_cluster_details};
 use crate::cluster::position::{BranchRow, Journey, Past};
 
 /// The result of an undo.
@@ -130,13 +129,13 @@ impl<W: Playable> Session<W> {
         }
 
         self.cluster = if self.omits_contents {
-            crate::cluster::details::view_without_contents(&mut self.world)
+            self.world.view_without_contents()
         } else {
             self.world.snapshot()
         };
-        self.story.trace_facts = as_cluster_details(&mut self.world).and_then(ClusterDetails::trace_facts);
-        self.disk_overrides = super::disk_overrides_of(&mut self.world);
-        self.machine = super::machine_facts_of(&mut self.world, &self.cluster);
+        self.story.trace_facts = self.world.trace_facts();
+        self.disk_overrides = self.world.disk_overrides();
+        self.machine = self.world.machine_facts(&self.cluster);
 
         // Invalidate the caches. The client history is slow to compute, so keep it if it is
         // unchanged.

@@ -7,7 +7,6 @@ use raft_play_files::teaching::slides::{
 };
 
 use super::{ActivityAfterOpen, LectureClusterOpener, ResolvedOpenRequest};
-use crate::cluster::details::log_table_labels_of;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::store::error::FileError;
@@ -100,7 +99,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         // A run with bookmarks is exported as a Markdown lecture of one part.
         let past = opened.world.replace_past(None);
         if let Some(past) = past.filter(has_exportable_bookmarks) {
-            let labels = log_table_labels_of(&mut opened.world);
+            let labels = opened.world.labels().cloned();
             let exported =
                 export_run_as_lesson(&past, labels.as_ref(), &scene.name, FirstSlideMoment::Start)?;
             let compiled =

@@ -18,7 +18,6 @@ use raft_server::machine::Inspect;
 use raft_simulator::playground::HostKind;
 
 use super::{Desk, Store, recording_to_script};
-use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::{Playable as _, REPLAY_MOST, Recording, Session};
 use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};

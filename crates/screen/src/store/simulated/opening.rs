@@ -15,7 +15,6 @@ use raft_simulator::playground::{Settings, World, WorldError, WorldOptions, stor
 
 use super::runs::continued;
 use super::{Desk, Homework, Store};
-use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
 use crate::store::begin::{ClusterDataFolder, format_headless_command, restore_cluster};

@@ -6,7 +6,6 @@ use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 use raft_server::machine::Inspect;
 
 use super::{Desk, Homework, Store};
-use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::store::error::FileError;

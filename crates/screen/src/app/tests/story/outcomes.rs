@@ -112,7 +112,7 @@ impl StoryChecker {
     /// Adds the world's new story lines, and checks the rows that they change. `is_fault` is true
     /// after a command other than a request.
     fn check_new_lines(&mut self, is_fault: bool) {
-        let new_lines = crate::cluster::details::drain_narrated_lines(&mut self.world);
+        let new_lines = self.world.drain_narrated_lines();
         if new_lines.is_empty() {
             return;
         }

@@ -12,7 +12,6 @@ use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{ClusterView, Record, Rewind as _, TimedCommand, TraceEvent, World};
 
 use crate::app::tests::story::outcomes::actions::action;
-use crate::cluster::details::{ClusterDetails as _, drain_narrated_lines};
 use crate::cluster::session::Playable as _;
 use crate::cluster::story::Story;
 use crate::describe::why::RowExplanation;
@@ -62,7 +61,7 @@ impl Run {
         world.run_until(end);
 
         let mut story = Story::new();
-        story.extend_narrated(drain_narrated_lines(&mut world));
+        story.extend_narrated(world.drain_narrated_lines());
         story.trace_facts = world.trace_facts();
         (story, world.snapshot())
     }

@@ -18,7 +18,6 @@ use raft_simulator::playground::{
 };
 
 use crate::app::tests::{format_explanation, run_script};
-use crate::cluster::details::drain_narrated_lines;
 use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
 use crate::cluster::story::Story;
@@ -97,7 +96,7 @@ impl Run {
         run_past_violations(&mut world, end.after(AFTERMATH), 0);
 
         let mut story = Story::new();
-        story.extend_narrated(drain_narrated_lines(&mut world));
+        story.extend_narrated(world.drain_narrated_lines());
         (story, world.snapshot())
     }
 
