@@ -13,6 +13,7 @@ use raft_play_files::recording;
 use raft_play_files::save::{BYTES_MAX, SavedRun, Shelf};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
+use raft_play_screen::app::line_runner::run_startup_lines;
 use raft_play_screen::app::start::new_observer_app;
 use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
@@ -292,7 +293,7 @@ fn run_app<M: Inspect + Default>(
     } else {
         // A line can wait for a long time.
         app.save_automatically(CLOCK);
-        app.run_startup_lines(&plan.do_lines)
+        run_startup_lines(&mut app, &plan.do_lines)
             .map_err(|mistake| CliError::Usage(format!("--do {mistake}")))?;
         play(&mut app, &screen_options).map(Exit::code)
     };

@@ -69,18 +69,6 @@ pub fn handout<S: Store + 'static>(
     Ok(handout)
 }
 
-impl<W: Playable> App<W> {
-    /// Returns the [`Opening`] that opens the current lecture at its first slide, or `None` if no
-    /// lecture is open.
-    pub fn opening_of_lecture(&self) -> Option<Opening> {
-        let lecture = self.navigator.activity.ongoing_lecture()?;
-        match lecture.opening_at_current_slide() {
-            Opening::Lecture(name, _) => Some(Opening::Lecture(name, (1, 1))),
-            opening => Some(opening),
-        }
-    }
-}
-
 /// Links the slides to the web page if a URL can open the lecture, and otherwise to a command.
 fn choose_slide_link_base(prepared: &PreparedLecture, page_url: &str) -> SlideLinkBase {
     match format_url_fragment(prepared) {

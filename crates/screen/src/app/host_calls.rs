@@ -13,6 +13,7 @@ use crate::cluster::session::Playable;
 use crate::export::html::{self, PictureExportMode};
 use crate::input::palette;
 use crate::state::action::Action;
+use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::view::Overlay;
 
@@ -109,6 +110,16 @@ impl<W: Playable> App<W> {
         recovery::block_until_past_recovered(cx, &mut self.navigator.activity);
         self.navigator.search_and_show_answer(cx, question, None);
         refresh::refresh_after_action(cx, &mut self.navigator.activity);
+    }
+
+    /// Returns the [`Opening`] that opens the current lecture at its first slide, or `None` if no
+    /// lecture is open.
+    pub fn opening_of_lecture(&self) -> Option<Opening> {
+        let lecture = self.navigator.activity.ongoing_lecture()?;
+        match lecture.opening_at_current_slide() {
+            Opening::Lecture(name, _) => Some(Opening::Lecture(name, (1, 1))),
+            opening => Some(opening),
+        }
     }
 }
 

@@ -86,29 +86,27 @@ pub(super) struct LineRunner<'a, W: Playable> {
     last_settling: Option<SettlingPeriod>,
 }
 
-impl<W: Playable> App<W> {
-    /// Executes the lines of `--do` before a screen opens.
-    pub fn run_startup_lines(&mut self, lines: &[String]) -> Result<(), LineError> {
-        if lines.is_empty() {
-            return Ok(());
-        }
-
-        let mut runner = LineRunner::new(self);
-        runner.is_running_startup_lines = true;
-        runner.app.workspace.toast_state.is_in_script = true;
-        for line in lines {
-            if let Some(parsed) = runner.parse_line_and_await_prerequisites(line)? {
-                runner.execute_line(&parsed)?;
-            }
-        }
-        runner.app.workspace.toast_state.is_in_script = false;
-
-        // A screen has room for one message: the last error, or else the last notice.
-        let toast = runner.toasts.into_iter().max_by_key(|toast| toast.is_error);
-        self.workspace.view.toast = toast;
-        self.refresh_disk_records();
-        Ok(())
+/// Executes the lines of `--do` before a screen opens.
+pub fn run_startup_lines<W: Playable>(app: &mut App<W>, lines: &[String]) -> Result<(), LineError> {
+    if lines.is_empty() {
+        return Ok(());
     }
+
+    let mut runner = LineRunner::new(app);
+    runner.is_running_startup_lines = true;
+    runner.app.workspace.toast_state.is_in_script = true;
+    for line in lines {
+        if let Some(parsed) = runner.parse_line_and_await_prerequisites(line)? {
+            runner.execute_line(&parsed)?;
+        }
+    }
+    runner.app.workspace.toast_state.is_in_script = false;
+
+    // A screen has room for one message: the last error, or else the last notice.
+    let toast = runner.toasts.into_iter().max_by_key(|toast| toast.is_error);
+    app.workspace.view.toast = toast;
+    app.refresh_disk_records();
+    Ok(())
 }
 
 impl<'a, W: Playable> LineRunner<'a, W> {

@@ -1,5 +1,6 @@
 //! `PgDn` and `PgUp` in a scene, after the user has played, disturbed, saved or scripted its cluster.
 
+use crate::app::line_runner::run_startup_lines;
 use raft_play_files::lesson::{Condition as NoteCondition, Watch};
 
 use crate::app::tests::*;
@@ -56,7 +57,7 @@ fn open_own_scene(text: &str) -> Keyboard {
 fn run_lines(scene: &str, lines: &[&str]) -> Keyboard {
     let mut keyboard = Keyboard::open_by_name(scene);
     let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
-    assert!(keyboard.app.run_startup_lines(&lines).is_ok());
+    assert!(run_startup_lines(&mut keyboard.app, &lines).is_ok());
     keyboard
 }
 
