@@ -7,7 +7,6 @@ use raft_server::machine::KeyValue;
 
 use super::{App, Start};
 use crate::activity::lecture::play_and_visit_each_slide;
-use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::describe::request;
 use crate::export::handout::{LectureHandout, SlideLinkBase};

@@ -24,33 +24,14 @@ pub struct Side {
     pub snapshot: ClusterView,
     /// All known lines, including those after the compared time. Starts shortly before the branches
     /// diverge.
-    pub story: Vec<StoryLine>,
-}
-
-/// More data about one branch of a comparison. [`Side`] is released, so it can't get new fields.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ComparedBranch {
+    pub(crate) lines: Vec<StoryLine>,
     /// The Story up to the compared time, without a filter.
     pub(crate) story: Story,
     /// The latest requests.
     pub(crate) requests: Vec<ClientBar>,
 }
 
-impl ComparedBranch {
-    /// Creates a compared branch from a [`Side`] alone: each line becomes a row, and there are no
-    /// requests. The state machine, labels and initial facts come from `current_story`.
-    pub(crate) fn from_side(side: &Side, current_story: &Story) -> Self {
-        let past_lines = lines_up_to(&side.story, side.snapshot.now);
-
-        let mut story = Story::for_state_machine(current_story.machine_vtable(), current_story.labels());
-        story.initial_facts = current_story.initial_facts;
-        story.extend(past_lines.iter().cloned());
-        Self {
-            story,
-            requests: Vec::new(),
-        }
-    }
-
+impl Side {
     /// True if the other branch has a row with the same time, server and outcome as this row.
     pub(crate) fn is_row_shared_with(&self, row_index: usize, other: &Self) -> bool {
         let row = &self.story.rows().all()[row_index];
@@ -102,14 +83,14 @@ const COMMON_LINES_KEPT: usize = 3;
 impl Comparison {
     /// Compares two complete stories. Drops all but the last common lines.
     pub fn new([mut left, mut right]: [Side; 2]) -> Self {
-        let line_pairs = left.story.iter().zip(&right.story);
+        let line_pairs = left.lines.iter().zip(&right.lines);
         let common_count = line_pairs
             .take_while(|(left_line, right_line)| is_same_line(left_line, right_line))
             .count();
 
         let dropped_count = common_count.saturating_sub(COMMON_LINES_KEPT);
-        left.story.drain(..dropped_count);
-        right.story.drain(..dropped_count);
+        left.lines.drain(..dropped_count);
+        right.lines.drain(..dropped_count);
         Self {
             shared: common_count - dropped_count,
             sides: [left, right],
@@ -124,7 +105,7 @@ impl Comparison {
 
     /// Returns the time of the first line that only one branch has.
     pub fn parted_at(&self) -> Option<VirtualTime> {
-        let first_divergent_lines = self.sides.iter().filter_map(|side| side.story.get(self.shared));
+        let first_divergent_lines = self.sides.iter().filter_map(|side| side.lines.get(self.shared));
         first_divergent_lines.map(|line| line.at).min()
     }
 
@@ -142,38 +123,8 @@ impl Comparison {
 
     /// Returns the time of each line of both branches.
     fn line_times(&self) -> impl Iterator<Item = VirtualTime> {
-        self.sides.iter().flat_map(|side| &side.story).map(|line| line.at)
+        self.sides.iter().flat_map(|side| &side.lines).map(|line| line.at)
     }
-
-    /// Returns the lines of side 0 or 1 up to the compared time. The flag is true if the other side
-    /// has the same line.
-    pub fn told(&self, side_index: usize) -> Vec<(&StoryLine, bool)> {
-        let lines = lines_up_to(&self.sides[side_index].story, self.at());
-        let other_lines = lines_up_to(&self.sides[1 - side_index].story, self.at());
-
-        let mut flagged_lines = Vec::with_capacity(lines.len());
-        for (index, line) in lines.iter().enumerate() {
-            let is_before_divergence = index < self.shared;
-            let is_shared = is_before_divergence || contains_line(other_lines, line);
-            flagged_lines.push((line, is_shared));
-        }
-        flagged_lines
-    }
-}
-
-/// Returns the lines up to and including `time`. `lines` must be sorted by time.
-fn lines_up_to(lines: &[StoryLine], time: VirtualTime) -> &[StoryLine] {
-    let count = lines.partition_point(|line| line.at <= time);
-    &lines[..count]
-}
-
-/// True if one of `lines` has the time and the text of `wanted`. `lines` must be sorted by time.
-fn contains_line(lines: &[StoryLine], wanted: &StoryLine) -> bool {
-    let earlier_count = lines.partition_point(|line| line.at < wanted.at);
-    lines[earlier_count..]
-        .iter()
-        .take_while(|line| line.at == wanted.at)
-        .any(|line| is_same_line(wanted, line))
 }
 
 fn is_same_line(left: &StoryLine, right: &StoryLine) -> bool {
@@ -188,10 +139,15 @@ mod tests {
     fn side_with_lines(branch: BranchId, now: u64, lines: &[(u64, &str)]) -> Side {
         let mut cluster = stable_cluster(3);
         cluster.now = VirtualTime::from_nanos(now);
+        let lines: Vec<_> = lines.iter().map(|(at, text)| story_line(*at, text)).collect();
+        let mut story = Story::new();
+        story.extend(lines.iter().filter(|line| line.at <= cluster.now).cloned());
         Side {
             branch,
             snapshot: cluster,
-            story: lines.iter().map(|(at, text)| story_line(*at, text)).collect(),
+            lines,
+            story,
+            requests: Vec::new(),
         }
     }
 
@@ -217,23 +173,22 @@ mod tests {
     }
 
     #[test]
-    fn marks_identical_lines_as_shared_even_after_divergence() {
+    fn identical_rows_are_shared_even_after_divergence() {
         let comparison = compare_lines(
             &[(10, "a"), (20, "b"), (40, "d"), (70, "later")],
             &[(10, "a"), (30, "c"), (40, "d")],
         );
-        let flagged_lines: Vec<_> = comparison
-            .told(0)
-            .iter()
-            .map(|(line, is_shared)| (line.long.as_str(), *is_shared))
-            .collect();
-        assert_eq!(flagged_lines, [("a", true), ("b", false), ("d", true)]);
+        let [left, right] = &comparison.sides;
+        assert_eq!(
+            [0, 1, 2].map(|row| left.is_row_shared_with(row, right)),
+            [true, false, true]
+        );
     }
 
     #[test]
     fn selected_rows_include_first_divergent_row() {
         let lines: Vec<_> = (0..).zip(["a", "b", "c", "d", "e", "f"]).collect();
-        let branch = ComparedBranch::from_side(&side_with_lines(BranchId::MAIN, 60, &lines), &Story::new());
+        let branch = side_with_lines(BranchId::MAIN, 60, &lines);
         let select_rows = |max_rows| branch.select_rows_to_show(Some(VirtualTime::from_nanos(2)), max_rows);
         assert_eq!(select_rows(9), [0, 1, 2, 3, 4, 5]);
         assert_eq!(select_rows(4), [2, 3, 4, 5]);
@@ -247,6 +202,7 @@ mod tests {
         let lines = [(10, "a"), (20, "b")];
         let comparison = compare_lines(&lines, &lines);
         assert_eq!(comparison.parted_at(), None);
-        assert!(comparison.told(1).iter().all(|(_, is_shared)| *is_shared));
+        let [left, right] = &comparison.sides;
+        assert!((0..2).all(|row| left.is_row_shared_with(row, right)));
     }
 }

@@ -44,7 +44,6 @@ use self::moment_preview::MomentPreview;
 use self::run::{NextStoryLineSearch, WallTimeLimit};
 use self::travel::TimeTravelHistory;
 use super::clock::Clock;
-use super::compare::ComparedBranch;
 use super::filter::Filter;
 use super::machine::StateMachineFacts;
 use super::position::{Journey, PRESENT};
@@ -122,8 +121,6 @@ pub struct Session<W: Playable> {
     /// The number of the user's commands, bookmarks, edits and answers.
     user_action_count: u64,
     data_folder_sync_target: DataFolderSyncTarget,
-    /// Both branches of the last comparison.
-    compared: [ComparedBranch; 2],
     /// True while the commands are those of a script.
     is_scripted: bool,
     /// True if the cluster is the recording of a test that has failed.
@@ -186,7 +183,6 @@ impl<W: Playable> Session<W> {
             watcher: Watcher::default(),
             is_stopped: false,
             playback_error: None,
-            compared: Default::default(),
             is_scripted: false,
             has_failed: false,
             initial_trace_len,

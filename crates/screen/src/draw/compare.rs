@@ -11,7 +11,7 @@ use super::logs::table::{self, LogTableLayout};
 use super::story::{LifelineColumns, StoryPaneItem, draw_item};
 use super::text::Pen;
 use super::{label, logs, pane, status};
-use crate::cluster::compare::{ComparedBranch, Comparison};
+use crate::cluster::compare::Comparison;
 use crate::describe::server::ServerStatus;
 use crate::describe::verdict::HiddenFactRemark;
 use crate::draw::theme::{Theme, glyph};
@@ -29,7 +29,6 @@ const MAX_CARD_ROWS: u16 = 13;
 pub fn draw(
     input: &FrameInput<'_>,
     comparison: &Comparison,
-    branches: &[ComparedBranch; 2],
     theme: &Theme,
     screen: Rect,
     buffer: &mut Buffer,
@@ -45,7 +44,7 @@ pub fn draw(
     let mut rest = pane::draw_box(&box_title, "Esc closes", theme, box_area, buffer);
 
     // Give each branch a `FrameInput`, so that the usual panes can draw it.
-    let views = branches.each_ref().map(|branch| View {
+    let views = comparison.sides.each_ref().map(|branch| View {
         // Neither story has a cursor.
         pace: Pace::Running,
         host: input.view.host,
@@ -55,7 +54,7 @@ pub fn draw(
     let inputs = [0, 1].map(|side| {
         FrameInput::new(
             &comparison.sides[side].snapshot,
-            &branches[side].story,
+            &comparison.sides[side].story,
             &views[side],
         )
     });
@@ -86,7 +85,7 @@ pub fn draw(
     request_columns.draw_divider(theme, buffer);
 
     let story_columns = BranchColumns::split(rest);
-    draw_stories(&inputs, comparison, branches, theme, &story_columns, buffer);
+    draw_stories(&inputs, comparison, theme, &story_columns, buffer);
 }
 
 /// Draws the cards of both branches in `height` rows, which it takes from the top of `rest`. Does
@@ -230,15 +229,14 @@ fn format_leaders(cluster: &ClusterView, names: &ServerNames) -> String {
 fn draw_stories(
     inputs: &[FrameInput<'_>; 2],
     comparison: &Comparison,
-    branches: &[ComparedBranch; 2],
     theme: &Theme,
     columns: &BranchColumns,
     buffer: &mut Buffer,
 ) {
     let has_lifelines = columns.sides[0].width >= MIN_WIDTH_FOR_LIFELINES;
     for (side, input) in inputs.iter().enumerate() {
-        let branch = &branches[side];
-        let other_branch = &branches[1 - side];
+        let branch = &comparison.sides[side];
+        let other_branch = &comparison.sides[1 - side];
         let mut area = columns.sides[side];
         let mark_column = take_left(&mut area, 1);
         let lifelines = if has_lifelines {

@@ -7,7 +7,6 @@ use super::{
     HelpContent, Hit, compare, help, links, messages, open, palette, prompt, rules, search, sliders, task,
     toast,
 };
-use crate::cluster::compare::ComparedBranch;
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
 use crate::input::keymap::{self, KeyHint};
@@ -68,16 +67,7 @@ pub fn draw(
             sliders::draw(&frame.snapshot.settings, *selected, theme, layout, buffer);
         }
         Overlay::Task(progress) => task::draw_window(progress, theme, layout, buffer),
-        Overlay::Compare(comparison) => {
-            let branches = match frame.compared_branches {
-                Some(branches) => branches,
-                None => &comparison
-                    .sides
-                    .each_ref()
-                    .map(|side| ComparedBranch::from_side(side, frame.story)),
-            };
-            compare::draw(frame, comparison, branches, theme, screen, buffer);
-        }
+        Overlay::Compare(comparison) => compare::draw(frame, comparison, theme, screen, buffer),
 
         // The panes draw these.
         Overlay::Point(_) | Overlay::Why(_) | Overlay::Because(_) => {}

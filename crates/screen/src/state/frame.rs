@@ -8,7 +8,6 @@ use super::explanation::MessageArrivalPreview;
 use super::search::SearchSession;
 use super::slide::ShownSlide;
 use super::view::{Tab, View};
-use crate::cluster::compare::ComparedBranch;
 use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::position::{Journey, PRESENT};
 use crate::cluster::session::{Playable, Session};
@@ -39,8 +38,6 @@ pub struct FrameInput<'a> {
     pub(crate) machine_facts: &'a StateMachineFacts,
     /// The messages that were lost recently.
     pub(crate) lost_messages: &'a [LostMessage],
-    /// Both branches of the last comparison.
-    pub(crate) compared_branches: Option<&'a [ComparedBranch; 2]>,
     /// True if the run comes from a failed test of the Go lab.
     pub(crate) is_failed_lab_test: bool,
     /// The slide of a lecture. It takes the place of the notes.
@@ -80,7 +77,6 @@ impl<'a> FrameInput<'a> {
             disk_overrides: session.disk_overrides(),
             machine_facts: session.machine_facts(),
             lost_messages: session.lost(),
-            compared_branches: Some(session.compared_branches()),
             is_failed_lab_test: session.has_failed,
             ..Self::new(session.snapshot(), session.story(), view)
         }
@@ -115,7 +111,6 @@ impl<'a> FrameInput<'a> {
             disk_overrides: &NO_DISK_OVERRIDES,
             machine_facts: &NO_FACTS,
             lost_messages: &[],
-            compared_branches: None,
             is_failed_lab_test: false,
             slide: None,
             search: None,

@@ -4,7 +4,7 @@ use raft_consensus::types::VirtualTime;
 use raft_simulator::playground::BranchId;
 
 use super::{Playable, Session};
-use crate::cluster::compare::{ComparedBranch, Comparison, Side};
+use crate::cluster::compare::{Comparison, Side};
 
 /// Number of requests that are kept of each branch.
 const REQUESTS_KEPT: usize = 2;
@@ -24,10 +24,7 @@ impl<W: Playable> Session<W> {
         let saved_position = self.time_travel.save_position();
 
         let [current, other] = self.run_with_progress("comparing", time, |session| {
-            [current_branch, other_branch].map(|branch| {
-                let side = session.go_to_branch_and_capture_side(branch, time)?;
-                Some((side, session.capture_compared_branch()))
-            })
+            [current_branch, other_branch].map(|branch| session.go_to_branch_and_capture_side(branch, time))
         });
 
         // Go back even if a visit has failed.
@@ -38,26 +35,7 @@ impl<W: Playable> Session<W> {
             return None;
         }
 
-        let (current_side, current_details) = current?;
-        let (other_side, other_details) = other?;
-        self.compared = [current_details, other_details];
-        Some(Comparison::new([current_side, other_side]))
-    }
-
-    /// Returns both branches of the last comparison.
-    pub(crate) fn compared_branches(&self) -> &[ComparedBranch; 2] {
-        &self.compared
-    }
-
-    /// Copies the unfiltered story up to the current moment, and the latest requests.
-    fn capture_compared_branch(&self) -> ComparedBranch {
-        let mut story = self.story.clone();
-        story.show_only(None);
-        story.truncate(self.journey.passed(story.len()));
-        ComparedBranch {
-            story,
-            requests: self.world.requests(REQUESTS_KEPT),
-        }
+        Some(Comparison::new([current?, other?]))
     }
 
     /// Moves the session to a branch at `time`, and returns the state and the story there. Returns
@@ -83,10 +61,16 @@ impl<W: Playable> Session<W> {
         if is_cancelled {
             return None;
         }
+
+        let mut story = self.story.clone();
+        story.show_only(None);
+        story.truncate(self.journey.passed(story.len()));
         Some(Side {
             branch,
             snapshot: self.cluster.clone(),
-            story: self.story.to_vec(),
+            lines: self.story.to_vec(),
+            story,
+            requests: self.world.requests(REQUESTS_KEPT),
         })
     }
 

@@ -289,19 +289,15 @@ fn print_all_links(input: &FrameInput<'_>, out: &mut PlainPrintout) {
 
 /// Prints the Story rows and the status of each compared branch.
 fn print_branch_comparison(frame: &FrameInput<'_>, comparison: &Comparison, out: &mut PlainPrintout) {
-    let Some(branches) = frame.compared_branches else {
-        return;
-    };
-
-    for (side, branch) in comparison.sides.iter().zip(branches) {
+    for side in &comparison.sides {
         out.push_text(&format!("Branch {} at {} s", side.branch, side.snapshot.now));
-        for row_index in branch.select_rows_to_show(comparison.parted_at(), MAX_LISTED_ITEMS.into()) {
+        for row_index in side.select_rows_to_show(comparison.parted_at(), MAX_LISTED_ITEMS.into()) {
             // The row is shown in its final state, after all lines of the run.
-            let row = &branch.story.rows().all()[row_index];
+            let row = &side.story.rows().all()[row_index];
             let (time, _) = row.time_and_server(usize::MAX);
             out.push_with_time(time, &row.describe_final_state());
         }
 
-        status::print_cluster_status(&FrameInput::new(&side.snapshot, &branch.story, frame.view), out);
+        status::print_cluster_status(&FrameInput::new(&side.snapshot, &side.story, frame.view), out);
     }
 }

@@ -7,10 +7,7 @@ use serde::Serialize;
 use super::{
     Count, Millis, Server, build_page_servers, count_copies_per_entry, first_column_showing_newest_entries,
 };
-use crate::cluster::compare::Comparison;
-
-/// Maximum number of events that are listed for a branch.
-const MAX_EVENTS: usize = 40;
+use crate::cluster::compare::{Comparison, Side};
 
 /// Two branches at the same time.
 #[derive(Clone, Debug, Serialize)]
@@ -38,8 +35,6 @@ pub struct Branch {
     pub copies: Vec<(u64, Count)>,
     /// The index of the first visible log column.
     pub first: u64,
-    /// The latest events: the time, a sentence, and whether the other branch has it too.
-    pub events: Vec<(Millis, String, bool)>,
 }
 
 impl Branches {
@@ -47,26 +42,20 @@ impl Branches {
         Self {
             now: comparison.at().into(),
             differ_from: comparison.parted_at().map(Millis::from),
-            sides: [0, 1].map(|side_index| Branch::from_comparison_side(comparison, side_index, names)),
+            sides: comparison
+                .sides
+                .each_ref()
+                .map(|side| Branch::from_side(side, names)),
         }
     }
 }
 
 impl Branch {
-    /// Converts side 0 or 1 of a comparison.
-    fn from_comparison_side(comparison: &Comparison, side_index: usize, names: &ServerNames) -> Self {
-        let side = &comparison.sides[side_index];
+    fn from_side(side: &Side, names: &ServerNames) -> Self {
         let cluster = &side.snapshot;
         let first_column = first_column_showing_newest_entries(cluster);
         let reference_server = cluster.reference();
         let shows_values = true;
-
-        let lines = comparison.told(side_index);
-        let latest_lines = &lines[lines.len().saturating_sub(MAX_EVENTS)..];
-        let events = latest_lines
-            .iter()
-            .map(|(line, is_shared)| (line.at.into(), line.short.clone(), *is_shared))
-            .collect();
 
         Self {
             name: side.branch.to_string(),
@@ -74,7 +63,6 @@ impl Branch {
             model: reference_server.map(|node| node.id),
             copies: count_copies_per_entry(reference_server, cluster, first_column),
             first: first_column,
-            events,
         }
     }
 }

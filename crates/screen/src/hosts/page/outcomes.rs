@@ -9,7 +9,7 @@ use raft_simulator::playground::{Mark, StoryLine, Weight};
 use serde::Serialize;
 
 use super::Millis;
-use crate::cluster::compare::ComparedBranch;
+use crate::cluster::compare::Side;
 use crate::cluster::story::Story;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::describe::signs::RowLifelineSigns;
@@ -143,9 +143,7 @@ impl PageStory {
             chain: frame
                 .explanation
                 .map(|explanation| PageCauseChain::from_explanation(explanation, story)),
-            compared: frame
-                .compared_branches
-                .and_then(|branches| build_comparison_rows(frame, branches)),
+            compared: build_comparison_rows(frame),
         }
     }
 
@@ -273,15 +271,12 @@ fn select_visible_story_rows(frame: &FrameInput<'_>, past_line_count: usize) -> 
 }
 
 /// Builds the rows of both branches. Returns `None` unless the comparison is open.
-fn build_comparison_rows(
-    input: &FrameInput<'_>,
-    branches: &[ComparedBranch; 2],
-) -> Option<[Vec<PageStoryRow>; 2]> {
+fn build_comparison_rows(input: &FrameInput<'_>) -> Option<[Vec<PageStoryRow>; 2]> {
     let Some(Overlay::Compare(comparison)) = &input.view.overlay else {
         return None;
     };
 
-    let build_rows = |branch: &ComparedBranch, other_branch: &ComparedBranch| {
+    let build_rows = |branch: &Side, other_branch: &Side| {
         let row_indices = branch.select_rows_to_show(comparison.parted_at(), MAX_PAST_ROWS);
         row_indices
             .into_iter()
@@ -292,7 +287,7 @@ fn build_comparison_rows(
             .collect()
     };
 
-    let [left, right] = branches;
+    let [left, right] = &comparison.sides;
     Some([build_rows(left, right), build_rows(right, left)])
 }
 

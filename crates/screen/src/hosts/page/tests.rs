@@ -150,7 +150,6 @@ fn two_branches_are_shown_at_the_same_time() {
         roles.any(|role| role == Role::Crashed)
     });
     assert_eq!(crashed, [false, true]);
-    assert!(branches.sides[0].events.iter().any(|(.., is_shared)| !is_shared));
 }
 
 /// The leader crashes after it has committed a value, and before the others learn of it.

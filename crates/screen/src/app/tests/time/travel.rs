@@ -336,7 +336,8 @@ fn two_branches_are_compared_side_by_side() {
     }
     let comparison = shown_comparison(&keyboard);
     assert!(comparison.at() < parted);
-    assert!(comparison.told(0).iter().all(|(_, is_shared)| *is_shared));
+    let [left, right] = &comparison.sides;
+    assert!((0..left.story.rows().all().len()).all(|row| left.is_row_shared_with(row, right)));
     assert_eq!(
         comparison.sides[0].snapshot.trace_hash,
         comparison.sides[1].snapshot.trace_hash
