@@ -171,7 +171,7 @@ fn assert_views_agree(seeds: Range<u64>) {
 
         let story = drawn(screen.does("zoom story; run"));
         let comparison = drawn(screen.does("compare main"));
-        let page = serde_json::to_value(screen.app.facts(None)).unwrap();
+        let page = serde_json::to_value(screen.app.stage(None)).unwrap();
         let below_title = |text: &str| text.split_once("Story").unwrap().1.to_owned();
         for view in [
             below_title(&story),

@@ -224,7 +224,6 @@ export interface Stage {
     speed: string;
     title: string | null;
     servers: Server[];
-    model: number | null;
     first: number;
     messages: Message[];
     lost: Lost[];

@@ -360,7 +360,7 @@ impl Lab {
     /// Returns the current state as JSON, for the graphical view. `first_log_column` scrolls the
     /// logs. Without it, the newest entries are included.
     pub fn view(&self, first_log_column: Option<u32>) -> String {
-        to_json(&self.app.facts(first_log_column.map(u64::from)))
+        to_json(&self.app.stage(first_log_column.map(u64::from)))
     }
 
     /// Draws the text screen, and returns the changes since the last call as JSON.

@@ -39,14 +39,13 @@ use crate::app::{ActivityInfo, App, NextTurn};
 use crate::cluster::session::Playable;
 use crate::cluster::speed::Speed;
 use crate::describe::groups::PartitionGroup;
-use crate::describe::prediction::Count;
 use crate::draw::inspector::node::answer_server_questions;
 use crate::draw::links;
 use crate::input::keymap;
 use crate::state::assignment::Assignment;
 use crate::state::first_steps::RAFT_PURPOSE;
 use crate::state::frame::FrameInput;
-use crate::state::overlay::{Mode, Overlay};
+use crate::state::overlay::Overlay;
 use crate::state::search::SearchSession;
 use crate::state::shown::Shown;
 
@@ -74,28 +73,8 @@ impl From<VirtualTime> for Millis {
     }
 }
 
-/// Everything that a page needs to draw one moment. [`Stage`] is released and exhaustive, so new
-/// facts go here. In JSON, they are next to its fields.
+/// Everything that a page needs to draw one moment.
 #[derive(Serialize)]
-#[serde(rename_all = "camelCase")]
-struct PageFrameData {
-    #[serde(flatten)]
-    stage: Stage,
-    /// The groups of the partition. Without one, all servers are one group.
-    groups: Vec<PartitionGroup>,
-    #[serde(flatten)]
-    doing: ActivityInfo,
-    shown: Shown,
-    picture: PageClusterDiagram,
-    outcomes: PageStory,
-    verbs: Vec<PageActionButton>,
-    slide: Option<PageSlide>,
-    search: Option<dialog::PageSearch>,
-}
-
-/// The state of the cluster and the user interface at one moment. This is the part of the page's
-/// data that is public API.
-#[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Stage {
     /// The current time.
@@ -106,16 +85,10 @@ pub struct Stage {
     pub runs: bool,
     /// The selected speed: `auto`, `max`, `1/40`.
     pub speed: String,
-    /// The current ratio of virtual time to wall time. `None` if the speed has no limit.
-    pub rate: Option<(u32, u32)>,
     /// The title of the scene.
     pub title: Option<String>,
     /// All servers, by ID.
     pub servers: Vec<Server>,
-    /// The server that the other logs are compared with: [`ClusterView::reference`].
-    pub model: Option<NodeId>,
-    /// For each visible entry of the model, the voters that have it on disk.
-    pub copies: Vec<(u64, Count)>,
     /// The index of the first visible log column.
     pub first: u64,
     /// The messages in flight.
@@ -155,7 +128,7 @@ pub struct Stage {
     pub violation: Option<(String, String)>,
     /// The latest requests of clients, oldest first.
     pub requests: Vec<Request>,
-    /// The configuration in the model's log.
+    /// The configuration in the log of [`ClusterView::reference`].
     pub members: Option<Members>,
     /// The variants of Raft that are switched on: `PreVote`, `CheckQuorum`, `leases`, `plain Figure 2`.
     pub extensions: Vec<&'static str>,
@@ -169,6 +142,16 @@ pub struct Stage {
     pub task: Option<Assignment>,
     /// The course. While it is open, the page shows only what the course has introduced.
     pub course: Option<Course>,
+    /// The groups of the partition. Without one, all servers are one group.
+    groups: Vec<PartitionGroup>,
+    #[serde(flatten)]
+    doing: ActivityInfo,
+    shown: Shown,
+    picture: PageClusterDiagram,
+    outcomes: PageStory,
+    verbs: Vec<PageActionButton>,
+    slide: Option<PageSlide>,
+    search: Option<dialog::PageSearch>,
 }
 
 /// An open overlay.
@@ -281,109 +264,23 @@ pub struct Note {
 }
 
 impl<W: Playable> App<W> {
-    /// Returns the [`stage`](Self::stage) and all other data that the web page draws, ready to be
-    /// serialized as JSON. `first_column` is the first log index to show.
-    pub fn facts(&self, first_column: Option<u64>) -> impl Serialize + use<W> {
-        let frame = self.frame_input();
-        let slide = frame.slide.map(|slide| PageSlide::new(slide, &frame));
-        let stage = self.stage(first_column);
-        let can_undo = self.navigator.has_undoable_action(&self.workspace);
-        let lists_commands = self.windows.is_help_listing_commands(&self.workspace);
+    /// Returns the current screen as data, from the same frame that the terminal's panes draw.
+    /// `requested_column` is the first log index to show. By default, the newest entries are shown.
+    pub fn stage(&self, requested_column: Option<u64>) -> Stage {
+        let frame = &self.frame_input();
+        let is_time_running = self.runs();
+        let cluster = frame.snapshot;
+        let view = frame.view;
+        let names = frame.story.names();
 
-        let mut picture = PageClusterDiagram::new(&frame, frame.active_fault_labels(), stage.first);
-        if slide.as_ref().is_some_and(|slide| slide.hides_counts) {
-            picture.hide_copy_counts(&frame);
-        }
-        if let Some(headline) = frame.headline_of_explained_step() {
-            picture.replace_headline(headline);
-        }
-
-        PageFrameData {
-            stage,
-            groups: frame.visible_or_drafted_partition_groups(),
-            doing: ActivityInfo::from_app(self),
-            shown: frame.view.shown(),
-            picture,
-            outcomes: PageStory::from_frame(&frame),
-            verbs: match &frame.view.course {
-                Some(panel) => course::build_course_buttons(&self.workspace.current_frame(), panel),
-                None => verbs::build_action_buttons(&self.workspace.current_frame(), can_undo),
-            },
-            slide,
-            search: frame
-                .search
-                .map(|search| dialog::PageSearch::new(search, lists_commands)),
-        }
-    }
-
-    /// Returns the current screen as data. `first_column` is the first log index to show. By
-    /// default, the newest entries are shown.
-    pub fn stage(&self, first_column: Option<u64>) -> Stage {
-        let frame = self.frame_input();
-        let mut stage = Stage::new(&frame, self.runs(), first_column);
-
-        // An explained message shows the steps of Figure 2 instead of the values of a rule.
-        if let Some(explanation) = &mut stage.why
-            && let Some(arrival) = frame.arrival_preview
-        {
-            let steps = arrival.format_lines(frame.story.names());
-            explanation.values = steps.into_iter().map(|(text, _)| text).collect();
-            explanation.otherwise.clear();
-        }
-
-        // A step of a chain of causes has its own rule, and only the values that are new.
-        if let Some(explanation) = &mut stage.why
-            && let Some(step) = frame.explained_step()
-        {
-            explanation.replace_details(&step.why);
-        }
-
-        // `Stage::new` has no access to the application, so complete the note here.
-        if let Some(note) = &mut stage.note {
-            note.is_first_step = self.has_first_steps();
-            note.waits |= note.is_first_step;
-            note.next_turn = self.next_turn();
-        }
-
-        // A search in the help replaces the list of keys.
-        if let Some(Open::Help(dialog)) = &mut stage.open
-            && matches!(self.mode(), Mode::Help)
-            && let Some(search) = frame.search
-        {
-            dialog.title = format!("Help: {}", search.input.value());
-            dialog.choices = self.list_help_search_choices(search);
-        }
-
-        course::adapt_stage_to_course(&mut stage, &frame);
-        stage
-    }
-
-    /// Returns the name and the description of each command or search result that the help lists.
-    fn list_help_search_choices(&self, search: &SearchSession) -> Vec<(String, String)> {
-        if self.windows.is_help_listing_commands(&self.workspace) {
-            let commands = self.windows.help_rows(&self.workspace, &[]).into_iter();
-            commands.map(|hint| (hint.keys, hint.what)).collect()
-        } else {
-            let results = search.results.iter().cloned();
-            results.map(|result| (result.title, result.text)).collect()
-        }
-    }
-}
-
-impl Stage {
-    /// Builds the stage from the same input that the terminal's panes are drawn from.
-    /// `requested_column` is the first log index that the user wants to see.
-    fn new(input: &FrameInput<'_>, is_time_running: bool, requested_column: Option<u64>) -> Self {
-        let cluster = input.snapshot;
-        let view = input.view;
-        let names = input.story.names();
-
-        let first_column = choose_first_visible_log_index(input, requested_column);
-        let reference_server = cluster.reference();
+        let first_column = choose_first_visible_log_index(frame, requested_column);
         let selected_server = view.selected(cluster).and_then(|id| cluster.node(id));
-        let current_line = input.journey.here(input.story.len());
-        let (events, current_event) = sentence::collect_events_around_line(input.story, current_line);
+        let current_line = frame.journey.here(frame.story.len());
+        let (events, current_event) = sentence::collect_events_around_line(frame.story, current_line);
         let longest_timeout = cluster.settings.election_timeout.max();
+
+        let slide = frame.slide.map(|slide| PageSlide::new(slide, frame));
+        let lists_commands = self.windows.is_help_listing_commands(&self.workspace);
 
         let messages = cluster
             .messages
@@ -403,42 +300,36 @@ impl Stage {
             (text.clone(), toast.is_error)
         });
 
-        Self {
+        let mut stage = Stage {
             now: cluster.now.into(),
-            end: input.journey.past.map_or(cluster.now, |past| past.end).into(),
+            end: frame.journey.past.map_or(cluster.now, |past| past.end).into(),
             runs: is_time_running,
             speed: format_speed(view.speed),
-            rate: view.speed_now(cluster).ratio(cluster),
             title: view.title.clone(),
             servers: build_page_servers(cluster, names, first_column, view.shown().values),
-            model: reference_server.map(|node| node.id),
-            copies: count_copies_per_entry(reference_server, cluster, first_column),
             first: first_column,
             messages,
-            lost: message::collect_recently_lost_messages(input.lost_messages, cluster),
+            lost: message::collect_recently_lost_messages(frame.lost_messages, cluster),
             partition,
             cut: list_individually_cut_links(cluster),
             story: events,
             here: current_event,
-            why: sentence::explain_requested_or_current_event(input, current_line),
-            open: view
-                .overlay
-                .as_ref()
-                .map(|overlay| Open::from_overlay(overlay, input)),
-            keys: list_overlay_keys(input),
-            other_branch: input.journey.other_branch().map(|branch| branch.to_string()),
-            marks: sentence::collect_timeline_marks(input.story),
-            note: build_current_note(input),
+            why: explain_event(frame, current_line),
+            open: self.describe_overlay(frame),
+            keys: list_overlay_keys(frame),
+            other_branch: frame.journey.other_branch().map(|branch| branch.to_string()),
+            marks: sentence::collect_timeline_marks(frame.story),
+            note: self.build_current_note(frame),
             broken_rules: AnyRule::broken_in(cluster.settings.rules)
                 .map(|rule| rule.word().to_owned())
                 .collect(),
             hides_notes: view.notes.hidden && !view.notes.steps.is_empty(),
             selected: selected_server
-                .map(|node| (node.id, answer_server_questions(node, input, "“Answer” shows it"))),
+                .map(|node| (node.id, answer_server_questions(node, frame, "“Answer” shows it"))),
             toast,
-            violation: input
+            violation: frame
                 .visible_violation()
-                .map(|banner| (banner.property.clone(), input.format_violation_detail(banner))),
+                .map(|banner| (banner.property.clone(), frame.format_violation_detail(banner))),
             requests: view.requests.iter().map(Request::from_client_bar).collect(),
             members: cluster.configuration().map(Members::from_configuration),
             extensions: list_enabled_extensions(cluster),
@@ -447,8 +338,105 @@ impl Stage {
             welcome: view.welcomes.then_some(RAFT_PURPOSE),
             task: view.assignment.as_deref().cloned(),
             course: None,
+            groups: frame.visible_or_drafted_partition_groups(),
+            doing: ActivityInfo::from_app(self),
+            shown: view.shown(),
+            picture: build_diagram(frame, slide.as_ref(), first_column),
+            outcomes: PageStory::from_frame(frame),
+            verbs: self.build_buttons(),
+            slide,
+            search: frame
+                .search
+                .map(|search| dialog::PageSearch::new(search, lists_commands)),
+        };
+        course::adapt_stage_to_course(&mut stage, frame);
+        stage
+    }
+
+    /// Returns the buttons for the current moment, even if the frame shows an earlier one.
+    fn build_buttons(&self) -> Vec<PageActionButton> {
+        let frame = &self.workspace.current_frame();
+        match &frame.view.course {
+            Some(panel) => course::build_course_buttons(frame, panel),
+            None => verbs::build_action_buttons(frame, self.navigator.has_undoable_action(&self.workspace)),
         }
     }
+
+    fn describe_overlay(&self, frame: &FrameInput<'_>) -> Option<Open> {
+        let mut open = Open::from_overlay(frame.view.overlay.as_ref()?, frame);
+
+        // A search in the help replaces the list of keys.
+        if let Open::Help(dialog) = &mut open
+            && let Some(search) = frame.search
+        {
+            dialog.title = format!("Help: {}", search.input.value());
+            dialog.choices = self.list_help_search_choices(search);
+        }
+        Some(open)
+    }
+
+    /// Returns the name and the description of each command or search result that the help lists.
+    fn list_help_search_choices(&self, search: &SearchSession) -> Vec<(String, String)> {
+        if self.windows.is_help_listing_commands(&self.workspace) {
+            let commands = self.windows.help_rows(&self.workspace, &[]).into_iter();
+            commands.map(|hint| (hint.keys, hint.what)).collect()
+        } else {
+            let results = search.results.iter().cloned();
+            results.map(|result| (result.title, result.text)).collect()
+        }
+    }
+
+    /// Returns `None` if there is no current note, or if the user has hidden the notes.
+    fn build_current_note(&self, frame: &FrameInput<'_>) -> Option<Note> {
+        let notes = &frame.view.notes;
+        if notes.hidden {
+            return None;
+        }
+
+        let step = notes.steps.get(notes.current)?;
+        let is_first_step = self.has_first_steps();
+        Some(Note {
+            text: notes.format_text(notes.current, notes.is_answered)?,
+            number: notes.current + 1,
+            of: notes.steps.len(),
+            asks: step.asks() && !notes.is_answered,
+            hides_majority: !frame.view.shown().conclusions,
+            hides_commits: !frame.view.shown().commits,
+            waits: step.until.is_some() || is_first_step,
+            is_large: frame.view.presents,
+            next_turn: self.next_turn(),
+            is_first_step,
+        })
+    }
+}
+
+/// Explains the current event, or the thing that the user has asked about.
+fn explain_event(frame: &FrameInput<'_>, current_line: Option<usize>) -> Option<Reason> {
+    let mut reason = sentence::explain_requested_or_current_event(frame, current_line)?;
+
+    // An explained message shows the steps of Figure 2 instead of the values of a rule.
+    if let Some(arrival) = frame.arrival_preview {
+        let steps = arrival.format_lines(frame.story.names());
+        reason.values = steps.into_iter().map(|(text, _)| text).collect();
+        reason.otherwise.clear();
+    }
+
+    // A step of a chain of causes has its own rule, and only the values that are new.
+    if let Some(step) = frame.explained_step() {
+        reason.replace_details(&step.why);
+    }
+    Some(reason)
+}
+
+fn build_diagram(frame: &FrameInput<'_>, slide: Option<&PageSlide>, first_column: u64) -> PageClusterDiagram {
+    let mut diagram = PageClusterDiagram::new(frame, frame.active_fault_labels(), first_column);
+    if slide.is_some_and(|slide| slide.hides_counts) {
+        diagram.hide_copy_counts(frame);
+    }
+    if let Some(headline) = frame.headline_of_explained_step() {
+        diagram.replace_headline(headline);
+    }
+    diagram
 }
 
 /// Converts all servers of a cluster, with their logs from the index `first_column` on.
@@ -550,25 +538,6 @@ fn format_speed(speed: Speed) -> String {
     }
 }
 
-/// Returns the index of each visible entry in the reference server's log, with the number of voters
-/// that have the entry on disk.
-fn count_copies_per_entry(
-    reference_server: Option<&NodeView>,
-    cluster: &ClusterView,
-    first_column: u64,
-) -> Vec<(u64, Count)> {
-    let Some(node) = reference_server else {
-        return Vec::new();
-    };
-
-    visible_log_indices(node, first_column)
-        .map(|index| {
-            let holders = cluster.holders(node, LogIndex::new(index));
-            (index, Count::of(&holders, node, cluster))
-        })
-        .collect()
-}
-
 /// Returns the cut links as sender and receiver, except those between the groups of a partition.
 fn list_individually_cut_links(cluster: &ClusterView) -> Vec<(NodeId, NodeId)> {
     let group_index = |id: NodeId| cluster.partition.iter().position(|group| group.contains(&id));
@@ -578,29 +547,6 @@ fn list_individually_cut_links(cluster: &ClusterView) -> Vec<(NodeId, NodeId)> {
         .copied()
         .filter(|&(from, to)| group_index(from) == group_index(to))
         .collect()
-}
-
-/// Returns `None` if there is no current note, or if the user has hidden the notes.
-fn build_current_note(input: &FrameInput<'_>) -> Option<Note> {
-    let notes = &input.view.notes;
-    if notes.hidden {
-        return None;
-    }
-
-    let step = notes.steps.get(notes.current)?;
-    Some(Note {
-        text: notes.format_text(notes.current, notes.is_answered)?,
-        number: notes.current + 1,
-        of: notes.steps.len(),
-        asks: step.asks() && !notes.is_answered,
-        hides_majority: !input.view.shown().conclusions,
-        hides_commits: !input.view.shown().commits,
-        waits: step.until.is_some(),
-        is_large: input.view.presents,
-        // `App::stage` fills these in.
-        next_turn: None,
-        is_first_step: false,
-    })
 }
 
 #[cfg(test)]

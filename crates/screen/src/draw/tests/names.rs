@@ -60,7 +60,7 @@ fn render_without_toast(keyboard: &Keyboard, size: (u16, u16)) -> Buffer {
 
 /// Returns the page's facts as JSON, without its toast, and without the table of the names.
 fn page_facts_json(keyboard: &Keyboard) -> String {
-    let mut facts = serde_json::to_value(keyboard.app.facts(None)).unwrap();
+    let mut facts = serde_json::to_value(keyboard.app.stage(None)).unwrap();
     facts["toast"].take();
     facts["verdict"].take();
     facts["picture"]["names"].take();

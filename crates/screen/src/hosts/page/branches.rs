@@ -1,12 +1,9 @@
 //! Two branches of a run at the same time, for a page that shows them side by side.
 
-use raft_consensus::types::NodeId;
 use raft_simulator::playground::ServerNames;
 use serde::Serialize;
 
-use super::{
-    Count, Millis, Server, build_page_servers, count_copies_per_entry, first_column_showing_newest_entries,
-};
+use super::{Millis, Server, build_page_servers, first_column_showing_newest_entries};
 use crate::cluster::compare::{Comparison, Side};
 
 /// Two branches at the same time.
@@ -29,10 +26,6 @@ pub struct Branch {
     pub name: String,
     /// All servers, by ID.
     pub servers: Vec<Server>,
-    /// The server whose log the others are compared with.
-    pub model: Option<NodeId>,
-    /// For each visible entry of the model, the voters that have it on disk.
-    pub copies: Vec<(u64, Count)>,
     /// The index of the first visible log column.
     pub first: u64,
 }
@@ -54,14 +47,11 @@ impl Branch {
     fn from_side(side: &Side, names: &ServerNames) -> Self {
         let cluster = &side.snapshot;
         let first_column = first_column_showing_newest_entries(cluster);
-        let reference_server = cluster.reference();
         let shows_values = true;
 
         Self {
             name: side.branch.to_string(),
             servers: build_page_servers(cluster, names, first_column, shows_values),
-            model: reference_server.map(|node| node.id),
-            copies: count_copies_per_entry(reference_server, cluster, first_column),
             first: first_column,
         }
     }

@@ -92,12 +92,6 @@ fn stage_distinguishes_copies_on_disk_from_acknowledged_copies() {
     assert_eq!(pending.entry.value, "x=2");
     assert!(pending.is_of_earlier_term);
     assert_eq!(pending.on_disk.format_compact(), "3/5");
-    assert!(
-        stage
-            .copies
-            .iter()
-            .any(|(index, disks)| *index == 3 && disks.format_compact() == "1/5")
-    );
     let note = stage.note.unwrap();
     assert!(note.asks && note.text.contains("Predict"));
 }
@@ -201,8 +195,8 @@ fn an_entry_of_a_superseded_leader_is_not_drawn_as_committed() {
 
     let stage = keyboard.press("3 c").app.stage(None);
     assert_eq!(committed_terms(&stage), expected);
-    let model = stage.servers.iter().find(|server| Some(server.id) == stage.model);
-    assert_eq!(model.unwrap().log.last().unwrap().term, 4);
+    let reference = keyboard.app.cluster().reference().unwrap();
+    assert_eq!(reference.log.last().term.number(), 4);
 }
 
 /// Returns a fault that keeps Raft's guarantees, or a command for any of five servers.

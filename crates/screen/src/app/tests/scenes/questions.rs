@@ -11,7 +11,7 @@ fn open_note(scene: &str, number: usize) -> Keyboard {
 }
 
 fn page_data(keyboard: &Keyboard) -> Value {
-    serde_json::to_value(keyboard.app.facts(None)).unwrap()
+    serde_json::to_value(keyboard.app.stage(None)).unwrap()
 }
 
 /// Returns all that the terminal and the page say in their Stories.
