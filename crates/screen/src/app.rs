@@ -20,7 +20,7 @@ mod navigator;
 mod pointer;
 pub mod repl;
 pub mod start;
-mod windows;
+pub(crate) mod windows;
 
 use raft_play_files::lesson::Step as Note;
 use raft_simulator::playground::ClusterView;
@@ -31,7 +31,7 @@ use self::keys::PendingKeys;
 pub use self::navigator::Navigation;
 use self::navigator::Navigator;
 use self::pointer::MousePressTarget;
-use self::windows::WindowStates;
+use self::windows::InputHistories;
 pub use crate::activity::playback::NextTurn;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Playable;
@@ -47,7 +47,7 @@ pub use crate::workspace::pending::AppRequest;
 pub struct App<W: Playable> {
     pub(crate) workspace: Workspace<W>,
     pub(crate) navigator: Navigator,
-    pub(crate) windows: WindowStates,
+    input_histories: InputHistories,
 
     pending_keys: PendingKeys,
     /// The start of a drag, while the mouse button is down.

@@ -339,7 +339,7 @@ pub(crate) fn visible_disk_records(frame: &FrameInput<'_>, screen: Rect) -> Opti
 /// Returns the line of the step at `position` in the open chain of causes.
 pub(crate) fn cause_step_at(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Option<usize> {
     let layout = Layout::from_frame(screen, frame)?;
-    why::step_line_at_position(frame, frame.explanation?, layout.why?, position)
+    why::step_line_at_position(frame, frame.view.chain_of_causes()?, layout.why?, position)
 }
 
 /// Returns the index of the story row at `position`, or `None` while the Story is covered.
@@ -348,7 +348,7 @@ pub(crate) fn story_row_at(frame: &FrameInput<'_>, screen: Rect, position: Posit
 
     // An open chain of causes is drawn between the rows of the story.
     if let Some(why::ExplanationPosition::Chain(chain_area)) = layout.why
-        && let Some(explanation) = frame.explanation
+        && let Some(explanation) = frame.view.chain_of_causes()
     {
         return story::opened::closed_row_at_position(frame, explanation, chain_area, position);
     }

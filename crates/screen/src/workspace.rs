@@ -4,7 +4,6 @@
 //! A method belongs here only if several modules need it. Other code is a function in `app`.
 
 pub(crate) mod autosave;
-pub(crate) mod overlay_details;
 pub(crate) mod pending;
 mod refresh;
 pub(crate) mod toast;
@@ -13,7 +12,6 @@ use raft_simulator::playground::{Command, MachineVtable, ServerNames};
 use ratatui::layout::Rect;
 
 use self::autosave::AutosaveState;
-use self::overlay_details::OverlayDetails;
 use self::pending::{AppRequest, BackgroundSave, PendingHostOutput, PendingRunReplay};
 use self::toast::ToastState;
 use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
@@ -46,7 +44,6 @@ pub(crate) struct Workspace<W: Playable> {
 
     /// The open window, the selection and the display settings.
     pub(crate) view: View,
-    pub(crate) overlay_details: OverlayDetails,
     pub(crate) toast_state: ToastState,
     pub(crate) size: Size,
     /// True if the host lays out the slides itself. Their text is then never split into screenfuls.
@@ -68,7 +65,6 @@ impl<W: Playable> Workspace<W> {
             last_proposed_number: 0,
             typed_verb: None,
             view,
-            overlay_details: OverlayDetails::default(),
             toast_state: ToastState::default(),
             size: DEFAULT_SIZE,
             is_laid_out_by_host: false,
@@ -208,7 +204,7 @@ impl<W: Playable> Workspace<W> {
         }
     }
 
-    /// Returns the frame of the current moment, without the state of the activity and the windows.
+    /// Returns the frame of the current moment, without the state of the activity.
     pub(crate) fn current_frame(&self) -> FrameInput<'_> {
         FrameInput::from_session(&self.session, &self.view)
     }

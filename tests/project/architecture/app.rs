@@ -30,7 +30,7 @@ type ModuleGraph = BTreeMap<String, BTreeSet<String>>;
 
 /// Returns the node of the graph that contains a path in `app`, e.g. `keys` or `handlers::travel`.
 ///
-/// `navigator` and `windows` are one node each, because their files share one type's state.
+/// `navigator` and `windows` are one node each, because their files call each other.
 fn find_node(path: &[String]) -> Option<String> {
     let path: Vec<&str> = path.iter().map(String::as_str).collect();
     match path[..] {
@@ -157,12 +157,7 @@ fn count_methods_by_file(type_name: &str) -> Vec<usize> {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn the_app_and_its_parts_have_few_methods() {
-    for (name, limit) in [
-        ("App", 110),
-        ("Workspace", 60),
-        ("Navigator", 60),
-        ("WindowStates", 60),
-    ] {
+    for (name, limit) in [("App", 110), ("Workspace", 60), ("Navigator", 60)] {
         let total: usize = count_methods_by_file(name).iter().sum();
         assert!((1..=limit).contains(&total), "{name} has {total} methods");
     }

@@ -7,6 +7,7 @@ use crate::activity::UserActivity;
 use crate::activity::playback::NextTurn;
 use crate::cluster::session::Playable;
 use crate::state::overlay::Mode;
+use crate::state::view::Overlay;
 use crate::workspace::toast::CanThisHappenVerdict;
 
 /// What the user is doing, in the form that is serialized for the web page.
@@ -52,8 +53,8 @@ impl ActivityInfo {
                 UserActivity::Free(free) => free.next_turn_of_notes(&cx.view),
                 _ => None,
             },
-            shows_keys: cx.view.mode() == Mode::Help && app.windows.active_search(cx).is_none(),
-            offers_name: app.windows.offers_save_name(cx.view.overlay.as_ref()),
+            shows_keys: cx.view.mode() == Mode::Help && cx.view.search().is_none(),
+            offers_name: matches!(&cx.view.overlay, Some(Overlay::Save(dialog)) if dialog.is_name_offered),
         }
     }
 }

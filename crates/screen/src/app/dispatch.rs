@@ -14,7 +14,7 @@ use super::handlers::{
     commands, dialogs, exports, homework, links, log_cursor, messages, panes, quitting, travel,
 };
 use super::windows::input::{FollowUp, LineEdit, OverlayInput};
-use super::windows::{command_palette, why};
+use super::windows::{command_palette, routing, search, why};
 use super::{App, AppRequest, guards};
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
@@ -102,7 +102,6 @@ impl<W: Playable> App<W> {
     fn call_handler(&mut self, action: Action) -> Option<FollowUp> {
         let cx = &mut self.workspace;
         let navigator = &mut self.navigator;
-        let windows = &mut self.windows;
 
         match action {
             Action::ToggleRun => time::toggle_pause(cx, &navigator.activity),
@@ -150,17 +149,17 @@ impl<W: Playable> App<W> {
             },
             Action::Ask(Question::Point) => {
                 self.reveal_last_entry();
-                self.windows.open_overlay(&mut self.workspace, Question::Point);
+                routing::open_overlay(&mut self.workspace, &mut self.input_histories, Question::Point);
             }
-            Action::Ask(question) => windows.open_overlay(cx, question),
-            Action::Why => windows.explain_current_moment(cx),
-            Action::WhyLine(line) => windows.explain_story_line(cx, line),
+            Action::Ask(question) => routing::open_overlay(cx, &mut self.input_histories, question),
+            Action::Why => why::explain_current_moment(cx),
+            Action::WhyLine(line) => why::explain_story_line(cx, line),
             Action::WhyOf(subject) => why::explain_subject(cx, subject, None),
             Action::WhyChosen => why::explain_selection(cx),
             Action::Help(None) if cx.view.mode() == Mode::Course => {
-                windows.open_help(cx, Some(String::new()))
+                search::open_help(cx, Some(String::new()))
             }
-            Action::Help(question) => windows.open_help(cx, question),
+            Action::Help(question) => search::open_help(cx, question),
             Action::TurnNotes(step) => self.turn_notes(step),
             Action::GoToSlide(address) => slides::go_to_slide(cx, &mut navigator.activity, address),
             Action::AddSlide(text) => lecture::add_slide(cx, &mut navigator.activity, &text),
@@ -207,11 +206,8 @@ impl<W: Playable> App<W> {
                 exports::export_animation(cx, &file, stretch, steps, slide);
             }
             Action::Grade => homework::grade_task(cx),
-            Action::Answer(question, text) => {
-                windows.return_to_task_panel(cx);
-                navigator.answer_question(cx, question, &text);
-            }
-            Action::EditAnswer(question) => windows.edit_answer(cx, question),
+            Action::Answer(question, text) => navigator.answer_question(cx, question, &text),
+            Action::EditAnswer(question) => command_palette::edit_answer(cx, question),
             Action::Student(name) => navigator.restart_task_for_student(cx, name),
             Action::HandIn => homework::export_solution(cx),
             Action::Export(name) => self.export_screenshot(&name),
@@ -271,7 +267,7 @@ impl<W: Playable> App<W> {
     fn step_by_row(&mut self, step: Step) {
         let cx = &mut self.workspace;
         if cx.view.mode() == Mode::Why {
-            return self.windows.explain_adjacent_outcome(cx, step);
+            return why::explain_adjacent_outcome(cx, step);
         }
 
         let has_jumped = travel::go_to_adjacent_row(cx, step);

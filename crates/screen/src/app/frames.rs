@@ -2,6 +2,7 @@
 
 use super::App;
 use super::handlers::exports;
+use super::windows::search;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::draw_frame;
@@ -16,7 +17,7 @@ impl<W: Playable> App<W> {
     /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
     pub fn draw(&self, help: &[KeyHint], frame: &mut ratatui::Frame<'_>) {
         let key_bar = self.key_bar_hints(frame.area().width);
-        let help_rows = self.windows.help_rows(&self.workspace, help);
+        let help_rows = search::help_rows(&self.workspace, help);
         draw_frame(&self.frame_input(), &help_rows, &key_bar, frame);
     }
 
@@ -24,14 +25,9 @@ impl<W: Playable> App<W> {
     pub fn frame_input(&self) -> FrameInput<'_> {
         let cx = &self.workspace;
         let activity = &self.navigator.activity;
-        let overlay = cx.view.overlay.as_ref();
         FrameInput {
             slide: activity.shown_slide(&cx.view),
-            search: self.windows.active_search(cx),
-            arrival_preview: cx.overlay_details.arrival_preview(overlay),
-            explanation: self.windows.shown_explanation(cx),
             is_unsaved: self.unsaved().is_some(),
-            offers_previous_name: self.windows.offers_save_name(overlay),
             resumes_lecture: activity.resumes_lecture(&cx.view, Step::Forward),
             ..FrameInput::from_session_with_preview(&cx.session, &cx.view)
         }
@@ -41,7 +37,7 @@ impl<W: Playable> App<W> {
     pub(super) fn key_bar_hints(&self, width: u16) -> Vec<KeyHint> {
         let cx = &self.workspace;
         // The search window lists its keys itself.
-        if self.windows.active_search(cx).is_some() {
+        if cx.view.search().is_some() {
             return Vec::new();
         }
 

@@ -16,7 +16,7 @@ use crate::cluster::story::Step;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::input::{keymap, palette};
 use crate::state::action::Action;
-use crate::state::overlay::Mode;
+use crate::state::overlay::{HelpWindow, Mode};
 use crate::state::search::SearchSession;
 use crate::state::view::{Overlay, PartitionDraft};
 
@@ -264,15 +264,15 @@ impl<W: Playable> App<W> {
 
     /// Handles a key while the help is open. `/` begins a search, which then gets all further keys.
     fn handle_search_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let Some(Overlay::Help(page)) = &mut self.workspace.view.overlay else {
+        let Some(Overlay::Help(help)) = &mut self.workspace.view.overlay else {
             return KeyOutcome::Ignored;
         };
 
-        let Some(search) = &self.windows.search else {
+        let Some(search) = &help.search else {
             if key.code != KeyCode::Char('/') {
                 return KeyOutcome::Ignored;
             }
-            self.windows.search = Some(SearchSession {
+            help.search = Some(SearchSession {
                 returns_to_keys: true,
                 ..SearchSession::default()
             });
@@ -281,8 +281,7 @@ impl<W: Playable> App<W> {
 
         // If the search began in the list of keys, `Esc` returns there instead of closing the help.
         if key.code == KeyCode::Esc && search.returns_to_keys {
-            *page = 0;
-            self.windows.search = None;
+            *help = HelpWindow::default();
             return KeyOutcome::Consumed;
         }
 

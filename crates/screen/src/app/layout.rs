@@ -5,6 +5,7 @@ use raft_consensus::types::LogIndex;
 use super::App;
 use super::handlers::log_cursor;
 use super::windows::input::{FollowUp, OverlayInput};
+use super::windows::{routing, search};
 use crate::activity::UserActivity;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -235,14 +236,14 @@ impl<W: Playable> App<W> {
     pub(super) fn pass_input_to_window(&mut self, input: OverlayInput<'_>) -> Option<FollowUp> {
         let help_page_count = self.count_help_pages();
         let cx = &mut self.workspace;
-        self.windows.handle_overlay_input(cx, input, help_page_count)
+        routing::handle_overlay_input(cx, &mut self.input_histories, input, help_page_count)
     }
 
     fn count_help_pages(&self) -> usize {
         let help = draw::HelpContent {
-            rows: &self.windows.help_rows(&self.workspace, &self.keys()),
+            rows: &search::help_rows(&self.workspace, &self.keys()),
             lecture_keys: &keymap::list_lecture_keys(&self.frame_input()),
-            lists_commands: self.windows.is_help_listing_commands(&self.workspace),
+            lists_commands: search::is_help_listing_commands(&self.workspace),
         };
         help.count_pages(self.workspace.screen_area())
     }

@@ -8,7 +8,7 @@ use ratatui::layout::Position;
 use super::App;
 use super::handlers::{links, panes, travel};
 use super::windows::input::{FollowUp, OverlayInput};
-use super::windows::why;
+use super::windows::{search, why};
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::Layout;
@@ -58,8 +58,8 @@ impl<W: Playable> App<W> {
         let area = self.workspace.screen_area();
 
         // While search results are shown, only they react to clicks.
-        if let Some(search) = self.windows.active_search(&self.workspace)
-            && !self.windows.is_help_listing_commands(&self.workspace)
+        if let Some(search) = self.workspace.view.search()
+            && !search::is_help_listing_commands(&self.workspace)
         {
             let row = draw::search::result_at(search, area, position)?;
             return self.pass_input_to_window(OverlayInput::ClickRow(row));
@@ -75,11 +75,11 @@ impl<W: Playable> App<W> {
             return Some(FollowUp::Dispatch(action));
         }
         if let Some(line) = draw::cause_step_at(&self.frame_input(), area, position) {
-            self.windows.explain_story_line(&mut self.workspace, line);
+            why::explain_story_line(&mut self.workspace, line);
             return None;
         }
         if let Some(row) = draw::story_row_at(&self.frame_input(), area, position) {
-            self.windows.explain_story_row(&mut self.workspace, row);
+            why::explain_story_row(&mut self.workspace, row);
             return None;
         }
 
@@ -89,7 +89,7 @@ impl<W: Playable> App<W> {
                 return self.handle_server_click(node, Explainable::Entry { node, index }, place);
             }
             Hit::Row(row) => return self.pass_input_to_window(OverlayInput::ClickRow(row)),
-            Hit::Line(line) => self.windows.explain_story_line(&mut self.workspace, line),
+            Hit::Line(line) => why::explain_story_line(&mut self.workspace, line),
             Hit::Time(time) => {
                 self.drag_start = Some(MousePressTarget::Time);
                 travel::go_to_time(&mut self.workspace, time);

@@ -13,7 +13,7 @@ use super::activity_handlers::refresh;
 use super::keys::PendingKeys;
 use super::navigator::Navigator;
 use super::navigator::opening::find_autosave_hash;
-use super::windows::WindowStates;
+use super::windows::InputHistories;
 use super::{App, Start};
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
@@ -173,7 +173,7 @@ impl<W: Playable> App<W> {
         Self {
             workspace: Workspace::new(session, view, files),
             navigator,
-            windows: WindowStates::default(),
+            input_histories: InputHistories::new(),
             pending_keys: PendingKeys::default(),
             drag_start: None,
         }

@@ -132,14 +132,19 @@ fn headline_text(keyboard: &Keyboard) -> String {
 
 /// Returns the texts of the steps in the open "Why?" explanation.
 fn explanation_steps(keyboard: &Keyboard) -> Vec<String> {
-    let steps = &keyboard.app.frame_input().explanation.unwrap().steps;
+    let steps = &keyboard.app.frame_input().view.chain_of_causes().unwrap().steps;
     steps.iter().map(|step| step.text.clone()).collect()
 }
 
 /// Formats the open "Why?" explanation: its title, one line per step, and its verdict. The blamed
 /// step has a star, e.g. `* You crash S5`.
 fn format_explanation(keyboard: &Keyboard) -> String {
-    let explanation = keyboard.app.frame_input().explanation.expect("a chain is open");
+    let explanation = keyboard
+        .app
+        .frame_input()
+        .view
+        .chain_of_causes()
+        .expect("a chain is open");
     let mut lines = vec![explanation.titles[0].clone()];
     for step in &explanation.steps {
         let is_blamed = explanation.blamed_line == Some(step.line);

@@ -32,7 +32,7 @@ pub fn draw(
 
     match frame.view.overlay.as_ref()? {
         // These overlays have a text cursor.
-        Overlay::Help(page) => return draw_help_or_search(frame, help_hints, *page, theme, buffer),
+        Overlay::Help(help) => return draw_help_or_search(frame, help_hints, help.page, theme, buffer),
         Overlay::Palette(palette) if is_listing_rules(palette) => {
             return rules::draw(palette, theme, screen, buffer);
         }
@@ -40,7 +40,7 @@ pub fn draw(
             return palette::draw(palette, frame.story.machine_vtable(), theme, screen, buffer);
         }
         Overlay::Open(dialog) => {
-            return match frame.search {
+            return match &dialog.search {
                 Some(session) => search::draw("Open", session, theme, screen, buffer),
                 None => open::draw(dialog, theme, screen, buffer),
             };
@@ -51,7 +51,7 @@ pub fn draw(
         Overlay::Filter(field) => {
             return prompt::draw_filter_prompt(field, names, theme, prompt_area, buffer);
         }
-        Overlay::Save(dialog) if frame.offers_previous_name => {
+        Overlay::Save(dialog) if dialog.is_name_offered => {
             return prompt::draw_save_prompt_with_previous_name(dialog, theme, prompt_area, buffer);
         }
         Overlay::Save(dialog) => return prompt::draw_save_prompt(dialog, theme, prompt_area, buffer),
@@ -85,7 +85,7 @@ fn draw_help_or_search(
     buffer: &mut Buffer,
 ) -> Option<Position> {
     let screen = *buffer.area();
-    if let Some(session) = frame.search
+    if let Some(session) = frame.view.search()
         && !is_command_list_query(session.input.value())
     {
         return search::draw("Help", session, theme, screen, buffer);
@@ -95,7 +95,7 @@ fn draw_help_or_search(
     let content = HelpContent {
         rows: help_hints,
         lecture_keys: &keymap::list_lecture_keys(frame),
-        lists_commands: frame.search.is_some(),
+        lists_commands: frame.view.search().is_some(),
     };
     help::draw(theme, content, page_index, screen, buffer);
     None

@@ -8,7 +8,7 @@ mod reader;
 
 use proptest::prelude::*;
 use raft_consensus::types::{Configuration, Entry, LogPosition, Message, TimeoutNow};
-use raft_simulator::playground::{ClusterView, RoleView};
+use raft_simulator::playground::{BranchId, ClusterView, Moment, RoleView};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
@@ -17,7 +17,7 @@ pub(super) use self::read_back::record_overdrawn_cells;
 use super::*;
 use crate::cluster::story::Story;
 use crate::export::picture;
-use crate::state::overlay::{ProgressRow, TaskProgress};
+use crate::state::overlay::{HelpWindow, ProgressRow, TaskProgress, WhyWindow};
 use crate::state::view::{
     OpenDialog, OpenRow, Overlay, Palette, PaletteRow, PartitionDraft, SaveDialog, ThemeName, Toast, View,
 };
@@ -67,6 +67,7 @@ fn sample_palette() -> Palette {
         selected: Some(1),
         is_exact: false,
         error: None,
+        ..Palette::default()
     }
 }
 
@@ -85,6 +86,7 @@ fn sample_open_dialog() -> OpenDialog {
         ],
         chosen: 0,
         preview: Vec::new(),
+        ..OpenDialog::default()
     }
 }
 
@@ -119,8 +121,15 @@ fn sample_progress() -> TaskProgress {
 
 fn sample_overlays() -> Vec<(&'static str, Overlay)> {
     vec![
-        ("help", Overlay::Help(0)),
-        ("why", Overlay::Why(8)),
+        ("help", Overlay::Help(HelpWindow::default())),
+        (
+            "why",
+            Overlay::Why(WhyWindow {
+                line: 8,
+                chain: None,
+                position: (BranchId::MAIN, Moment::default(), Moment::default()),
+            }),
+        ),
         ("palette", Overlay::Palette(sample_palette())),
         ("propose", Overlay::Propose("x=7".into())),
         ("filter", Overlay::Filter("S3 commit".into())),
@@ -139,6 +148,7 @@ fn sample_overlays() -> Vec<(&'static str, Overlay)> {
             Overlay::Save(SaveDialog {
                 name: "split".into(),
                 overwrite: Some("saves/split.ron".to_owned()),
+                ..SaveDialog::default()
             }),
         ),
     ]
@@ -371,7 +381,7 @@ fn help_pages_list_every_key_at_every_size() {
         let pages = help.count_pages(area);
         let screen_text: String = (0..pages)
             .map(|page| {
-                let view = view_with_overlay(Overlay::Help(page));
+                let view = view_with_overlay(Overlay::Help(HelpWindow { page, search: None }));
                 let input = FrameInput::new(&cluster, &fixture::EMPTY_STORY, &view);
                 picture::text(&render_frame(&input, &keys, &[], size))
             })
@@ -684,7 +694,7 @@ fn draws_empty_cluster_and_empty_help_without_panic() {
     for size in [(1, 1), (40, 12), (80, 24), (120, 34)] {
         render_screen(&cluster, &fixture::EMPTY_STORY, &View::default(), size);
         let view = View {
-            overlay: Some(Overlay::Help(0)),
+            overlay: Some(Overlay::Help(HelpWindow::default())),
             ..View::default()
         };
         let input = FrameInput::new(&cluster, &fixture::EMPTY_STORY, &view);

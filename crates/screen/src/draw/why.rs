@@ -48,7 +48,7 @@ pub(super) fn draw(
 ) {
     match position {
         ExplanationPosition::Chain(area) => {
-            if let Some(explanation) = frame.explanation {
+            if let Some(explanation) = frame.view.chain_of_causes() {
                 story::opened::draw(frame, explanation, theme, area, buffer);
             }
         }

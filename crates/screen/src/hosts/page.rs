@@ -35,6 +35,7 @@ pub use self::sentence::{Reason, Sentence};
 pub use self::server::{Cell, Members, Pending, Role, Server};
 use self::slide::PageSlide;
 use self::verbs::PageActionButton;
+use crate::app::windows::search;
 use crate::app::{ActivityInfo, App, NextTurn};
 use crate::cluster::session::Playable;
 use crate::cluster::speed::Speed;
@@ -280,7 +281,7 @@ impl<W: Playable> App<W> {
         let longest_timeout = cluster.settings.election_timeout.max();
 
         let slide = frame.slide.map(|slide| PageSlide::new(slide, frame));
-        let lists_commands = self.windows.is_help_listing_commands(&self.workspace);
+        let lists_commands = search::is_help_listing_commands(&self.workspace);
 
         let messages = cluster
             .messages
@@ -346,7 +347,8 @@ impl<W: Playable> App<W> {
             verbs: self.build_buttons(),
             slide,
             search: frame
-                .search
+                .view
+                .search()
                 .map(|search| dialog::PageSearch::new(search, lists_commands)),
         };
         course::adapt_stage_to_course(&mut stage, frame);
@@ -367,7 +369,7 @@ impl<W: Playable> App<W> {
 
         // A search in the help replaces the list of keys.
         if let Open::Help(dialog) = &mut open
-            && let Some(search) = frame.search
+            && let Some(search) = frame.view.search()
         {
             dialog.title = format!("Help: {}", search.input.value());
             dialog.choices = self.list_help_search_choices(search);
@@ -377,8 +379,8 @@ impl<W: Playable> App<W> {
 
     /// Returns the name and the description of each command or search result that the help lists.
     fn list_help_search_choices(&self, search: &SearchSession) -> Vec<(String, String)> {
-        if self.windows.is_help_listing_commands(&self.workspace) {
-            let commands = self.windows.help_rows(&self.workspace, &[]).into_iter();
+        if search::is_help_listing_commands(&self.workspace) {
+            let commands = search::help_rows(&self.workspace, &[]).into_iter();
             commands.map(|hint| (hint.keys, hint.what)).collect()
         } else {
             let results = search.results.iter().cloned();
@@ -415,7 +417,7 @@ fn explain_event(frame: &FrameInput<'_>, current_line: Option<usize>) -> Option<
     let mut reason = sentence::explain_requested_or_current_event(frame, current_line)?;
 
     // An explained message shows the steps of Figure 2 instead of the values of a rule.
-    if let Some(arrival) = frame.arrival_preview {
+    if let Some(arrival) = frame.view.arrival_preview() {
         let steps = arrival.format_lines(frame.story.names());
         reason.values = steps.into_iter().map(|(text, _)| text).collect();
         reason.otherwise.clear();

@@ -36,7 +36,7 @@ pub enum Explainable {
 }
 
 /// An explanation of the state of a thing.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Because {
     /// Description of the thing.
     pub thing: String,
@@ -44,6 +44,8 @@ pub struct Because {
     pub cause: Cause,
     /// The view to return to when the explanation is closed.
     pub asked_in: Option<AskedIn>,
+    /// For a message, the steps of Figure 2 that it would take on arrival.
+    pub(crate) arrival: Option<MessageArrivalPreview>,
 }
 
 impl Because {
@@ -52,6 +54,7 @@ impl Because {
             thing: description,
             cause,
             asked_in: None,
+            arrival: None,
         }
     }
 }

@@ -4,8 +4,6 @@
 use raft_play_files::language::DiskOverrides;
 use raft_simulator::playground::{ClientsView, ClusterView, DiskRecords, StateComparisonSide};
 
-use super::explanation::MessageArrivalPreview;
-use super::search::SearchSession;
 use super::slide::ShownSlide;
 use super::view::{Tab, View};
 use crate::cluster::machine::StateMachineFacts;
@@ -14,7 +12,7 @@ use crate::cluster::session::{Playable, Session};
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::story::Story;
 use crate::describe::faults::{FaultLabel, label_active_faults};
-use crate::describe::why::{CauseStep, RowExplanation};
+use crate::describe::why::CauseStep;
 
 /// Everything that one frame shows. If a pane needs more data, add a field here.
 #[derive(Clone, Copy)]
@@ -42,16 +40,8 @@ pub struct FrameInput<'a> {
     pub(crate) is_failed_lab_test: bool,
     /// The slide of a lecture. It takes the place of the notes.
     pub(crate) slide: Option<&'a ShownSlide>,
-    /// The search in the help or in the list of saves.
-    pub(crate) search: Option<&'a SearchSession>,
-    /// The steps of Figure 2, if a message is being explained.
-    pub(crate) arrival_preview: Option<&'a MessageArrivalPreview>,
-    /// The chain of causes, if a row of the Story is being explained.
-    pub(crate) explanation: Option<&'a RowExplanation>,
     /// True if the user's work is unsaved, because saving fails.
     pub(crate) is_unsaved: bool,
-    /// True if the prompt for a save shows the earlier name, which typing replaces.
-    pub(crate) offers_previous_name: bool,
     /// True if `PgDn` returns to an interrupted lecture.
     pub(crate) resumes_lecture: bool,
 }
@@ -62,8 +52,7 @@ impl<'a> FrameInput<'a> {
         self.slide.is_some_and(ShownSlide::is_only_text)
     }
 
-    /// Builds the frame for the session's current moment. The caller adds the state of its activity
-    /// and its dialogs.
+    /// Builds the frame for the session's current moment. The caller adds the state of its activity.
     pub(crate) fn from_session<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
         let clients = if view.tab == Tab::Clients {
             Some(session.clients())
@@ -113,11 +102,7 @@ impl<'a> FrameInput<'a> {
             lost_messages: &[],
             is_failed_lab_test: false,
             slide: None,
-            search: None,
-            arrival_preview: None,
-            explanation: None,
             is_unsaved: false,
-            offers_previous_name: false,
             resumes_lecture: false,
         }
     }
@@ -132,7 +117,7 @@ impl<'a> FrameInput<'a> {
 
     /// Returns the selected step of the open chain of causes.
     pub(crate) fn explained_step(&self) -> Option<&'a CauseStep> {
-        self.explanation?.find_step(self.view.explained()?)
+        self.view.chain_of_causes()?.find_step(self.view.explained()?)
     }
 
     /// Returns the headline for the selected step of a chain of causes, if the step's event alone

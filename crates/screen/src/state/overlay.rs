@@ -3,26 +3,29 @@
 //! To add an overlay, add:
 //!
 //! - a variant of [`Overlay`] and its [`Mode`] here
-//! - its reactions to input in `app/overlay.rs`
+//! - its reactions to input in `app/windows/routing.rs`
 //! - its drawing code and its mouse targets in `draw/overlays.rs`
 //! - its keys in the key table, under its mode
 
 use raft_consensus::types::{LogIndex, NodeId};
+use raft_simulator::playground::{BranchId, Moment};
 use tui_input::Input;
 
 use super::explanation::Because;
 use super::message_list::MessageList;
+use super::search::SearchSession;
 use super::sliders::Slider;
 use super::view::{LinkChoice, OpenDialog, Palette, PartitionDraft, SaveDialog};
 use crate::cluster::compare::Comparison;
+use crate::describe::why::RowExplanation;
 
 /// An overlay. Time is paused while one is open, except for the sliders and the task.
 #[derive(Clone, Debug)]
 pub enum Overlay {
-    /// The list of all keys, at this page. Pages are counted from 0.
-    Help(usize),
-    /// The explanation of a line of the story, by index.
-    Why(usize),
+    /// The list of all keys, or a search.
+    Help(HelpWindow),
+    /// The explanation of a line of the story.
+    Why(WhyWindow),
     /// The explanation of something on the screen.
     Because(Box<Because>),
     /// The palette.
@@ -59,7 +62,36 @@ pub enum Overlay {
     Point(Option<LogIndex>),
 }
 
+/// The help.
+#[derive(Clone, Debug, Default)]
+pub struct HelpWindow {
+    /// The shown page, from 0.
+    pub(crate) page: usize,
+    /// The search that replaces the list of keys.
+    pub(crate) search: Option<SearchSession>,
+}
+
+/// The explanation of a line of the story.
+#[derive(Clone, Debug)]
+pub struct WhyWindow {
+    /// The explained line, by index.
+    pub(crate) line: usize,
+    /// The chain of causes that has this line as a step. `None` if the line is explained alone.
+    pub(crate) chain: Option<RowExplanation>,
+    /// The position in the run when the user chose the line. The window closes if that changes.
+    pub(crate) position: (BranchId, Moment, Moment),
+}
+
 impl Overlay {
+    /// Returns the search of the help or of the open dialog. It handles the selection in place of its window.
+    pub(crate) const fn search(&self) -> Option<&SearchSession> {
+        match self {
+            Self::Help(help) => help.search.as_ref(),
+            Self::Open(dialog) => dialog.search.as_ref(),
+            _ => None,
+        }
+    }
+
     /// Returns the typed line, or `None` if this overlay has none.
     pub fn input(&self) -> Option<&Input> {
         match self {

@@ -137,9 +137,10 @@ pub(crate) fn format_missing_server_error(cluster: &ClusterView, names: &ServerN
 
 /// Fills the dialog with the saves that match its typed filter. Selects the save with exactly that
 /// name, or else the first one.
-pub fn filter(dialog: &mut OpenDialog, all_saves: &[OpenRow]) {
+pub fn filter(dialog: &mut OpenDialog) {
     let query = dialog.filter.value().trim().to_lowercase();
-    dialog.rows = all_saves
+    dialog.rows = dialog
+        .all_rows
         .iter()
         .filter(|save| matches_query(save, &query))
         .cloned()

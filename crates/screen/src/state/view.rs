@@ -1,6 +1,6 @@
 //! View state: everything on the screen that is not part of the cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{LogIndex, NodeId};
 use raft_play_files::language::awaited_clock_time;
@@ -22,6 +22,9 @@ use crate::cluster::session::Banner;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
 use crate::describe::beginner::IntroducedVocabulary;
+use crate::describe::why::RowExplanation;
+use crate::state::explanation::MessageArrivalPreview;
+use crate::state::search::SearchSession;
 
 /// The view settings: what the user has chosen to see.
 #[expect(clippy::struct_excessive_bools, reason = "independent settings")]
@@ -208,6 +211,27 @@ impl View {
         }
         self.speed
     }
+
+    /// Returns the search that is on the screen.
+    pub(crate) fn search(&self) -> Option<&SearchSession> {
+        self.overlay.as_ref()?.search()
+    }
+
+    /// Returns the chain of causes, if a row of the Story is being explained.
+    pub(crate) const fn chain_of_causes(&self) -> Option<&RowExplanation> {
+        match &self.overlay {
+            Some(Overlay::Why(why)) => why.chain.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// Returns the steps of Figure 2, if a message is being explained.
+    pub(crate) fn arrival_preview(&self) -> Option<&MessageArrivalPreview> {
+        match &self.overlay {
+            Some(Overlay::Because(because)) => because.arrival.as_ref(),
+            _ => None,
+        }
+    }
 }
 
 /// The palette: a typed line, and the commands that it could mean.
@@ -223,6 +247,10 @@ pub struct Palette {
     pub is_exact: bool,
     /// Why Enter did not run anything.
     pub error: Option<String>,
+    /// The window that the palette has replaced. `:export` shows it again.
+    pub(crate) replaced_window: Option<Box<Overlay>>,
+    /// True if the user has selected a question in the task panel, and now types its answer.
+    pub(crate) returns_to_task_panel: bool,
 }
 
 impl Palette {
@@ -267,6 +295,12 @@ pub struct OpenDialog {
     pub chosen: usize,
     /// A description of the selected save, in a few lines.
     pub preview: Vec<String>,
+    /// All saves, whether they match the filter or not.
+    pub(crate) all_rows: Vec<OpenRow>,
+    /// The previews that have been read, by the name of the save.
+    pub(crate) previews: BTreeMap<String, Vec<String>>,
+    /// The search for the filter's text. Its first results are `rows`.
+    pub(crate) search: Option<SearchSession>,
 }
 
 /// A save that can be opened.
@@ -336,6 +370,8 @@ pub struct SaveDialog {
     pub name: Input,
     /// The existing file that the next Enter overwrites.
     pub overwrite: Option<String>,
+    /// True while `name` is the earlier save's name, and the user hasn't edited it. Typing replaces it.
+    pub(crate) is_name_offered: bool,
 }
 
 /// The notes: a list of steps, shown one at a time.
@@ -595,7 +631,7 @@ impl View {
     /// Returns the line of the story that is being explained, by index.
     pub fn explained(&self) -> Option<usize> {
         match &self.overlay {
-            Some(Overlay::Why(line)) => Some(*line),
+            Some(Overlay::Why(why)) => Some(why.line),
             Some(Overlay::Because(because)) => match because.cause {
                 Cause::Line(line) => Some(line),
                 Cause::Untold(_) => None,

@@ -49,9 +49,8 @@ impl<W: Playable> Workspace<W> {
     /// Closes the explanation if the run has moved on. Once it is closed, for whatever reason, ends
     /// the preview of its moment.
     pub(crate) fn close_outdated_explanation(&mut self) {
-        if matches!(self.view.overlay, Some(Overlay::Why(_))) {
-            let has_moved =
-                self.overlay_details.position_when_asked != Some(self.session.position_and_branch_end());
+        if let Some(Overlay::Why(why)) = &self.view.overlay {
+            let has_moved = why.position != self.session.position_and_branch_end();
             if !has_moved {
                 return;
             }

@@ -168,6 +168,7 @@ fn ask_to_overwrite<W: Playable>(cx: &mut Workspace<W>, name: &str, path: &Path)
     cx.view.overlay = Some(Overlay::Save(SaveDialog {
         name: name.to_owned().into(),
         overwrite: Some(path.display().to_string()),
+        is_name_offered: false,
     }));
 }
 

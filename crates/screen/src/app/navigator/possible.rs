@@ -267,11 +267,11 @@ impl Navigator {
 
         // A survey has several lines, so a terminal shows it in a window.
         if answer.is_survey() && cx.view.host == Host::Terminal {
-            cx.overlay_details.arrival = None;
             cx.view.overlay = Some(Overlay::Because(Box::new(Because {
                 thing: heading,
                 cause: Cause::Untold(names.replace_usual_names(&answer.sentence())),
                 asked_in: None,
+                arrival: None,
             })));
         } else {
             show_answer_toast(cx, &heading, &answer, &names);

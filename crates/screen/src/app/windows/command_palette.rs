@@ -4,7 +4,7 @@
 use raft_play_files::lesson::CommandKind;
 
 use super::input::{ClosedPalette, FollowUp};
-use super::{WindowStates, why};
+use super::why;
 use crate::app::handlers::homework;
 use crate::cluster::session::Playable;
 use crate::describe::command_prefix::CommandPrefix;
@@ -41,55 +41,54 @@ pub(super) fn with_palette<W: Playable, T>(
     }
 }
 
-impl WindowStates {
-    /// Handles `Enter` in the palette: parses its line, closes it, and asks to execute the line.
-    pub(super) fn submit_palette_line<W: Playable>(&self, cx: &mut Workspace<W>) -> Option<FollowUp> {
-        let typed_line = with_palette(cx, palette::handle_enter).flatten()?;
-        let Some(Overlay::Palette(palette)) = cx.view.overlay.take() else {
-            return None;
-        };
+/// Handles `Enter` in the palette: parses its line, closes it, and asks to execute the line.
+pub(super) fn submit_palette_line<W: Playable>(cx: &mut Workspace<W>) -> Option<FollowUp> {
+    let typed_line = with_palette(cx, palette::handle_enter).flatten()?;
+    let Some(Overlay::Palette(palette)) = cx.view.overlay.take() else {
+        return None;
+    };
 
-        let feedback = prepare_command_feedback(cx, &palette);
-        if matches!(typed_line.action, Action::Export(_)) {
-            self.restore_window_behind_palette(cx);
-        }
-        let closed_palette = ClosedPalette { palette, feedback };
-        Some(FollowUp::RunLine(typed_line, Box::new(closed_palette)))
+    let feedback = prepare_command_feedback(cx, &palette);
+    match typed_line.action {
+        Action::Export(_) => restore_replaced_window(cx, &palette),
+        Action::Answer(..) if palette.returns_to_task_panel => return_to_task_panel(cx),
+        _ => {}
     }
+    let closed_palette = ClosedPalette { palette, feedback };
+    Some(FollowUp::RunLine(typed_line, Box::new(closed_palette)))
+}
 
-    /// Shows the window that the palette has replaced, so that an export includes it.
-    fn restore_window_behind_palette<W: Playable>(&self, cx: &mut Workspace<W>) {
-        match self.behind_palette.clone() {
-            Some(Overlay::Why(line)) => why::show_explanation_step(cx, line),
-            window => cx.view.overlay = window,
-        }
+/// Shows the window that the palette has replaced, so that an export includes it.
+fn restore_replaced_window<W: Playable>(cx: &mut Workspace<W>, palette: &Palette) {
+    match palette.replaced_window.as_deref().cloned() {
+        Some(Overlay::Why(why)) => why::show_explanation(cx, why.line, why.chain),
+        window => cx.view.overlay = window,
     }
+}
 
-    /// Reopens the task panel if the user has chosen the question there. Without the panel, the
-    /// letters of the next answer would run as keys.
-    pub(crate) fn return_to_task_panel<W: Playable>(&mut self, cx: &mut Workspace<W>) {
-        let is_from_panel = std::mem::take(&mut self.is_answering_from_panel);
-        if is_from_panel && let Some(assignment) = &cx.view.assignment {
-            let progress = assignment.to_task_progress(CommandPrefix::Colon);
-            cx.view.overlay = Some(Overlay::Task(Box::new(progress)));
-        }
+/// Reopens the task panel. Without it, the letters of the next answer would run as keys.
+fn return_to_task_panel<W: Playable>(cx: &mut Workspace<W>) {
+    if let Some(assignment) = &cx.view.assignment {
+        let progress = assignment.to_task_progress(CommandPrefix::Colon);
+        cx.view.overlay = Some(Overlay::Task(Box::new(progress)));
     }
+}
 
-    /// Opens the palette with the current answer to a question.
-    pub(crate) fn edit_answer<W: Playable>(&mut self, cx: &mut Workspace<W>, question_number: usize) {
-        let Some(question) = homework::find_question(cx, question_number) else {
-            return cx.show_error(format!("There is no question {question_number}"));
-        };
-        let question_text = question.text.clone();
+/// Opens the palette with the current answer to a question.
+pub(crate) fn edit_answer<W: Playable>(cx: &mut Workspace<W>, question_number: usize) {
+    let Some(question) = homework::find_question(cx, question_number) else {
+        return cx.show_error(format!("There is no question {question_number}"));
+    };
+    let question_text = question.text.clone();
 
-        let line = format!("answer {question_number} {}", question.answer);
-        let mut palette = palette::open_with_text(&line, &cx.command_scope());
-        add_answer_hints(cx, &mut palette);
+    let line = format!("answer {question_number} {}", question.answer);
+    let mut palette = palette::open_with_text(&line, &cx.command_scope());
+    add_answer_hints(cx, &mut palette);
 
-        self.behind_palette = cx.view.overlay.replace(Overlay::Palette(palette));
-        self.is_answering_from_panel = true;
-        cx.show_notice(question_text);
-    }
+    palette.replaced_window = cx.view.overlay.take().map(Box::new);
+    palette.returns_to_task_panel = true;
+    cx.view.overlay = Some(Overlay::Palette(palette));
+    cx.show_notice(question_text);
 }
 
 /// Shows the feedback on the line that was executed, or opens the palette again if it was refused.

@@ -1,9 +1,7 @@
 //! The dialog that lists the saves, previews them, and opens one.
 
-use std::collections::BTreeMap;
-
-use super::WindowStates;
 use super::input::{FollowUp, OverlayInput};
+use super::search;
 use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
@@ -12,30 +10,35 @@ use crate::state::view::{Host, OpenDialog, OpenRow, Overlay};
 use crate::store::files::ScreenFiles;
 use crate::workspace::Workspace;
 
-/// The rows and previews that the open dialog has read since it was opened.
-#[derive(Default)]
-pub(super) struct OpenDialogState {
-    /// All saves. The dialog shows those that match its filter.
-    all_rows: Vec<OpenRow>,
-    /// The cached previews, by the name of the save.
-    previews: BTreeMap<String, Vec<String>>,
+/// Selects a row of the dialog or of its search, whose first results are the rows of the dialog.
+pub(super) fn select_row<W: Playable>(dialog: &mut OpenDialog, row: usize, files: &dyn ScreenFiles<W>) {
+    let is_save = row < dialog.rows.len();
+    if is_save {
+        dialog.chosen = row;
+    }
+    dialog.preview = read_preview(dialog, files);
+
+    if let Some(search) = &mut dialog.search {
+        search.selected_index = row;
+        if is_save {
+            search.results[row].details.clone_from(&dialog.preview);
+        }
+    }
 }
 
-impl OpenDialogState {
-    /// Loads the preview of the selected row into the dialog. Each save is read only once.
-    fn load_preview<W: Playable>(&mut self, dialog: &mut OpenDialog, files: &dyn ScreenFiles<W>) {
-        dialog.preview = match dialog.rows.get(dialog.chosen) {
-            Some(row) if row.is_lecture() => {
-                vec!["Slides with questions for a class. PgDn goes forward.".to_owned()]
-            }
-            Some(row) => {
-                let cache_entry = self.previews.entry(row.name.clone());
-                cache_entry
-                    .or_insert_with(|| files.preview_save(&row.name))
-                    .clone()
-            }
-            None => Vec::new(),
-        };
+/// Returns the preview of the selected row. Each save is read only once.
+fn read_preview<W: Playable>(dialog: &mut OpenDialog, files: &dyn ScreenFiles<W>) -> Vec<String> {
+    match dialog.rows.get(dialog.chosen) {
+        Some(row) if row.is_lecture() => {
+            vec!["Slides with questions for a class. PgDn goes forward.".to_owned()]
+        }
+        Some(row) => {
+            let cache_entry = dialog.previews.entry(row.name.clone());
+            cache_entry
+                .or_insert_with(|| files.preview_save(&row.name))
+                .clone()
+        }
+        None => Vec::new(),
     }
 }
 
@@ -51,81 +54,64 @@ fn find_selected_opening(dialog: &OpenDialog) -> Option<Opening> {
     }
 }
 
-impl WindowStates {
-    /// Lists the saves, and returns a dialog that shows them all.
-    pub(super) fn autosave_and_build_open_dialog<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-    ) -> OpenDialog {
-        // An automatic save renames the older ones, which must not happen while the user chooses.
-        // So save first. A failure can be ignored here, because the header shows it.
-        let is_autosave_on = cx.autosave.saver.clock.is_some();
-        if is_autosave_on && cx.has_work() && cx.files.can_save_last() {
-            let _ = cx.flush_autosave();
-        }
-        let mut rows = saving::list_saves(cx);
+/// Lists the saves, and returns a dialog that shows them all.
+pub(super) fn autosave_and_build_open_dialog<W: Playable>(cx: &mut Workspace<W>) -> OpenDialog {
+    // An automatic save renames the older ones, which must not happen while the user chooses.
+    // So save first. A failure can be ignored here, because the header shows it.
+    let is_autosave_on = cx.autosave.saver.clock.is_some();
+    if is_autosave_on && cx.has_work() && cx.files.can_save_last() {
+        let _ = cx.flush_autosave();
+    }
+    let mut rows = saving::list_saves(cx);
 
-        // Insert the lectures before the included scenes. A web page lists the lectures itself.
-        if cx.view.host == Host::Terminal
-            && !cx.machine_vtable().is_custom_machine()
-            && let Some(first_included) = rows.iter().position(|row| !row.is_user_save())
-        {
-            rows.splice(first_included..first_included, OpenRow::included_lectures());
-        }
-
-        self.search = None;
-        self.open_dialog = OpenDialogState {
-            all_rows: rows.clone(),
-            previews: BTreeMap::new(),
-        };
-
-        let mut dialog = OpenDialog {
-            rows,
-            ..OpenDialog::default()
-        };
-        self.open_dialog.load_preview(&mut dialog, cx.files.as_ref());
-        dialog
+    // Insert the lectures before the included scenes. A web page lists the lectures itself.
+    if cx.view.host == Host::Terminal
+        && !cx.machine_vtable().is_custom_machine()
+        && let Some(first_included) = rows.iter().position(|row| !row.is_user_save())
+    {
+        rows.splice(first_included..first_included, OpenRow::included_lectures());
     }
 
-    /// Moves the selection, edits the filter, or asks to open a save.
-    pub(super) fn handle_open_dialog_input<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        input: OverlayInput<'_>,
-    ) -> Option<FollowUp> {
-        let Some(Overlay::Open(dialog)) = &mut cx.view.overlay else {
-            return None;
-        };
+    let mut dialog = OpenDialog {
+        all_rows: rows.clone(),
+        rows,
+        ..OpenDialog::default()
+    };
+    select_row(&mut dialog, 0, cx.files.as_ref());
+    dialog
+}
 
-        match input {
-            OverlayInput::MoveSelection(step) => {
-                prompt::choose(&mut dialog.chosen, dialog.rows.len(), step);
-                self.refresh_preview(cx);
-            }
-            OverlayInput::EditLine(edit) => {
-                edit.apply_to(&mut dialog.filter);
-                prompt::filter(dialog, &self.open_dialog.all_rows);
-                let dialog = dialog.clone();
-                self.update_open_dialog_search(cx, &dialog);
-                self.refresh_preview(cx);
-            }
-            OverlayInput::ClickRow(row) if row < dialog.rows.len() => {
-                dialog.chosen = row;
-                self.refresh_preview(cx);
-            }
-            OverlayInput::Confirm => match find_selected_opening(dialog) {
-                Some(opening) => return Some(FollowUp::Open(opening)),
-                None => cx.show_error("No saves found. Type the path of one."),
-            },
-            OverlayInput::ClickRow(_) | OverlayInput::ClickServer(_) => {}
-        }
-        None
-    }
+/// Moves the selection, edits the filter, or asks to open a save.
+pub(super) fn handle_open_dialog_input<W: Playable>(
+    cx: &mut Workspace<W>,
+    input: OverlayInput<'_>,
+) -> Option<FollowUp> {
+    let Some(Overlay::Open(dialog)) = &mut cx.view.overlay else {
+        return None;
+    };
 
-    /// Updates the preview of the selected save, if the list of saves is on the screen.
-    pub(super) fn refresh_preview<W: Playable>(&mut self, cx: &mut Workspace<W>) {
-        if let Some(Overlay::Open(dialog)) = &mut cx.view.overlay {
-            self.open_dialog.load_preview(dialog, cx.files.as_ref());
+    match input {
+        OverlayInput::MoveSelection(step) => {
+            prompt::choose(&mut dialog.chosen, dialog.rows.len(), step);
+            select_row(dialog, dialog.chosen, cx.files.as_ref());
         }
+        OverlayInput::EditLine(edit) => {
+            // Take the dialog out of the view meanwhile, because the search borrows all of `cx`.
+            let mut dialog = std::mem::take(dialog);
+            edit.apply_to(&mut dialog.filter);
+            prompt::filter(&mut dialog);
+            dialog.search = search::search_for_filter(cx, &dialog);
+
+            let row = dialog.chosen;
+            select_row(&mut dialog, row, cx.files.as_ref());
+            cx.view.overlay = Some(Overlay::Open(dialog));
+        }
+        OverlayInput::ClickRow(row) if row < dialog.rows.len() => select_row(dialog, row, cx.files.as_ref()),
+        OverlayInput::Confirm => match find_selected_opening(dialog) {
+            Some(opening) => return Some(FollowUp::Open(opening)),
+            None => cx.show_error("No saves found. Type the path of one."),
+        },
+        OverlayInput::ClickRow(_) | OverlayInput::ClickServer(_) => {}
     }
+    None
 }

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use tui_input::Input;
 
 use super::input::{FollowUp, LineEdit, OverlayInput};
-use super::{WindowStates, command_palette, why};
+use super::{InputHistories, command_palette, open_dialog, save_dialog, search, why};
 use crate::app::handlers::{dialogs, links, log_cursor, messages, travel};
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
@@ -14,18 +14,15 @@ use crate::input::palette;
 use crate::state::action::Question;
 use crate::state::message_list::MessageList;
 use crate::state::prompt::{self, History};
-use crate::state::search::SearchSession;
 use crate::state::sliders::Slider;
 use crate::state::view::{Overlay, Palette};
 use crate::workspace::Workspace;
 
 /// Returns an error if the input pastes too much text, or confirms several pasted lines in a prompt
 /// that takes only one.
-fn find_paste_error(
-    overlay: &Overlay,
-    search: Option<&SearchSession>,
-    input: &OverlayInput<'_>,
-) -> Option<String> {
+fn find_paste_error(overlay: &Overlay, input: &OverlayInput<'_>) -> Option<String> {
+    let search = overlay.search();
+
     // In the help, the user types into its search, which begins empty.
     let typed_line = match (overlay, search) {
         (Overlay::Help(_), Some(search)) => &search.input,
@@ -52,185 +49,184 @@ fn find_paste_error(
     None
 }
 
-impl WindowStates {
-    /// Opens the prompt or the dialog for `question`, in place of any open overlay.
-    pub(crate) fn open_overlay<W: Playable>(&mut self, cx: &mut Workspace<W>, question: Question) {
-        let needs_links = matches!(
-            question,
-            Question::Partition | Question::Link { .. } | Question::Links
-        );
-        if needs_links && cx.session.snapshot().nodes.len() < 2 {
-            return cx.show_error("There is only one server, so there is no link.");
-        }
-
-        let scope = cx.command_scope();
-        let selected = scope.selected;
-        let overlay = match question {
-            Question::Palette(text) => Some(Overlay::Palette(palette::open_with_text(text, &scope))),
-            Question::Propose => Some(Overlay::Propose(Input::default())),
-            Question::Filter => {
-                let text = cx.session.story().filter().map_or("", Filter::text);
-                Some(Overlay::Filter(text.into()))
-            }
-            Question::Partition => selected
-                .map(|id| prompt::partition_draft(scope.cluster, id))
-                .map(Overlay::Partition),
-            Question::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
-            Question::Messages => Some(Overlay::Messages(MessageList::new(scope.cluster))),
-            Question::Links => links::new_link_table(cx),
-            Question::Sliders => Some(Overlay::Sliders(Slider::default())),
-            Question::Point => {
-                selected.map(|_| Overlay::Point(log_cursor::last_index_of_selected_server(cx)))
-            }
-            Question::Save => Some(Overlay::Save(self.new_save_dialog(cx))),
-            Question::Open => Some(Overlay::Open(self.autosave_and_build_open_dialog(cx))),
-        };
-
-        let previous = std::mem::replace(&mut cx.view.overlay, overlay);
-
-        // `:export` restores the window behind the palette, but a text prompt isn't worth exporting.
-        self.behind_palette = previous.filter(|overlay| overlay.input().is_none());
-        if let Some(history) = self.input_histories.get_mut(&cx.view.mode()) {
-            history.restart();
-        }
+/// Opens the prompt or the dialog for `question`, in place of any open overlay.
+pub(crate) fn open_overlay<W: Playable>(
+    cx: &mut Workspace<W>,
+    histories: &mut InputHistories,
+    question: Question,
+) {
+    let needs_links = matches!(
+        question,
+        Question::Partition | Question::Link { .. } | Question::Links
+    );
+    if needs_links && cx.session.snapshot().nodes.len() < 2 {
+        return cx.show_error("There is only one server, so there is no link.");
     }
 
-    /// Handles input for the open overlay. Overlays ignore input that they don't need.
-    pub(crate) fn handle_overlay_input<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        input: OverlayInput<'_>,
-        help_page_count: usize,
-    ) -> Option<FollowUp> {
-        let input = match input {
-            OverlayInput::ClickRow(row) if self.is_selected_row(cx, row) => OverlayInput::Confirm,
-            input => input,
-        };
-
-        if let Some(overlay) = &cx.view.overlay
-            && let Some(error) = find_paste_error(overlay, self.active_search(cx), &input)
-        {
-            cx.show_error(error);
-            return None;
+    let scope = cx.command_scope();
+    let selected = scope.selected;
+    let overlay = match question {
+        Question::Palette(text) => Some(Overlay::Palette(palette::open_with_text(text, &scope))),
+        Question::Propose => Some(Overlay::Propose(Input::default())),
+        Question::Filter => {
+            let text = cx.session.story().filter().map_or("", Filter::text);
+            Some(Overlay::Filter(text.into()))
         }
+        Question::Partition => selected
+            .map(|id| prompt::partition_draft(scope.cluster, id))
+            .map(Overlay::Partition),
+        Question::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
+        Question::Messages => Some(Overlay::Messages(MessageList::new(scope.cluster))),
+        Question::Links => links::new_link_table(cx),
+        Question::Sliders => Some(Overlay::Sliders(Slider::default())),
+        Question::Point => selected.map(|_| Overlay::Point(log_cursor::last_index_of_selected_server(cx))),
+        Question::Save => Some(Overlay::Save(save_dialog::new_save_dialog(cx))),
+        Question::Open => Some(Overlay::Open(open_dialog::autosave_and_build_open_dialog(cx))),
+    };
 
-        // A search sees the input before the window that shows it.
-        match self.handle_search_input(cx, input) {
-            ControlFlow::Continue(input) => self.route_overlay_input(cx, input, help_page_count),
-            ControlFlow::Break(follow_up) => follow_up,
-        }
+    let previous = std::mem::replace(&mut cx.view.overlay, overlay);
+
+    // `:export` restores the window behind the palette, but a text prompt isn't worth exporting.
+    if let Some(Overlay::Palette(palette)) = &mut cx.view.overlay {
+        palette.replaced_window = previous.filter(|overlay| overlay.input().is_none()).map(Box::new);
+    }
+    if let Some(history) = histories.get_mut(&cx.view.mode()) {
+        history.restart();
+    }
+}
+
+/// Handles input for the open overlay. Overlays ignore input that they don't need.
+pub(crate) fn handle_overlay_input<W: Playable>(
+    cx: &mut Workspace<W>,
+    histories: &mut InputHistories,
+    input: OverlayInput<'_>,
+    help_page_count: usize,
+) -> Option<FollowUp> {
+    let input = match input {
+        OverlayInput::ClickRow(row) if is_selected_row(cx, row) => OverlayInput::Confirm,
+        input => input,
+    };
+
+    if let Some(overlay) = &cx.view.overlay
+        && let Some(error) = find_paste_error(overlay, &input)
+    {
+        cx.show_error(error);
+        return None;
     }
 
-    /// True if this row of the palette or of the list of saves is selected, so that a click on it
-    /// confirms. A search has a selection of its own.
-    fn is_selected_row<W: Playable>(&self, cx: &Workspace<W>, row: usize) -> bool {
-        match &cx.view.overlay {
-            Some(Overlay::Palette(palette)) => palette.selected == Some(row),
-            Some(Overlay::Open(dialog)) => {
-                self.search.is_none() && row < dialog.rows.len() && row == dialog.chosen
-            }
-            _ => false,
+    // A search sees the input before the window that shows it.
+    match search::handle_search_input(cx, input) {
+        ControlFlow::Continue(input) => route_overlay_input(cx, histories, input, help_page_count),
+        ControlFlow::Break(follow_up) => follow_up,
+    }
+}
+
+/// True if this row of the palette or of the list of saves is selected, so that a click on it
+/// confirms. A search has a selection of its own.
+fn is_selected_row<W: Playable>(cx: &Workspace<W>, row: usize) -> bool {
+    match &cx.view.overlay {
+        Some(Overlay::Palette(palette)) => palette.selected == Some(row),
+        Some(Overlay::Open(dialog)) => {
+            dialog.search.is_none() && row < dialog.rows.len() && row == dialog.chosen
         }
+        _ => false,
+    }
+}
+
+/// Updates the input history, and calls the open overlay's handler for the input.
+fn route_overlay_input<W: Playable>(
+    cx: &mut Workspace<W>,
+    histories: &mut InputHistories,
+    input: OverlayInput<'_>,
+    help_page_count: usize,
+) -> Option<FollowUp> {
+    let history = histories.entry(cx.view.mode()).or_default();
+    let cluster = cx.session.snapshot();
+    let overlay = cx.view.overlay.as_mut()?;
+
+    match (&input, overlay.input()) {
+        (OverlayInput::EditLine(_), _) => history.restart(),
+        (OverlayInput::Confirm, Some(typed_line)) => history.remember(typed_line.value()),
+        _ => {}
     }
 
-    /// Updates the input history, and calls the open overlay's handler for the input.
-    fn route_overlay_input<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        input: OverlayInput<'_>,
-        help_page_count: usize,
-    ) -> Option<FollowUp> {
-        let history = self.input_histories.entry(cx.view.mode()).or_default();
-        let cluster = cx.session.snapshot();
-        let overlay = cx.view.overlay.as_mut()?;
+    match (overlay, input) {
+        (Overlay::Why(_) | Overlay::Because(_), OverlayInput::MoveSelection(step)) => {
+            why::explain_adjacent_step(cx, step);
+        }
+        (Overlay::Why(_) | Overlay::Because(_), OverlayInput::Confirm) => why::go_to_explained_step(cx),
 
-        match (&input, overlay.input()) {
-            (OverlayInput::EditLine(_), _) => history.restart(),
-            (OverlayInput::Confirm, Some(typed_line)) => history.remember(typed_line.value()),
-            _ => {}
+        (Overlay::Help(help), OverlayInput::MoveSelection(step)) => {
+            prompt::choose(&mut help.page, help_page_count, step);
         }
 
-        match (overlay, input) {
-            (Overlay::Why(_) | Overlay::Because(_), OverlayInput::MoveSelection(step)) => {
-                self.explain_adjacent_step(cx, step);
-            }
-            (Overlay::Why(_) | Overlay::Because(_), OverlayInput::Confirm) => why::go_to_explained_step(cx),
-
-            (Overlay::Help(page), OverlayInput::MoveSelection(step)) => {
-                prompt::choose(page, help_page_count, step);
-            }
-
-            (Overlay::Palette(palette), OverlayInput::MoveSelection(step)) => {
-                let is_within_list = step_palette_history_or_selection(palette, history, step);
-                if !is_within_list {
-                    command_palette::with_palette(cx, palette::refresh_candidates);
-                }
-            }
-            (Overlay::Palette(palette), OverlayInput::EditLine(edit)) => {
-                edit.apply_to(&mut palette.input);
+        (Overlay::Palette(palette), OverlayInput::MoveSelection(step)) => {
+            let is_within_list = step_palette_history_or_selection(palette, history, step);
+            if !is_within_list {
                 command_palette::with_palette(cx, palette::refresh_candidates);
             }
-            (Overlay::Palette(palette), OverlayInput::ClickRow(row)) if row < palette.candidates.len() => {
-                palette.selected = Some(row);
-            }
-            (Overlay::Palette(_), OverlayInput::Confirm) => return self.submit_palette_line(cx),
+        }
+        (Overlay::Palette(palette), OverlayInput::EditLine(edit)) => {
+            edit.apply_to(&mut palette.input);
+            command_palette::with_palette(cx, palette::refresh_candidates);
+        }
+        (Overlay::Palette(palette), OverlayInput::ClickRow(row)) if row < palette.candidates.len() => {
+            palette.selected = Some(row);
+        }
+        (Overlay::Palette(_), OverlayInput::Confirm) => return command_palette::submit_palette_line(cx),
 
-            (Overlay::Open(_), input) => return self.handle_open_dialog_input(cx, input),
+        (Overlay::Open(_), input) => return open_dialog::handle_open_dialog_input(cx, input),
 
-            (Overlay::Save(_), input) => return self.handle_save_dialog_input(cx, input),
+        (Overlay::Save(_), input) => return save_dialog::handle_save_dialog_input(cx, history, input),
 
-            (Overlay::Propose(typed_line), OverlayInput::EditLine(edit)) => edit.apply_to(typed_line),
-            (
-                Overlay::Propose(typed_line) | Overlay::Filter(typed_line),
-                OverlayInput::MoveSelection(step),
-            ) => {
-                let has_recalled_line = history.walk(step, typed_line);
-                if has_recalled_line {
-                    dialogs::apply_typed_filter(cx);
-                }
-            }
-            (Overlay::Propose(typed_line), OverlayInput::Confirm) => {
-                let text = typed_line.value().to_owned();
-                dialogs::confirm_proposal(cx, text);
-            }
-
-            (Overlay::Filter(typed_line), OverlayInput::EditLine(edit)) => {
-                edit.apply_to(typed_line);
+        (Overlay::Propose(typed_line), OverlayInput::EditLine(edit)) => edit.apply_to(typed_line),
+        (Overlay::Propose(typed_line) | Overlay::Filter(typed_line), OverlayInput::MoveSelection(step)) => {
+            let has_recalled_line = history.walk(step, typed_line);
+            if has_recalled_line {
                 dialogs::apply_typed_filter(cx);
             }
-            (Overlay::Filter(_), OverlayInput::Confirm) => cx.view.overlay = None,
-
-            (Overlay::Partition(_), OverlayInput::Confirm) => dialogs::confirm_partition(cx),
-            (Overlay::Partition(_), OverlayInput::ClickServer(id)) => {
-                dialogs::move_server_into_partition_group(cx, id);
-            }
-
-            (Overlay::Link { .. }, OverlayInput::ClickServer(id)) => dialogs::confirm_link_prompt(cx, id),
-
-            (Overlay::Messages(list), OverlayInput::MoveSelection(step)) => list.step(cluster, step),
-            (Overlay::Messages(_), OverlayInput::ClickServer(id)) => {
-                messages::toggle_message_server_filter(cx, id);
-            }
-            (Overlay::Messages(_), OverlayInput::ClickRow(row)) => messages::handle_message_click(cx, row),
-
-            (Overlay::Sliders(slider), OverlayInput::MoveSelection(step)) => {
-                *slider = slider.neighbour(step);
-            }
-
-            (Overlay::Compare(_), OverlayInput::MoveSelection(step)) => travel::step_comparison(cx, step),
-            (Overlay::Compare(_), OverlayInput::Confirm) => travel::switch_to_compared_branch(cx),
-
-            (
-                _,
-                OverlayInput::MoveSelection(_)
-                | OverlayInput::EditLine(_)
-                | OverlayInput::ClickServer(_)
-                | OverlayInput::ClickRow(_)
-                | OverlayInput::Confirm,
-            ) => {}
         }
-        None
+        (Overlay::Propose(typed_line), OverlayInput::Confirm) => {
+            let text = typed_line.value().to_owned();
+            dialogs::confirm_proposal(cx, text);
+        }
+
+        (Overlay::Filter(typed_line), OverlayInput::EditLine(edit)) => {
+            edit.apply_to(typed_line);
+            dialogs::apply_typed_filter(cx);
+        }
+        (Overlay::Filter(_), OverlayInput::Confirm) => cx.view.overlay = None,
+
+        (Overlay::Partition(_), OverlayInput::Confirm) => dialogs::confirm_partition(cx),
+        (Overlay::Partition(_), OverlayInput::ClickServer(id)) => {
+            dialogs::move_server_into_partition_group(cx, id);
+        }
+
+        (Overlay::Link { .. }, OverlayInput::ClickServer(id)) => dialogs::confirm_link_prompt(cx, id),
+
+        (Overlay::Messages(list), OverlayInput::MoveSelection(step)) => list.step(cluster, step),
+        (Overlay::Messages(_), OverlayInput::ClickServer(id)) => {
+            messages::toggle_message_server_filter(cx, id);
+        }
+        (Overlay::Messages(_), OverlayInput::ClickRow(row)) => messages::handle_message_click(cx, row),
+
+        (Overlay::Sliders(slider), OverlayInput::MoveSelection(step)) => {
+            *slider = slider.neighbour(step);
+        }
+
+        (Overlay::Compare(_), OverlayInput::MoveSelection(step)) => travel::step_comparison(cx, step),
+        (Overlay::Compare(_), OverlayInput::Confirm) => travel::switch_to_compared_branch(cx),
+
+        (
+            _,
+            OverlayInput::MoveSelection(_)
+            | OverlayInput::EditLine(_)
+            | OverlayInput::ClickServer(_)
+            | OverlayInput::ClickRow(_)
+            | OverlayInput::Confirm,
+        ) => {}
     }
+    None
 }
 
 /// Handles `↑` or `↓` in the palette. The input history is above the list of candidates, so the

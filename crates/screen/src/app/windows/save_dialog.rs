@@ -2,97 +2,82 @@
 
 use tui_input::InputRequest;
 
-use super::WindowStates;
 use super::input::{FollowUp, LineEdit, OverlayInput};
 use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
-use crate::state::overlay::Mode;
+use crate::state::prompt::History;
 use crate::state::view::{Overlay, SaveDialog};
 use crate::store::host::Overwrite;
 use crate::workspace::Workspace;
 
-impl WindowStates {
-    /// True if the save dialog is open with a suggested name, which typing replaces.
-    pub(crate) fn offers_save_name(&self, overlay: Option<&Overlay>) -> bool {
-        self.is_name_offered && matches!(overlay, Some(Overlay::Save(dialog)) if dialog.overwrite.is_none())
+/// Creates the save dialog. It suggests the name under which the cluster was saved or opened.
+pub(super) fn new_save_dialog<W: Playable>(cx: &Workspace<W>) -> SaveDialog {
+    let name = cx.autosave.user_named_save.as_ref().map(|save| save.name.clone());
+    SaveDialog {
+        is_name_offered: name.is_some(),
+        name: name.unwrap_or_default().into(),
+        overwrite: None,
     }
+}
 
-    /// Creates the save dialog. It suggests the name under which the cluster was saved or opened.
-    pub(super) fn new_save_dialog<W: Playable>(&mut self, cx: &Workspace<W>) -> SaveDialog {
-        let name = cx.autosave.user_named_save.as_ref().map(|save| save.name.clone());
-        self.is_name_offered = name.is_some();
+/// Edits the name, recalls an earlier one, or asks to save.
+pub(super) fn handle_save_dialog_input<W: Playable>(
+    cx: &mut Workspace<W>,
+    history: &mut History,
+    input: OverlayInput<'_>,
+) -> Option<FollowUp> {
+    let Some(Overlay::Save(dialog)) = &mut cx.view.overlay else {
+        return None;
+    };
 
-        SaveDialog {
-            name: name.unwrap_or_default().into(),
-            overwrite: None,
-        }
-    }
-
-    /// Edits the name, recalls an earlier one, or asks to save.
-    pub(super) fn handle_save_dialog_input<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        input: OverlayInput<'_>,
-    ) -> Option<FollowUp> {
-        let Some(Overlay::Save(dialog)) = &mut cx.view.overlay else {
-            return None;
-        };
-
-        // The question whether to overwrite a file has replaced the suggested name.
-        if dialog.overwrite.is_some() {
-            self.is_name_offered = false;
-        }
-
-        match input {
-            OverlayInput::MoveSelection(step) => {
-                let history = self.input_histories.entry(Mode::Save).or_default();
-                let has_recalled_name = history.walk(step, &mut dialog.name);
-                if has_recalled_name {
-                    self.is_name_offered = false;
-                }
-                dialog.overwrite = None;
+    match input {
+        OverlayInput::MoveSelection(step) => {
+            let has_recalled_name = history.walk(step, &mut dialog.name);
+            if has_recalled_name {
+                dialog.is_name_offered = false;
             }
-            OverlayInput::EditLine(edit) => self.edit_save_name(dialog, edit),
-            OverlayInput::Confirm if dialog.name.value().trim().is_empty() => {
-                cx.show_error("Type a name for the save.");
-            }
-            OverlayInput::Confirm => {
-                let dialog = dialog.clone();
-                return Some(self.confirm_save_dialog(cx, &dialog));
-            }
-            OverlayInput::ClickRow(_) | OverlayInput::ClickServer(_) => {}
+            dialog.overwrite = None;
         }
-        None
-    }
-
-    /// Edits the name. A suggested name behaves like selected text: typing replaces it.
-    fn edit_save_name(&mut self, dialog: &mut SaveDialog, edit: LineEdit<'_>) {
-        let inserts_text = matches!(
-            edit,
-            LineEdit::Paste(_) | LineEdit::Key(InputRequest::InsertChar(_))
-        );
-        if self.is_name_offered && inserts_text {
-            dialog.name.reset();
+        OverlayInput::EditLine(edit) => edit_save_name(dialog, edit),
+        OverlayInput::Confirm if dialog.name.value().trim().is_empty() => {
+            cx.show_error("Type a name for the save.");
         }
-        self.is_name_offered = false;
-
-        edit.apply_to(&mut dialog.name);
-        dialog.overwrite = None;
+        OverlayInput::Confirm => {
+            let dialog = dialog.clone();
+            return Some(confirm_save_dialog(cx, &dialog));
+        }
+        OverlayInput::ClickRow(_) | OverlayInput::ClickServer(_) => {}
     }
+    None
+}
 
-    /// Asks to save the cluster under the name in the dialog.
-    fn confirm_save_dialog<W: Playable>(&self, cx: &Workspace<W>, dialog: &SaveDialog) -> FollowUp {
-        let name = dialog.name.value().trim();
-
-        // The user agrees to overwrite a file by accepting the suggested name, or by confirming
-        // the dialog's question.
-        let accepts_suggestion = self.is_name_offered && saving::is_unmodified_named_save(cx, name);
-        let confirms_overwrite = dialog.overwrite.is_some();
-        let overwrite = if accepts_suggestion || confirms_overwrite {
-            Overwrite::Yes
-        } else {
-            Overwrite::No
-        };
-        FollowUp::Save(name.to_owned(), overwrite)
+/// Edits the name. A suggested name behaves like selected text: typing replaces it.
+fn edit_save_name(dialog: &mut SaveDialog, edit: LineEdit<'_>) {
+    let inserts_text = matches!(
+        edit,
+        LineEdit::Paste(_) | LineEdit::Key(InputRequest::InsertChar(_))
+    );
+    if dialog.is_name_offered && inserts_text {
+        dialog.name.reset();
     }
+    dialog.is_name_offered = false;
+
+    edit.apply_to(&mut dialog.name);
+    dialog.overwrite = None;
+}
+
+/// Asks to save the cluster under the name in the dialog.
+fn confirm_save_dialog<W: Playable>(cx: &Workspace<W>, dialog: &SaveDialog) -> FollowUp {
+    let name = dialog.name.value().trim();
+
+    // The user agrees to overwrite a file by accepting the suggested name, or by confirming
+    // the dialog's question.
+    let accepts_suggestion = dialog.is_name_offered && saving::is_unmodified_named_save(cx, name);
+    let confirms_overwrite = dialog.overwrite.is_some();
+    let overwrite = if accepts_suggestion || confirms_overwrite {
+        Overwrite::Yes
+    } else {
+        Overwrite::No
+    };
+    FollowUp::Save(name.to_owned(), overwrite)
 }

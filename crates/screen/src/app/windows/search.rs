@@ -5,13 +5,13 @@ use std::path::Path;
 
 use tui_input::Input;
 
-use super::WindowStates;
 use super::input::{FollowUp, LineEdit, OverlayInput};
+use super::open_dialog;
 use crate::cluster::session::Playable;
 use crate::draw;
 use crate::input::keymap::{self, KeyHint};
 use crate::input::palette;
-use crate::state::overlay::Mode;
+use crate::state::overlay::{HelpWindow, Mode};
 use crate::state::prompt;
 use crate::state::search::{SearchResult, SearchResultAction, SearchSession};
 use crate::state::view::{OpenDialog, OpenRow, Overlay};
@@ -46,189 +46,162 @@ fn save_to_search_result(row: &OpenRow) -> SearchResult {
     }
 }
 
-impl WindowStates {
-    /// Opens the first page of the help, or the search results for `question`.
-    pub(crate) fn open_help<W: Playable>(&mut self, cx: &mut Workspace<W>, question: Option<String>) {
-        cx.view.overlay = Some(Overlay::Help(0));
-        self.search = question.map(|question| search_help_and_legend(cx, question.into()));
+/// Opens the first page of the help, or the search results for `question`.
+pub(crate) fn open_help<W: Playable>(cx: &mut Workspace<W>, question: Option<String>) {
+    let search = question.map(|question| search_help_and_legend(cx, question.into()));
+    cx.view.overlay = Some(Overlay::Help(HelpWindow { page: 0, search }));
+}
+
+/// True if the help shows all commands instead of results.
+pub(crate) fn is_help_listing_commands<W: Playable>(cx: &Workspace<W>) -> bool {
+    let Some(search) = cx.view.search() else {
+        return false;
+    };
+    cx.view.mode() == Mode::Help && palette::is_command_list_query(search.input.value())
+}
+
+/// Returns the rows that the help lists: all commands if the user asks for them, else `keys`.
+pub(crate) fn help_rows<W: Playable>(cx: &Workspace<W>, keys: &[KeyHint]) -> Vec<KeyHint> {
+    if is_help_listing_commands(cx) {
+        palette::list_commands_by_topic(&cx.command_scope())
+    } else {
+        keys.to_vec()
+    }
+}
+
+/// Handles input for the search. Continues with the input that the search's window must handle
+/// instead.
+pub(super) fn handle_search_input<'t, W: Playable>(
+    cx: &mut Workspace<W>,
+    input: OverlayInput<'t>,
+) -> ControlFlow<Option<FollowUp>, OverlayInput<'t>> {
+    if cx.view.mode() == Mode::Help
+        && let OverlayInput::EditLine(edit) = input
+    {
+        edit_help_search(cx, edit);
+        return ControlFlow::Break(None);
     }
 
-    /// Returns the search that is on the screen.
-    pub(crate) fn active_search<W: Playable>(&self, cx: &Workspace<W>) -> Option<&SearchSession> {
-        match cx.view.mode() {
-            Mode::Help | Mode::Open => self.search.as_ref(),
-            _ => None,
-        }
-    }
-
-    /// True if the help shows all commands instead of results.
-    pub(crate) fn is_help_listing_commands<W: Playable>(&self, cx: &Workspace<W>) -> bool {
-        let Some(search) = self.active_search(cx) else {
-            return false;
-        };
-        cx.view.mode() == Mode::Help && palette::is_command_list_query(search.input.value())
-    }
-
-    /// Returns the rows that the help lists: all commands if the user asks for them, else `keys`.
-    pub(crate) fn help_rows<W: Playable>(&self, cx: &Workspace<W>, keys: &[KeyHint]) -> Vec<KeyHint> {
-        if self.is_help_listing_commands(cx) {
-            palette::list_commands_by_topic(&cx.command_scope())
-        } else {
-            keys.to_vec()
-        }
-    }
-
-    /// Handles input for the search. Continues with the input that the search's window must handle
-    /// instead.
-    pub(super) fn handle_search_input<'t, W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        input: OverlayInput<'t>,
-    ) -> ControlFlow<Option<FollowUp>, OverlayInput<'t>> {
-        if cx.view.mode() == Mode::Help
-            && let OverlayInput::EditLine(edit) = input
-        {
-            self.edit_help_search(cx, edit);
+    // The list of all commands has pages like the help, and no results to select.
+    if is_help_listing_commands(cx) {
+        if matches!(input, OverlayInput::Confirm) {
+            cx.view.overlay = None;
             return ControlFlow::Break(None);
         }
-
-        // The list of all commands has pages like the help, and no results to select.
-        if self.is_help_listing_commands(cx) {
-            if matches!(input, OverlayInput::Confirm) {
-                cx.view.overlay = None;
-                return ControlFlow::Break(None);
-            }
-            return ControlFlow::Continue(input);
-        }
-
-        let Some(search) = self.active_search(cx) else {
-            return ControlFlow::Continue(input);
-        };
-        let mut selected_row = search.selected_index;
-        match input {
-            OverlayInput::MoveSelection(step) => {
-                prompt::choose(&mut selected_row, search.results.len(), step);
-                self.select_search_result(cx, selected_row);
-            }
-            OverlayInput::ClickRow(row) if row != selected_row => self.select_search_result(cx, row),
-            // A click on the selected row confirms it. The open dialog opens saves itself.
-            OverlayInput::Confirm | OverlayInput::ClickRow(_) => {
-                if self.should_open_save_on_confirm(cx, selected_row) {
-                    return ControlFlow::Continue(OverlayInput::Confirm);
-                }
-                return ControlFlow::Break(self.open_selected_result(cx));
-            }
-            OverlayInput::EditLine(_) | OverlayInput::ClickServer(_) => return ControlFlow::Continue(input),
-        }
-        ControlFlow::Break(None)
+        return ControlFlow::Continue(input);
     }
 
-    /// Edits the text of the help's search, and searches again. The first edit begins the search.
-    fn edit_help_search<W: Playable>(&mut self, cx: &mut Workspace<W>, edit: LineEdit<'_>) {
-        let mut previous_search = self.search.take().unwrap_or_default();
-        edit.apply_to(&mut previous_search.input);
-
-        cx.view.overlay = Some(Overlay::Help(0));
-        self.search = Some(SearchSession {
-            returns_to_keys: previous_search.returns_to_keys,
-            ..search_help_and_legend(cx, previous_search.input)
-        });
-    }
-
-    /// Searches for the filter text of the open dialog, and lists the results after the matching
-    /// saves. Ends the search if the text is empty or a path.
-    pub(super) fn update_open_dialog_search<W: Playable>(
-        &mut self,
-        cx: &mut Workspace<W>,
-        dialog: &OpenDialog,
-    ) {
-        let filter_text = dialog.filter.value().trim();
-        if filter_text.is_empty() || looks_like_path(filter_text) {
-            self.search = None;
-            return;
+    let Some(search) = cx.view.search() else {
+        return ControlFlow::Continue(input);
+    };
+    let mut selected_row = search.selected_index;
+    match input {
+        OverlayInput::MoveSelection(step) => {
+            prompt::choose(&mut selected_row, search.results.len(), step);
+            select_search_result(cx, selected_row);
         }
-
-        let mut search = search_help_and_legend(cx, dialog.filter.clone());
-        let saves: Vec<SearchResult> = dialog.rows.iter().map(save_to_search_result).collect();
-
-        // The search does not know the names of the user's saves, so its notice could be wrong.
-        if !saves.is_empty() {
-            search.notice = None;
-        }
-
-        // Put the saves first, and list none of them twice.
-        let is_listed_save = |result: &SearchResult| saves.iter().any(|save| save.link == result.link);
-        search.results.retain(|result| !is_listed_save(result));
-        search.results.splice(..0, saves);
-
-        self.search = Some(search);
-        self.select_search_result(cx, dialog.chosen);
-    }
-
-    /// Selects a result. If it is a save, also selects it in the open dialog and shows its preview.
-    fn select_search_result<W: Playable>(&mut self, cx: &mut Workspace<W>, row: usize) {
-        // The first results are the rows of the open dialog, so they have the same indices.
-        if let Some(Overlay::Open(dialog)) = &mut cx.view.overlay
-            && row < dialog.rows.len()
-        {
-            dialog.chosen = row;
-            self.refresh_preview(cx);
-        }
-
-        let Some(search) = &mut self.search else {
-            return;
-        };
-        search.selected_index = row;
-
-        if let Some(Overlay::Open(dialog)) = &cx.view.overlay
-            && row < dialog.rows.len()
-        {
-            search.results[row].details.clone_from(&dialog.preview);
-        }
-    }
-
-    /// True if the user has selected a save in the open dialog, or has typed the name of one that
-    /// the list lacks.
-    fn should_open_save_on_confirm<W: Playable>(&self, cx: &mut Workspace<W>, selected_row: usize) -> bool {
-        let Some(Overlay::Open(dialog)) = &cx.view.overlay else {
-            return false;
-        };
-        let Some(search) = &self.search else {
-            return false;
-        };
-
-        let is_save_selected = selected_row < dialog.rows.len();
-        if is_save_selected || search.results.is_empty() {
-            return true;
-        }
-
-        // A typed name wins over the first result, but not over one that the user has moved to.
-        if selected_row > 0 {
-            return false;
-        }
-        let name = dialog.filter.value().trim();
-        let files = cx.files.as_mut();
-        files.load_lecture(name).is_some()
-            || files.load_markdown_text(name).is_some()
-            || files.peek_save(name).is_ok()
-    }
-
-    /// Follows the link of the selected result. A link to a command only types it into the palette.
-    fn open_selected_result<W: Playable>(&mut self, cx: &mut Workspace<W>) -> Option<FollowUp> {
-        let search = self.active_search(cx)?;
-        let result = search.results.get(search.selected_index)?;
-
-        match result.link.clone()? {
-            SearchResultAction::Opens(line) => {
-                cx.view.overlay = None;
-                Some(FollowUp::VisitSearchResult(line))
+        OverlayInput::ClickRow(row) if row != selected_row => select_search_result(cx, row),
+        // A click on the selected row confirms it. The open dialog opens saves itself.
+        OverlayInput::Confirm | OverlayInput::ClickRow(_) => {
+            if should_open_save_on_confirm(cx, selected_row) {
+                return ControlFlow::Continue(OverlayInput::Confirm);
             }
-            SearchResultAction::Types(prefix) => {
-                self.behind_palette = None;
-                let palette = palette::open_with_text(&prefix, &cx.command_scope());
-                cx.view.overlay = Some(Overlay::Palette(palette));
-                None
-            }
+            return ControlFlow::Break(open_selected_result(cx));
+        }
+        OverlayInput::EditLine(_) | OverlayInput::ClickServer(_) => return ControlFlow::Continue(input),
+    }
+    ControlFlow::Break(None)
+}
+
+/// Edits the text of the help's search, and searches again. The first edit begins the search.
+fn edit_help_search<W: Playable>(cx: &mut Workspace<W>, edit: LineEdit<'_>) {
+    let mut previous_search = cx.view.search().cloned().unwrap_or_default();
+    edit.apply_to(&mut previous_search.input);
+
+    let search = Some(SearchSession {
+        returns_to_keys: previous_search.returns_to_keys,
+        ..search_help_and_legend(cx, previous_search.input)
+    });
+    cx.view.overlay = Some(Overlay::Help(HelpWindow { page: 0, search }));
+}
+
+/// Searches for the filter text of the open dialog, and lists the results after the matching
+/// saves. Returns `None` if the text is empty or a path.
+pub(super) fn search_for_filter<W: Playable>(
+    cx: &Workspace<W>,
+    dialog: &OpenDialog,
+) -> Option<SearchSession> {
+    let filter_text = dialog.filter.value().trim();
+    if filter_text.is_empty() || looks_like_path(filter_text) {
+        return None;
+    }
+
+    let mut search = search_help_and_legend(cx, dialog.filter.clone());
+    let saves: Vec<SearchResult> = dialog.rows.iter().map(save_to_search_result).collect();
+
+    // The search does not know the names of the user's saves, so its notice could be wrong.
+    if !saves.is_empty() {
+        search.notice = None;
+    }
+
+    // Put the saves first, and list none of them twice.
+    let is_listed_save = |result: &SearchResult| saves.iter().any(|save| save.link == result.link);
+    search.results.retain(|result| !is_listed_save(result));
+    search.results.splice(..0, saves);
+    Some(search)
+}
+
+/// Selects a result. If it is a save, also selects it in the open dialog and shows its preview.
+fn select_search_result<W: Playable>(cx: &mut Workspace<W>, row: usize) {
+    match &mut cx.view.overlay {
+        Some(Overlay::Help(HelpWindow {
+            search: Some(search), ..
+        })) => search.selected_index = row,
+        Some(Overlay::Open(dialog)) => open_dialog::select_row(dialog, row, cx.files.as_ref()),
+        _ => {}
+    }
+}
+
+/// True if the user has selected a save in the open dialog, or has typed the name of one that
+/// the list lacks.
+fn should_open_save_on_confirm<W: Playable>(cx: &mut Workspace<W>, selected_row: usize) -> bool {
+    let Some(Overlay::Open(dialog)) = &cx.view.overlay else {
+        return false;
+    };
+    let Some(search) = &dialog.search else {
+        return false;
+    };
+
+    let is_save_selected = selected_row < dialog.rows.len();
+    if is_save_selected || search.results.is_empty() {
+        return true;
+    }
+
+    // A typed name wins over the first result, but not over one that the user has moved to.
+    if selected_row > 0 {
+        return false;
+    }
+    let name = dialog.filter.value().trim();
+    let files = cx.files.as_mut();
+    files.load_lecture(name).is_some()
+        || files.load_markdown_text(name).is_some()
+        || files.peek_save(name).is_ok()
+}
+
+/// Follows the link of the selected result. A link to a command only types it into the palette.
+fn open_selected_result<W: Playable>(cx: &mut Workspace<W>) -> Option<FollowUp> {
+    let search = cx.view.search()?;
+    let result = search.results.get(search.selected_index)?;
+
+    match result.link.clone()? {
+        SearchResultAction::Opens(line) => {
+            cx.view.overlay = None;
+            Some(FollowUp::VisitSearchResult(line))
+        }
+        SearchResultAction::Types(prefix) => {
+            let palette = palette::open_with_text(&prefix, &cx.command_scope());
+            cx.view.overlay = Some(Overlay::Palette(palette));
+            None
         }
     }
 }

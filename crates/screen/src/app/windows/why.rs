@@ -3,13 +3,13 @@
 use raft_consensus::types::LogIndex;
 use raft_simulator::playground::Weight;
 
-use super::WindowStates;
 use crate::app::handlers::{panes, travel};
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::describe::request;
 use crate::describe::why::{RowExplanation, subject};
 use crate::state::explanation::{self, AskedIn, Because, Explainable, MessageArrivalPreview};
+use crate::state::overlay::WhyWindow;
 use crate::state::prompt;
 use crate::state::view::Overlay;
 use crate::workspace::Workspace;
@@ -19,118 +19,96 @@ fn passed_line_count<W: Playable>(cx: &Workspace<W>) -> usize {
     cx.session.journey().passed(cx.session.story().len())
 }
 
-impl WindowStates {
-    /// Returns the chain of causes, if the open window shows one of its steps.
-    pub(crate) fn shown_explanation<W: Playable>(&self, cx: &Workspace<W>) -> Option<&RowExplanation> {
-        let Some(Overlay::Why(line)) = cx.view.overlay else {
-            return None;
-        };
-        let explanation = self.explanation.as_ref()?;
+/// Explains the row with the cursor, or the last row that was not routine, or else the event at
+/// the shown moment.
+pub(crate) fn explain_current_moment<W: Playable>(cx: &mut Workspace<W>) {
+    if let Some(row) = cx.current_frame().row_to_explain() {
+        return explain_story_row(cx, row);
+    }
+    let Some(line) = find_line_to_explain(cx) else {
+        return cx.show_notice("Nothing has happened yet");
+    };
 
-        let contains_line = explanation.step_index_of_line(line).is_some();
-        contains_line.then_some(explanation)
+    // If the filter hides that line, use the last visible one before it.
+    let colon = cx.toast_state.command_prefix();
+    match cx.session.story().shown_next(line + 1, Step::Back) {
+        Some(visible_line) => show_explanation(cx, visible_line, None),
+        None => cx.show_notice_with_keys(
+            format!("The filter shows no events yet. {colon}filter off shows all"),
+            "The filter shows no events yet.",
+        ),
+    }
+}
+
+/// Opens the chain of causes for a row of the Story, with its deciding step selected.
+pub(crate) fn explain_story_row<W: Playable>(cx: &mut Workspace<W>, row: usize) {
+    // The chain must describe the current moment, not the preview of an earlier step.
+    cx.session.end_moment_preview();
+    let story = cx.session.story();
+    let explanation =
+        RowExplanation::for_row(story, row, passed_line_count(cx), &cx.current_frame().outlook());
+
+    show_explanation(cx, explanation.deciding_line, Some(explanation));
+}
+
+/// Explains a line of the Story. If the open chain of causes contains it, that step is
+/// selected. Otherwise this opens the chain of a row that the line decides, or explains the
+/// line alone.
+pub(crate) fn explain_story_line<W: Playable>(cx: &mut Workspace<W>, line: usize) {
+    if line >= cx.session.story().len() {
+        return;
+    }
+    cx.session.end_moment_preview();
+
+    let chain = match cx.view.chain_of_causes() {
+        Some(open_chain) if open_chain.step_index_of_line(line).is_some() => Some(open_chain.clone()),
+        Some(_) | None => find_chain_with_line(cx, line),
+    };
+    show_explanation(cx, line, chain);
+}
+
+/// Selects the next or the previous step of the open chain of causes. For a single event,
+/// explains the next or the previous event that the filter shows.
+pub(super) fn explain_adjacent_step<W: Playable>(cx: &mut Workspace<W>, step: Step) {
+    let Some(line) = cx.view.explained() else {
+        return;
+    };
+
+    if let Some(chain) = cx.view.chain_of_causes() {
+        let mut step_index = chain.step_index_of_line(line).unwrap_or(0);
+        prompt::choose(&mut step_index, chain.steps.len(), step);
+        return show_explanation(cx, chain.steps[step_index].line, Some(chain.clone()));
     }
 
-    /// Explains the row with the cursor, or the last row that was not routine, or else the event at
-    /// the shown moment.
-    pub(crate) fn explain_current_moment<W: Playable>(&mut self, cx: &mut Workspace<W>) {
-        if let Some(row) = cx.current_frame().row_to_explain() {
-            return self.explain_story_row(cx, row);
-        }
-        let Some(line) = find_line_to_explain(cx) else {
-            return cx.show_notice("Nothing has happened yet");
-        };
-
-        // If the filter hides that line, use the last visible one before it.
-        let colon = cx.toast_state.command_prefix();
-        match cx.session.story().shown_next(line + 1, Step::Back) {
-            Some(visible_line) => self.explain_single_event(cx, visible_line),
-            None => cx.show_notice_with_keys(
-                format!("The filter shows no events yet. {colon}filter off shows all"),
-                "The filter shows no events yet.",
-            ),
-        }
+    // A forward search includes its start, and a backward search excludes it.
+    let search_start = match step {
+        Step::Back => line,
+        Step::Forward => line + 1,
+    };
+    if let Some(adjacent_line) = cx.session.story().shown_next(search_start, step) {
+        show_explanation(cx, adjacent_line, None);
     }
+}
 
-    /// Opens the chain of causes for a row of the Story, with its deciding step selected.
-    pub(crate) fn explain_story_row<W: Playable>(&mut self, cx: &mut Workspace<W>, row: usize) {
-        // The chain must describe the current moment, not the preview of an earlier step.
-        cx.session.end_moment_preview();
-        let story = cx.session.story();
-        let explanation =
-            RowExplanation::for_row(story, row, passed_line_count(cx), &cx.current_frame().outlook());
+/// Explains the previous or the next outcome that a user would ask about.
+pub(crate) fn explain_adjacent_outcome<W: Playable>(cx: &mut Workspace<W>, step: Step) {
+    let story = cx.session.story();
+    let current_row = match cx.view.chain_of_causes() {
+        Some(chain) => Some(chain.row),
+        None => cx
+            .view
+            .explained()
+            .and_then(|line| story.history().row_of_line(line)),
+    };
+    let Some(current_row) = current_row else {
+        return;
+    };
 
-        show_explanation_step(cx, explanation.deciding_line);
-        self.explanation = Some(explanation);
-    }
-
-    /// Explains a story line alone, without a chain of causes.
-    fn explain_single_event<W: Playable>(&mut self, cx: &mut Workspace<W>, line: usize) {
-        self.explanation = None;
-        show_explanation_step(cx, line);
-    }
-
-    /// Explains a line of the Story. If the open chain of causes contains it, that step is
-    /// selected. Otherwise this opens the chain of a row that the line decides, or explains the
-    /// line alone.
-    pub(crate) fn explain_story_line<W: Playable>(&mut self, cx: &mut Workspace<W>, line: usize) {
-        if line >= cx.session.story().len() {
-            return;
-        }
-        cx.session.end_moment_preview();
-
-        let is_in_open_chain = self
-            .shown_explanation(cx)
-            .is_some_and(|chain| chain.step_index_of_line(line).is_some());
-        if !is_in_open_chain {
-            self.explanation = find_chain_with_line(cx, line);
-        }
-        show_explanation_step(cx, line);
-    }
-
-    /// Selects the next or the previous step of the open chain of causes. For a single event,
-    /// explains the next or the previous event that the filter shows.
-    pub(super) fn explain_adjacent_step<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
-        let Some(line) = cx.view.explained() else {
-            return;
-        };
-
-        if let Some(chain) = self.shown_explanation(cx) {
-            let mut step_index = chain.step_index_of_line(line).unwrap_or(0);
-            prompt::choose(&mut step_index, chain.steps.len(), step);
-            return show_explanation_step(cx, chain.steps[step_index].line);
-        }
-
-        // A forward search includes its start, and a backward search excludes it.
-        let search_start = match step {
-            Step::Back => line,
-            Step::Forward => line + 1,
-        };
-        if let Some(adjacent_line) = cx.session.story().shown_next(search_start, step) {
-            self.explain_single_event(cx, adjacent_line);
-        }
-    }
-
-    /// Explains the previous or the next outcome that a user would ask about.
-    pub(crate) fn explain_adjacent_outcome<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
-        let story = cx.session.story();
-        let current_row = match self.shown_explanation(cx) {
-            Some(chain) => Some(chain.row),
-            None => cx
-                .view
-                .explained()
-                .and_then(|line| story.history().row_of_line(line)),
-        };
-        let Some(current_row) = current_row else {
-            return;
-        };
-
-        let adjacent_row = subject::notable_rows_from(story, current_row, step, passed_line_count(cx)).next();
-        match (adjacent_row, step) {
-            (Some(row), _) => self.explain_story_row(cx, row),
-            (None, Step::Back) => cx.show_notice("Nothing earlier needs an explanation"),
-            (None, Step::Forward) => cx.show_notice("Nothing later needs an explanation"),
-        }
+    let adjacent_row = subject::notable_rows_from(story, current_row, step, passed_line_count(cx)).next();
+    match (adjacent_row, step) {
+        (Some(row), _) => explain_story_row(cx, row),
+        (None, Step::Back) => cx.show_notice("Nothing earlier needs an explanation"),
+        (None, Step::Forward) => cx.show_notice("Nothing later needs an explanation"),
     }
 }
 
@@ -151,10 +129,18 @@ fn find_line_to_explain<W: Playable>(cx: &Workspace<W>) -> Option<usize> {
     }
 }
 
-/// Shows the explanation of a story line, and previews its moment in the picture.
-pub(super) fn show_explanation_step<W: Playable>(cx: &mut Workspace<W>, line: usize) {
-    cx.view.overlay = Some(Overlay::Why(line));
-    cx.overlay_details.position_when_asked = Some(cx.session.position_and_branch_end());
+/// Explains a story line, alone or as a step of `chain`, and previews its moment in the picture.
+pub(super) fn show_explanation<W: Playable>(
+    cx: &mut Workspace<W>,
+    line: usize,
+    chain: Option<RowExplanation>,
+) {
+    let position = cx.session.position_and_branch_end();
+    cx.view.overlay = Some(Overlay::Why(WhyWindow {
+        line,
+        chain,
+        position,
+    }));
 
     // The prompt has no picture.
     if !cx.toast_state.is_at_prompt {
@@ -197,8 +183,12 @@ pub(crate) fn explain_subject<W: Playable>(
 
     match explanation::explain_cause_of_subject(subject, cluster, story.names(), passed_lines) {
         Ok(because) => {
-            cx.overlay_details.arrival = MessageArrivalPreview::for_message(subject, cluster);
-            cx.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
+            let arrival = MessageArrivalPreview::for_message(subject, cluster);
+            cx.view.overlay = Some(Overlay::Because(Box::new(Because {
+                asked_in,
+                arrival,
+                ..because
+            })));
         }
         Err(error) => cx.show_error(error),
     }
@@ -206,7 +196,7 @@ pub(crate) fn explain_subject<W: Playable>(
 
 /// Closes the explanation, and goes to the moment of the selected step, if it has steps.
 pub(super) fn go_to_explained_step<W: Playable>(cx: &mut Workspace<W>) {
-    let Some(Overlay::Why(line)) = cx.view.overlay else {
+    let Some(Overlay::Why(WhyWindow { line, .. })) = cx.view.overlay else {
         return panes::close_overlay(cx);
     };
 

@@ -57,13 +57,13 @@ impl Layout {
         }
 
         // A chain of causes may fit there if it also gets the rows of the banner or the notes.
-        if frame.explanation.is_some() && top_rows > 1 {
+        if frame.view.chain_of_causes().is_some() && top_rows > 1 {
             return self.with_explanation(frame, screen, area, 1);
         }
 
         // Otherwise, the explanation goes above the picture.
         let mut picture_area = area;
-        let position = if let Some(chain) = frame.explanation {
+        let position = if let Some(chain) = frame.view.chain_of_causes() {
             let rows =
                 opened::min_pane_height_for_explanation(picture, chain, area.width).max(area.height / 3);
             ExplanationPosition::Chain(take_top(&mut picture_area, rows))
@@ -108,7 +108,7 @@ impl Layout {
 /// Returns the position of the explanation in the story's pane, or `None` if the pane is too low.
 /// A chain of causes always takes a zoomed pane.
 fn fit_explanation_into_story(frame: &FrameInput<'_>, story_area: Rect) -> Option<ExplanationPosition> {
-    if let Some(chain) = frame.explanation {
+    if let Some(chain) = frame.view.chain_of_causes() {
         let is_zoomed = frame.view.zoom.is_some();
         let fits = is_zoomed
             || opened::min_pane_height_for_explanation(frame, chain, story_area.width) <= story_area.height;

@@ -324,7 +324,7 @@ fn describe_new_commands(
 
 /// Prints the open explanation: a chain of causes, or the details of one event or object.
 pub(super) fn print_explanation(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
-    if let Some(explanation) = frame.explanation {
+    if let Some(explanation) = frame.view.chain_of_causes() {
         print_cause_chain(frame, explanation, out);
         return;
     }

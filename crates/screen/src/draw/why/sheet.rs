@@ -133,7 +133,7 @@ pub(in crate::draw) fn lay_out_single_explanation(
     columns: u16,
 ) -> Vec<ExplanationLine> {
     match &frame.view.overlay {
-        Some(Overlay::Why(line_index)) => lay_out_event_explanation(frame, *line_index, columns).concat(),
+        Some(Overlay::Why(why)) => lay_out_event_explanation(frame, why.line, columns).concat(),
         Some(Overlay::Because(because)) => lay_out_object_explanation(frame, because, columns).concat(),
         Some(_) | None => Vec::new(),
     }
@@ -179,7 +179,7 @@ fn lay_out_object_explanation(
         Cause::Line(line_index) => {
             let mut event_paragraphs = lay_out_event_explanation(frame, *line_index, columns);
             // The steps of Figure 2 take the place of the details, so only the headline stays.
-            if frame.arrival_preview.is_some() {
+            if frame.view.arrival_preview().is_some() {
                 event_paragraphs.truncate(1);
             }
             paragraphs.extend(event_paragraphs);
@@ -191,7 +191,7 @@ fn lay_out_object_explanation(
         }
     }
 
-    if let Some(arrival) = &frame.arrival_preview {
+    if let Some(arrival) = frame.view.arrival_preview() {
         for (text, is_deciding_step) in arrival.format_lines(frame.story.names()) {
             let role = if is_deciding_step {
                 ExplanationTextRole::Main

@@ -141,7 +141,8 @@ impl PageStory {
             is_at_event: frame.row_to_explain().is_none(),
             hides_last_event: story.is_at_note && !frame.view.shown().events,
             chain: frame
-                .explanation
+                .view
+                .chain_of_causes()
                 .map(|explanation| PageCauseChain::from_explanation(explanation, story)),
             compared: build_comparison_rows(frame),
         }
@@ -204,7 +205,7 @@ fn build_filtered_event_rows(input: &FrameInput<'_>, past_line_count: usize) -> 
 /// Builds the rows of the unfiltered Story, in which a row can summarize many events.
 fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<PageStoryRow> {
     let story = frame.story;
-    let selected_row = match frame.explanation {
+    let selected_row = match frame.view.chain_of_causes() {
         Some(explanation) => Some(explanation.row),
         None => story.chosen_row(),
     };
@@ -243,7 +244,7 @@ fn select_visible_story_rows(frame: &FrameInput<'_>, past_line_count: usize) -> 
     // In the past, or during an explanation, show all rows around the current moment.
     let is_in_past = past_line_count < frame.story.len();
     if is_in_past || frame.view.explained().is_some() {
-        let past_row_count = match frame.explanation {
+        let past_row_count = match frame.view.chain_of_causes() {
             // The explained row stays visible, however long ago its selected step happened.
             Some(explanation) => explanation.row + 1,
             None => frame.story.history().count_begun_rows(past_line_count),

@@ -126,7 +126,7 @@ pub(super) fn explain_requested_or_current_event(
 
     match &input.view.overlay {
         // The user asked about an event.
-        Some(Overlay::Why(line_index)) => explain_line(*line_index),
+        Some(Overlay::Why(why)) => explain_line(why.line),
         // The user asked about a thing on the screen, so explain what caused it.
         Some(Overlay::Because(because)) => {
             let cause = match &because.cause {

@@ -196,7 +196,10 @@ fn an_entry_of_a_superseded_leader_is_not_drawn_as_committed() {
     let stage = keyboard.press("3 c").app.stage(None);
     assert_eq!(committed_terms(&stage), expected);
     let reference = keyboard.app.cluster().reference().unwrap();
-    assert_eq!(reference.log.last().term.number(), 4);
+    assert_eq!(
+        reference.log.term_at(reference.log.last_index()),
+        Some(Term::new(4))
+    );
 }
 
 /// Returns a fault that keeps Raft's guarantees, or a command for any of five servers.

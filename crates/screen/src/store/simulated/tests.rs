@@ -395,10 +395,22 @@ fn the_panel_returns_after_a_stored_or_refused_answer() {
     let mut app = home.start_task("two-down", Some("anna"));
     for (answer, expected_detail) in [("9 servers, so 4", "A number"), ("4", "here: 4")] {
         app.update(Action::EditAnswer(1));
-        app.update(Action::Answer(1, answer.to_owned()));
+        app.update(Action::Paste(answer.to_owned()));
+        app.update(Action::Confirm);
         let Some(Overlay::Task(panel)) = &app.frame_input().view.overlay else {
             panic!("the panel is closed after `{answer}`");
         };
         assert!(panel.rows[3].detail.contains(expected_detail), "{panel:?}");
     }
+}
+
+#[test]
+fn an_abandoned_answer_does_not_bring_the_panel_back_later() {
+    let home = Home::new();
+    let mut app = home.start_task("two-down", Some("anna"));
+    app.update(Action::EditAnswer(1));
+    app.update(Action::Back);
+
+    app.update(Action::Words("answer 1 4".to_owned()));
+    assert!(app.frame_input().view.overlay.is_none());
 }

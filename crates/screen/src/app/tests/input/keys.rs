@@ -2,6 +2,7 @@
 
 use crate::app::tests::*;
 use crate::state::action::Place;
+use crate::state::overlay::HelpWindow;
 
 #[test]
 fn pasted_text_goes_into_prompts_and_never_triggers_keys() {
@@ -35,7 +36,7 @@ fn a_click_on_the_key_bar_presses_the_key() {
     click(&mut keyboard, "?");
     assert!(matches!(
         keyboard.app.workspace.view.overlay,
-        Some(Overlay::Help(0))
+        Some(Overlay::Help(HelpWindow { page: 0, .. }))
     ));
     click(&mut keyboard, "Esc");
     assert!(keyboard.app.workspace.view.overlay.is_none());

@@ -18,13 +18,7 @@ use crate::store::markdown::compile_shared_lesson;
 use crate::testing::Keyboard;
 
 fn search_results(keyboard: &Keyboard) -> Vec<SearchResult> {
-    keyboard
-        .app
-        .windows
-        .active_search(&keyboard.app.workspace)
-        .unwrap()
-        .results
-        .clone()
+    keyboard.app.workspace.view.search().unwrap().results.clone()
 }
 
 fn paste(keyboard: &mut Keyboard, text: &str) {
@@ -388,14 +382,7 @@ fn a_file_path_in_the_open_dialog_starts_no_search() {
     for path in ["election.ron", "my leader.md", "old/election", "C:\\leader"] {
         let mut keyboard = Keyboard::new(5, 1);
         paste(keyboard.press("o"), path);
-        assert!(
-            keyboard
-                .app
-                .windows
-                .active_search(&keyboard.app.workspace)
-                .is_none(),
-            "{path}"
-        );
+        assert!(keyboard.app.workspace.view.search().is_none(), "{path}");
     }
 }
 
@@ -442,21 +429,7 @@ fn a_click_selects_a_result_and_a_second_one_opens_it() {
     });
 
     keyboard.app.update(click.clone());
-    assert_eq!(
-        keyboard
-            .app
-            .windows
-            .active_search(&keyboard.app.workspace)
-            .unwrap()
-            .selected_index,
-        1
-    );
+    assert_eq!(keyboard.app.workspace.view.search().unwrap().selected_index, 1);
     keyboard.app.update(click);
-    assert!(
-        keyboard
-            .app
-            .windows
-            .active_search(&keyboard.app.workspace)
-            .is_none()
-    );
+    assert!(keyboard.app.workspace.view.search().is_none());
 }

@@ -89,7 +89,7 @@ fn arrows_move_the_why_overlay_through_the_story() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let newest = keyboard.app.frame_input().story.len() - 1;
     let line = |keyboard: &Keyboard| match keyboard.app.frame_input().view.overlay {
-        Some(Overlay::Why(line)) => Some(line),
+        Some(Overlay::Why(ref why)) => Some(why.line),
         _ => None,
     };
     keyboard.press(", . Enter");

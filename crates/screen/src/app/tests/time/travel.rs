@@ -242,7 +242,9 @@ fn why_in_the_past_explains_the_current_line() {
     keyboard.press(", ,");
     let line = current_line_index(&keyboard).unwrap();
     keyboard.press("Enter");
-    assert!(matches!(keyboard.app.frame_input().view.overlay, Some(Overlay::Why(shown)) if shown == line));
+    assert!(
+        matches!(keyboard.app.frame_input().view.overlay, Some(Overlay::Why(ref why)) if why.line == line)
+    );
 }
 
 #[test]

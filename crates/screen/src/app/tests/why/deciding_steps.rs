@@ -145,7 +145,13 @@ fn catching_up_from_a_snapshot_opens_on_the_snapshot() {
     assert!(step.text.ends_with("so S5 sends its snapshot"), "{step:?}");
     assert_ne!(
         step.line,
-        keyboard.app.frame_input().explanation.unwrap().last_line()
+        keyboard
+            .app
+            .frame_input()
+            .view
+            .chain_of_causes()
+            .unwrap()
+            .last_line()
     );
 }
 

@@ -1,6 +1,7 @@
 //! Situations in which the Story or "Why?" could easily say something that misleads.
 
 use crate::app::tests::*;
+use crate::app::windows::why;
 
 /// Starts a cluster, waits 500 ms for its first leader, and runs a script.
 fn play(nodes: u64, seed: u64, script: &str) -> Keyboard {
@@ -80,10 +81,7 @@ fn a_retried_command_is_not_called_impossible_to_commit() {
 
         let rows = story_row_texts(&keyboard);
         let row = rows.iter().position(|row| row.contains("will be lost")).unwrap();
-        keyboard
-            .app
-            .windows
-            .explain_story_row(&mut keyboard.app.workspace, row);
+        why::explain_story_row(&mut keyboard.app.workspace, row);
         assert_omits(&format_explanation(&keyboard), "can never be committed");
     }
 }

@@ -18,7 +18,7 @@ fn collect_reason_texts(mut keyboard: Keyboard) -> String {
     texts.extend(story_row_texts(&keyboard));
 
     keyboard.press("Enter");
-    let chain = keyboard.app.frame_input().explanation.unwrap();
+    let chain = keyboard.app.frame_input().view.chain_of_causes().unwrap();
     texts.extend(chain.steps.iter().map(|step| step.text.clone()));
     texts.extend(chain.verdict.clone());
     texts.join("\n")
@@ -105,7 +105,8 @@ fn a_waiting_write_names_what_became_of_its_messages() {
     let verdict = keyboard
         .app
         .frame_input()
-        .explanation
+        .view
+        .chain_of_causes()
         .unwrap()
         .verdict
         .clone()
