@@ -14,14 +14,15 @@ use base64::prelude::BASE64_STANDARD;
 use portable_pty::{Child, CommandBuilder, ExitStatus, MasterPty, PtySize, SlavePty, native_pty_system};
 use raft_play::machine::KeyValue;
 use raft_play::playground::HostKind;
-use raft_play_files::save::Save;
+use raft_play_files::save::{Overwrite, SavedRun};
 use raft_play_screen::app::{App, Start};
+use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::hosts::event_loop::{ScreenOptions, play};
 use raft_play_screen::hosts::terminal::Mouse;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
-use raft_play_screen::store::host::{Overwrite, Refusal};
+use raft_play_screen::store::host::Refusal;
 use raft_play_screen::store::simulated::{Desk, Store};
 use tempfile::TempDir;
 use vt100::{MouseProtocolMode, Parser};
@@ -465,21 +466,21 @@ impl Store for Collapsing {
         panic!("the shelf collapsed");
     }
 
-    fn load(&self, name: &str) -> Result<Save, String> {
+    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
         Err(name.to_owned())
     }
 
-    fn save(&mut self, name: &str, _: &Save, _: Overwrite) -> Result<PathBuf, Refusal> {
+    fn save_run(&mut self, name: &str, _: &SavedRun, _: Overwrite) -> Result<PathBuf, Refusal> {
         Err(Refusal::Failed(name.to_owned()))
     }
 
-    fn save_last(&mut self, _: &Save) -> Result<PathBuf, String> {
+    fn save_automatic(&mut self, _: &str, _: &SavedRun) -> Result<PathBuf, String> {
         println!("saved before the end");
         Ok(PathBuf::new())
     }
 
-    fn save_previous(&mut self, _: &Save) -> Result<(), String> {
-        Ok(())
+    fn load_automatic(&self, _: &str) -> Option<Result<SavedRun, String>> {
+        None
     }
 
     fn path(&self, name: &str, _: &str) -> PathBuf {

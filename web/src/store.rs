@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use raft_play_files::digest::digest;
 use raft_play_files::save::overview::description_of;
-use raft_play_files::save::{self, DocumentError, Save, SaveError, SavedRun, Shelf, UNFINISHED};
+use raft_play_files::save::{self, DocumentError, Overwrite, SaveError, SavedRun, Shelf, UNFINISHED};
 use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
@@ -15,7 +15,7 @@ use raft_play_files::teaching::slides::{PictureError, data_in, is_lesson};
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::history::Slots;
-use raft_play_screen::store::host::{Overwrite, Refusal};
+use raft_play_screen::store::host::Refusal;
 use raft_play_screen::store::simulated::Store;
 use raft_simulator::playground::MachineVtable;
 
@@ -29,8 +29,6 @@ const COURSE_PROGRESS_KEY: &str = "raft-play/course";
 const SAVE_DATES_KEY: &str = "raft-play/dates";
 /// The save of the cluster that was open when the user left the page.
 const LAST: &str = "last";
-/// The save of the cluster that the user left by opening another one.
-const PREVIOUS: &str = "previous";
 /// The name of the row in the list of saves that opens the browser's file dialog. No save can have
 /// this name.
 const FILE_DIALOG_ROW: &str = "(file)";
@@ -122,10 +120,6 @@ impl Store for BrowserStore {
             origin: "upload".to_owned(),
         });
         rows
-    }
-
-    fn load(&self, name: &str) -> Result<Save, String> {
-        self.load_run(name, &Watcher::default()).map(|run| run.save)
     }
 
     /// Loads an upload, or else a save in the browser, or else a built-in scene.
@@ -223,10 +217,6 @@ impl Store for BrowserStore {
         Ok(())
     }
 
-    fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        self.save_run(name, &save.clone().into(), overwrite)
-    }
-
     /// Downloads the run if `name` looks like a file, e.g. `mine.ron`. Otherwise, saves it in the
     /// browser.
     fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
@@ -242,7 +232,7 @@ impl Store for BrowserStore {
 
         // `target` is only called to reject invalid and reserved names.
         built_in_saves().target(name).map_err(to_refusal)?;
-        if overwrite == Overwrite::No && browser::read_item(&storage_key_for_save(name)).is_some() {
+        if overwrite == Overwrite::Ask && browser::read_item(&storage_key_for_save(name)).is_some() {
             return Err(Refusal::Exists(PathBuf::from(name)));
         }
         if let Some(Err(reason)) = self.load_automatic(name) {
@@ -254,14 +244,6 @@ impl Store for BrowserStore {
         write_save(name, &text).map_err(Refusal::Failed)?;
         record_save_date(name);
         Ok(PathBuf::from(name))
-    }
-
-    fn save_last(&mut self, save: &Save) -> Result<PathBuf, String> {
-        self.save_automatic(LAST, &save.clone().into())
-    }
-
-    fn save_previous(&mut self, save: &Save) -> Result<(), String> {
-        self.save_automatic(PREVIOUS, &save.clone().into()).map(drop)
     }
 
     fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
@@ -442,28 +424,28 @@ mod tests {
     #[test]
     fn a_save_stays_in_the_browser_and_a_file_is_downloaded() {
         let mut store = BrowserStore::default();
-        let save = store.load("figure-8").unwrap();
+        let save = store.load_run("figure-8", &Watcher::default()).unwrap();
         assert_eq!(
-            store.save("mine", &save, Overwrite::No),
+            store.save_run("mine", &save, Overwrite::Ask),
             Ok(PathBuf::from("mine"))
         );
         assert!(matches!(
-            store.save("mine", &save, Overwrite::No),
+            store.save_run("mine", &save, Overwrite::Ask),
             Err(Refusal::Exists(_))
         ));
-        assert_eq!(store.load("mine").unwrap(), save);
+        assert_eq!(store.load_run("mine", &Watcher::default()).unwrap(), save);
         assert_eq!(store.list()[0].name, "mine");
         assert!(store.requests.borrow().is_empty());
 
-        store.save("mine.ron", &save, Overwrite::No).unwrap();
+        store.save_run("mine.ron", &save, Overwrite::Ask).unwrap();
         let request = store.requests.borrow_mut().pop_front();
         let Some(PageActionRequest::Download { name, text }) = request else {
             panic!("no download: {request:?}");
         };
         assert_eq!(name, "mine.ron");
         store.uploads.borrow_mut().insert("other.ron".to_owned(), text);
-        assert_eq!(store.load("other.ron").unwrap(), save);
-        assert!(store.load("other").is_err());
+        assert_eq!(store.load_run("other.ron", &Watcher::default()).unwrap(), save);
+        assert!(store.load_run("other", &Watcher::default()).is_err());
 
         // A lecture finds an uploaded scene without its extension.
         let lecture = "(scenes: [\"other\", \"election\"])";
@@ -479,11 +461,11 @@ mod tests {
     #[test]
     fn user_saves_are_listed_newest_first_with_a_date() {
         let mut store = BrowserStore::default();
-        let save = store.load("figure-8").unwrap();
-        store.save_last(&save).unwrap();
+        let save = store.load_run("figure-8", &Watcher::default()).unwrap();
+        store.save_automatic(LAST, &save).unwrap();
         browser::write_item(&storage_key_for_save("ancient"), "(nodes: 3)");
         for name in ["b", "a", "c", "b"] {
-            store.save(name, &save, Overwrite::Yes).unwrap();
+            store.save_run(name, &save, Overwrite::Replace).unwrap();
         }
 
         let rows = store.list();
@@ -491,7 +473,7 @@ mod tests {
         assert_eq!(names[..5], ["b", "c", "a", "ancient", "last"]);
         assert_eq!(
             (rows[0].origin.clone(), Some(rows[0].title.clone())),
-            (browser::current_date_time(), save.title)
+            (browser::current_date_time(), save.save.title)
         );
         assert_eq!((&*rows[3].title, &*rows[3].origin), ("3 servers", "this browser"));
 
@@ -522,16 +504,18 @@ mod tests {
 
     #[test]
     fn a_file_must_be_dropped_first() {
-        let error = BrowserStore::default().load("mine.ron").unwrap_err();
+        let error = BrowserStore::default()
+            .load_run("mine.ron", &Watcher::default())
+            .unwrap_err();
         assert!(error.contains("Drop it on this page"), "{error}");
     }
 
     #[test]
     fn bad_names_are_refused() {
         let mut store = BrowserStore::default();
-        let save = store.load("figure-8").unwrap();
+        let save = store.load_run("figure-8", &Watcher::default()).unwrap();
         for name in ["", "last", "<b>"] {
-            let saved = store.save(name, &save, Overwrite::No);
+            let saved = store.save_run(name, &save, Overwrite::Ask);
             assert!(matches!(saved, Err(Refusal::Failed(_))), "{name}: {saved:?}");
         }
     }

@@ -572,8 +572,12 @@ fn saves_are_loaded_and_listed_by_name() {
         "a file comes before a shipped save"
     );
     assert!(matches!(shelf.load("last"), Err(SaveError::NoLast)));
-    shelf.write_last(&new_save_with_title("Last")).unwrap();
-    shelf.write_last(&new_save_with_title("Last of all")).unwrap();
+    shelf
+        .write_automatic("last", &new_save_with_title("Last").into())
+        .unwrap();
+    shelf
+        .write_automatic("last", &new_save_with_title("Last of all").into())
+        .unwrap();
     assert_eq!(load_title(&shelf, "last").as_deref(), Some("Last of all"));
     fs::write(folder.path().join("script.ron"), "(commands: [])").unwrap();
     fs::write(folder.path().join("broken.ron"), "(nodes").unwrap();

@@ -74,8 +74,10 @@ fn state_machines_have_separate_automatic_saves_and_lists() {
         (*SUM, MachineVtable::key_value())
     );
 
-    let custom_path = custom.write_last(&new_run().save).unwrap();
-    let key_value_path = key_value.write_last(&new_run().save).unwrap();
+    let custom_path = custom
+        .write_automatic("last", &new_run().with_machine_vtable(*SUM))
+        .unwrap();
+    let key_value_path = key_value.write_automatic("last", &new_run()).unwrap();
     assert!(custom_path.starts_with(folder.path().join("state/machines")));
     assert_eq!(key_value_path, folder.path().join("state/last.ron"));
 

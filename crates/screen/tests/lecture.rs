@@ -6,14 +6,15 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use raft_play_files::lesson::{Condition, Watch};
-use raft_play_files::save::{self, Save};
+use raft_play_files::save::{self, Overwrite, SavedRun};
 use raft_play_files::teaching::lecture::{SpeakerNotes, shipped_names};
 use raft_play_files::teaching::slides::rehearse_scene_for_findings;
 use raft_play_screen::app::{App, NextTurn, Start};
+use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
-use raft_play_screen::store::host::{Overwrite, Refusal};
+use raft_play_screen::store::host::Refusal;
 use raft_play_screen::store::simulated::{Desk, Store};
 use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::HostKind;
@@ -71,21 +72,21 @@ impl Store for SceneStore {
         Vec::new()
     }
 
-    fn load(&self, name: &str) -> Result<Save, String> {
+    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
         let scene = save::shipped(name).ok_or_else(|| format!("there is no scene `{name}`"))?;
-        scene.map_err(|error| error.to_string())
+        scene.map(SavedRun::from).map_err(|error| error.to_string())
     }
 
-    fn save(&mut self, _: &str, _: &Save, _: Overwrite) -> Result<PathBuf, Refusal> {
+    fn save_run(&mut self, _: &str, _: &SavedRun, _: Overwrite) -> Result<PathBuf, Refusal> {
         Err(Refusal::Failed("not in this test".to_owned()))
     }
 
-    fn save_last(&mut self, _: &Save) -> Result<PathBuf, String> {
+    fn save_automatic(&mut self, _: &str, _: &SavedRun) -> Result<PathBuf, String> {
         Err("not in this test".to_owned())
     }
 
-    fn save_previous(&mut self, _: &Save) -> Result<(), String> {
-        Ok(())
+    fn load_automatic(&self, _: &str) -> Option<Result<SavedRun, String>> {
+        None
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {

@@ -95,7 +95,11 @@ mod tests {
 
         let save = here.load("one-node").unwrap();
         for name in &names {
-            let path = here.write(&here.target(name).unwrap(), &save, crate::save::Overwrite::Ask);
+            let path = here.write_run(
+                &here.target(name).unwrap(),
+                &save.clone().into(),
+                crate::save::Overwrite::Ask,
+            );
             here.remember(&path.unwrap());
         }
 

@@ -7,6 +7,7 @@
 //! 3. A window or the mouse can return a [`FollowUp`], such as a save to open.
 
 use raft_play_files::language::build_heal_all_commands;
+use raft_play_files::save::Overwrite;
 use raft_simulator::playground::Command;
 
 use super::activity_handlers::{lecture, recovery, refresh, sharing, slides, time};
@@ -25,7 +26,6 @@ use crate::state::action::{Action, Question, TypedLine};
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::view::{Host, Pace};
-use crate::store::host::Overwrite;
 use crate::workspace::autosave::LeaveReason;
 
 impl<W: Playable> App<W> {
@@ -191,7 +191,7 @@ impl<W: Playable> App<W> {
             Action::SetTheme(theme) => cx.view.theme = theme,
             Action::SetMotion(motion) => cx.view.motion = motion,
             Action::Save(name) => {
-                lecture::save_cluster_or_lecture(cx, &navigator.activity, &name, Overwrite::No);
+                lecture::save_cluster_or_lecture(cx, &navigator.activity, &name, Overwrite::Ask);
             }
             Action::Open(Opening::Logs(state, None)) => navigator.open_typed_logs(cx, state),
             Action::Open(opening) => navigator.open_or_show_error(cx, opening),

@@ -9,6 +9,7 @@ mod topic;
 use std::time::Duration;
 
 use raft_play_files::language::format_redirected_request;
+use raft_play_files::save::Overwrite;
 use raft_simulator::playground::{Command, ServerNames};
 
 use self::printed::PrintedSoFar;
@@ -24,7 +25,6 @@ use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::input::palette;
 use crate::state::action::{Action, TypedLine};
 use crate::state::view::{Overlay, Pace, Tab};
-use crate::store::host::Overwrite;
 
 /// A function that formats a cluster as one line of JSON.
 pub type JsonReportFn<W> = fn(&mut W, &ServerNames) -> String;
@@ -455,9 +455,9 @@ impl<'a, W: Playable> Repl<'a, W> {
         let cx = &mut self.runner.app.workspace;
         let may_overwrite = is_repeated || saving::is_unmodified_named_save(cx, name);
         let overwrite = if may_overwrite {
-            Overwrite::Yes
+            Overwrite::Replace
         } else {
-            Overwrite::No
+            Overwrite::Ask
         };
         lecture::save_cluster_or_lecture(cx, &self.runner.app.navigator.activity, name, overwrite);
         saving::wait_for_background_save(cx, Duration::MAX);

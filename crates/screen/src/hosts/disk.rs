@@ -13,7 +13,7 @@ use raft_play_files::save;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::text::{STDIN, read_text};
-use raft_play_files::save::{DocumentError, Save, SaveError, SavedRun, Shelf};
+use raft_play_files::save::{DocumentError, Overwrite, SaveError, SavedRun, Shelf};
 use raft_play_files::teaching::homework;
 use raft_play_files::teaching::homework::{SUBMISSION_BYTES_MAX, TaskText};
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
@@ -25,7 +25,7 @@ use raft_simulator::playground::MachineVtable;
 
 use crate::cluster::progress::{Watcher, Work};
 use crate::state::view::OpenRow;
-use crate::store::host::{Overwrite, Refusal, Store};
+use crate::store::host::{Refusal, Store};
 use crate::store::typed_path::expand_typed_path;
 
 /// Maximum size of saves that have a preview, in bytes.
@@ -42,15 +42,6 @@ const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 impl Store for Shelf {
     fn list(&self) -> Vec<OpenRow> {
         super::listing::list_saves_as_open_dialog_rows(self)
-    }
-
-    fn load(&self, name: &str) -> Result<Save, String> {
-        self.load(&expand_typed_path(name))
-            .map_err(|error| error.to_string())
-    }
-
-    fn load_large(&self, name: &str, watcher: &Watcher) -> Result<Save, String> {
-        Store::load_run(self, name, watcher).map(|run| run.save)
     }
 
     fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String> {
@@ -102,10 +93,6 @@ impl Store for Shelf {
         }
     }
 
-    fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        self.save_run(name, &save.clone().into(), overwrite)
-    }
-
     fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
         let path = self.automatic(name)?;
         if !path.exists() {
@@ -123,33 +110,15 @@ impl Store for Shelf {
 
         // Check this first. Otherwise the user would wait for a long run to be serialized before
         // being asked whether to replace the file.
-        if overwrite == Overwrite::No && path.is_file() {
+        if overwrite == Overwrite::Ask && path.is_file() {
             // Don't ask about a file that can't be replaced anyway.
             OutputKind::Save.check_replaceable(&path).map_err(to_refusal)?;
             return Err(Refusal::Exists(path));
         }
 
-        let path = self
-            .write_run(&path, run, to_save_overwrite(overwrite))
-            .map_err(to_refusal)?;
+        let path = self.write_run(&path, run, overwrite).map_err(to_refusal)?;
         Self::remember(self, &path);
         Ok(path)
-    }
-
-    fn save_last(&mut self, save: &Save) -> Result<PathBuf, String> {
-        self.write_last(save).map_err(|error| error.to_string())
-    }
-
-    fn save_previous(&mut self, save: &Save) -> Result<(), String> {
-        self.write_previous(save)
-            .map(drop)
-            .map_err(|error| error.to_string())
-    }
-
-    fn save_unfinished(&mut self, name: &str, save: &Save) -> Result<(), String> {
-        self.write_unfinished(name, save)
-            .map(drop)
-            .map_err(|error| error.to_string())
     }
 
     fn path(&self, name: &str, extension: &str) -> PathBuf {
@@ -162,7 +131,7 @@ impl Store for Shelf {
     }
 
     fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        save::write_text(path, text, to_save_overwrite(overwrite)).map_err(to_refusal)
+        save::write_text(path, text, overwrite).map_err(to_refusal)
     }
 
     fn lecture(&self, name: &str) -> Option<Result<Lecture, DocumentError>> {
@@ -317,13 +286,6 @@ fn find_file_replaced_by_saving(shelf: &Shelf, name: &str) -> Option<PathBuf> {
     path.is_file().then_some(path)
 }
 
-fn to_save_overwrite(overwrite: Overwrite) -> save::Overwrite {
-    match overwrite {
-        Overwrite::Yes => save::Overwrite::Replace,
-        Overwrite::No => save::Overwrite::Ask,
-    }
-}
-
 fn to_refusal(error: SaveError) -> Refusal {
     match error {
         SaveError::Exists { path } => Refusal::Exists(path),
@@ -360,12 +322,15 @@ mod tests {
         assert!(Store::is_large(&shelf, name));
 
         let cancelling_watcher = Watcher::new(Clock::STOPPED, |_| false);
-        let error = shelf.load_large(name, &cancelling_watcher).unwrap_err();
+        let error = Store::load_run(&shelf, name, &cancelling_watcher).unwrap_err();
         assert!(error.starts_with("Stopped."), "{error}");
 
         let patient_watcher = Watcher::default();
         assert_eq!(
-            shelf.load_large(name, &patient_watcher).unwrap().title,
+            Store::load_run(&shelf, name, &patient_watcher)
+                .unwrap()
+                .save
+                .title,
             shipped.title
         );
     }

@@ -14,7 +14,7 @@ use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::lesson::{CommandKind, Step};
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
-use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
+use raft_play_files::save::{Fingerprint, Overwrite, Past, Save, SavedRun};
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::homework::permit::AttemptedCommands;
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
@@ -22,7 +22,6 @@ use raft_play_files::teaching::slides::{AuthorFinding, CompiledLecture, Exported
 use raft_simulator::playground::{MachineVtable, TimedCommand};
 
 use super::error::{FileError, TaskActionError, UnsupportedError};
-use super::host::Overwrite;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::describe::command_prefix::CommandPrefix;

@@ -2,12 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::save;
 use raft_play_files::save::export::ExportKind;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::script::Script;
-use raft_play_files::save::shelf::{LAST, PREVIOUS};
-use raft_play_files::save::{DocumentError, Save, SavedRun, Shelf};
+use raft_play_files::save::{DocumentError, Overwrite, SavedRun, Shelf};
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::teaching::slides::PictureError;
@@ -21,14 +19,6 @@ use crate::state::view::OpenRow;
 pub trait Store {
     /// Returns the saves that can be opened.
     fn list(&self) -> Vec<OpenRow>;
-
-    /// Loads a save from the list, or another one that the user named.
-    fn load(&self, name: &str) -> Result<Save, String>;
-
-    /// Loads a large save. The watcher can stop it.
-    fn load_large(&self, name: &str, _watcher: &Watcher) -> Result<Save, String> {
-        self.load(name)
-    }
 
     /// Returns the text of the task in this file, or `None` if it is not a task.
     fn task(&self, _name: &str) -> Option<TaskText> {
@@ -53,54 +43,17 @@ pub trait Store {
     /// Lets the store remember a recently used save. Called after the user has opened it.
     fn remember(&self, _name: &str) {}
 
+    /// Loads a save from the list, or another one that the user named. The watcher can stop it.
+    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String>;
+
     /// Stores a save under a name. Returns its path.
-    fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
-
-    /// Stores the save named `last`, and replaces the previous one.
-    fn save_last(&mut self, save: &Save) -> Result<PathBuf, String>;
-
-    /// Stores the save named `previous`, and replaces the one before.
-    fn save_previous(&mut self, save: &Save) -> Result<(), String>;
-
-    /// Stores an unfinished task. The name begins with [`UNFINISHED`](save::UNFINISHED).
-    fn save_unfinished(&mut self, _name: &str, _save: &Save) -> Result<(), String> {
-        Ok(())
-    }
-
-    /// Loads a save with its past. The watcher can stop it.
-    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String> {
-        let save = if self.is_large(name) {
-            self.load_large(name, watcher)
-        } else {
-            self.load(name)
-        };
-        save.map(SavedRun::from)
-    }
-
-    /// Like [`save`](Self::save), with the past.
-    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        self.save(name, &run.save, overwrite)
-    }
+    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
 
     /// Loads an automatic save, such as `last`. Returns `None` if it does not exist.
-    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
-        self.load(name).ok().map(|save| Ok(save.into()))
-    }
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>>;
 
-    /// Replaces an automatic save. By default, the past is left out.
-    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
-        if name == LAST {
-            return self.save_last(&run.save);
-        }
-
-        // `previous-2` and later names are ignored, because `save_previous` shifts those saves itself.
-        if name == PREVIOUS[0] {
-            self.save_previous(&run.save)?;
-        } else if name.starts_with(save::UNFINISHED) {
-            self.save_unfinished(name, &run.save)?;
-        }
-        Ok(name.into())
-    }
+    /// Replaces an automatic save. Returns its path.
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String>;
 
     /// Returns the lecture in this file, or `None` if it is something else.
     fn lecture(&self, _name: &str) -> Option<Result<Lecture, DocumentError>> {
@@ -163,15 +116,6 @@ pub trait Store {
     fn seed(&self) -> u64;
 }
 
-/// Whether an existing file can be replaced.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Overwrite {
-    /// The file is replaced.
-    Yes,
-    /// The call fails if the file exists.
-    No,
-}
-
 /// Why a file was not written. No file was changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
@@ -179,6 +123,11 @@ pub enum Refusal {
     Exists(PathBuf),
     /// Another reason, as a message for the user.
     Failed(String),
+}
+
+/// True if `name` opens a save.
+pub(super) fn can_load(store: &impl Store, name: &str) -> bool {
+    store.load_run(name, &Watcher::default()).is_ok()
 }
 
 /// Writes an export to a new file. Fails if the file exists, or if the extension in `name` belongs
@@ -193,7 +142,7 @@ pub(super) fn write_new_export(
     let path = store.path(name, default_extension);
     kind.check(&path)?;
 
-    Ok(store.write(&path, text, Overwrite::No)?)
+    Ok(store.write(&path, text, Overwrite::Ask)?)
 }
 
 /// Checks that an output may replace the file at `path`. A store without a shelf has no files on a disk.

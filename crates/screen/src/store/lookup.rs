@@ -9,7 +9,7 @@ use raft_play_files::teaching::lookup::{Included, TASK_NAME_PREFIX};
 use raft_play_files::teaching::possible::typed::is_text_of_typed_logs;
 use raft_play_files::teaching::slides::ParsedCommandScript;
 
-use super::host::Store;
+use super::host::{Store, can_load};
 use super::markdown::with_compile_host;
 use crate::state::opening::Opening;
 
@@ -62,7 +62,7 @@ fn opening_from_typed_logs_file(store: &impl Store, name: &str) -> Option<Openin
     let is_script = with_compile_host(store, name, |host| {
         ParsedCommandScript::has_non_view_command(&text, host)
     });
-    if is_script || store.load(name).is_ok() {
+    if is_script || can_load(store, name) {
         return None;
     }
 

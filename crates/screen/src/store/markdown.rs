@@ -17,7 +17,7 @@ use raft_simulator::playground::{ClusterView, MachineVtable, ServerNames};
 use ratatui::layout::Rect;
 
 use super::error::FileError;
-use super::host::Store;
+use super::host::{Store, can_load};
 use super::lookup::is_included_name;
 use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
@@ -145,7 +145,7 @@ pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>>
     }
 
     let text = find_included_lesson_text(name)?;
-    let is_hidden_by_save = !is_included_name(store, name) && store.load(name).is_ok();
+    let is_hidden_by_save = !is_included_name(store, name) && can_load(store, name);
     if is_hidden_by_save {
         return None;
     }
@@ -219,7 +219,7 @@ fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Re
     }
 
     // A name without an extension may be a mistyped included scene, so prefer the error for the name.
-    let name_error = store.load(save_name).err();
+    let name_error = store.load_run(save_name, &Watcher::default()).err();
     Err(name_error.unwrap_or(path_error))
 }
 

@@ -3,14 +3,14 @@
 use std::path::PathBuf;
 
 use raft_play_files::recording::Recorder;
-use raft_play_files::save::Fingerprint;
 use raft_play_files::save::export::ExportKind;
 use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::past::Pose;
+use raft_play_files::save::{Fingerprint, Overwrite};
 
 use super::error::{FileError, UnsupportedError};
 use super::files::{ClusterSource, ExportFiles, OpenedCluster, SaveFiles, Screenshot, TaskFiles};
-use super::host::{Overwrite, Store, write_new_export};
+use super::host::{Store, write_new_export};
 use crate::cluster::observed::ObservedWorld;
 use crate::cluster::session::Recording;
 
@@ -42,7 +42,7 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedDesk<S> {
     ) -> Result<PathBuf, FileError> {
         let path = self.store.path(name, "ron");
         OutputKind::Recording.check_replaceable(&path)?;
-        if overwrite == Overwrite::No && path.exists() {
+        if overwrite == Overwrite::Ask && path.exists() {
             return Err(FileError::Exists(path));
         }
 

@@ -10,14 +10,14 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use raft_play_files::save;
-use raft_play_files::save::{BYTES_MAX, Save, SavedRun};
+use raft_play_files::save::{BYTES_MAX, Overwrite, SavedRun};
 use raft_play_files::teaching::slides::has_markdown_extension;
 use raft_simulator::playground::MachineVtable;
 
 use crate::cluster::progress::Watcher;
 use crate::state::view::OpenRow;
 use crate::store::history::Slots;
-use crate::store::host::{Overwrite, Refusal, Store};
+use crate::store::host::{Refusal, Store};
 
 /// Maps file names to their contents. Clones share the same files.
 #[derive(Clone, Default)]
@@ -37,10 +37,6 @@ impl MemoryStore {
     pub(crate) fn write_file(&self, name: &str, text: &str) {
         self.lock_files().insert(name.to_owned(), text.to_owned());
     }
-
-    fn overwrite_save(&mut self, name: &str, save: &Save) -> Result<PathBuf, String> {
-        self.save_automatic(name, &save.clone().into())
-    }
 }
 
 impl Store for MemoryStore {
@@ -51,10 +47,6 @@ impl Store for MemoryStore {
             origin: "memory".to_owned(),
         };
         self.lock_files().keys().map(row).collect()
-    }
-
-    fn load(&self, name: &str) -> Result<Save, String> {
-        self.load_run(name, &Watcher::default()).map(|run| run.save)
     }
 
     fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
@@ -88,10 +80,6 @@ impl Store for MemoryStore {
         Some((name.to_owned(), raft_play_files::digest::digest(&text)))
     }
 
-    fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        self.save_run(name, &save.clone().into(), overwrite)
-    }
-
     fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
         Store::write(self, Path::new(name), &run.text(BYTES_MAX).unwrap(), overwrite)
     }
@@ -99,14 +87,6 @@ impl Store for MemoryStore {
     fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
         self.write_file(name, &run.text(BYTES_MAX).unwrap());
         Ok(name.into())
-    }
-
-    fn save_last(&mut self, save: &Save) -> Result<PathBuf, String> {
-        self.overwrite_save("last", save)
-    }
-
-    fn save_previous(&mut self, save: &Save) -> Result<(), String> {
-        self.overwrite_save("previous", save).map(drop)
     }
 
     fn path(&self, name: &str, extension: &str) -> PathBuf {
@@ -118,7 +98,7 @@ impl Store for MemoryStore {
 
     fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
         let name = path.to_str().unwrap();
-        if overwrite == Overwrite::No && self.read_file(name).is_some() {
+        if overwrite == Overwrite::Ask && self.read_file(name).is_some() {
             return Err(Refusal::Exists(path.to_owned()));
         }
 

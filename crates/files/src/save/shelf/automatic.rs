@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::PathBuf;
 
-use super::{EXTENSION, Overwrite, Shelf, invalid_name_error, is_path, write_text};
-use crate::save::{Save, SaveError, SavedRun};
+use super::{EXTENSION, Overwrite, Shelf, is_path, write_text};
+use crate::save::{SaveError, SavedRun};
 
 /// Name of the automatic save.
 pub const LAST: &str = "last";
@@ -55,48 +55,6 @@ impl Shelf {
             })?;
         }
         write_text(&path, &self.render_run(run)?, Overwrite::Replace)
-    }
-
-    /// Writes the automatic save, and replaces the previous one.
-    ///
-    /// # Errors
-    ///
-    /// If there is no folder for it, or if the file can't be written.
-    pub fn write_last(&self, save: &Save) -> Result<PathBuf, SaveError> {
-        self.write_automatic(LAST, &self.run_from_save(save))
-    }
-
-    /// Writes the save of the cluster that the user left by opening another one. Keeps the two
-    /// earlier ones under other names.
-    ///
-    /// # Errors
-    ///
-    /// If there is no folder for it, or if the file can't be written.
-    pub fn write_previous(&self, save: &Save) -> Result<PathBuf, SaveError> {
-        // Rotate the files, oldest first: `previous-2` to `previous-3`, `previous` to `previous-2`.
-        for names in PREVIOUS.windows(2).rev() {
-            if let [newer_name, older_name] = names
-                && let Some(source) = self.automatic(newer_name)
-                && let Some(destination) = self.automatic(older_name)
-            {
-                // Ignore errors: if the source is missing, there is nothing to keep.
-                let _ = fs::rename(source, destination);
-            }
-        }
-        self.write_automatic(PREVIOUS[0], &self.run_from_save(save))
-    }
-
-    /// Writes the automatic save of an unfinished task, and replaces the previous one. The name begins
-    /// with [`UNFINISHED`].
-    ///
-    /// # Errors
-    ///
-    /// If there is no folder for it, or if the file can't be written.
-    pub fn write_unfinished(&self, name: &str, save: &Save) -> Result<PathBuf, SaveError> {
-        if !is_unfinished_task_name(name) {
-            return Err(invalid_name_error(name));
-        }
-        self.write_automatic(name, &self.run_from_save(save))
     }
 }
 

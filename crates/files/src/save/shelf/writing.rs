@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::Shelf;
 use crate::save::output::{OutputKind, is_stream};
 use crate::save::place::{RealFolder, put};
-use crate::save::{BYTES_MAX, Save, SaveError, SavedRun, render_for_machine, text_of};
+use crate::save::{BYTES_MAX, Save, SaveError, SavedRun, text_of};
 
 /// Whether to replace an existing file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,16 +29,6 @@ impl Shelf {
             OutputKind::Save.check_replaceable(path)?;
         }
         write_text(path, &self.render_run(run)?, overwrite)
-    }
-
-    /// Like [`write()`], with the size limit and the state machine of this shelf.
-    ///
-    /// # Errors
-    ///
-    /// The same as [`write()`].
-    pub fn write(&self, path: &Path, save: &Save, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
-        let text = render_for_machine(save, self.bytes_max, self.machine_vtable)?;
-        write_text(path, &text, overwrite)
     }
 
     /// Serializes a run. Fails if this shelf could not load it again, because it is too large or

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use raft_play_files::save::Overwrite;
 use raft_play_files::save::scalar::brief;
 use raft_play_files::teaching::slides::{
     ExportedLecture, FirstSlideMoment, export_run_as_lesson, is_saved_as_lecture,
@@ -13,7 +14,6 @@ use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::state::view::Notes;
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
-use crate::store::host::Overwrite;
 use crate::store::markdown::compile_exported_lecture;
 use crate::workspace::Workspace;
 

@@ -9,9 +9,10 @@ use crate::state::view::{OpenRow, Overlay, SaveDialog};
 use crate::store::autosaver::SAVE_POLL_INTERVAL;
 use crate::store::error::FileError;
 use crate::store::files::UserNamedSave;
-use crate::store::host::{Overwrite, Refusal};
+use crate::store::host::Refusal;
 use crate::workspace::Workspace;
 use crate::workspace::pending::BackgroundSave;
+use raft_play_files::save::Overwrite;
 
 /// Number of automatic saves that are listed right after the user's named saves. Older automatic
 /// saves are listed after the included scenes.

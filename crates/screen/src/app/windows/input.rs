@@ -1,6 +1,7 @@
 //! The input that a window gets, and the requests that it returns.
 
 use raft_consensus::types::NodeId;
+use raft_play_files::save::Overwrite;
 use tui_input::{Input, InputRequest};
 
 use crate::cluster::story::Step;
@@ -9,7 +10,6 @@ use crate::state::action::{Action, TypedLine};
 use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::view::Palette;
-use crate::store::host::Overwrite;
 
 /// Input for an overlay.
 pub(crate) enum OverlayInput<'a> {

@@ -1,5 +1,6 @@
 //! The dialog that asks for the name of a save.
 
+use raft_play_files::save::Overwrite;
 use tui_input::InputRequest;
 
 use super::input::{FollowUp, LineEdit, OverlayInput};
@@ -7,7 +8,6 @@ use crate::app::handlers::saving;
 use crate::cluster::session::Playable;
 use crate::state::prompt::History;
 use crate::state::view::{Overlay, SaveDialog};
-use crate::store::host::Overwrite;
 use crate::workspace::Workspace;
 
 /// Creates the save dialog. It suggests the name under which the cluster was saved or opened.
@@ -75,9 +75,9 @@ fn confirm_save_dialog<W: Playable>(cx: &Workspace<W>, dialog: &SaveDialog) -> F
     let accepts_suggestion = dialog.is_name_offered && saving::is_unmodified_named_save(cx, name);
     let confirms_overwrite = dialog.overwrite.is_some();
     let overwrite = if accepts_suggestion || confirms_overwrite {
-        Overwrite::Yes
+        Overwrite::Replace
     } else {
-        Overwrite::No
+        Overwrite::Ask
     };
     FollowUp::Save(name.to_owned(), overwrite)
 }

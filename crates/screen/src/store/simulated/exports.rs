@@ -8,7 +8,7 @@ use raft_play_files::save::output::OutputKind;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
 use raft_play_files::save::share::{Begun, Shared};
-use raft_play_files::save::{BYTES_MAX, Fingerprint, SCENES, Save, revision};
+use raft_play_files::save::{BYTES_MAX, Fingerprint, Overwrite, SCENES, Save, revision};
 use raft_play_files::teaching::homework::Solution;
 use raft_play_files::teaching::lecture::SpeakerNotes;
 use raft_play_files::teaching::sharing::{SharedMaterial, encode_for_students};
@@ -23,7 +23,7 @@ use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};
 use crate::store::error::{FileError, UnsupportedError};
 use crate::store::files::{ExportFiles, OpenedCluster, RunToReplay, Screenshot};
-use crate::store::host::{Overwrite, check_replaceable, write_new_export};
+use crate::store::host::{check_replaceable, write_new_export};
 
 impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
     fn share_run(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Option<String> {
@@ -84,7 +84,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
 
         let Some(homework) = &mut self.task else {
             let text = self.format_plain_script(recording, &path)?;
-            return Ok(self.store.write(&path, &text, Overwrite::No)?);
+            return Ok(self.store.write(&path, &text, Overwrite::Ask)?);
         };
 
         let mut solution = homework.attach_task_and_answers(recording_to_script(recording));
@@ -93,13 +93,13 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         }
 
         // The user can correct a solution and save it again. Other files are never replaced.
-        let mut overwrite = Overwrite::No;
+        let mut overwrite = Overwrite::Ask;
         if let Some(stored_script) = self.store.script(&path)
             && homework.has_same_task_and_student(&stored_script)
         {
             check_replaceable(&self.store, &path, OutputKind::Solution)?;
             homework.refuse_smaller_solution_once(&stored_script, &solution)?;
-            overwrite = Overwrite::Yes;
+            overwrite = Overwrite::Replace;
         }
 
         let comment = homework.format_solution_comment(&path);
@@ -138,7 +138,9 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
     fn write_screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
         // The browser converts the SVG to a PNG file, so the name is used as it is.
         if screenshot.becomes_png {
-            return Ok(self.store.write(Path::new(name), screenshot.svg, Overwrite::No)?);
+            return Ok(self
+                .store
+                .write(Path::new(name), screenshot.svg, Overwrite::Ask)?);
         }
         write_new_export(&mut self.store, name, ExportKind::Picture, screenshot.svg)
     }
@@ -186,7 +188,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
 
         let text = animation::record_animation_with_slide(run.slide, session, &shot, format)
             .map_err(FileError::Replay)?;
-        Ok(self.store.write(&path, &text, Overwrite::No)?)
+        Ok(self.store.write(&path, &text, Overwrite::Ask)?)
     }
 
     fn send_speaker_notes(&mut self, notes: &SpeakerNotes) -> Result<(), FileError> {

@@ -17,6 +17,7 @@ use crate::cluster::session::Recording;
 use crate::state::assignment::{Asked, Assignment};
 use crate::store::error::TaskActionError;
 use crate::store::files::Repeat;
+use crate::store::host::can_load;
 use crate::store::lookup::unambiguous_save_name;
 
 /// Maximum number of automatic saves for the same task and student.
@@ -145,7 +146,7 @@ impl Homework {
     /// Looks for an unfinished solution of this task. The notes tell the user how to continue it.
     #[must_use]
     pub fn with_reminder(self, store: &impl Store) -> Self {
-        let existing_name = self.autosave_names().find(|name| store.load(name).is_ok());
+        let existing_name = self.autosave_names().find(|name| can_load(store, name));
         Self {
             unfinished_save_name: existing_name.map(|name| unambiguous_save_name(store, name)),
             ..self

@@ -8,7 +8,7 @@ use raft_play_files::lesson::Step;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::shelf::LAST;
-use raft_play_files::save::{Past, Save, SavedRun};
+use raft_play_files::save::{Overwrite, Past, Save, SavedRun};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
 use raft_play_files::teaching::slides::{AuthorFinding, CompiledLecture};
@@ -28,7 +28,6 @@ use crate::state::view::OpenRow;
 use crate::store::begin::{create_cluster_at_start, format_headless_command};
 use crate::store::error::{FileError, TaskActionError, UnsupportedError};
 use crate::store::files::{ClusterSource, OpenedCluster, SaveFiles, UserNamedSave};
-use crate::store::host::Overwrite;
 use crate::store::lookup::{resolve_included_name_or_logs_file, unambiguous_save_name};
 use crate::store::markdown;
 use crate::store::preview::format_preview;
@@ -303,8 +302,8 @@ impl<S: Store> Desk<S> {
         let solution = homework.saved_solution.as_ref()?;
 
         let contains_solution = |name: &String| {
-            let save = self.store.load(name);
-            save.is_ok_and(|save| save.solution.as_deref() == Some(solution))
+            let run = self.store.load_run(name, &Watcher::default());
+            run.is_ok_and(|run| run.save.solution.as_deref() == Some(solution))
         };
         let name = homework
             .autosave_names()
