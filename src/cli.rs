@@ -211,13 +211,13 @@ mod tests {
         );
         let cli =
             CommandLine::try_parse_from("raft-play run figure-7 --for 2s --format json".split(' ')).unwrap();
-        let Some(Subcommand::Run { args, .. }) = cli.subcommand else {
+        let Some(Subcommand::Run(args)) = cli.subcommand else {
             panic!("a run")
         };
         assert_eq!(args.save_to_load.as_deref(), Some("figure-7"));
         assert_eq!(
             (args.duration, args.format),
-            (Duration::from_secs(2), Format::Json)
+            (Some(Duration::from_secs(2)), Format::Json)
         );
     }
 

@@ -56,11 +56,6 @@ pub struct CheckHistoryArgs {
     /// Memory limit for each key, in MiB
     #[arg(long, value_name = "MIB", default_value_t = 1024)]
     pub max_memory: u64,
-}
-
-// A doc comment would replace the description of the subcommand.
-#[derive(Clone, Debug, Default, clap::Args)]
-pub(crate) struct AddedCheckHistoryArgs {
     /// The value that each key has before the first write [default: none]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     first_value: Option<String>,
@@ -98,14 +93,10 @@ const EXIT_UNDECIDED: u8 = 3;
 
 /// Checks a history file and prints the result. Draws the shortest violation if the user asked for
 /// an image.
-pub(super) fn check_history(
-    args: &CheckHistoryArgs,
-    added: &AddedCheckHistoryArgs,
-    out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+pub(super) fn check_history(args: &CheckHistoryArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let (mut history, skipped_lines) = read_history_file(args)?;
-    if added.first_value.is_some() {
-        history.unwritten.clone_from(&added.first_value);
+    if args.first_value.is_some() {
+        history.unwritten.clone_from(&args.first_value);
     }
 
     let max_memory_mib = usize::try_from(args.max_memory).unwrap_or(usize::MAX);
@@ -122,7 +113,7 @@ pub(super) fn check_history(
     print_report(&history, &report, counterexample.as_ref(), out)?;
 
     // The history may only fail because its keys did not start empty.
-    if added.first_value.is_none() {
+    if args.first_value.is_none() {
         let suggestion = run_showing_elapsed_time(&activity, || {
             guess_linearizing_initial_value(&history, &report, limits)
         });

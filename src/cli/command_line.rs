@@ -1,8 +1,4 @@
-//! Defines each subcommand with the structs of its options, and dispatches it.
-//!
-//! If all fields of a struct are public, as in `RunArgs`, other programs can construct it, so it
-//! can't get another field. Its variant then has a second, private struct, such as `AddedRunArgs`.
-//! Add new options there.
+//! Defines each subcommand with the struct of its options, and dispatches it.
 
 use std::io;
 use std::path::Path;
@@ -18,10 +14,10 @@ use raft_simulator::playground::MachineVtable;
 #[cfg(not(all(feature = "serve", feature = "web")))]
 use super::IgnoredArgs;
 use super::help::GroupedHelp as _;
-use super::screen_args::{AddedScreenArgs, FileArg};
+use super::screen_args::FileArg;
 #[cfg(feature = "serve")]
 use super::serve;
-use super::start::{ExplicitRunOptions, RuleArgs, RunStartSpec, SuggestedCommand};
+use super::start::{RunStartSpec, SuggestedCommand};
 #[cfg(all(feature = "serve", feature = "tui"))]
 use super::watch;
 #[cfg(feature = "web")]
@@ -29,7 +25,7 @@ use super::web;
 use super::{
     CliError, EXAMPLES, ScreenArgs, bench, check_history, drill, experiment, fuzz, golab, grade, lab,
     open_configured_shelf, outputs, pages, possible, print_warning, quiz, replay, run, run_screen_or_prompt,
-    show_saved_run, values, without,
+    show_saved_run, without,
 };
 #[cfg(feature = "tui")]
 use super::{check, config, learn, notes};
@@ -45,8 +41,6 @@ pub struct CommandLine {
     pub(super) subcommand: Option<Subcommand>,
     #[command(flatten)]
     pub(super) screen: ScreenArgs,
-    #[command(flatten)]
-    pub(super) added: AddedScreenArgs,
 }
 
 /// All subcommands.
@@ -68,57 +62,22 @@ pub(crate) enum Subcommand {
     Quiz(quiz::QuizArgs),
     /// Run a cluster non-interactively, and print what happened
     #[command(after_help = run::EXAMPLES)]
-    Run {
-        // This must come first, because parsing `args` removes the values from the matches.
-        #[command(flatten)]
-        explicit: ExplicitRunOptions,
-        #[command(flatten)]
-        args: run::RunArgs,
-        #[command(flatten)]
-        added: run::AddedRunArgs,
-    },
+    Run(run::RunArgs),
     /// Inject random faults into many clusters to find violations
     #[command(after_help = with_python(fuzz::EXAMPLES))]
-    #[command(mut_arg("rules", |rules| rules.value_parser(values::enclosing_rule_parser())))]
-    Fuzz {
-        // This must come first, because parsing `args` removes the values of `--break`.
-        #[command(flatten)]
-        broken: fuzz::RulesToBreak,
-        #[command(flatten)]
-        args: fuzz::FuzzArgs,
-    },
+    Fuzz(fuzz::FuzzArgs),
     /// Check if a history of client operations is linearizable
     #[command(after_help = check_history::EXAMPLES)]
-    CheckHistory {
-        #[command(flatten)]
-        args: check_history::CheckHistoryArgs,
-        #[command(flatten)]
-        added: check_history::AddedCheckHistoryArgs,
-    },
+    CheckHistory(check_history::CheckHistoryArgs),
     /// Grade homework: check if a script meets the goals of a task
     #[command(after_help = grade::EXAMPLES)]
-    Grade {
-        #[command(flatten)]
-        args: grade::GradeArgs,
-        #[command(flatten)]
-        added: grade::AddedGradeArgs,
-    },
+    Grade(grade::GradeArgs),
     /// Run many trials of a cluster, and plot what they measured
     #[command(after_help = experiment::EXAMPLES)]
-    Experiment {
-        #[command(flatten)]
-        args: experiment::ExperimentArgs,
-        #[command(flatten)]
-        rules: RuleArgs,
-    },
+    Experiment(experiment::ExperimentArgs),
     /// Test your own Raft server, stage by stage
     #[command(after_help = with_python(lab::EXAMPLES))]
-    Lab {
-        #[command(flatten)]
-        args: lab::LabArgs,
-        #[command(flatten)]
-        added: lab::AddedLabArgs,
-    },
+    Lab(lab::LabArgs),
     /// Show speaker notes for a lecture that runs in another terminal
     #[cfg(feature = "tui")]
     #[command(after_help = notes::EXAMPLES)]
@@ -210,10 +169,10 @@ impl CommandLine {
         vtable: &'static MachineVtable,
     ) -> Result<ExitCode, CliError> {
         let save_store = open_configured_shelf(vtable, &self.screen)?;
-        let start_args = self.screen.to_start_args(&self.added, &self.file);
+        let start_args = self.screen.to_start_args(&self.file);
 
         match RunStartSpec::from_args(&save_store, start_args)? {
-            Ok(start) => run_screen_or_prompt::<M>(save_store, &self.screen, start, self.added.is_prompt),
+            Ok(start) => run_screen_or_prompt::<M>(save_store, &self.screen, start, self.screen.is_prompt),
             // Only raft-play itself has these subcommands.
             Err(suggestion) if vtable.is_custom_machine() => Err(suggestion.into()),
             Err(suggestion) => match self.parse_suggested_subcommand(&suggestion) {
@@ -257,21 +216,17 @@ impl Subcommand {
             Self::Learn(args) => learn::open_course(args),
             Self::Possible(args) => possible::run_possible_command(args, &mut out()),
             Self::Quiz(args) => quiz::run_quiz_command(args, &mut out()),
-            Self::Run {
-                explicit,
-                args,
-                added,
-            } => run::run_headless::<KeyValue>(vtable, args, (added, *explicit), &mut out(), &mut stderr()),
-            Self::Fuzz { args, broken } => {
-                fuzz::run_fuzz_command::<KeyValue>(vtable, args, &broken.0, &mut out())
-            }
-            Self::CheckHistory { args, added } => check_history::check_history(args, added, &mut out()),
-            Self::Grade { args, added } => grade::run_grade_command(args, added, &mut out(), &mut stderr()),
-            Self::Experiment { args, rules } => match (&args.experiment, &args.open) {
-                (Some(name), Some(trial)) => show_saved_run(experiment::load_trial(name, trial, rules)?),
-                (Some(_) | None, _) => experiment::run_experiment(args, rules, &mut out()),
+            Self::Run(args) => run::run_headless::<KeyValue>(vtable, args, &mut out(), &mut stderr()),
+            Self::Fuzz(args) => fuzz::run_fuzz_command::<KeyValue>(vtable, args, &mut out()),
+            Self::CheckHistory(args) => check_history::check_history(args, &mut out()),
+            Self::Grade(args) => grade::run_grade_command(args, &mut out(), &mut stderr()),
+            Self::Experiment(args) => match (&args.experiment, &args.open) {
+                (Some(name), Some(trial)) => {
+                    show_saved_run(experiment::load_trial(name, trial, &args.rules)?)
+                }
+                (Some(_) | None, _) => experiment::run_experiment(args, &mut out()),
             },
-            Self::Lab { args, added } => lab::run_lab_command(args, added, &mut out()),
+            Self::Lab(args) => lab::run_lab_command(args, &mut out()),
             #[cfg(feature = "tui")]
             Self::Notes(args) => notes::show_speaker_notes(args, &mut out()),
             Self::Replay(args) => replay::replay_log_files(args, &mut out()),

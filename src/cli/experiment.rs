@@ -77,17 +77,16 @@ pub struct ExperimentArgs {
     /// Open one trial on the screen: its case and its seed, as in 150-155/17
     #[arg(long, value_name = "TRIAL", requires = "experiment", conflicts_with_all = ["trials", "seed", "threads", "svg", "csv", "format"])]
     pub open: Option<String>,
+    #[command(flatten)]
+    pub(super) rules: RuleArgs,
 }
 
 /// Runs an experiment and prints its results. Without a name, lists the included experiments.
-pub(super) fn run_experiment(
-    args: &ExperimentArgs,
-    rules: &RuleArgs,
-    out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+pub(super) fn run_experiment(args: &ExperimentArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let Some(name) = &args.experiment else {
         return list_included_experiments(out);
     };
+    let rules = &args.rules;
     let experiment = experiment::named(name)?.with_rules(rules.is_figure_2, &rules.broken);
     if let Some(warning) = experiment.format_inherited_settings_warning() {
         super::print_warning(&warning);

@@ -1,6 +1,5 @@
 //! `raft-play fuzz`: runs many clusters with random faults, until a check fails.
 
-mod broken;
 pub(in crate::cli) mod failure;
 mod mutants;
 
@@ -14,7 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use raft_consensus::{AnyRule, Rule, RuleSet};
+use raft_consensus::{AnyRule, RuleSet};
 use raft_play_labs::programs::observed::{check_no_spawn_error, is_for_labrpc};
 use raft_play_labs::programs::open_files::raise_file_limit_and_fit_clusters;
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
@@ -24,7 +23,6 @@ use raft_simulator::explain::phrases::format_count;
 use raft_simulator::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload};
 use raft_simulator::playground::{MachineVtable, ProgramSource, StateMachineCheckCounts};
 
-pub(crate) use self::broken::RulesToBreak;
 use super::progress::ProgressLine;
 use super::values::{self, Seeds};
 use crate::error::CliError;
@@ -64,8 +62,8 @@ pub struct FuzzArgs {
     #[arg(long = "program", value_name = "COMMAND", conflicts_with = "mutants", value_parser = NamedProgram::parse)]
     pub programs: Vec<NamedProgram>,
     /// Break a rule of Raft in every run. Can be repeated
-    #[arg(long = "break", value_name = "RULE", value_parser = values::whole_rule_parser(), hide_possible_values = true)]
-    pub rules: Vec<Rule>,
+    #[arg(long = "break", value_name = "RULE", value_parser = values::any_rule_parser(), hide_possible_values = true)]
+    pub rules: Vec<AnyRule>,
     /// Approximate simulated time of each run
     #[arg(long = "for", value_name = "TIME", default_value = "20s", value_parser = values::parse_duration)]
     pub duration: Duration,
@@ -110,15 +108,14 @@ const DIVISOR_MIN: f64 = 1e-9;
 pub(super) fn run_fuzz_command<M: Workload>(
     vtable: &'static MachineVtable,
     args: &FuzzArgs,
-    broken_rules: &[AnyRule],
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    reject_rule_parts_with_programs(args, broken_rules)?;
+    reject_rule_parts_with_programs(args)?;
 
     let interrupted = Arc::new(AtomicBool::new(false));
     let aborted = Arc::new(AtomicBool::new(false));
     let programs = prepare_programs(args, &aborted)?;
-    let campaign = build_campaign(vtable, args, broken_rules, programs.clone().into_source());
+    let campaign = build_campaign(vtable, args, programs.clone().into_source());
     if args.mutants {
         return mutants::run_mutation_tests(&campaign, out);
     }
@@ -172,8 +169,8 @@ pub(super) fn run_fuzz_command<M: Workload>(
 }
 
 /// Fails if `--break` names only a part of a rule, and `--program` is used as well.
-fn reject_rule_parts_with_programs(args: &FuzzArgs, broken_rules: &[AnyRule]) -> Result<(), CliError> {
-    let rule_part = broken_rules.iter().find(|rule| matches!(rule, AnyRule::Part(_)));
+fn reject_rule_parts_with_programs(args: &FuzzArgs) -> Result<(), CliError> {
+    let rule_part = args.rules.iter().find(|rule| matches!(rule, AnyRule::Part(_)));
     if let Some(part) = rule_part
         && !args.programs.is_empty()
     {
@@ -295,7 +292,6 @@ fn choose_thread_count(args: &FuzzArgs) -> NonZeroUsize {
 fn build_campaign(
     vtable: &MachineVtable,
     args: &FuzzArgs,
-    broken_rules: &[AnyRule],
     programs: Option<Arc<dyn ProgramSource>>,
 ) -> Campaign {
     let seeds = match (args.seed, args.seeds) {
@@ -308,7 +304,7 @@ fn build_campaign(
     };
 
     let mut rules = RuleSet::sound();
-    for &rule in broken_rules {
+    for &rule in &args.rules {
         rules = rule.removed_from(rules);
     }
 

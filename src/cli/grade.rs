@@ -61,7 +61,7 @@ pub struct GradeArgs {
     #[arg(value_name = "TASK", required_unless_present = "words", value_parser = values::task_name_parser(), hide_possible_values = true)]
     pub task: Option<String>,
     /// The students' solutions, saved with the `:script` command, or folders and zip files that contain them
-    #[arg(value_name = "SOLUTION.ron", required_unless_present_any = ["words", "handout"])]
+    #[arg(value_name = "SOLUTION.ron", required_unless_present_any = ["words", "handout", "check"])]
     pub submissions: Vec<PathBuf>,
     /// List the conditions and commands that you can use in tasks and scenes
     #[arg(long, exclusive = true)]
@@ -78,12 +78,6 @@ pub struct GradeArgs {
     /// Print the task without its answers and comments, for students
     #[arg(long, conflicts_with = "submissions")]
     pub handout: bool,
-}
-
-// A doc comment would replace the description of the subcommand.
-#[derive(Clone, Debug, Default, clap::Args)]
-#[command(mut_arg("submissions", |files| files.required_unless_present("check")))]
-pub(crate) struct AddedGradeArgs {
     /// Print this Moodle or Canvas gradebook with the points filled in, ready to import
     #[arg(long, value_name = "FILE.csv", conflicts_with_all = ["format", "handout"])]
     gradebook: Option<PathBuf>,
@@ -134,7 +128,6 @@ pub(super) fn report_task_weaknesses(
 /// does not prevent the grades of the others.
 pub(super) fn run_grade_command(
     args: &GradeArgs,
-    added: &AddedGradeArgs,
     out: &mut impl Write,
     stderr: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
@@ -153,16 +146,16 @@ pub(super) fn run_grade_command(
         write!(out, "{}", task_text.handout())?;
         return Ok(ExitCode::SUCCESS);
     }
-    if added.check {
+    if args.check {
         return report_task_weaknesses(&task_text, args.student.as_deref(), out);
     }
 
     // Open the teacher's spreadsheets.
-    let gradebook = match &added.gradebook {
-        Some(path) => Some(Gradebook::read(path, added.column.as_deref())?),
+    let gradebook = match &args.gradebook {
+        Some(path) => Some(Gradebook::read(path, args.column.as_deref())?),
         None => None,
     };
-    let mut marking_table = added.answers.as_deref().map(open_marking_table).transpose()?;
+    let mut marking_table = args.answers.as_deref().map(open_marking_table).transpose()?;
 
     // Find the submissions. Gradescope grades one student at a time, so it gets only one.
     let empty_roster = Roster::default();
@@ -189,7 +182,7 @@ pub(super) fn run_grade_command(
 
     // The status of the marking table is printed even if printing the grades returns an error.
     let verdict = match gradebook {
-        Some(gradebook) => fill_and_print_gradebook(gradebook, &rows, added, out, stderr),
+        Some(gradebook) => fill_and_print_gradebook(gradebook, &rows, args, out, stderr),
         None => print_grades(&rows, &task, &task_text, args.format, out, stderr),
     };
     if let Some(marking_table) = marking_table {
@@ -211,7 +204,7 @@ fn open_marking_table(path: &Path) -> Result<MarkingTable, CliError> {
 fn fill_and_print_gradebook(
     mut gradebook: Gradebook,
     rows: &[SubmissionGradeRow],
-    added: &AddedGradeArgs,
+    args: &GradeArgs,
     out: &mut impl Write,
     stderr: &mut impl Write,
 ) -> Result<GradeVerdict, CliError> {
@@ -227,7 +220,7 @@ fn fill_and_print_gradebook(
         }
     }
 
-    let report = gradebook.fill_in_grades(rows, added.answers.is_some(), added.replace);
+    let report = gradebook.fill_in_grades(rows, args.answers.is_some(), args.replace);
     for remark in &report.remarks {
         writeln!(stderr, "{remark}")?;
     }

@@ -34,8 +34,8 @@ use serde_json::json;
 
 use self::reported_mistakes::{FailureNovelty, ReportedMistakes};
 pub use self::starters::Language;
+use super::GradeFormat;
 use super::fuzz::failure::{EXPLAINED_STEPS_MAX, describe_wrong_steps};
-use super::{Format, GradeFormat};
 use crate::error::CliError;
 use crate::words::quote_for_shell;
 
@@ -54,20 +54,12 @@ pub struct LabArgs {
     /// First seed. A grader can use one that students don't know
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(..=SEED_MAX))]
     pub seed: u64,
-    /// Format of the result, unless `output` names one.
-    #[arg(skip = Format::Text)]
-    pub format: Format,
-    /// Format of the result [default: text]
-    #[arg(long = "format", value_name = "FORMAT", value_enum)]
-    pub output: Option<GradeFormat>,
+    /// Format of the result
+    #[arg(long, value_name = "FORMAT", value_enum, default_value = "text")]
+    pub format: GradeFormat,
     /// Your program and its arguments
     #[arg(last = true, value_name = "PROGRAM")]
     pub program: Vec<String>,
-}
-
-// A doc comment would replace the description of the subcommand.
-#[derive(Clone, Debug, Default, clap::Args)]
-pub(crate) struct AddedLabArgs {
     /// Use the tests and points of this revision, so that the scale stays [default: the latest]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=i64::from(LATEST_REVISION)))]
     revision: Option<u8>,
@@ -139,15 +131,6 @@ impl LabArgs {
         }
         Ok(numbers)
     }
-
-    /// Returns the format in `output`, or else the one in `format`.
-    fn result_format(&self) -> GradeFormat {
-        match (self.output, self.format) {
-            (Some(output), _) => output,
-            (None, Format::Json) => GradeFormat::Json,
-            (None, Format::Text) => GradeFormat::Text,
-        }
-    }
 }
 
 /// One test of a stage.
@@ -197,11 +180,7 @@ struct LabStageResult {
 }
 
 /// Writes a starter, lists the stages, or tests a program in one stage or in all of them.
-pub(super) fn run_lab_command(
-    args: &LabArgs,
-    added: &AddedLabArgs,
-    out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+pub(super) fn run_lab_command(args: &LabArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     if let Some(language) = args.starter {
         starters::write_starter(language, out)?;
         return Ok(ExitCode::SUCCESS);
@@ -210,13 +189,13 @@ pub(super) fn run_lab_command(
         list_stages(out)?;
         return Ok(ExitCode::SUCCESS);
     }
-    test_program(args, added.revision.unwrap_or(LATEST_REVISION), out)
+    test_program(args, args.revision.unwrap_or(LATEST_REVISION), out)
 }
 
 /// Tests the user's program in the selected stages, and reports the results.
 fn test_program(args: &LabArgs, revision: u8, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let stage_numbers = args.stages_to_test()?;
-    let format = args.result_format();
+    let format = args.format;
     let mut tester = ProgramTester::new(args, revision, out);
     interrupt_on_signals(&tester.interrupted)?;
 
@@ -344,7 +323,7 @@ struct ProgramTester<'a> {
 
 impl<'a> ProgramTester<'a> {
     fn new(args: &'a LabArgs, revision: u8, out: &'a mut impl Write) -> Self {
-        let format = args.result_format();
+        let format = args.format;
         let is_for_grader = !matches!(format, GradeFormat::Text | GradeFormat::Json);
         Self {
             args,

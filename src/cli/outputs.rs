@@ -57,7 +57,7 @@ fn list_outputs(line: &CommandLine) -> Vec<(Option<&Path>, OutputKind, Option<Ex
 
     match &line.subcommand {
         None => vec![(line.screen.log_file.as_deref(), OutputKind::Log, None)],
-        Some(Subcommand::Run { args, .. }) => vec![
+        Some(Subcommand::Run(args)) => vec![
             (args.lamport.as_deref(), OutputKind::Diagram, Some(Picture)),
             (args.save.as_deref(), OutputKind::Save, Some(Text)),
             (args.history.as_deref(), OutputKind::History, Some(Text)),
@@ -66,10 +66,10 @@ fn list_outputs(line: &CommandLine) -> Vec<(Option<&Path>, OutputKind, Option<Ex
         ],
         Some(Subcommand::Possible(args)) => vec![(args.save.as_deref(), OutputKind::Save, Some(Text))],
         Some(Subcommand::Without(args)) => vec![(args.save.as_deref(), OutputKind::Save, Some(Text))],
-        Some(Subcommand::CheckHistory { args, .. }) => {
+        Some(Subcommand::CheckHistory(args)) => {
             vec![(args.picture.as_deref(), OutputKind::Counterexample, Some(Picture))]
         }
-        Some(Subcommand::Experiment { args, .. }) => vec![
+        Some(Subcommand::Experiment(args)) => vec![
             (args.svg.as_deref(), OutputKind::Plot, Some(Picture)),
             (args.csv.as_deref(), OutputKind::Trials, Some(Table)),
         ],

@@ -13,8 +13,7 @@ use raft_simulator::fuzz::{Random, Workload};
 use raft_simulator::playground::{MachineVtable, catch_panic, record_panic_if_caught};
 
 use super::command_line::{CommandLine, Subcommand};
-use super::run::AddedRunArgs;
-use super::screen_args::{AddedScreenArgs, FileArg};
+use super::screen_args::FileArg;
 use super::{CliError, FuzzArgs, RunArgs, ScreenArgs, fuzz, outputs, run};
 
 /// IDs of the options that need the key-value store, our scenes, or other programs.
@@ -86,13 +85,11 @@ fn build_clap_command() -> Command {
 
     let mut screen = Command::new("play");
     screen = FileArg::augment_args(screen);
-    screen = ScreenArgs::augment_args(screen);
-    screen = AddedScreenArgs::augment_args(screen)
+    screen = ScreenArgs::augment_args(screen)
         .about("Break a replicated state machine on the screen. ? shows the keys")
         .mut_arg("file", set_help("A save, `last`, or a script"));
 
-    let mut run = RunArgs::augment_args(Command::new("run"));
-    run = AddedRunArgs::augment_args(run)
+    let run = RunArgs::augment_args(Command::new("run"))
         .about("Run a cluster non-interactively, and print what happened")
         .mut_arg("save_to_load", set_help("A save, `last`, or a script"))
         .mut_arg("load", set_help("Open SAVE, as if it were given as FILE"));
@@ -166,20 +163,10 @@ fn dispatch_subcommand<M: Workload>(
     let stdout = io::stdout();
     let stderr = io::stderr();
     match &line.subcommand {
-        Some(Subcommand::Run {
-            explicit,
-            args,
-            added,
-        }) => run::run_headless::<M>(
-            vtable,
-            args,
-            (added, *explicit),
-            &mut stdout.lock(),
-            &mut stderr.lock(),
-        ),
-        Some(Subcommand::Fuzz { args, broken }) => {
-            fuzz::run_fuzz_command::<M>(vtable, args, &broken.0, &mut stdout.lock())
+        Some(Subcommand::Run(args)) => {
+            run::run_headless::<M>(vtable, args, &mut stdout.lock(), &mut stderr.lock())
         }
+        Some(Subcommand::Fuzz(args)) => fuzz::run_fuzz_command::<M>(vtable, args, &mut stdout.lock()),
         Some(_) => unreachable!("`build_clap_command` adds no other subcommands"),
         None => line.open_screen_or_run_subcommand::<M>(vtable),
     }

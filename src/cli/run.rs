@@ -33,9 +33,7 @@ use self::output::RunOutputWriter;
 use self::plan::{RunPlan, collect_start_args, without_output_files};
 use self::playing::HeadlessRun;
 use super::report::{format_run_report_json, format_trace_hash};
-use super::start::{
-    self, ExplicitRunOptions, OpenArgs, RuleArgs, RunStartSpec, SceneTexts, StartedCluster, WorldSource,
-};
+use super::start::{self, OpenArgs, RuleArgs, RunStartSpec, SceneTexts, StartedCluster, WorldSource};
 use super::values::{self, Expectation};
 use super::{Format, Host};
 use crate::error::CliError;
@@ -72,13 +70,13 @@ pub struct RunArgs {
     /// Number of servers, 1 to 25 [default: 5, or as many as --data-dir holds]
     #[arg(long, short, value_name = "N", value_parser = values::parse_node_count)]
     pub nodes: Option<u64>,
-    /// Random seed
-    #[arg(long, value_name = "S", default_value_t = 1)]
-    pub seed: u64,
+    /// Random seed [default: 1]
+    #[arg(long, value_name = "S")]
+    pub seed: Option<u64>,
     /// Simulated time to run, such as 500ms, 10s or 2m. Without this option, a lecture or a script runs to its
-    /// end
-    #[arg(long = "for", value_name = "TIME", default_value = "10s", value_parser = values::parse_duration)]
-    pub duration: Duration,
+    /// end [default: 10s]
+    #[arg(long = "for", value_name = "TIME", value_parser = values::parse_duration)]
+    pub duration: Option<Duration>,
     /// Play a script
     #[arg(long, value_name = "FILE")]
     pub commands: Option<PathBuf>,
@@ -124,12 +122,6 @@ pub struct RunArgs {
     /// `violation:LeaderCompleteness`
     #[arg(long, value_name = "WHAT", default_value = "none", value_parser = values::parse_expectation)]
     pub expect: Expectation,
-}
-
-// A new option of `run` is a field here. Callers that can't name it get its `Default`.
-// A doc comment would replace the description of the subcommand.
-#[derive(Clone, Debug, Default, clap::Args)]
-pub(crate) struct AddedRunArgs {
     /// Print a summary instead of every event: who leads, and what happens to each write
     #[arg(long, conflicts_with = "all")]
     story: bool,
@@ -148,23 +140,22 @@ pub(crate) struct AddedRunArgs {
 pub(super) fn run_headless<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     args: &RunArgs,
-    (added, explicit): (&AddedRunArgs, ExplicitRunOptions),
     out: &mut impl Write,
     stderr: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    if added.story && args.format == Format::Json {
+    if args.story && args.format == Format::Json {
         return Err(CliError::Usage(
             "--story prints text. Leave out --format json".to_owned(),
         ));
     }
 
     let shelf = start::open_shelf(vtable, args.save_limit);
-    let mut start = RunStartSpec::from_args(&shelf, collect_start_args(args, added, explicit))??;
+    let mut start = RunStartSpec::from_args(&shelf, collect_start_args(args))??;
     start.move_do_lines_into_script(&shelf)?;
 
     #[cfg(feature = "tui")]
     if let start::RunSubject::Recording(path) = &start.subject {
-        return recorded::print_recording(path, args, added, out);
+        return recorded::print_recording(path, args, out);
     }
 
     let clusters = start.prepare_clusters::<M>(&shelf)?;
@@ -189,8 +180,8 @@ pub(super) fn run_headless<M: Inspect + Default>(
         } else {
             &without_output_files(args)
         };
-        let plan = RunPlan::new::<M>(cluster, &shelf, args, explicit, stderr)?;
-        let outcome = run_cluster::<M>(plan, &shelf, args, added, out, stderr)?;
+        let plan = RunPlan::new::<M>(cluster, &shelf, args, stderr)?;
+        let outcome = run_cluster::<M>(plan, &shelf, args, out, stderr)?;
         total.has_failed |= outcome.has_failed;
         total.violated.extend(outcome.violated);
     }
@@ -214,7 +205,6 @@ fn run_cluster<M: Inspect + Default>(
     plan: RunPlan,
     shelf: &Shelf,
     args: &RunArgs,
-    added: &AddedRunArgs,
     out: &mut impl Write,
     stderr: &mut impl Write,
 ) -> Result<RunOutcome, CliError> {
@@ -266,7 +256,7 @@ fn run_cluster<M: Inspect + Default>(
         let (from, to) = stretch.unwrap_or((world.now(), timeline.end));
         Spacetime::with_vtable_and_names::<M>(&world.snapshot(), from, to, vtable, scene.server_names())
     });
-    let output = RunOutputWriter::new(args, added, narrator, diagram, out);
+    let output = RunOutputWriter::new(args, narrator, diagram, out);
     let mut run = HeadlessRun::new(output, &timeline, &scheduled, programs, interrupted, args.format);
     run.output.print_earlier_violations(&world)?;
 

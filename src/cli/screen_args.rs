@@ -45,7 +45,7 @@ pub struct ScreenArgs {
     pub lecture: Option<String>,
     /// Begin the lecture at this scene (3), at one of its slides (3.2), or at its answer (3.2a)
     #[arg(long, value_name = "SCENE", value_parser = values::parse_slide_number, help_heading = FILES_HEADING)]
-    pub from: Option<(usize, usize)>,
+    pub from: Option<SlideAddress>,
     /// Open a run from its share code. Press `y` during a run to get one
     #[arg(long, value_name = "CODE", help_heading = FILES_HEADING)]
     pub share: Option<String>,
@@ -87,6 +87,14 @@ pub struct ScreenArgs {
     /// Configuration file [default: see `raft-play config`]
     #[arg(long, value_name = "FILE.ron", help_heading = SCREEN_HEADING)]
     pub config: Option<PathBuf>,
+    #[command(flatten, next_help_heading = NEW_CLUSTER_HEADING)]
+    pub(super) rules: RuleArgs,
+    /// Give a command at the start, such as "loss 10%". Can be repeated
+    #[arg(long = "do", value_name = "COMMAND", help_heading = NEW_CLUSTER_HEADING)]
+    pub(super) first_lines: Vec<String>,
+    /// Type commands at a prompt, or pipe them in, instead of using the full screen
+    #[arg(long = "repl", help_heading = SCREEN_HEADING)]
+    pub(super) is_prompt: bool,
     /// The log to show, for `raft-play replay`.
     #[arg(skip)]
     pub replay: Option<Arc<Recording>>,
@@ -95,28 +103,13 @@ pub struct ScreenArgs {
     pub replay_notes: Vec<String>,
 }
 
-// Further options of the screen. A doc comment here would replace the description of the program.
-#[derive(Clone, Debug, Default, Args)]
-pub(super) struct AddedScreenArgs {
-    #[command(flatten, next_help_heading = NEW_CLUSTER_HEADING)]
-    pub(super) rules: RuleArgs,
-    /// Give a command at the start, such as "loss 10%". Can be repeated
-    #[arg(long = "do", value_name = "COMMAND", help_heading = NEW_CLUSTER_HEADING)]
-    first_lines: Vec<String>,
-    /// Type commands at a prompt, or pipe them in, instead of using the full screen
-    #[arg(long = "repl", help_heading = SCREEN_HEADING)]
-    pub(super) is_prompt: bool,
-}
-
-/// The positional argument `FILE`. Completions omit it, so it is not part of `AddedScreenArgs`.
+/// The positional argument `FILE`. Completions omit it, so it is not part of `ScreenArgs`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FileArg {
     pub(super) file: Option<String>,
     /// True if `FILE` is the only argument. The other structs remove their values from the matches,
     /// so this struct must be flattened first.
     pub(super) is_alone: bool,
-    /// True if `--from` names the answer of a slide, as in `3.2a`.
-    is_from_answer: bool,
 }
 
 impl Args for FileArg {
@@ -140,16 +133,9 @@ impl FromArgMatches for FileArg {
         let is_typed_by_user = |id: &&Id| matches.value_source(id.as_str()) == Some(ValueSource::CommandLine);
         let typed_ids = matches.ids().filter(is_typed_by_user);
 
-        // The parsed value of `--from` has lost the `a` of `3.2a`, so look at the raw text.
-        let is_from_answer = match matches.try_get_raw("from") {
-            Ok(Some(mut values)) => values.any(|value| value.to_string_lossy().ends_with('a')),
-            Ok(None) | Err(_) => false,
-        };
-
         Ok(Self {
             file: matches.get_one("file").cloned(),
             is_alone: typed_ids.eq(["file"]),
-            is_from_answer,
         })
     }
 
@@ -163,7 +149,7 @@ impl FromArgMatches for FileArg {
 
 impl ScreenArgs {
     /// Collects the options of the screen that say how the run starts.
-    pub(super) fn to_start_args<'a>(&'a self, added: &AddedScreenArgs, file: &'a FileArg) -> StartArgs<'a> {
+    pub(super) fn to_start_args<'a>(&'a self, file: &'a FileArg) -> StartArgs<'a> {
         StartArgs {
             file: file.file.as_deref(),
             open: OpenArgs {
@@ -176,14 +162,11 @@ impl ScreenArgs {
             },
             nodes: self.nodes,
             seed: self.seed,
-            rules: added.rules.clone(),
+            rules: self.rules.clone(),
             commands: self.commands.as_deref(),
             data_dir: self.data_dir.as_deref(),
-            first_slide: self.from.map(|numbers| SlideAddress {
-                numbers,
-                is_played: file.is_from_answer,
-            }),
-            do_lines: added.first_lines.clone(),
+            first_slide: self.from,
+            do_lines: self.first_lines.clone(),
             has_programs: !self.programs.is_empty(),
             prefers_logs: false,
         }

@@ -27,7 +27,7 @@ use raft_play_files::teaching::slides::{
 };
 
 pub(super) use self::args::StartArgs;
-pub(crate) use self::args::{ExplicitRunOptions, OpenArgs, RuleArgs};
+pub(crate) use self::args::{OpenArgs, RuleArgs};
 pub(super) use self::cluster::PreparedCluster;
 use self::script::ScriptText;
 pub(super) use self::script::{ScriptCommands, ScriptForm, is_scheduled};

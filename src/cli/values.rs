@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::{Arg, Command};
+use raft_consensus::AnyRule;
 use raft_consensus::types::VirtualTime;
-use raft_consensus::{AnyRule, Rule};
 use raft_play_files::language::parse_rule_or_part;
 use raft_play_files::notation::typed_time::{DefaultTimeUnit, RunStretch, RunStretchError, parse_time};
 use raft_play_files::save;
 use raft_play_files::save::script::check_student;
 use raft_play_files::teaching::homework;
-use raft_play_files::teaching::without::rule_named;
+use raft_play_files::teaching::slides::SlideAddress;
 use raft_simulator::check::Property;
 use raft_simulator::playground::NODES_MAX;
 
@@ -119,15 +119,16 @@ pub(super) fn parse_student_name(text: &str) -> Result<String, String> {
     }
 }
 
-/// Parses `3.2` into the numbers of a scene and its slide. `3` means `3.1`.
-///
-/// `3.2a` is accepted too. The released type has no room for the `a`, so `FileArg` reads that.
-pub(super) fn parse_slide_number(text: &str) -> Result<(usize, usize), String> {
+/// Parses the address of a slide, such as `3.2`, or of its answer, such as `3.2a`. `3` means `3.1`.
+pub(super) fn parse_slide_number(text: &str) -> Result<SlideAddress, String> {
     let numbers = text.strip_suffix('a').unwrap_or(text);
     let (scene, slide) = numbers.split_once('.').unwrap_or((numbers, "1"));
 
     match (scene.parse(), slide.parse()) {
-        (Ok(scene), Ok(slide)) if scene > 0 && slide > 0 => Ok((scene, slide)),
+        (Ok(scene), Ok(slide)) if scene > 0 && slide > 0 => Ok(SlideAddress {
+            numbers: (scene, slide),
+            is_played: text.ends_with('a'),
+        }),
         _ => Err(
             "this must be the number of a slide, such as 3 or 3.2, or of its answer, such as 3.2a".to_owned(),
         ),
@@ -135,22 +136,6 @@ pub(super) fn parse_slide_number(text: &str) -> Result<(usize, usize), String> {
 }
 
 type ParseValueFn<T> = fn(&str) -> Result<T, String>;
-
-/// Returns the parser for a rule, such as `up-to-date-check`. It rejects the parts of a rule.
-pub(super) fn whole_rule_parser() -> ShellCompletionParser<ParseValueFn<Rule>> {
-    ShellCompletionParser {
-        names: list_rule_names,
-        parser: rule_named,
-    }
-}
-
-/// Returns a parser that accepts a rule or a part of a rule, and yields the whole rule for both.
-pub(super) fn enclosing_rule_parser() -> ShellCompletionParser<ParseValueFn<Rule>> {
-    ShellCompletionParser {
-        names: list_rule_names,
-        parser: |text| parse_rule_or_part(text).map(AnyRule::whole),
-    }
-}
 
 /// Returns the parser for a rule or a part of a rule.
 pub(super) fn any_rule_parser() -> ShellCompletionParser<ParseValueFn<AnyRule>> {

@@ -7,7 +7,6 @@ use raft_server::machine::Inspect;
 use raft_simulator::explain::attribute_commands_to_script;
 use raft_simulator::playground::{Narrator, Record, Spacetime, TraceEvent, Weight, World};
 
-use super::AddedRunArgs;
 use super::line::{print_story_line, terminal_columns};
 use super::story::StoryPrinter;
 use crate::cli::report::format_run_report_json;
@@ -39,13 +38,12 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
     /// Creates a writer for the output that `--format`, `--story` and `--all` select.
     pub(super) fn new(
         args: &RunArgs,
-        added: &AddedRunArgs,
         narrator: Narrator,
         diagram: Option<Spacetime>,
         out: &'a mut O,
     ) -> Self {
         let printer = match args.format {
-            Format::Text if added.story => EventPrinter::Story(StoryPrinter::new()),
+            Format::Text if args.story => EventPrinter::Story(StoryPrinter::new()),
             Format::Text => EventPrinter::Lines {
                 narrator: Box::new(narrator.clone()),
                 min_weight: if args.all { Weight::Routine } else { Weight::Step },

@@ -4,6 +4,7 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::Shelf;
@@ -12,10 +13,13 @@ use raft_play_labs::programs::{Programs, TimeTravel, interrupt_on_signals};
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{ProgramSource, TimedCommand};
 
-use super::{AddedRunArgs, RunArgs};
+use super::RunArgs;
 use crate::cli::Format;
-use crate::cli::start::{ExplicitRunOptions, PreparedCluster, ScriptCommands, ScriptForm, StartArgs};
+use crate::cli::start::{PreparedCluster, ScriptCommands, ScriptForm, StartArgs};
 use crate::error::CliError;
+
+/// The simulated time of a run, unless `--for` or its script says otherwise.
+const DEFAULT_DURATION: Duration = Duration::from_secs(10);
 
 /// Everything that is needed to run one cluster.
 pub(super) struct RunPlan {
@@ -51,7 +55,6 @@ impl RunPlan {
         mut cluster: PreparedCluster,
         shelf: &Shelf,
         args: &RunArgs,
-        explicit: ExplicitRunOptions,
         stderr: &mut impl Write,
     ) -> Result<Self, CliError> {
         if let Some(script) = &cluster.commands {
@@ -76,7 +79,6 @@ impl RunPlan {
             shelf,
             new_programs(rehearsal_time_travel).into_source().as_deref(),
             args,
-            explicit,
             stderr,
         )?;
 
@@ -96,7 +98,6 @@ impl RunTimeline {
         shelf: &Shelf,
         rehearsal_programs: Option<&dyn ProgramSource>,
         args: &RunArgs,
-        explicit: ExplicitRunOptions,
         stderr: &mut impl Write,
     ) -> Result<Self, CliError> {
         // Inspect the script first, because scheduling consumes it.
@@ -106,15 +107,16 @@ impl RunTimeline {
         let stops_at_violations = !matches!(script_form, Some(ScriptForm::Plain(_) | ScriptForm::Exact(_)));
         let has_only_do_lines =
             matches!(script_form, Some(ScriptForm::Plain(plain)) if plain.has_only_command_line_commands());
-        let script_decides_end = !explicit.has_duration && script.is_some_and(ScriptCommands::has_end);
+        let script_decides_end = args.duration.is_none() && script.is_some_and(ScriptCommands::has_end);
 
         // The default duration must not skip a command. If it would, it counts from the last one.
-        let mut duration_end = cluster.start_time().after(args.duration);
-        if !explicit.has_duration
+        let duration = args.duration.unwrap_or(DEFAULT_DURATION);
+        let mut duration_end = cluster.start_time().after(duration);
+        if args.duration.is_none()
             && let Some(last_command_time) = script.and_then(ScriptCommands::last_command_time)
             && last_command_time > duration_end
         {
-            duration_end = last_command_time.after(args.duration);
+            duration_end = last_command_time.after(duration);
         }
 
         let time_limit = if script_decides_end {
@@ -167,21 +169,17 @@ fn warn_if_recorded_by_other_version(script: &ScriptCommands, stderr: &mut impl 
 }
 
 /// Collects the options of `run` that say how the run starts.
-pub(super) fn collect_start_args<'a>(
-    args: &'a RunArgs,
-    added: &AddedRunArgs,
-    explicit: ExplicitRunOptions,
-) -> StartArgs<'a> {
+pub(super) fn collect_start_args<'a>(args: &'a RunArgs) -> StartArgs<'a> {
     StartArgs {
         file: args.save_to_load.as_deref(),
-        open: added.open.clone(),
+        open: args.open.clone(),
         nodes: args.nodes,
-        seed: explicit.has_seed.then_some(args.seed),
-        rules: added.rules.clone(),
+        seed: args.seed,
+        rules: args.rules.clone(),
         commands: args.commands.as_deref(),
         data_dir: args.data_dir.as_deref(),
         first_slide: None,
-        do_lines: added.first_lines.clone(),
+        do_lines: args.first_lines.clone(),
         has_programs: !args.programs.is_empty(),
         prefers_logs: false,
     }

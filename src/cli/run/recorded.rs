@@ -10,7 +10,7 @@ use raft_play_screen::cluster::session::Playable as _;
 use raft_simulator::playground::{Rewind as _, Weight};
 
 use super::story::StoryPrinter;
-use super::{AddedRunArgs, print_story_line, terminal_columns};
+use super::{print_story_line, terminal_columns};
 use crate::cli::values::Expectation;
 use crate::cli::{Format, RunArgs};
 use crate::error::CliError;
@@ -21,7 +21,6 @@ use crate::words::quote_for_shell;
 pub(super) fn print_recording(
     path: &Path,
     args: &RunArgs,
-    added: &AddedRunArgs,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
     if args.format == Format::Json || args.lamport.is_some() || args.save.is_some() {
@@ -37,7 +36,7 @@ pub(super) fn print_recording(
         problem,
     })?;
     let mut world = raft_play_screen::cluster::observed::ObservedWorld::from_recording(recording, true);
-    print_all_events(&mut world, added.story, out)?;
+    print_all_events(&mut world, args.story, out)?;
 
     let cluster = world.snapshot();
     let leadership = match cluster.leaders().first() {

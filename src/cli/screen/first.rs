@@ -298,7 +298,7 @@ fn opening_for_unmodified_subject(start: &RunStartSpec, args: &ScreenArgs) -> Op
             // Without `--lecture`, a Markdown lecture opens for a student who goes through it alone.
             let is_scene_list = find_included_lesson_text(&name).is_none() && !Path::new(&name).exists();
             if args.lecture.is_some() || is_scene_list {
-                Opening::Lecture(name, args.from.unwrap_or(SlideAddress::FIRST.numbers))
+                Opening::Lecture(name, args.from.unwrap_or(SlideAddress::FIRST).numbers)
             } else {
                 Opening::Name(name)
             }

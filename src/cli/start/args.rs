@@ -1,10 +1,8 @@
-//! Options that say how a run starts. They are here because the released structs can't get new
-//! fields.
+//! Options that say how a run starts. Several subcommands share them.
 
 use std::path::Path;
 
-use clap::parser::ValueSource;
-use clap::{ArgMatches, Args, Command, FromArgMatches};
+use clap::Args;
 use raft_consensus::{AnyRule, RuleSet};
 use raft_play_files::teaching::slides::SlideAddress;
 
@@ -51,7 +49,7 @@ impl RuleArgs {
     }
 }
 
-// The subject of a run. `ScreenArgs` has the same options as released fields.
+// The subject of a run. `ScreenArgs` has the same options, with another help.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct OpenArgs {
     /// Start from a scene, a save, `last`, or another file
@@ -93,39 +91,4 @@ pub(crate) struct StartArgs<'a> {
     pub(crate) has_programs: bool,
     /// True if a file that can be both a script and typed logs is read as logs.
     pub(crate) prefers_logs: bool,
-}
-
-/// Which options of `run` the user has typed. `RunArgs` has defaults for them, so it can't tell.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct ExplicitRunOptions {
-    pub(crate) has_seed: bool,
-    pub(crate) has_duration: bool,
-}
-
-// This struct adds no arguments. It only inspects those of `RunArgs`.
-impl Args for ExplicitRunOptions {
-    fn augment_args(command: Command) -> Command {
-        command
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        command
-    }
-}
-
-impl FromArgMatches for ExplicitRunOptions {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let is_typed_by_user = |id| matches.value_source(id) == Some(ValueSource::CommandLine);
-        Ok(Self {
-            has_seed: is_typed_by_user("seed"),
-            has_duration: is_typed_by_user("duration"),
-        })
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        let update = Self::from_arg_matches(matches)?;
-        self.has_seed |= update.has_seed;
-        self.has_duration |= update.has_duration;
-        Ok(())
-    }
 }
