@@ -42,7 +42,7 @@ pub use self::trial::{Sample, TrialError};
 
 use std::time::Duration;
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::digest::number_below;
 use raft_play_files::language::{StoredCommand, TimedStoredCommand};
@@ -79,7 +79,7 @@ pub struct Experiment {
     /// True if all trials follow plain Figure 2.
     is_figure_2: bool,
     /// The rules that are broken in all trials.
-    broken: Vec<AnyRule>,
+    broken: Vec<Rule>,
 }
 
 /// A combination of values: one of each property that varies.
@@ -204,7 +204,7 @@ impl Experiment {
     }
 
     /// Sets whether all trials follow plain Figure 2, and which rules they break.
-    pub(crate) fn with_rules(self, is_figure_2: bool, broken_rules: &[AnyRule]) -> Self {
+    pub(crate) fn with_rules(self, is_figure_2: bool, broken_rules: &[Rule]) -> Self {
         Self {
             is_figure_2,
             broken: broken_rules.to_vec(),
@@ -223,7 +223,7 @@ impl Experiment {
         let mut save = case.start.with_seed(seed)?;
         let rules = &mut save.image.settings.rules;
         for broken_rule in &self.broken {
-            *rules = broken_rule.removed_from(*rules);
+            *rules = rules.without(*broken_rule);
         }
         if self.is_figure_2 {
             *rules = rules.with_plain_figure_2(true);

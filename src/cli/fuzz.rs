@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use raft_consensus::{AnyRule, RuleSet};
+use raft_consensus::{Rule, RuleSet};
 use raft_play_labs::programs::observed::{check_no_spawn_error, is_for_labrpc};
 use raft_play_labs::programs::open_files::raise_file_limit_and_fit_clusters;
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
@@ -62,8 +62,8 @@ pub struct FuzzArgs {
     #[arg(long = "program", value_name = "COMMAND", conflicts_with = "mutants", value_parser = NamedProgram::parse)]
     pub programs: Vec<NamedProgram>,
     /// Break a rule of Raft in every run. Can be repeated
-    #[arg(long = "break", value_name = "RULE", value_parser = values::any_rule_parser(), hide_possible_values = true)]
-    pub rules: Vec<AnyRule>,
+    #[arg(long = "break", value_name = "RULE", value_parser = values::rule_parser(), hide_possible_values = true)]
+    pub rules: Vec<Rule>,
     /// Approximate simulated time of each run
     #[arg(long = "for", value_name = "TIME", default_value = "20s", value_parser = values::parse_duration)]
     pub duration: Duration,
@@ -170,7 +170,7 @@ pub(super) fn run_fuzz_command<M: Workload>(
 
 /// Fails if `--break` names only a part of a rule, and `--program` is used as well.
 fn reject_rule_parts_with_programs(args: &FuzzArgs) -> Result<(), CliError> {
-    let rule_part = args.rules.iter().find(|rule| matches!(rule, AnyRule::Part(_)));
+    let rule_part = args.rules.iter().find(|rule| rule.part_of().is_some());
     if let Some(part) = rule_part
         && !args.programs.is_empty()
     {
@@ -305,7 +305,7 @@ fn build_campaign(
 
     let mut rules = RuleSet::sound();
     for &rule in &args.rules {
-        rules = rule.removed_from(rules);
+        rules = rules.without(rule);
     }
 
     let nodes = if programs.is_some() {
@@ -552,7 +552,7 @@ fn format_rerun_command(vtable: &MachineVtable, args: &FuzzArgs, options: &Optio
     if let Some(nodes) = args.nodes {
         parts.push(format!(" --nodes {nodes}"));
     }
-    for rule in AnyRule::broken_in(options.rules) {
+    for rule in options.rules.broken() {
         parts.push(format!(" --break {rule}"));
     }
     if args.duration != FuzzArgs::DEFAULT_RUN_DURATION {

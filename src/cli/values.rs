@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::{Arg, Command};
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::language::parse_rule_or_part;
+use raft_play_files::language::parse_rule;
 use raft_play_files::notation::typed_time::{DefaultTimeUnit, RunStretch, RunStretchError, parse_time};
 use raft_play_files::save;
 use raft_play_files::save::script::check_student;
@@ -73,7 +73,7 @@ fn list_experiment_names() -> Vec<&'static str> {
 
 /// Returns the names of all rules of Raft that can be broken.
 pub(super) fn list_rule_names() -> Vec<&'static str> {
-    AnyRule::all().map(AnyRule::word).collect()
+    Rule::ALL.iter().copied().map(Rule::word).collect()
 }
 
 /// Returns a parser that accepts any string, and offers `names` for shell completion.
@@ -138,10 +138,10 @@ pub(super) fn parse_slide_number(text: &str) -> Result<SlideAddress, String> {
 type ParseValueFn<T> = fn(&str) -> Result<T, String>;
 
 /// Returns the parser for a rule or a part of a rule.
-pub(super) fn any_rule_parser() -> ShellCompletionParser<ParseValueFn<AnyRule>> {
+pub(super) fn rule_parser() -> ShellCompletionParser<ParseValueFn<Rule>> {
     ShellCompletionParser {
         names: list_rule_names,
-        parser: parse_rule_or_part,
+        parser: parse_rule,
     }
 }
 

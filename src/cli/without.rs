@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_consensus::AnyRule;
-use raft_play_files::language::parse_rule_or_part;
+use raft_consensus::Rule;
+use raft_play_files::language::parse_rule;
 use raft_play_files::save::{BYTES_MAX, Overwrite};
-use raft_play_files::teaching::without::any::{all_stories, rule_of, story_of};
+use raft_play_files::teaching::without::Story;
 use raft_simulator::playground::MachineVtable;
 use serde_json::json;
 
@@ -26,8 +26,8 @@ Examples:
 #[derive(Clone, Debug, Args)]
 pub(crate) struct WithoutArgs {
     /// The rule to break [default: list all rules]
-    #[arg(value_parser = parse_rule_or_part)]
-    rule: Option<AnyRule>,
+    #[arg(value_parser = parse_rule)]
+    rule: Option<Rule>,
     /// Print the counterexample instead of opening the screen
     #[arg(long, value_enum)]
     format: Option<Format>,
@@ -48,8 +48,8 @@ pub(super) fn run_without_command(args: &WithoutArgs, out: &mut impl Write) -> R
             let opening = raft_play_screen::state::opening::Opening::Without(rule);
             return super::screen::open_screen_on(&args.look, opening);
         }
-        (Some(rule), _) => vec![story_of(rule)],
-        (None, _) => all_stories(),
+        (Some(rule), _) => vec![Story::of(rule)],
+        (None, _) => Story::all(),
     };
 
     for story in &stories {
@@ -61,7 +61,7 @@ pub(super) fn run_without_command(args: &WithoutArgs, out: &mut impl Write) -> R
             shelf.write_run(path, &scene, Overwrite::Replace)?;
         }
 
-        let rule = rule_of(story);
+        let rule = story.rule;
         let harm = story.harm.words();
         if args.format == Some(Format::Json) {
             let report = json!({"rule": rule.word(), "harm": harm, "actions": story.actions()});

@@ -33,7 +33,7 @@ pub enum TrialError {
     #[error(transparent)]
     Image(#[from] ImageError),
     /// A command is not possible, or the commands leave nothing to measure.
-    #[error("{}", format_command_error(*at, source))]
+    #[error("the command at {at} s: {source}")]
     Command {
         /// The time of the command.
         at: VirtualTime,
@@ -51,23 +51,9 @@ pub enum TrialError {
     /// There were too many events.
     #[error("more than {EVENTS_MAX} events by {0} s. Change `time`, or reduce the workload")]
     Events(VirtualTime),
-}
-
-impl TrialError {
-    /// Creates the error for a trial that leaves nothing to measure. The released enum can't get a
-    /// new variant, so this uses `CommandError::Observed`, which no simulated command returns.
-    fn nothing_to_measure(time: VirtualTime, reason: &str) -> Self {
-        let source = CommandError::Observed(reason.to_owned());
-        Self::Command { at: time, source }
-    }
-}
-
-/// Formats [`TrialError::Command`], which also stands for [`TrialError::nothing_to_measure`].
-fn format_command_error(time: VirtualTime, source: &CommandError) -> String {
-    match source {
-        CommandError::Observed(reason) => format!("nothing can be measured from {time} s on: {reason}"),
-        _ => format!("the command at {time} s: {source}"),
-    }
+    /// The trial leaves nothing to measure from this time on, for this reason.
+    #[error("nothing can be measured from {0} s on: {1}")]
+    NothingToMeasure(VirtualTime, &'static str),
 }
 
 /// A running trial.
@@ -219,7 +205,7 @@ impl Trial {
         let start = self.rehearsal.now();
         if start == self.end {
             let reason = "the trial ends with its last command. Change `time`";
-            return Err(TrialError::nothing_to_measure(start, reason));
+            return Err(TrialError::NothingToMeasure(start, reason));
         }
 
         let mut watcher = self.rehearsal.create_condition_watch(condition.clone());
@@ -274,7 +260,7 @@ impl Trial {
         if requests == 0 {
             let reason = "no client sends a request whose `within` ends before the trial does. Add a command \
                           such as `workload 10`, or change `time`";
-            return Err(TrialError::nothing_to_measure(start, reason));
+            return Err(TrialError::NothingToMeasure(start, reason));
         }
         Ok(to_percent(f64::from(answered_in_time), f64::from(requests)))
     }

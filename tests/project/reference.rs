@@ -4,13 +4,13 @@
 
 mod declarations;
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_play_files::language::verbs;
 use raft_play_files::lesson::CommandKind;
 use raft_play_files::save::script::Script;
 use raft_play_files::teaching::homework::{COMBINED, COMMANDS, CONDITIONS};
 use raft_play_files::teaching::search;
-use raft_play_files::teaching::without::any::story_of;
+use raft_play_files::teaching::without::Story;
 use raft_play_screen::input::keymap::{KeyGroup, Mode, Row};
 use raft_play_screen::input::palette::find_syntax_and_example;
 use raft_play_screen::input::{keymap, palette};
@@ -175,11 +175,11 @@ fn commands() -> String {
 
 #[test]
 fn rules_page_is_current() {
-    let rows = AnyRule::all().map(|rule| {
+    let rows = Rule::ALL.iter().copied().map(|rule| {
         [
             code(rule.word()),
             format!("{} ({})", rule.sentence(), rule.section()),
-            story_of(rule).harm.words().to_owned(),
+            Story::of(rule).harm.words().to_owned(),
         ]
     });
     let rules =
@@ -190,7 +190,7 @@ fn rules_page_is_current() {
             .to_owned()
             + &table(["rule", "what correct servers do", "without it"], rows);
 
-    for rule in AnyRule::all() {
+    for &rule in Rule::ALL {
         assert_eq!(rule.name().to_lowercase(), rule.word().replace('-', ""));
     }
 

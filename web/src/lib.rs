@@ -55,7 +55,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use paint::PagePainter;
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::save::script::check_student;
 use raft_play_files::save::share::Begun;
@@ -639,7 +639,7 @@ impl PageStartOptions {
                 let plan = value.parse()?;
                 Opening::Quiz(Some(plan), plan.usual_count())
             }
-            "without" => Opening::Without(raft_play_files::language::parse_rule_or_part(value)?),
+            "without" => Opening::Without(raft_play_files::language::parse_rule(value)?),
             "logs" => Opening::Logs(value.parse()?, None),
             other => {
                 return Err(format!(
@@ -677,7 +677,9 @@ pub fn scene_names() -> Vec<String> {
 /// source.
 #[wasm_bindgen]
 pub fn rules() -> String {
-    let rows: Vec<_> = AnyRule::all()
+    let rows: Vec<_> = Rule::ALL
+        .iter()
+        .copied()
         .map(|rule| [rule.word(), rule.sentence(), rule.section()])
         .collect();
     to_json(&rows)

@@ -6,7 +6,7 @@
 //! On a first reading, you can skip three things:
 //!
 //! - `emit` only reports what has happened.
-//! - `self.rules().keeps(…)` and `keeps_part(…)` are true, unless that rule is switched off.
+//! - `self.rules().keeps(…)` is true, unless that rule is switched off.
 //! - Hooks such as `init_leader_extension_state` lead to the [`extensions`](crate::extensions).
 //!
 //! `draft` sends a message, as soon as the state that it depends on is on disk.

@@ -151,8 +151,6 @@ pub use io::{Answer, Input, Output, TimerChange};
 pub use log::Log;
 pub use progress::{InFlight, InFlightLimit, LostData, Piece, Probe, Progress, ReplicationState, Sending};
 pub use raft::Raft;
-#[doc(hidden)]
-pub use rule::pitfall::{AnyRule, Pitfall};
 pub use rule::{Rule, RuleLabel, RuleSet};
 pub use settings::{Limits, Protections, Settings};
 pub use state::{

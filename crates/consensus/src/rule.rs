@@ -1,15 +1,12 @@
 //! The rules of Raft that guarantee safety or progress. Each can be disabled by name, for teaching
 //! and for tests of the checks.
 
-pub(crate) mod pitfall;
-pub(crate) mod plain;
+mod plain;
 
 use std::fmt;
 
 #[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
-
-use self::pitfall::Pitfall;
 
 /// Which guarantee is lost if a rule is broken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -33,12 +30,14 @@ macro_rules! rules {
             /// All rules.
             pub const ALL: &[Self] = &[$(Self::$name,)*];
 
-            /// Returns the name of the rule on the command line and in saves.
+            /// Returns the name of the rule on the command line.
             pub const fn word(self) -> &'static str {
                 match self { $(Self::$name => $word,)* }
             }
 
-            const fn name(self) -> &'static str {
+            /// Returns the name of the rule in saves.
+            #[doc(hidden)]
+            pub const fn name(self) -> &'static str {
                 match self { $(Self::$name => stringify!($name),)* }
             }
 
@@ -60,6 +59,7 @@ macro_rules! rules {
     };
 }
 
+// Append new rules. The hashes in stored runs depend on this order.
 rules! {
     CommitOwnTermOnly, "commit-own-term-only", Safety, "§5.4.2",
         "A leader counts copies only for entries of its own term";
@@ -119,6 +119,56 @@ rules! {
         "A leader ignores replies to AppendEntries from earlier terms";
     RefuseOnlyWithoutEffect, "refuse-only-without-effect", Safety, "thesis §6.2",
         "A former leader never reports a forwarded request as refused if it might have appended it";
+    LastTermFirst, "last-term-first", Safety, "§5.4.1",
+        "A voter compares the last terms of two logs first, and their lengths only after a tie";
+    RefusalKeepsTimer, "refusal-keeps-timer", Liveness, "Figure 2",
+        "A server that refuses its vote does not restart its election timer";
+    RefuseOldTerms, "refuse-old-terms", Safety, "§5.1",
+        "A server obeys no request and counts no vote of an earlier term";
+    KeepVoteInTerm, "keep-vote-in-term", Safety, "§5.2",
+        "A server keeps its vote until its term ends, also when it hears from a leader";
+}
+
+impl Rule {
+    /// Returns the larger rule that this one is a part of, or `None` for a whole rule.
+    ///
+    /// The parts are details of Figure 2 that implementations often get wrong. A simulated run can break one
+    /// only from its start, and restores it together with its whole rule.
+    pub const fn part_of(self) -> Option<Self> {
+        match self {
+            Self::LastTermFirst => Some(Self::UpToDateCheck),
+            Self::RefusalKeepsTimer => Some(Self::StepDownOnHigherTerm),
+            Self::RefuseOldTerms => Some(Self::IgnoreOldResponses),
+            Self::KeepVoteInTerm => Some(Self::OneVotePerTerm),
+            _ => None,
+        }
+    }
+
+    /// Returns the rule that this one is a part of, or else this one.
+    #[doc(hidden)]
+    pub const fn whole(self) -> Self {
+        match self.part_of() {
+            Some(whole) => whole,
+            None => self,
+        }
+    }
+
+    /// Returns the rules that are no part of another one. A command can break these at any time.
+    #[doc(hidden)]
+    pub fn whole_rules() -> impl Iterator<Item = Self> {
+        Self::ALL.iter().copied().filter(|rule| rule.part_of().is_none())
+    }
+
+    /// Returns the rule's bit in a [`RuleSet`]. The hashes in stored runs depend on it.
+    const fn bit(self) -> u64 {
+        match self {
+            Self::LastTermFirst => 1 << 63,
+            Self::RefusalKeepsTimer => 1 << 62,
+            Self::RefuseOldTerms => 1 << 61,
+            Self::KeepVoteInTerm => 1 << 60,
+            _ => 1 << self as u64,
+        }
+    }
 }
 
 impl fmt::Display for Rule {
@@ -130,7 +180,7 @@ impl fmt::Display for Rule {
 /// The set of rules that a server follows.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct RuleSet {
-    /// One bit for each disabled rule. A [`Rule`] counts from bit 0 up, and a [`Pitfall`] from bit 63 down.
+    /// One bit for each disabled rule.
     broken: u64,
 }
 
@@ -144,43 +194,40 @@ impl RuleSet {
     #[must_use]
     pub const fn without(self, rule: Rule) -> Self {
         Self {
-            broken: self.broken | 1 << rule as u64,
+            broken: self.broken | rule.bit(),
         }
     }
 
     /// Returns the set with this rule, including all its parts.
     #[must_use]
     pub const fn with(self, rule: Rule) -> Self {
-        let rule_bit = 1 << rule as u64;
-        let mut broken = self.broken & !rule_bit;
+        let mut broken = self.broken & !rule.bit();
 
-        // Also enable the parts of the rule that can be disabled alone. A `const fn` can't use a `for` loop.
-        let mut rest = Pitfall::ALL.as_slice();
-        while let [pitfall, others @ ..] = rest {
-            if pitfall.whole() as u64 == rule as u64 {
-                broken &= !pitfall.bit();
+        // A `const fn` can use neither a `for` loop nor `==` on an enum.
+        let mut rest = Rule::ALL;
+        while let [other, others @ ..] = rest {
+            if other.whole() as u64 == rule as u64 {
+                broken &= !other.bit();
             }
             rest = others;
         }
         Self { broken }
     }
 
-    /// Like [`keeps`](Self::keeps), for a part of a rule.
-    pub(crate) const fn keeps_part(self, pitfall: Pitfall) -> bool {
-        self.broken & pitfall.bit() == 0
-    }
-
     /// True if the set contains the rule. Only the function that implements a rule may ask for it.
     pub const fn keeps(self, rule: Rule) -> bool {
-        self.broken & (1 << rule as u64) == 0
+        self.broken & rule.bit() == 0
     }
 
-    /// Returns the rules that are disabled, as a whole or in part, in the order of [`Rule::ALL`].
+    /// Returns the rules that are disabled, in the order of [`Rule::ALL`].
     pub fn broken(self) -> impl Iterator<Item = Rule> {
-        Rule::ALL
-            .iter()
-            .copied()
-            .filter(move |&rule| self.with(rule) != self)
+        Rule::ALL.iter().copied().filter(move |&rule| !self.keeps(rule))
+    }
+
+    /// Returns the whole rules that are disabled, or of which a part is.
+    #[doc(hidden)]
+    pub fn incomplete(self) -> impl Iterator<Item = Rule> {
+        Rule::whole_rules().filter(move |&rule| self.with(rule) != self)
     }
 }
 

@@ -42,7 +42,7 @@ pub use self::faults::{DiskOverrides, build_heal_all_commands};
 pub(crate) use self::message::parse_link_if_no_messages;
 pub use self::message::{format_message_label, message_kind_name};
 pub use self::names::ServerNameResolver;
-pub use self::rule::{parse_rule_or_part, rule_named};
+pub use self::rule::{parse_rule, parse_whole_rule};
 pub use self::stored_command::{
     StoredCommand, StoredCommandError, StoredCommands, TimedStoredCommand, locate_and_check_commands,
 };

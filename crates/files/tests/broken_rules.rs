@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_play_files::save;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{Command, HostKind, LinkSettings, Settings, Span, World};
@@ -107,10 +107,10 @@ fn more_runs_from_unequal_logs_reopen_with_each_rule_broken() {
 /// further rules, or restore them. After each command, the save must open unchanged.
 fn assert_runs_from_unequal_logs_reopen(seeds: std::ops::Range<u64>, command_count: usize) {
     for (seed, logs) in seeds.zip(UNEQUAL_LOGS.iter().cycle()) {
-        for (rule, rule_number) in AnyRule::all().zip(0..) {
+        for (rule, rule_number) in Rule::ALL.iter().copied().zip(0..) {
             let start = format!("(seed: {seed}, nodes: {logs:?})");
             let mut image = save::parse(&start, "start").unwrap().image;
-            image.settings.rules = rule.removed_from(image.settings.rules);
+            image.settings.rules = image.settings.rules.without(rule);
             let mut world = restore_world(image);
             let mut choices = Choices(100 * seed + rule_number);
 

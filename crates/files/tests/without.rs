@@ -2,10 +2,9 @@
 //! The tests detect the harm from the logs and from the answers that clients received.
 
 use crate::restore_world;
+use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
-use raft_consensus::{AnyRule, Rule};
 use raft_play_files::save::{Save, SavedRun};
-use raft_play_files::teaching::without::any::story_of;
 use raft_play_files::teaching::without::{Harm, Story};
 use raft_server::node::ClientAnswer;
 use raft_simulator::playground::{ClusterView, Command, NodeView, TraceEvent};
@@ -155,8 +154,8 @@ fn shows_harm(harm: Harm, StoryOutcome { cluster, answers, .. }: &StoryOutcome) 
 #[test]
 fn each_story_ends_in_its_harm_and_the_rule_prevents_it() {
     let mut faults = Vec::new();
-    for rule in AnyRule::all() {
-        let story = story_of(rule);
+    for &rule in Rule::ALL {
+        let story = Story::of(rule);
         let scene = match story.scene() {
             Ok(scene) => scene,
             Err(error) => {
@@ -166,10 +165,7 @@ fn each_story_ends_in_its_harm_and_the_rule_prevents_it() {
         };
         let saved =
             raft_play_files::save::parse(&raft_play_files::save::render(&scene.save), "story").unwrap();
-        assert!(
-            AnyRule::broken_in(saved.image.settings.rules).eq([rule]),
-            "{rule}"
-        );
+        assert!(saved.image.settings.rules.broken().eq([rule]), "{rule}");
 
         let fork = scene.past.as_ref().unwrap().branches[1].commands[0].at;
         let end = play_scene(&scene, story.rule, None);

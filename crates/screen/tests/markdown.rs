@@ -17,7 +17,6 @@ use raft_consensus::Rule;
 use raft_play_files::save::{Overwrite, SavedRun, Shelf};
 use raft_play_files::teaching::slides::CompiledLecture;
 use raft_play_files::teaching::without::Story;
-use raft_play_files::teaching::without::any::{all_stories, rule_of};
 use raft_play_screen::app::{AppRequest, NextTurn};
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::store::markdown::{find_overflowing_slides, read_file};
@@ -314,9 +313,9 @@ fn a_scene_and_a_story_play_and_fit() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn all_scenes_and_stories_play_and_fit() {
-    let stories = all_stories()
+    let stories = Story::all()
         .into_iter()
-        .map(|story| format!("without {}", rule_of(&story)));
+        .map(|story| format!("without {}", story.rule));
     for line in stories.chain(presentable_scenes().map(|name| format!("open {name}"))) {
         assert_line_plays_and_fits(&line);
     }

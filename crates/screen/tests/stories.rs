@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use raft_consensus::Rule;
-use raft_play_files::teaching::without::any::{all_stories, rule_of};
 use raft_play_files::teaching::without::{Harm, Story};
 use raft_play_screen::state::course::ParagraphKind;
 use raft_play_screen::state::opening::Opening;
@@ -61,7 +60,7 @@ fn derive_answer(harm: Harm, learner: &Learner) -> String {
 fn assert_story_shows_one_harm(folder: &Path, story: &Story) -> Vec<String> {
     let mut screens = Vec::new();
     let mut learner = Learner::new(folder);
-    learner.send_command(&format!("without {}", rule_of(story)));
+    learner.send_command(&format!("without {}", story.rule));
     let mut answers = Vec::new();
     let mut harms = 0;
 
@@ -105,7 +104,7 @@ fn assert_story_shows_one_harm(folder: &Path, story: &Story) -> Vec<String> {
 #[test]
 fn the_first_story_shows_one_harm_and_the_rule_changes_its_answer() {
     let folder = tempfile::tempdir().unwrap();
-    assert_story_shows_one_harm(folder.path(), &all_stories()[0]);
+    assert_story_shows_one_harm(folder.path(), &Story::all()[0]);
 }
 
 #[test]
@@ -113,7 +112,7 @@ fn the_first_story_shows_one_harm_and_the_rule_changes_its_answer() {
 fn each_story_shows_one_harm_and_the_rule_changes_its_answer() {
     let folder = tempfile::tempdir().unwrap();
     let mut screens = Vec::new();
-    for story in all_stories() {
+    for story in Story::all() {
         screens.extend(assert_story_shows_one_harm(folder.path(), &story));
     }
     assert!(!folder.path().join("state/course.ron").exists());
@@ -124,8 +123,8 @@ fn each_story_shows_one_harm_and_the_rule_changes_its_answer() {
 #[ignore = "slow; ./check runs it"]
 fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
     let folder = tempfile::tempdir().unwrap();
-    for story in all_stories() {
-        let rule = rule_of(&story);
+    for story in Story::all() {
+        let rule = story.rule;
         let mut learner = Learner::from_opening(
             folder.path(),
             Opening::Run(Box::new(story.scene().unwrap())),
@@ -193,7 +192,7 @@ fn a_rule_that_is_broken_by_hand_stops_time_only_at_its_harm() {
 
 #[test]
 fn figure_2_is_listed_first_and_leases_last() {
-    let stories = all_stories();
+    let stories = Story::all();
     let has_lease = |story: &Story| story.notes()[1].contains("lease");
     assert!(stories.iter().rev().take(7).all(has_lease));
     assert!(

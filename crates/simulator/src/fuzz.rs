@@ -25,8 +25,6 @@ mod shrink;
 mod twin;
 mod watchdog;
 
-#[doc(hidden)]
-pub use self::brink::find_last_good_state_with_rules;
 pub use self::brink::{LastGoodState, brink};
 pub use self::campaign::{Campaign, differs};
 pub use self::coverage::{Counter, Coverage};

@@ -111,7 +111,7 @@ fn a_broken_rule_is_noticed() {
 #[test]
 #[ignore = "minutes: cargo test --release --test suite fuzz:: -- --ignored --nocapture"]
 fn every_broken_rule_is_noticed_from_wherever_one_begins() {
-    for &rule in Rule::ALL {
+    for rule in Rule::whole_rules() {
         let seeds: Vec<_> = (0..5)
             .map(|base| seeds_until_found(rule, 1 + base * 1_000_000))
             .collect();

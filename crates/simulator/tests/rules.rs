@@ -13,9 +13,10 @@ use cluster::Cluster;
 use lab::{Lab, act, cast, lab_with, linked, lossy, propose, read, run, told};
 use raft_consensus::types::{NodeId, SerialNumber};
 use raft_consensus::{ReadWay, Rule, RuleLabel, RuleSet};
+use raft_server::machine::KeyValue;
 use raft_server::node::ClientAnswer;
 use raft_simulator::check::Property;
-use raft_simulator::playground::{Command, Switch};
+use raft_simulator::playground::{Command, HostKind, Settings, Switch, World, WorldOptions};
 use server::{granted, messages, of, vote_request};
 
 use crate::common::{cluster, lab, server};
@@ -100,6 +101,9 @@ fn proof(rule: Rule) -> Proof {
         Rule::RefuseOnlyWithoutEffect => {
             Proof::FallsIn(late::with_a_request_that_arrives_twice, P::RefusedHasNoEffect)
         }
+        Rule::LastTermFirst | Rule::RefusalKeepsTimer | Rule::RefuseOldTerms | Rule::KeepVoteInTerm => {
+            unreachable!("the counterexamples in `assets/without.ron` test the parts of rules")
+        }
     }
 }
 
@@ -144,14 +148,45 @@ fn one_rule_for_each_kind_of_proof_is_needed() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn every_rule_is_missed_when_it_is_broken_and_only_then() {
-    assert_rules_are_needed(Rule::ALL);
+    assert_rules_are_needed(&Rule::whole_rules().collect::<Vec<_>>());
+}
+
+/// Stored runs contain no command that names a part.
+#[test]
+fn a_part_of_a_rule_is_off_only_from_the_start_and_returns_with_its_whole_rule() {
+    let parts: Vec<(Rule, Rule)> = Rule::ALL
+        .iter()
+        .filter_map(|part| Some((*part, part.part_of()?)))
+        .collect();
+    assert_eq!(parts.len(), 4);
+
+    for (part, whole) in parts {
+        let rules = RuleSet::sound().without(part);
+        assert!(rules.broken().eq([part]) && rules.keeps(whole), "{part}");
+        let options = WorldOptions {
+            nodes: 3,
+            seed: 1,
+            settings: Settings {
+                rules,
+                ..Settings::default()
+            },
+            host: HostKind::Inline,
+            data_dir: None,
+        };
+        let mut world = World::<KeyValue>::new(options).unwrap();
+
+        assert!(world.command(Command::Keep(part)).is_err(), "{part}");
+        world.command(Command::Keep(whole)).unwrap();
+        assert!(world.command(Command::Break(part)).is_err(), "{part}");
+        assert_eq!(world.settings().rules, RuleSet::sound(), "{part}");
+    }
 }
 
 /// The label of a rule says if breaking it endangers safety or only liveness. The tests must
 /// confirm this.
 #[test]
 fn every_label_is_what_the_proof_shows() {
-    for &rule in Rule::ALL {
+    for rule in Rule::whole_rules() {
         let shown = match proof(rule) {
             Proof::Falls(_) | Proof::FallsIn(..) => RuleLabel::Safety,
             Proof::Stops(_) => RuleLabel::Liveness,

@@ -19,8 +19,7 @@ use raft_play_files::save::{Overwrite, Past, Save, SaveError};
 use raft_server::machine::plain;
 use raft_simulator::fuzz;
 use raft_simulator::fuzz::{
-    Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload,
-    find_last_good_state_with_rules, shrink,
+    Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload, brink, shrink,
 };
 use raft_simulator::playground::{HostKind, MachineVtable, TimedCommand, World, WrongStep};
 
@@ -264,7 +263,7 @@ impl FuzzFailureFiles {
             return self.write_save_at_failure::<M>(&plan, *end, failure, out);
         }
 
-        if let Some(last_good_state) = find_last_good_state_with_rules::<M>(shrunk, self.rules) {
+        if let Some(last_good_state) = brink::<M>(shrunk) {
             self.write_save_before_failure(shrunk, last_good_state, out)?;
         }
         Ok(())

@@ -43,7 +43,7 @@ pub(super) fn run_mutation_tests(campaign: &Campaign, out: &mut impl Write) -> R
 
     let mut has_detected_all = true;
     let mut attempt_seconds = Vec::new();
-    for &rule in Rule::ALL {
+    for rule in Rule::whole_rules() {
         let attempts: Vec<MutantAttempt> = (0..ATTEMPTS_PER_RULE)
             .map(|index| fuzz_without_rule(campaign, rule, 1 + index * SEED_SPACING))
             .collect();

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use clap::Args;
-use raft_consensus::{AnyRule, RuleSet};
+use raft_consensus::{Rule, RuleSet};
 use raft_play_files::teaching::slides::SlideAddress;
 
 use crate::cli::values;
@@ -16,8 +16,8 @@ pub(crate) struct RuleArgs {
     #[arg(long = "figure-2")]
     pub(crate) is_figure_2: bool,
     /// Break a rule of Raft from the start. Can be repeated
-    #[arg(long = "break", value_name = "RULE", value_parser = values::any_rule_parser(), hide_possible_values = true)]
-    pub(crate) broken: Vec<AnyRule>,
+    #[arg(long = "break", value_name = "RULE", value_parser = values::rule_parser(), hide_possible_values = true)]
+    pub(crate) broken: Vec<Rule>,
 }
 
 impl RuleArgs {
@@ -27,7 +27,7 @@ impl RuleArgs {
             rules = rules.with_plain_figure_2(true);
         }
         for broken_rule in &self.broken {
-            rules = broken_rule.removed_from(rules);
+            rules = rules.without(*broken_rule);
         }
         rules
     }

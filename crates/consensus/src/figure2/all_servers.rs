@@ -5,7 +5,6 @@ use crate::event::{Event, IgnoreReason, Observer, RoleName, emit};
 use crate::io::TimerChange;
 use crate::raft::Raft;
 use crate::rule::Rule;
-use crate::rule::pitfall::Pitfall;
 use crate::state::{Follower, Role};
 use crate::types::{Envelope, LogIndex, Message, MessageKind, NodeId, Term};
 
@@ -35,7 +34,7 @@ impl Raft {
         // deposed leader could replace committed entries. The refusal tells it the new term.
         // Story: `refuse-old-terms`.
         let own = self.term();
-        let is_refused = term < own && self.rules().keeps_part(Pitfall::RefuseOldTerms);
+        let is_refused = term < own && self.rules().keeps(Rule::RefuseOldTerms);
         match message {
             Message::RequestVote(_) if is_refused => self.refuse_stale_vote(from, term, observer),
             Message::RequestVote(request) => self.on_request_vote(from, request, observer),
@@ -90,7 +89,7 @@ impl Raft {
             self.batch.heartbeat = Some(TimerChange::Stop);
             self.before_stepping_down(observer);
         }
-        if !self.rules().keeps_part(Pitfall::KeepVoteInTerm) {
+        if !self.rules().keeps(Rule::KeepVoteInTerm) {
             let term = self.term();
             self.set_metadata(Metadata { term, vote: None });
         }
@@ -110,7 +109,7 @@ impl Raft {
         if kind == MessageKind::AppendEntriesResponse {
             self.rules().keeps(Rule::IgnoreOldResponses)
         } else {
-            self.rules().keeps_part(Pitfall::RefuseOldTerms)
+            self.rules().keeps(Rule::RefuseOldTerms)
         }
     }
 

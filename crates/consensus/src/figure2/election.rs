@@ -13,7 +13,6 @@ use crate::quorum;
 use crate::quorum::Election;
 use crate::raft::Raft;
 use crate::rule::Rule;
-use crate::rule::pitfall::Pitfall;
 use crate::state::{Candidate, Leader, Role};
 use crate::types::{
     ElectionOrigin, LogPosition, Message, MessageKind, NodeId, RequestVote, RequestVoteResponse, Term,
@@ -177,7 +176,7 @@ impl Raft {
     pub(crate) fn is_behind(&self, theirs: LogPosition, own: LogPosition) -> bool {
         // Positions compare by term, then by index. A cut-off leader can have the longest log, and
         // still lack committed entries. Story: `last-term-first`.
-        let is_older = if self.rules().keeps_part(Pitfall::LastTermFirst) {
+        let is_older = if self.rules().keeps(Rule::LastTermFirst) {
             theirs < own
         } else {
             theirs.index < own.index
@@ -194,7 +193,7 @@ impl Raft {
         );
         emit(observer, || Event::VoteRefused { candidate, reason });
 
-        if !self.rules().keeps_part(Pitfall::RefusalKeepsTimer) && !self.is_leader() {
+        if !self.rules().keeps(Rule::RefusalKeepsTimer) && !self.is_leader() {
             self.batch.election = Some(TimerChange::Restart);
         }
     }

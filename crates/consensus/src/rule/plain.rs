@@ -1,8 +1,8 @@
 //! Plain Figure 2: the algorithm without two refinements that slides and exams leave out.
 //!
 //! A new leader appends no no-op (§8), and `nextIndex` falls by one instead of following the follower's
-//! hint (§5.3). Neither is needed for safety, so this is no broken rule. It is stored in the [`RuleSet`],
-//! because the released settings can't grow.
+//! hint (§5.3). Neither is needed for safety, so this is no broken rule. It is a bit of the
+//! [`RuleSet`], because another field in the settings would change the hashes in stored runs.
 
 use super::RuleSet;
 

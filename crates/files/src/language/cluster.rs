@@ -4,7 +4,7 @@ use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Switch};
 
 use super::arguments::{ParseContext, parse_count, require_argument};
-use super::rule::{parse_rule_or_part, rule_named};
+use super::rule::{parse_rule, parse_whole_rule};
 
 /// Parses arguments that may end in `via` and a server, e.g. `3 via 2`. The command is then sent to
 /// that server instead of the leader. `parse_arguments` parses the text before `via`.
@@ -125,7 +125,7 @@ pub fn parse_switch(text: &str) -> Result<Switch, String> {
 
 /// Parses the rule to break, e.g. `one-vote-per-term`. Fails if the rule is already broken.
 pub(super) fn parse_break_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let rule = rule_named(text)?;
+    let rule = parse_whole_rule(text)?;
     if context.cluster.settings.rules.keeps(rule) {
         Ok(Command::Break(rule))
     } else {
@@ -136,8 +136,8 @@ pub(super) fn parse_break_rule(text: &str, context: &ParseContext<'_>) -> Result
 /// Parses the rule to restore, e.g. `one-vote-per-term`. Naming a part of a rule restores the whole
 /// rule. Fails if the rule is not broken.
 pub(super) fn parse_rule_to_restore(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let rule = parse_rule_or_part(text)?;
-    let mut broken_rules = context.cluster.settings.rules.broken();
+    let rule = parse_rule(text)?;
+    let mut broken_rules = context.cluster.settings.rules.incomplete();
     if broken_rules.any(|broken_rule| broken_rule == rule.whole()) {
         Ok(Command::Keep(rule.whole()))
     } else {

@@ -1,6 +1,6 @@
 //! The names of the rules that can be broken.
 
-use raft_consensus::{AnyRule, Rule};
+use raft_consensus::Rule;
 use raft_play_syntax::nearest::nearest;
 use raft_play_syntax::spelling::is_same_name;
 
@@ -27,26 +27,31 @@ const SYNONYMS: [(Rule, &str); 4] = [
 /// # Errors
 ///
 /// Fails if the name is unknown, or if it names only a part of a rule.
-pub fn rule_named(text: &str) -> Result<Rule, String> {
-    match parse_rule_or_part(text)? {
-        AnyRule::Whole(rule) => Ok(rule),
-        part @ AnyRule::Part(_) => Err(format!(
-            "`{part}` can be off only from the start of a run, with --break. To see the harm, type: without {part}"
-        )),
+pub fn parse_whole_rule(text: &str) -> Result<Rule, String> {
+    let rule = parse_rule(text)?;
+    if rule.part_of().is_some() {
+        return Err(format!(
+            "`{rule}` can be off only from the start of a run, with --break. To see the harm, type: without {rule}"
+        ));
     }
+    Ok(rule)
 }
 
-/// Like [`rule_named`], but also accepts a part of a rule.
+/// Like [`parse_whole_rule`], but also accepts a part of a rule.
 ///
 /// # Errors
 ///
 /// Fails if the name is unknown. The message suggests a similar name, or lists all rules.
-pub fn parse_rule_or_part(text: &str) -> Result<AnyRule, String> {
-    if let Some(rule) = AnyRule::all().find(|rule| rule.word() == text || rule.name() == text) {
+pub fn parse_rule(text: &str) -> Result<Rule, String> {
+    if let Some(rule) = Rule::ALL
+        .iter()
+        .copied()
+        .find(|rule| rule.word() == text || rule.name() == text)
+    {
         return Ok(rule);
     }
     if let Some(rule) = find_rule_by_synonym(text) {
-        return Ok(AnyRule::Whole(rule));
+        return Ok(rule);
     }
     Err(format_unknown_rule_error(text))
 }
@@ -67,7 +72,7 @@ fn find_rule_by_synonym(text: &str) -> Option<Rule> {
 
 /// Returns e.g. ``There is no rule `one-vote-per`. Did you mean `one-vote-per-term`?``
 fn format_unknown_rule_error(text: &str) -> String {
-    let rule_names: Vec<&str> = AnyRule::all().map(AnyRule::word).collect();
+    let rule_names: Vec<&str> = Rule::ALL.iter().copied().map(Rule::word).collect();
     let suggestion = find_only_name_containing(text, &rule_names)
         .or_else(|| nearest(text, rule_names.iter().copied()))
         .or_else(|| find_name_with_most_shared_words(text, &rule_names));

@@ -523,7 +523,7 @@ impl TryFrom<SettingsFile> for Settings {
 
         let mut rules = RuleSet::sound().with_plain_figure_2(figure_2.is_on());
         for broken_rule in broken {
-            rules = broken_rule.0.removed_from(rules);
+            rules = rules.without(broken_rule);
         }
 
         let settings = Self {

@@ -3,8 +3,8 @@
 //! A typed line only has a meaning in a particular cluster, and its syntax can change. So a save
 //! stores the exact commands as data. The summary is a comment, which no program parses.
 
+use raft_consensus::RoleName;
 use raft_consensus::types::NodeId;
-use raft_consensus::{AnyRule, RoleName};
 use raft_simulator::explain::phrases::{format_count, shorten};
 use raft_simulator::playground::{
     Command, Condition, LinkSettings, MachineVtable, ServerNames, TimedCommand,
@@ -186,7 +186,7 @@ impl<'a> SaveOverview<'a> {
                 .collect();
             heading_parts.push(format!("partitioned into {}", groups.join(" | ")));
         }
-        for rule in AnyRule::broken_in(image.settings.rules) {
+        for rule in image.settings.rules.broken() {
             heading_parts.push(format!("{rule} broken"));
         }
 

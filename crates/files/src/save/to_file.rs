@@ -2,9 +2,7 @@
 //! later release is always written.
 
 use raft_consensus::types::{Configuration, LogPosition, NodeId, SessionCommand, Term};
-use raft_consensus::{
-    AnyRule, Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, State,
-};
+use raft_consensus::{Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, State};
 use raft_server::node;
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_simulator::playground::{
@@ -107,7 +105,7 @@ impl From<&Settings> for SettingsFile {
             load: settings.load,
             lease: settings.protections.lease.into(),
             figure_2: settings.rules.is_plain_figure_2().into(),
-            broken: AnyRule::broken_in(settings.rules).map(Into::into).collect(),
+            broken: settings.rules.broken().collect(),
         }
     }
 }

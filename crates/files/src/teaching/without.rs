@@ -5,21 +5,19 @@
 //! with a note for each action. A second branch repeats the actions with the rule switched on.
 //! `steps` turns that scene into the steps that the screen plays.
 
-pub mod any;
 pub mod steps;
 
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_consensus::{AnyRule, Pitfall, Rule};
 use raft_simulator::playground::{Command, MessageId, Moment, TimedCommand};
 use serde::{Deserialize, Serialize};
 
-use self::any::rule_of;
 use crate::included;
 use crate::language::WaitCommand;
-pub use crate::language::rule_named;
+pub use crate::language::parse_whole_rule;
 use crate::lesson::{Condition, Step};
 use crate::player::PlayableCluster as _;
 use crate::rehearsal::Rehearsal;
@@ -85,9 +83,6 @@ pub(crate) enum Difficulty {
 pub struct Story {
     /// The rule that is broken. All others are kept.
     pub rule: Rule,
-    /// The part of it that is broken, if it is only a part.
-    #[serde(default)]
-    part: Option<Pitfall>,
     /// The harm at its end.
     pub harm: Harm,
     /// For the quiz. `None` if the rule's absence can do worse than this harm.
@@ -155,10 +150,16 @@ struct StoryRecording {
 }
 
 impl Story {
-    /// Returns the stories of all rules: those of Figure 2 first, and those about leases last.
+    /// Returns the stories of all rules. The basic rules (Figure 2 and §5)
+    /// come first, and the stories with leases last.
     pub fn all() -> Vec<Self> {
-        let stories = any::all_stories().into_iter();
-        stories.filter(|story| story.part.is_none()).collect()
+        let mut stories = Self::all_in_file_order().to_vec();
+        stories.sort_by_key(|story| {
+            let section = story.rule.section();
+            let is_basic = section == "Figure 2" || section.starts_with("§5");
+            (story.has_lease(), !is_basic)
+        });
+        stories
     }
 
     /// Returns all stories in the order of their file. Printed quizzes depend on that order.
@@ -173,7 +174,24 @@ impl Story {
 
     /// Returns the story that shows what goes wrong without `rule`.
     pub fn of(rule: Rule) -> Self {
-        any::story_of(AnyRule::Whole(rule))
+        let story = Self::all_in_file_order().iter().find(|story| story.rule == rule);
+        story.expect("a test finds a story for each rule").clone()
+    }
+
+    /// If `save` is exactly the scene of a story, returns that story's rule. After any edit, a save
+    /// counts as its author's own scene.
+    pub fn identify_rule(save: &Save) -> Option<Rule> {
+        for story in Self::all_in_file_order() {
+            // Compare the notes first, because building a scene plays the whole story.
+            let story_notes = story.notes();
+            let saved_notes = save.notes.iter().map(|note| &note.text);
+            let has_same_notes = saved_notes.take(story_notes.len()).eq(&story_notes);
+
+            if has_same_notes && story.scene().is_ok_and(|scene| scene.save == *save) {
+                return Some(story.rule);
+            }
+        }
+        None
     }
 
     /// True if the leader answers reads with a lease.
@@ -202,10 +220,7 @@ impl Story {
     /// Returns the notes: the rule, the start, each action, the result, and what the rule does.
     pub fn notes(&self) -> Vec<String> {
         let start = self.start.as_deref().unwrap_or("S1 leads, and x is 1.");
-        let mut notes = vec![
-            format!("Not kept: {}.", rule_of(self).sentence()),
-            start.to_owned(),
-        ];
+        let mut notes = vec![format!("Not kept: {}.", self.rule.sentence()), start.to_owned()];
 
         for (action, number) in self.actions.iter().zip(1..) {
             // Before the last action, the reader is asked to predict the outcome.
@@ -233,7 +248,7 @@ impl Story {
         let mut start = self.build_start_with_broken_rule()?;
         let recording = self.record_actions(&start)?;
 
-        start.title = Some(format!("Without {}", rule_of(self)));
+        start.title = Some(format!("Without {}", self.rule));
         start.notes = self.build_timed_notes_with_hint(&recording.note_ends);
         start.then = recording.commands;
 
@@ -259,7 +274,7 @@ impl Story {
             commands: vec![TimedCommand {
                 at: recording.fork_time,
                 after: 0,
-                command: Command::Keep(self.rule),
+                command: Command::Keep(self.rule.whole()),
             }],
             end: moment(recording.end_time, 1),
             reached: None,
@@ -327,9 +342,9 @@ impl Story {
 
         // A command can only switch off a whole rule, so a part is removed from the settings.
         let mut setup = self.setup.clone();
-        if self.part.is_some() {
+        if self.rule.part_of().is_some() {
             let rules = &mut start.image.settings.rules;
-            *rules = rule_of(self).removed_from(*rules);
+            *rules = rules.without(self.rule);
         } else {
             setup.push(Command::Break(self.rule));
         }

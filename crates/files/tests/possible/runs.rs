@@ -318,7 +318,7 @@ fn included_clusters_are_safe_when_all_rules_are_kept() {
         for seed in 0..12 {
             let mut world = restore_without_records(&save);
             let mut random = Random::new(seed, 1);
-            for rule in save.image.settings.rules.broken() {
+            for rule in save.image.settings.rules.incomplete() {
                 world.command(Command::Keep(rule)).unwrap();
             }
             failures.extend(possible::warning(&world.snapshot()).map(|warning| format!("{name}: {warning}")));

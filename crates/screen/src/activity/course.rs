@@ -13,13 +13,13 @@ mod tools;
 
 use std::collections::BTreeMap;
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_consensus::types::NodeId;
 use raft_play_files::teaching::course::level::CourseLevel;
 use raft_play_files::teaching::course::{Chapter, Course, CourseStep, Progress};
 use raft_play_files::teaching::quiz::Plan;
 use raft_play_files::teaching::slides::LecturePart;
-use raft_play_files::teaching::without::any::story_of;
+use raft_play_files::teaching::without::Story;
 
 use self::lists::CourseListKind;
 pub(crate) use self::tools::restore_default_rules_and_timers;
@@ -85,7 +85,7 @@ type CourseResult = Result<Option<CourseAppRequest>, String>;
 pub(crate) enum CourseActivityKind {
     Course,
     Quiz(Plan),
-    Story(AnyRule),
+    Story(Rule),
 }
 
 /// The part of a step that the learner is in.
@@ -509,7 +509,7 @@ impl CourseActivity {
         match self.kind {
             CourseActivityKind::Story(_) if self.lecture.is_some() => Ok(Some(CourseAppRequest::Leave)),
             CourseActivityKind::Story(rule) => {
-                let scene = story_of(rule).scene()?;
+                let scene = Story::of(rule).scene()?;
                 Ok(Some(CourseAppRequest::Open(Opening::Run(Box::new(scene)))))
             }
             CourseActivityKind::Quiz(plan) if next_chapter == chapter_count => {

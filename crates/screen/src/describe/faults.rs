@@ -1,7 +1,6 @@
 //! Labels for the active faults of links, disks and clocks. Unlike a crash or a cut link, these
 //! faults have no symbol in the picture.
 
-use raft_consensus::AnyRule;
 use raft_consensus::types::NodeId;
 use raft_play_files::language::DiskOverrides;
 use raft_simulator::explain::phrases::Percentage;
@@ -99,7 +98,7 @@ pub(crate) fn describe_fault_left_after_healing(
     let settings = &cluster.settings;
     let defaults = Settings::default();
 
-    if let Some(rule) = AnyRule::broken_in(settings.rules).next() {
+    if let Some(rule) = settings.rules.broken().next() {
         return Some(format!(
             "A rule is still off. {colon}keep {} restores it",
             rule.word()

@@ -1,6 +1,6 @@
 //! The header: time, speed, leaders, settings, and whether all safety properties hold.
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_simulator::explain::Wordings;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::{ClusterView, Condition, NodeView, ServerNames};
@@ -383,9 +383,7 @@ fn format_cut_links(input: &FrameInput<'_>) -> Wordings {
 /// Returns a long and a short form, e.g. `rule broken: up-to-date-check` and `rule broken`, or
 /// nothing if all rules are kept.
 fn format_broken_rules(cluster: &ClusterView) -> Wordings {
-    let rules: Vec<&str> = AnyRule::broken_in(cluster.settings.rules)
-        .map(AnyRule::word)
-        .collect();
+    let rules: Vec<&str> = cluster.settings.rules.broken().map(Rule::word).collect();
     match rules[..] {
         [] => Wordings::default(),
         [rule] => Wordings::from([format!("rule broken: {rule}"), "rule broken".to_owned()]),

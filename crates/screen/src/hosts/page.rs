@@ -19,7 +19,6 @@ mod verbs;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use raft_consensus::AnyRule;
 use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
 use raft_simulator::playground::{ClusterView, MessageId, NodeView, ServerNames};
 use serde::{Serialize, Serializer};
@@ -321,7 +320,10 @@ impl<W: Playable> App<W> {
             other_branch: frame.journey.other_branch().map(|branch| branch.to_string()),
             marks: sentence::collect_timeline_marks(frame.story),
             note: self.build_current_note(frame),
-            broken_rules: AnyRule::broken_in(cluster.settings.rules)
+            broken_rules: cluster
+                .settings
+                .rules
+                .broken()
                 .map(|rule| rule.word().to_owned())
                 .collect(),
             hides_notes: view.notes.hidden && !view.notes.steps.is_empty(),

@@ -1,6 +1,6 @@
 //! A request to open something, from a command line, a link or the palette.
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_play_files::save::SavedRun;
 use raft_play_files::teaching::homework::TaskText;
 use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
@@ -30,7 +30,7 @@ pub enum Opening {
     /// A quiz with a seed and a number of questions. The default seed is the current cluster's.
     Quiz(Option<Plan>, usize),
     /// The story of what goes wrong without a rule.
-    Without(AnyRule),
+    Without(Rule),
     /// Typed logs, and a question about them.
     Logs(State, Option<Question>),
 }

@@ -8,7 +8,7 @@
 
 use std::path::PathBuf;
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::lesson::{CommandKind, Step};
@@ -151,7 +151,7 @@ pub(crate) trait SaveFiles<W> {
     }
 
     /// If `without --save` wrote the save `name`, returns the rule whose story it tells.
-    fn find_story_rule(&self, _name: &str) -> Option<AnyRule> {
+    fn find_story_rule(&self, _name: &str) -> Option<Rule> {
         None
     }
 

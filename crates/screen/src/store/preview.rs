@@ -1,6 +1,5 @@
 //! The preview of the save that is selected in the list of saves.
 
-use raft_consensus::AnyRule;
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::save::SavedRun;
 use raft_server::machine::Inspect;
@@ -33,7 +32,7 @@ pub(super) fn format_preview<M: Inspect + Default>(run: SavedRun) -> Vec<String>
         format!("at {} s", cluster.now),
         format_count(save.notes.len(), "note", "notes"),
     ];
-    for rule in AnyRule::broken_in(cluster.settings.rules) {
+    for rule in cluster.settings.rules.broken() {
         facts.push(format!("{rule} broken"));
     }
 

@@ -34,9 +34,7 @@ fn openings() -> [Opening; 10] {
         Opening::Lecture("election".to_owned(), (1, 1)),
         Opening::Course(Some("majority".to_owned())),
         Opening::Quiz("1".parse().ok(), 1),
-        Opening::Without(raft_consensus::AnyRule::Whole(
-            raft_consensus::Rule::OneVotePerTerm,
-        )),
+        Opening::Without(raft_consensus::Rule::OneVotePerTerm),
         Opening::Logs("1 1 / 1 / 1".parse().expect("they are valid"), None),
     ]
 }

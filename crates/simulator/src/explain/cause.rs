@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_consensus::types::{LogPosition, NodeId, Term, VirtualTime};
 
 use super::faults::reach::LostContactDirection;
@@ -217,7 +217,7 @@ pub struct ExplainedViolation {
     /// The message of the failed check.
     pub detail: String,
     /// The rule that was off.
-    pub rule: Option<AnyRule>,
+    pub rule: Option<Rule>,
     /// The first committed entry that a leader lacks, or that a server has another entry in place
     /// of. That other entry follows.
     pub disputed_entries: Vec<LogPosition>,

@@ -215,7 +215,7 @@ impl FaultHistory {
             self.begin_fault(FaultKind::RareHeartbeats, None);
         }
 
-        for rule in settings.rules.broken() {
+        for rule in settings.rules.incomplete() {
             self.begin_fault(FaultKind::RuleOff(rule), None);
         }
     }

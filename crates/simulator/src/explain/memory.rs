@@ -12,7 +12,7 @@ use raft_consensus::types::{
     AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, LogPosition, Message,
     MessageKind, NodeId, Payload, ProposalId, SessionCommand, Term, VirtualTime,
 };
-use raft_consensus::{AnyRule, Event, IgnoredInput, RoleName, Rule, RuleSet};
+use raft_consensus::{Event, IgnoredInput, RoleName, Rule, RuleSet};
 use raft_server::node::RouteEvent;
 
 pub(super) use self::node::{NarratorNodeMemory, RoleDetails};
@@ -291,9 +291,9 @@ impl NarratorMemory {
     }
 
     /// Returns what restoring a rule changes: the rule itself, or the one part of it that is off.
-    pub(super) fn find_broken_part_of_rule(&self, rule: Rule) -> AnyRule {
-        let broken_part = AnyRule::broken_in(self.rules).find(|broken| broken.whole() == rule);
-        broken_part.unwrap_or(AnyRule::Whole(rule))
+    pub(super) fn find_broken_part_of_rule(&self, rule: Rule) -> Rule {
+        let broken_part = self.rules.broken().find(|broken| broken.whole() == rule);
+        broken_part.unwrap_or(rule)
     }
 
     /// Returns true if the rule is on. A part of it can still be off.
@@ -316,7 +316,7 @@ impl NarratorMemory {
     /// Returns true if no server can vote twice in a term. False if one of the rules that ensure
     /// this is broken, even in part.
     pub(super) fn prevents_second_votes(&self) -> bool {
-        let mut broken_rules = self.rules.broken();
+        let mut broken_rules = self.rules.incomplete();
         !broken_rules.any(|rule| matches!(rule, Rule::OneVotePerTerm | Rule::PersistVoteBeforeAnswering))
     }
 

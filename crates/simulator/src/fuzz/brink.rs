@@ -23,11 +23,7 @@ pub struct LastGoodState {
 /// memory of the checks, so it can be the state before an earlier command. For missing progress it is the
 /// beginning of the recovery phase, with the commands of that phase.
 pub fn brink<M: Workload>(small: &Small) -> Option<LastGoodState> {
-    find_last_good_state_with_rules::<M>(small, RuleSet::sound())
-}
-
-/// Like [`brink`], for a run that can have begun without a rule.
-pub fn find_last_good_state_with_rules<M: Workload>(small: &Small, rules: RuleSet) -> Option<LastGoodState> {
+    let rules = small.rules;
     let commands = &small.plan.commands;
     if let Some(calm_from) = small.calm_from {
         let image = run_and_save_world_at::<M>(small, rules, commands, calm_from)?;

@@ -1,4 +1,4 @@
-//! Mutation tests: the fuzzer must detect each broken rule within a limited number of seeds.
+//! Mutation tests: the fuzzer must detect each broken whole rule within a limited number of seeds.
 
 use raft_consensus::{Rule, RuleLabel, RuleSet};
 
@@ -6,7 +6,7 @@ use super::Workload;
 use super::run::{Broken, Options, Run, run};
 
 /// Returns the maximum number of seeds for detecting a broken rule. The numbers were measured from
-/// five first seeds, and include a margin.
+/// five first seeds, and include a margin. The fuzzer can miss a broken [part](Rule::part_of) of a rule.
 pub fn budget(rule: Rule) -> u64 {
     match rule {
         Rule::PersistVoteBeforeAnswering
@@ -37,7 +37,11 @@ pub fn budget(rule: Rule) -> u64 {
         | Rule::CheckQuorumRenewsLease
         | Rule::ReadStartsRound
         | Rule::IgnoreOldResponses
-        | Rule::RefuseOnlyWithoutEffect => 2_000,
+        | Rule::RefuseOnlyWithoutEffect
+        | Rule::LastTermFirst
+        | Rule::RefusalKeepsTimer
+        | Rule::RefuseOldTerms
+        | Rule::KeepVoteInTerm => 2_000,
     }
 }
 

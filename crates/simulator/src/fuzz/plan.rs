@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::RuleSet;
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_consensus::{AnyRule, RuleSet};
 use raft_server::machine::Inspect;
 
 use crate::playground::{HostKind, Program, Settings, TimedCommand, World, WorldOptions};
@@ -95,9 +95,9 @@ impl Plan {
 /// Returns the rules with which a run begins. Broken parts of rules and plain Figure 2 apply from the
 /// start. Whole rules are broken by the run's first commands.
 fn initial_rules(rules: RuleSet) -> RuleSet {
-    let broken_parts = AnyRule::broken_in(rules).filter(|rule| matches!(rule, AnyRule::Part(_)));
+    let broken_parts = rules.broken().filter(|rule| rule.part_of().is_some());
     let intact = RuleSet::sound().with_plain_figure_2(rules.is_plain_figure_2());
-    broken_parts.fold(intact, |remaining, part| part.removed_from(remaining))
+    broken_parts.fold(intact, RuleSet::without)
 }
 
 impl From<&TimedCommand> for Moment {

@@ -336,8 +336,8 @@ fn choose_initial_commands(
     has_gossip: bool,
     rules: RuleSet,
 ) -> Vec<Command> {
-    // `broken` also lists rules of which only a part is broken. Those apply from the start, without a command.
-    let whole_rules = rules.broken().filter(|rule| !rules.keeps(*rule));
+    // A part of a rule is broken from the start, without a command.
+    let whole_rules = rules.broken().filter(|rule| rule.part_of().is_none());
     let mut commands: Vec<Command> = whole_rules.map(Command::Break).collect();
 
     commands.push(Command::Link {

@@ -14,6 +14,7 @@ use std::mem::discriminant;
 use std::ops::Range;
 use std::time::Duration;
 
+use raft_consensus::RuleSet;
 use raft_consensus::types::{NodeId, VirtualTime};
 
 use super::Workload;
@@ -53,6 +54,8 @@ pub struct Small {
     pub wrong_steps: Vec<WrongStep>,
     /// The messages that the commands refer to.
     named: ReferencedMessages,
+    /// The rules that the run has followed.
+    pub(super) rules: RuleSet,
 }
 
 /// Shrinks a failing run as far as possible, or until `should_continue` returns false. Returns `None` if
@@ -168,6 +171,7 @@ impl RunShrinker<'_> {
             failure,
             wrong_steps,
             named,
+            rules: self.options.rules,
         })
     }
 

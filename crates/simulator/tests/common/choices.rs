@@ -22,8 +22,8 @@ impl Choices {
     }
 
     pub fn rule(&mut self) -> Rule {
-        let place = self.below(Rule::ALL.len() as u64);
-        Rule::ALL[usize::try_from(place).unwrap()]
+        let place = self.below(Rule::whole_rules().count() as u64);
+        Rule::whole_rules().nth(usize::try_from(place).unwrap()).unwrap()
     }
 
     /// Returns a random fault, proposal or rule change.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{Envelope, Message, NodeId, Term};
-use raft_consensus::{AnyRule, Event, IgnoreReason, Rule, VoteRefusal};
+use raft_consensus::{Event, IgnoreReason, Rule, VoteRefusal};
 use raft_simulator::explain::{
     ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, EventReason, LostContactDirection,
     MissedHeartbeatReason,
@@ -24,11 +24,8 @@ pub fn judge(run: &Run, court: &mut Court) {
                 continue;
             }
             Some(EventReason::Violation(violation)) => {
-                let is_off = |blamed: AnyRule| {
-                    has_command(
-                        past,
-                        |own| matches!(own, Command::Break(rule) if AnyRule::Whole(*rule) == blamed),
-                    )
+                let is_off = |blamed: Rule| {
+                    has_command(past, |own| matches!(own, Command::Break(rule) if *rule == blamed))
                 };
                 court.judge("rule", (), violation, violation.rule.is_none_or(is_off));
                 continue;

@@ -1,8 +1,6 @@
 //! Settings of a world.
 
-use std::sync::LazyLock;
-
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_simulator::playground::{DiskSettings, LinkSettings, Load, Settings, Switch};
 use serde::{Deserialize, Serialize};
 
@@ -53,52 +51,7 @@ pub(in crate::save) struct SettingsFile {
     pub(in crate::save) figure_2: Switch,
     /// Rules of Raft that are broken on purpose.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) broken: List<RuleName, BROKEN_RULES_MAX>,
-}
-
-/// A rule, serialized as a bare identifier such as `UpToDateCheck`. `AnyRule` wraps two enums, but
-/// a save names their variants as if there were only one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::save) struct RuleName(pub(in crate::save) AnyRule);
-
-impl Serialize for RuleName {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_unit_variant("Rule", 0, self.0.name())
-    }
-}
-
-impl<'de> Deserialize<'de> for RuleName {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_identifier(RuleNameVisitor)
-    }
-}
-
-struct RuleNameVisitor;
-
-impl serde::de::Visitor<'_> for RuleNameVisitor {
-    type Value = RuleName;
-
-    fn expecting(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str("the name of a rule")
-    }
-
-    /// Looks up a rule by its name, e.g. `UpToDateCheck`.
-    fn visit_str<E: serde::de::Error>(self, name: &str) -> Result<RuleName, E> {
-        // Serde's `unknown_variant` needs a `'static` list of the valid names.
-        static RULE_NAMES: LazyLock<Vec<&str>> =
-            LazyLock::new(|| AnyRule::all().map(AnyRule::name).collect());
-
-        match AnyRule::all().find(|rule| rule.name() == name) {
-            Some(rule) => Ok(RuleName(rule)),
-            None => Err(E::unknown_variant(name, &RULE_NAMES)),
-        }
-    }
-}
-
-impl From<AnyRule> for RuleName {
-    fn from(rule: AnyRule) -> Self {
-        Self(rule)
-    }
+    pub(in crate::save) broken: List<Rule, BROKEN_RULES_MAX>,
 }
 
 impl Default for SettingsFile {

@@ -1,6 +1,6 @@
 //! A question about a case, with its choices.
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_simulator::fuzz::Random;
 
 use super::card::DrillCardValue;
@@ -25,7 +25,7 @@ pub struct DrillExercise {
     /// Explains why the most tempting wrong choice is wrong.
     pub lesson: &'static str,
     /// The rule whose counterexample shows the harm of that wrong choice.
-    pub story: Option<AnyRule>,
+    pub story: Option<Rule>,
     #[cfg(test)]
     pub(super) aspect: QuestionAspect,
 }

@@ -1,6 +1,6 @@
 //! The wrong choices of an exercise. Each is the outcome of the same case with one rule broken.
 
-use raft_consensus::{AnyRule, Pitfall, Rule, RuleSet};
+use raft_consensus::{Rule, RuleSet};
 
 use super::case::{DrillCase, DrillMessageBody, DrillOutcome, DrillRole};
 
@@ -47,20 +47,20 @@ pub(super) enum DrillMistake {
 
 impl DrillMistake {
     /// Returns the rule to switch off so that the Raft implementation makes this mistake, if any.
-    pub(super) fn corresponding_broken_rule(self) -> Option<AnyRule> {
+    pub(super) fn corresponding_broken_rule(self) -> Option<Rule> {
         Some(match self {
-            Self::VotesTwice => AnyRule::Whole(Rule::OneVotePerTerm),
-            Self::VotesForAnyLog => AnyRule::Whole(Rule::UpToDateCheck),
-            Self::PrefersLongerLog => AnyRule::Part(Pitfall::LastTermFirst),
-            Self::RestartsTimerAtRefusal => AnyRule::Part(Pitfall::RefusalKeepsTimer),
-            Self::ObeysOldTerm => AnyRule::Part(Pitfall::RefuseOldTerms),
-            Self::SkipsConsistencyCheck => AnyRule::Whole(Rule::CheckPreviousEntry),
-            Self::AlwaysTruncates => AnyRule::Whole(Rule::TruncateOnlyOnConflict),
-            Self::CommitsUnchecked => AnyRule::Whole(Rule::CommitWithinRequest),
-            Self::ClearsVote => AnyRule::Part(Pitfall::KeepVoteInTerm),
-            Self::TrustsOldReply => AnyRule::Whole(Rule::IgnoreOldResponses),
-            Self::KeepsTerm => AnyRule::Whole(Rule::StepDownOnHigherTerm),
-            Self::CommitsOldEntry => AnyRule::Whole(Rule::CommitOwnTermOnly),
+            Self::VotesTwice => Rule::OneVotePerTerm,
+            Self::VotesForAnyLog => Rule::UpToDateCheck,
+            Self::PrefersLongerLog => Rule::LastTermFirst,
+            Self::RestartsTimerAtRefusal => Rule::RefusalKeepsTimer,
+            Self::ObeysOldTerm => Rule::RefuseOldTerms,
+            Self::SkipsConsistencyCheck => Rule::CheckPreviousEntry,
+            Self::AlwaysTruncates => Rule::TruncateOnlyOnConflict,
+            Self::CommitsUnchecked => Rule::CommitWithinRequest,
+            Self::ClearsVote => Rule::KeepVoteInTerm,
+            Self::TrustsOldReply => Rule::IgnoreOldResponses,
+            Self::KeepsTerm => Rule::StepDownOnHigherTerm,
+            Self::CommitsOldEntry => Rule::CommitOwnTermOnly,
             _ => return None,
         })
     }
@@ -143,7 +143,7 @@ impl DrillMistake {
     /// doesn't apply to the case.
     pub(super) fn compute_wrong_outcome(self, case: &DrillCase) -> Option<DrillOutcome> {
         if let Some(rule) = self.corresponding_broken_rule() {
-            return Some(case.compute_outcome_with_rules(rule.removed_from(RuleSet::sound())));
+            return Some(case.compute_outcome_with_rules(RuleSet::sound().without(rule)));
         }
 
         match self {

@@ -459,7 +459,7 @@ fn fingerprint_start(task: &Task, values: &BTreeMap<String, String>) -> Fingerpr
     for (from, to) in &cluster.cut {
         lines.push(format!("{} {}", from.number(), to.number()));
     }
-    for rule in cluster.settings.rules.broken() {
+    for rule in cluster.settings.rules.incomplete() {
         lines.push(rule.word().to_owned());
     }
     for (name, value) in values {

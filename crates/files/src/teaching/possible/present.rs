@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use raft_consensus::AnyRule;
 use raft_consensus::types::{ClientRequest, LogIndex, LogPosition, Message, NodeId};
 use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, Place, RoleView};
 
@@ -468,7 +467,7 @@ fn to_search_log(log: &raft_consensus::Log, cluster: &ClusterView) -> Log {
 ///
 /// If a rule of Raft is switched off, or the voters are changing. The search covers neither.
 pub(super) fn extract_voter_state(cluster: &ClusterView) -> Result<State, String> {
-    if let Some(rule) = AnyRule::broken_in(cluster.settings.rules).next() {
+    if let Some(rule) = cluster.settings.rules.broken().next() {
         return Err(format!(
             "The search covers only correct Raft, but the rule {rule} is broken."
         ));

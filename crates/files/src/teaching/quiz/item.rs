@@ -9,7 +9,6 @@ use crate::teaching::course::{Chapter, Choice, CourseStep, Start};
 use crate::teaching::drill;
 use crate::teaching::possible::{Answer, Question, Run, State, Verdict};
 use crate::teaching::without::Story;
-use crate::teaching::without::any::story_of;
 
 const ELECTION_HINT: &str =
     "Who can win an election? Compare the last entries: first the terms, then the lengths.";
@@ -101,7 +100,7 @@ impl Item {
 
         // A drill exercise continues with the counterexample for its most tempting mistake.
         if let Some(rule) = self.drill.as_ref().and_then(|exercise| exercise.story) {
-            let mut counterexample_course = story_of(rule).to_course().ok()?;
+            let mut counterexample_course = Story::of(rule).to_course().ok()?;
             let counterexample = counterexample_course.chapters.pop()?;
             steps.extend(counterexample.steps);
             return Some(Chapter {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_simulator::check::Property;
 
 use super::terms::to_search_term;
@@ -13,7 +13,6 @@ use crate::teaching::course::level::CourseLevel;
 use crate::teaching::course::{Chapter, Course, CourseStep, runs};
 use crate::teaching::slides::{INCLUDED_MARKDOWN_LECTURES, extract_slide_transcripts};
 use crate::teaching::without::Story;
-use crate::teaching::without::any::rule_of;
 
 /// The first words of instructions to a speaker or a learner. Such sentences answer no question.
 const INSTRUCTION_WORDS: [&str; 16] = [
@@ -55,7 +54,7 @@ pub enum SearchTarget {
     /// An included scene.
     Scene(&'static str),
     /// The counterexample of a rule.
-    Without(AnyRule),
+    Without(Rule),
 }
 
 /// The slides that have a run, by their heading and their number below it.
@@ -247,7 +246,7 @@ fn build_course_level_article(chapter: &Chapter) -> SearchArticle {
 
 /// Builds the article that states the rule of `story`, and the harm of breaking it.
 fn build_rule_article(story: &Story) -> SearchArticle {
-    let rule = rule_of(story);
+    let rule = story.rule;
     let harm = story.harm.words();
     let text = format!(
         "{} ({}). Without this rule: {harm}.",

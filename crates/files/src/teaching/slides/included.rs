@@ -1,6 +1,6 @@
 //! Builds the slides of a scene or a story that a lecture opens.
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 
 use super::compile::{ClusterSlideSource, LectureCompiler};
 use super::content::TextSpan;
@@ -10,13 +10,12 @@ use crate::lesson::{LectureNote, Step};
 use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::teaching::course::CourseStep;
 use crate::teaching::lecture::split_shown_and_omitted_notes;
-use crate::teaching::without::Harm;
-use crate::teaching::without::any::{identify_story_rule, story_of};
+use crate::teaching::without::{Harm, Story};
 
 /// Returns the recipe for the cluster of the story about `rule`. The story's actions are scheduled
 /// commands of that cluster.
-pub(super) fn build_story_recipe(rule: AnyRule) -> Result<RunRecipe, String> {
-    let save = story_of(rule).scene()?.save;
+pub(super) fn build_story_recipe(rule: Rule) -> Result<RunRecipe, String> {
+    let save = Story::of(rule).scene()?.save;
     Ok(RunRecipe::from_unnamed_save(save))
 }
 
@@ -42,7 +41,7 @@ impl LectureCompiler<'_> {
     }
 
     /// Returns the story's rule if the scene that has just started was written by `without --save`.
-    pub(super) fn find_saved_story_rule(&self, source: &ClusterSlideSource) -> Option<AnyRule> {
+    pub(super) fn find_saved_story_rule(&self, source: &ClusterSlideSource) -> Option<Rule> {
         let recipe = &self.cluster.recipe;
         let is_scene = matches!(source, ClusterSlideSource::Scene(_));
         let is_from_file = matches!(recipe.origin, ClusterOrigin::File(..));
@@ -51,7 +50,7 @@ impl LectureCompiler<'_> {
         }
 
         let run = recipe.build_cluster().ok()?;
-        identify_story_rule(&run.save)
+        Story::identify_rule(&run.save)
     }
 
     /// Adds a slide for each note of a scene, and another for its answer.
@@ -77,8 +76,8 @@ impl LectureCompiler<'_> {
 
     /// Adds slides with the same steps as `without` on the screen. Each step at which a single
     /// learner would choose becomes a question for the class.
-    fn add_story_slides(&mut self, rule: AnyRule, line: usize) -> Result<(), String> {
-        let story = story_of(rule);
+    fn add_story_slides(&mut self, rule: Rule, line: usize) -> Result<(), String> {
+        let story = Story::of(rule);
         let course = story.to_course()?;
         let [steps @ .., comparison_step] = &course.chapters[0].steps[..] else {
             unreachable!("a story has steps");

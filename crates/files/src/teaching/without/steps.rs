@@ -3,7 +3,6 @@
 
 use raft_simulator::playground::Command;
 
-use super::any::rule_of;
 use super::{Harm, Story};
 use crate::lesson::Condition;
 use crate::teaching::course::{Chapter, Choice, Course, CourseStep, Start, parse_glossary};
@@ -77,7 +76,7 @@ impl Story {
         }
 
         // Rotate the choices, or the same key would select the harm in every story.
-        let rotation = self.rule as usize % choices.len();
+        let rotation = self.rule.whole() as usize % choices.len();
         choices.rotate_left(rotation);
         choices
     }
@@ -128,12 +127,12 @@ impl Story {
         CourseStep {
             text: format!(
                 "Suppose the same happens with the rule: {}. {}",
-                rule_of(self).sentence(),
+                self.rule.sentence(),
                 self.harm.prediction_question()
             ),
             choices: self.build_choices(outcome),
             switches: true,
-            commands: vec![Command::Keep(self.rule)],
+            commands: vec![Command::Keep(self.rule.whole())],
             until,
             then: Some(format!(
                 "This is the end with the rule. It first makes a difference at step {rescue_step}."
@@ -157,7 +156,7 @@ impl Story {
         CourseStep {
             text: format!("Go back to step {number}."),
             start: Some(start),
-            commands: vec![Command::Keep(self.rule)],
+            commands: vec![Command::Keep(self.rule.whole())],
             until,
             then: Some(format!(
                 "Step {number} without the rule: {without_rule}\nWith the rule: {with_rule}"
@@ -187,7 +186,7 @@ impl Story {
         let mut steps = vec![CourseStep {
             text: format!(
                 "This rule is off: {}.\n{cluster_description}",
-                rule_of(self).sentence()
+                self.rule.sentence()
             ),
             ..CourseStep::default()
         }];
@@ -205,7 +204,7 @@ impl Story {
 
         let chapter = Chapter {
             name: String::new(),
-            title: format!("Without {}", rule_of(self)),
+            title: format!("Without {}", self.rule),
             rule: String::new(),
             start,
             steps,

@@ -47,7 +47,7 @@ pub(super) fn experiment_with_tool<W: Playable>(
 /// Raft.
 pub(crate) fn restore_default_rules_and_timers<W: Playable>(cx: &mut Workspace<W>) {
     let settings = cx.session.snapshot().settings.clone();
-    execute_scripted_commands(cx, settings.rules.broken().map(Command::Keep));
+    execute_scripted_commands(cx, settings.rules.incomplete().map(Command::Keep));
 
     if settings.election_timeout != Settings::default().election_timeout {
         restore_default_timers(cx);

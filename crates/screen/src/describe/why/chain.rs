@@ -36,7 +36,7 @@
 
 use std::collections::BTreeSet;
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::explain::story::{RowContent, StoryRow, line_sentence_variants, unstyled_sentence_text};
 use raft_simulator::explain::{AppendPurpose, EventReason, LifelineRole, StoryEvent, StoryLineId, Wordings};
@@ -182,7 +182,7 @@ impl<'a> CauseChain<'a> {
     }
 
     /// Like [`cite_rule`](Self::cite_rule), for the rule that would have prevented that step.
-    pub(super) fn cite_disabled_rule(&mut self, rule: AnyRule) {
+    pub(super) fn cite_disabled_rule(&mut self, rule: Rule) {
         self.cite_rule(&format!("This rule is off: {}.", rule.sentence()), rule.section());
     }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::{NodeId, Term, VirtualTime};
-use raft_consensus::{AnyRule, ReadWay, Rule};
+use raft_consensus::{ReadWay, Rule};
 use raft_simulator::explain::story::{ElectionWinner, RequestStatus, RowContent, StoryRow, TrackedRequest};
 use raft_simulator::explain::{
     ClusterOutlook, EventReason, FaultKind, LabelledLogEntry, RequestContent, StoryEvent, StoryLineId,
@@ -260,7 +260,7 @@ fn add_second_execution(
     if let Some(rule_off) = faults.find_active(&FaultKind::RuleOff(Rule::SessionSerialCheck)) {
         chain.add_cause(rule_off.origin);
         chain.add_deciding_step(commit_line, execution);
-        chain.cite_disabled_rule(AnyRule::Whole(Rule::SessionSerialCheck));
+        chain.cite_disabled_rule(Rule::SessionSerialCheck);
     } else if earlier_tries
         .iter()
         .any(|earlier| matches!(earlier.content, RequestContent::Write(_)))

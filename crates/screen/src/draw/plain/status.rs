@@ -1,6 +1,5 @@
 //! The whole cluster as plain text: a row for each server, the faults, and the changed settings.
 
-use raft_consensus::AnyRule;
 use raft_consensus::types::{LogIndex, Payload};
 use raft_play_files::language::typed_logs::LogTableLabels;
 use raft_play_files::language::{ParseContext, ServerNameResolver, format_changed_settings};
@@ -229,7 +228,7 @@ fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     };
     print_list("Settings", format_changed_settings(&context), ", ");
 
-    let disabled_rules = AnyRule::broken_in(cluster.settings.rules).map(|rule| rule.word().to_owned());
+    let disabled_rules = cluster.settings.rules.broken().map(|rule| rule.word().to_owned());
     print_list("Rules that are off", disabled_rules.collect(), ", ");
 
     let violated_properties = cluster.broken.iter().map(ToString::to_string);

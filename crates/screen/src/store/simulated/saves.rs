@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_play_files::lesson::Step;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
@@ -12,7 +12,7 @@ use raft_play_files::save::{Overwrite, Past, Save, SavedRun};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
 use raft_play_files::teaching::slides::{AuthorFinding, CompiledLecture};
-use raft_play_files::teaching::without::any::identify_story_rule;
+use raft_play_files::teaching::without::Story;
 use raft_play_files::teaching::{homework as tasks, lookup};
 use raft_play_syntax::shell::quote_for_shell;
 use raft_server::machine::Inspect;
@@ -252,9 +252,9 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         markdown::read_file(&self.store, name, text)
     }
 
-    fn find_story_rule(&self, name: &str) -> Option<AnyRule> {
+    fn find_story_rule(&self, name: &str) -> Option<Rule> {
         let run = self.store.load_run(name, &self.watcher).ok()?;
-        identify_story_rule(&run.save)
+        Story::identify_rule(&run.save)
     }
 
     fn set_watcher(&mut self, watcher: &Watcher) {

@@ -7,8 +7,8 @@ mod race;
 
 use std::collections::BTreeMap;
 
+use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, Term};
-use raft_consensus::{AnyRule, Pitfall, Rule};
 
 use self::race::VoteForecaster;
 use super::ClusterOutlook;
@@ -180,8 +180,7 @@ impl<'a> ClusterOutlook<'a> {
         let candidate_last = candidate.log.last_position();
 
         // Positions compare by term, then by index. With this pitfall, voters compare only indices.
-        let mut broken_rules = AnyRule::broken_in(self.cluster.settings.rules);
-        let ignores_terms = broken_rules.any(|rule| rule == AnyRule::Part(Pitfall::LastTermFirst));
+        let ignores_terms = !self.cluster.settings.rules.keeps(Rule::LastTermFirst);
         let is_older = if ignores_terms {
             candidate_last.index < voter_last.index
         } else {

@@ -1,12 +1,12 @@
 //! Parses the lines of a command block, and starts the cluster that its first lines describe.
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 use raft_simulator::playground::{Command, NODES_MAX};
 
 use super::LectureCompiler;
 use crate::language::{
-    ClusterCommandSpec, WaitCommand, find_verb_by_name, parse_count, parse_rule_or_part, parse_seed,
-    parse_switch, require_argument, split_command_and_arguments,
+    ClusterCommandSpec, WaitCommand, find_verb_by_name, parse_count, parse_rule, parse_seed, parse_switch,
+    require_argument, split_command_and_arguments,
 };
 use crate::lesson::Step;
 use crate::rehearsal::RunSegment;
@@ -36,7 +36,7 @@ pub(in crate::teaching::slides) enum ClusterSlideSource {
     /// The notes of a scene.
     Scene(Vec<Step>),
     /// The story of what happens without this rule.
-    Story(AnyRule),
+    Story(Rule),
 }
 
 /// A parsed line of a command block or a script.
@@ -46,7 +46,7 @@ pub(super) enum ScriptStatement {
     Seed(u64),
     Figure2(bool),
     /// `without` and a rule.
-    Story(AnyRule),
+    Story(Rule),
     Wait(WaitCommand),
     /// The text after `until`. It is parsed when it is executed, because its server names refer to
     /// the cluster at that moment.
@@ -188,7 +188,7 @@ impl LectureCompiler<'_> {
             "open" => ScriptStatement::Origin(
                 self.resolve_open_argument(require_argument(arguments)?, line.number)?,
             ),
-            "without" => ScriptStatement::Story(parse_rule_or_part(require_argument(arguments)?)?),
+            "without" => ScriptStatement::Story(parse_rule(require_argument(arguments)?)?),
             "seed" => ScriptStatement::Seed(parse_seed(arguments)?),
             "figure-2" => ScriptStatement::Figure2(arguments.is_empty() || parse_switch(arguments)?.is_on()),
             "until" => ScriptStatement::Until(arguments.to_owned()),
@@ -305,7 +305,7 @@ impl LectureCompiler<'_> {
     }
 
     /// Starts the cluster of the story about `rule`. Reports a failure as a mistake in `line`.
-    fn start_story_cluster(&mut self, rule: AnyRule, line: &CommandBlockLine) -> ClusterSlideSource {
+    fn start_story_cluster(&mut self, rule: Rule, line: &CommandBlockLine) -> ClusterSlideSource {
         let result = build_story_recipe(rule).and_then(|recipe| {
             let run = recipe.build_cluster()?;
             self.replace_cluster(recipe, run, true)

@@ -1,6 +1,6 @@
 //! The help, its search, and the initial lists that `:` and `b` show.
 
-use raft_consensus::AnyRule;
+use raft_consensus::Rule;
 
 use crate::app::tests::render_screen;
 use crate::input::palette;
@@ -103,8 +103,8 @@ fn b_lists_each_rule_once_and_opens_its_counterexample() {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.type_text(":break one-vote-per-term").press("Enter");
     let rows = palette_candidates(keyboard.press("b"));
-    assert_eq!(rows.len(), AnyRule::all().count());
-    for rule in AnyRule::all() {
+    assert_eq!(rows.len(), Rule::ALL.len());
+    for &rule in Rule::ALL {
         let is_its_row = |row: &&String| row.split(' ').nth(1) == Some(rule.word());
         assert_eq!(rows.iter().filter(is_its_row).count(), 1, "{rule}");
     }

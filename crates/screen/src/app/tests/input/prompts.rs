@@ -91,7 +91,7 @@ fn the_quit_command_requests_an_exit() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn a_rule_that_cannot_be_broken_now_leaves_the_cluster_as_it_is() {
-    for rule in raft_consensus::AnyRule::all() {
+    for &rule in raft_consensus::Rule::ALL {
         let mut keyboard = Keyboard::with_leader(3, 42);
         let line = format!("break {rule}");
         keyboard.run_command(&line);

@@ -234,7 +234,7 @@ fn reads_and_votes_say_that_their_rule_is_off() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn no_line_quotes_a_rule_that_is_off_as_if_it_held() {
-    let quoted = assert_broken_rules_are_quoted_as_off(Rule::ALL);
+    let quoted = assert_broken_rules_are_quoted_as_off(&Rule::whole_rules().collect::<Vec<_>>());
     assert!(quoted > 20, "{quoted}");
 }
 

@@ -213,7 +213,7 @@ fn an_open_window_hides_the_panes_beside_it() {
 fn assert_rules_show_their_full_texts(width: u16, height: u16) {
     let mut keyboard = Keyboard::open_by_name("five-nodes");
     keyboard.press("b");
-    for place in 0..Rule::ALL.len() {
+    for place in 0..Rule::whole_rules().count() {
         let screen = render_screen(keyboard.press("↓"), width, height).replace(['"', '│'], " ");
         let Some(Overlay::Palette(palette)) = &keyboard.app.workspace.view.overlay else {
             panic!("{screen}");

@@ -5,11 +5,10 @@
 
 use std::time::Duration;
 
-use raft_consensus::AnyRule;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::{shipped, shipped_names};
+use raft_play_files::teaching::without;
 use raft_play_files::teaching::without::Harm;
-use raft_play_files::teaching::without::any::{all_stories, rule_of};
 use raft_server::machine::KeyValue;
 use raft_simulator::explain::StoryEvent;
 use raft_simulator::explain::story::RowContent;
@@ -157,7 +156,7 @@ impl Run {
         let mut world = World::<KeyValue>::restore(self.start.clone(), HostKind::Inline, None).unwrap();
         let cluster = world.snapshot();
 
-        let broken_rules = AnyRule::broken_in(cluster.settings.rules);
+        let broken_rules = cluster.settings.rules.broken();
         broken_rules
             .map(|rule| (Command::Keep(rule.whole()), rule.word()))
             .collect()
@@ -221,13 +220,13 @@ fn play_scene(name: &str) -> Run {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn the_chain_of_each_counterexample_has_the_faults_that_it_needed() {
-    let mut stories = all_stories();
+    let mut stories = without::Story::all();
     stories.retain(|story| story.harm != Harm::NoProgress);
 
     let runs = stories.iter().map(|story| {
         let save = story.scene().unwrap().save;
         Run {
-            name: rule_of(story).to_string(),
+            name: story.rule.to_string(),
             start: save.image,
             commands: save.then,
         }

@@ -1,9 +1,8 @@
 //! Completions for command arguments, with explanations.
 
-use raft_consensus::AnyRule;
 use raft_play_files::language::LEADER;
 use raft_play_files::teaching::slides::{find_included_lecture_title, lecture_names};
-use raft_play_files::teaching::without::any::{all_stories, rule_of};
+use raft_play_files::teaching::without::Story;
 use raft_simulator::playground::Condition;
 
 use super::Completion;
@@ -139,9 +138,9 @@ pub(super) fn suggest_rules_to_break(scope: &CommandScope<'_>) -> Vec<Completion
     let mut breakable_rules = Vec::new();
     let mut story_links = Vec::new();
 
-    for story in all_stories() {
-        let rule = rule_of(&story);
-        let can_break = matches!(rule, AnyRule::Whole(rule) if scope.cluster.settings.rules.keeps(rule));
+    for story in Story::all() {
+        let rule = story.rule;
+        let can_break = rule.part_of().is_none() && scope.cluster.settings.rules.keeps(rule);
         if can_break {
             breakable_rules.push(Completion {
                 argument: rule.to_string(),
@@ -160,14 +159,18 @@ pub(super) fn suggest_rules_to_break(scope: &CommandScope<'_>) -> Vec<Completion
 
 /// Suggests each rule that has a story, explained by what goes wrong without the rule.
 pub(super) fn suggest_rule_stories(_: &CommandScope<'_>) -> Vec<Completion> {
-    all_stories()
+    Story::all()
         .into_iter()
-        .map(|story| Completion::new(rule_of(&story).to_string(), story.harm.words()))
+        .map(|story| Completion::new(story.rule.to_string(), story.harm.words()))
         .collect()
 }
 
 pub(super) fn suggest_broken_rules(scope: &CommandScope<'_>) -> Vec<Completion> {
-    AnyRule::broken_in(scope.cluster.settings.rules)
+    scope
+        .cluster
+        .settings
+        .rules
+        .broken()
         .map(|rule| Completion::new(rule.to_string(), rule.sentence()))
         .collect()
 }

@@ -189,9 +189,11 @@ impl<M: Inspect + Default> World<M> {
             | Command::Gossip(_)
             | Command::PreVote(_)
             | Command::CheckQuorum(_)
-            | Command::Lease(_)
-            | Command::Break(_)
-            | Command::Keep(_) => Ok(()),
+            | Command::Lease(_) => Ok(()),
+            Command::Break(rule) | Command::Keep(rule) => check_setting(
+                rule.part_of().is_none(),
+                "a part of a rule can be off only from the start of a run, and returns with its whole rule",
+            ),
         }
     }
 

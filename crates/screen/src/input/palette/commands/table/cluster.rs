@@ -1,6 +1,6 @@
 //! Cluster commands: timers, limits, membership, options and rules.
 
-use raft_play_files::language::{parse_rule_or_part, require_argument};
+use raft_play_files::language::{parse_rule, require_argument};
 
 use super::super::complete::{
     STORY_SUFFIX, suggest_broken_rules, suggest_compaction_settings, suggest_known_routes,
@@ -55,6 +55,6 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
 
 /// Parses the name of a rule, e.g. `one-vote-per-term`, into the action to open the rule's story.
 fn parse_rule_story(rule_name: &str) -> Result<Action, String> {
-    let rule = parse_rule_or_part(rule_name)?;
+    let rule = parse_rule(rule_name)?;
     Ok(Action::Open(Opening::Without(rule)))
 }
