@@ -8,7 +8,7 @@ use clap::Args;
 use raft_consensus::Rule;
 use raft_play_files::language::parse_rule;
 use raft_play_files::save::{BYTES_MAX, Overwrite};
-use raft_play_files::teaching::without::Story;
+use raft_play_files::teaching::without::Counterexample;
 use raft_simulator::playground::MachineVtable;
 use serde_json::json;
 
@@ -48,8 +48,8 @@ pub(super) fn run_without_command(args: &WithoutArgs, out: &mut impl Write) -> R
             let opening = raft_play_screen::state::opening::Opening::Without(rule);
             return super::screen::open_screen_on(&args.look, opening);
         }
-        (Some(rule), _) => vec![Story::of(rule)],
-        (None, _) => Story::all(),
+        (Some(rule), _) => vec![Counterexample::of(rule)],
+        (None, _) => Counterexample::all(),
     };
 
     for story in &stories {

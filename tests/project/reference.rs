@@ -10,7 +10,7 @@ use raft_play_files::lesson::CommandKind;
 use raft_play_files::save::script::Script;
 use raft_play_files::teaching::homework::{COMBINED, COMMANDS, CONDITIONS};
 use raft_play_files::teaching::search;
-use raft_play_files::teaching::without::Story;
+use raft_play_files::teaching::without::Counterexample;
 use raft_play_screen::input::keymap::{KeyGroup, Mode, Row};
 use raft_play_screen::input::palette::find_syntax_and_example;
 use raft_play_screen::input::{keymap, palette};
@@ -179,7 +179,7 @@ fn rules_page_is_current() {
         [
             code(rule.word()),
             format!("{} ({})", rule.sentence(), rule.section()),
-            Story::of(rule).harm.words().to_owned(),
+            Counterexample::of(rule).harm.words().to_owned(),
         ]
     });
     let rules =

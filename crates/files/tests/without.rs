@@ -5,7 +5,7 @@ use crate::restore_world;
 use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::{Save, SavedRun};
-use raft_play_files::teaching::without::{Harm, Story};
+use raft_play_files::teaching::without::{Counterexample, Harm};
 use raft_server::node::ClientAnswer;
 use raft_simulator::playground::{ClusterView, Command, NodeView, TraceEvent};
 
@@ -155,7 +155,7 @@ fn shows_harm(harm: Harm, StoryOutcome { cluster, answers, .. }: &StoryOutcome) 
 fn each_story_ends_in_its_harm_and_the_rule_prevents_it() {
     let mut faults = Vec::new();
     for &rule in Rule::ALL {
-        let story = Story::of(rule);
+        let story = Counterexample::of(rule);
         let scene = match story.scene() {
             Ok(scene) => scene,
             Err(error) => {
@@ -190,5 +190,5 @@ fn each_story_ends_in_its_harm_and_the_rule_prevents_it() {
         );
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));
-    assert_eq!(Story::all().len(), Rule::ALL.len());
+    assert_eq!(Counterexample::all().len(), Rule::ALL.len());
 }

@@ -16,7 +16,7 @@ use std::path::Path;
 use raft_consensus::Rule;
 use raft_play_files::save::{Overwrite, SavedRun, Shelf};
 use raft_play_files::teaching::slides::CompiledLecture;
-use raft_play_files::teaching::without::Story;
+use raft_play_files::teaching::without::Counterexample;
 use raft_play_screen::app::{AppRequest, NextTurn};
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::store::markdown::{find_overflowing_slides, read_file};
@@ -313,7 +313,7 @@ fn a_scene_and_a_story_play_and_fit() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn all_scenes_and_stories_play_and_fit() {
-    let stories = Story::all()
+    let stories = Counterexample::all()
         .into_iter()
         .map(|story| format!("without {}", story.rule));
     for line in stories.chain(presentable_scenes().map(|name| format!("open {name}"))) {
@@ -356,7 +356,7 @@ fn a_saved_counterexample_has_the_slides_of_its_rule_until_it_is_edited() {
         shelf.write_run(&path, scene, Overwrite::Replace).unwrap();
     };
 
-    let mut scene = Story::of(Rule::OneVotePerTerm).scene().unwrap();
+    let mut scene = Counterexample::of(Rule::OneVotePerTerm).scene().unwrap();
     save(&scene);
     let rule_slides = collect_slides(
         &mut present_markdown(folder.path(), "```raft\nwithout one-vote-per-term\n```"),

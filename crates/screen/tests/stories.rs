@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use raft_consensus::Rule;
-use raft_play_files::teaching::without::{Harm, Story};
+use raft_play_files::teaching::without::{Counterexample, Harm};
 use raft_play_screen::state::course::ParagraphKind;
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::{BarEnd, NodeView};
@@ -57,7 +57,7 @@ fn derive_answer(harm: Harm, learner: &Learner) -> String {
 
 /// Plays a story, and asserts that it shows one harm, and that the rule changes its answer. Returns
 /// the last screens if the story is about `CommitOwnTermOnly`, and no screens otherwise.
-fn assert_story_shows_one_harm(folder: &Path, story: &Story) -> Vec<String> {
+fn assert_story_shows_one_harm(folder: &Path, story: &Counterexample) -> Vec<String> {
     let mut screens = Vec::new();
     let mut learner = Learner::new(folder);
     learner.send_command(&format!("without {}", story.rule));
@@ -104,7 +104,7 @@ fn assert_story_shows_one_harm(folder: &Path, story: &Story) -> Vec<String> {
 #[test]
 fn the_first_story_shows_one_harm_and_the_rule_changes_its_answer() {
     let folder = tempfile::tempdir().unwrap();
-    assert_story_shows_one_harm(folder.path(), &Story::all()[0]);
+    assert_story_shows_one_harm(folder.path(), &Counterexample::all()[0]);
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn the_first_story_shows_one_harm_and_the_rule_changes_its_answer() {
 fn each_story_shows_one_harm_and_the_rule_changes_its_answer() {
     let folder = tempfile::tempdir().unwrap();
     let mut screens = Vec::new();
-    for story in Story::all() {
+    for story in Counterexample::all() {
         screens.extend(assert_story_shows_one_harm(folder.path(), &story));
     }
     assert!(!folder.path().join("state/course.ron").exists());
@@ -123,7 +123,7 @@ fn each_story_shows_one_harm_and_the_rule_changes_its_answer() {
 #[ignore = "slow; ./check runs it"]
 fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
     let folder = tempfile::tempdir().unwrap();
-    for story in Story::all() {
+    for story in Counterexample::all() {
         let rule = story.rule;
         let mut learner = Learner::from_opening(
             folder.path(),
@@ -192,8 +192,8 @@ fn a_rule_that_is_broken_by_hand_stops_time_only_at_its_harm() {
 
 #[test]
 fn figure_2_is_listed_first_and_leases_last() {
-    let stories = Story::all();
-    let has_lease = |story: &Story| story.notes()[1].contains("lease");
+    let stories = Counterexample::all();
+    let has_lease = |story: &Counterexample| story.notes()[1].contains("lease");
     assert!(stories.iter().rev().take(7).all(has_lease));
     assert!(
         stories[..10]

@@ -3,7 +3,7 @@ use raft_server::machine::KeyValue;
 use raft_simulator::playground::{Command, HostKind, Settings, Switch, World, WorldOptions};
 
 use super::*;
-use crate::teaching::without::Story;
+use crate::teaching::without::Counterexample;
 
 fn new_world() -> World<KeyValue> {
     let options = WorldOptions {
@@ -123,7 +123,7 @@ fn counts_events_after_the_last_command() {
 
 #[test]
 fn stops_at_a_violation_only_if_asked() {
-    let scene = Story::of(Rule::OneVotePerTerm).scene().unwrap().save;
+    let scene = Counterexample::of(Rule::OneVotePerTerm).scene().unwrap().save;
     let restore_world = || World::<KeyValue>::restore(scene.image.clone(), HostKind::Inline, None).unwrap();
     let player = CommandPlayer::through_time(at_millis(2_000)).with_commands(scene.then.clone());
 

@@ -1,5 +1,5 @@
 //! "What goes wrong without this rule?": a counterexample for each rule, from `assets/without.ron`.
-//! Its released type is called `Story`.
+//! Its released type is called `Counterexample`.
 //!
 //! A story is a list of actions. They are played once to find their times, and then become a scene
 //! with a note for each action. A second branch repeats the actions with the rule switched on.
@@ -80,7 +80,7 @@ pub(crate) enum Difficulty {
 /// A counterexample: a scripted run that shows what goes wrong without one rule.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Story {
+pub struct Counterexample {
     /// The rule that is broken. All others are kept.
     pub rule: Rule,
     /// The harm at its end.
@@ -149,7 +149,7 @@ struct StoryRecording {
     end_time: VirtualTime,
 }
 
-impl Story {
+impl Counterexample {
     /// Returns the stories of all rules. The basic rules (Figure 2 and §5)
     /// come first, and the stories with leases last.
     pub fn all() -> Vec<Self> {
@@ -165,7 +165,7 @@ impl Story {
     /// Returns all stories in the order of their file. Printed quizzes depend on that order.
     pub(crate) fn all_in_file_order() -> &'static [Self] {
         // The stories are cached, because the palette needs them on every keystroke.
-        static STORIES: LazyLock<Vec<Story>> = LazyLock::new(|| {
+        static STORIES: LazyLock<Vec<Counterexample>> = LazyLock::new(|| {
             let stories = save::ron_options().from_str(included!("assets/without.ron"));
             stories.expect("a test reads all stories")
         });

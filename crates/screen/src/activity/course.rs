@@ -19,7 +19,7 @@ use raft_play_files::teaching::course::level::CourseLevel;
 use raft_play_files::teaching::course::{Chapter, Course, CourseStep, Progress};
 use raft_play_files::teaching::quiz::Plan;
 use raft_play_files::teaching::slides::LecturePart;
-use raft_play_files::teaching::without::Story;
+use raft_play_files::teaching::without::Counterexample;
 
 use self::lists::CourseListKind;
 pub(crate) use self::tools::restore_default_rules_and_timers;
@@ -509,7 +509,7 @@ impl CourseActivity {
         match self.kind {
             CourseActivityKind::Story(_) if self.lecture.is_some() => Ok(Some(CourseAppRequest::Leave)),
             CourseActivityKind::Story(rule) => {
-                let scene = Story::of(rule).scene()?;
+                let scene = Counterexample::of(rule).scene()?;
                 Ok(Some(CourseAppRequest::Open(Opening::Run(Box::new(scene)))))
             }
             CourseActivityKind::Quiz(plan) if next_chapter == chapter_count => {

@@ -7,7 +7,7 @@ use raft_play_files::save::share::{Code, Shared};
 use raft_play_files::teaching::course::{Course, Progress};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::slides::unpack_lesson;
-use raft_play_files::teaching::without::Story;
+use raft_play_files::teaching::without::Counterexample;
 use raft_play_files::teaching::{possible, quiz};
 use raft_simulator::playground::{ImageError, WorldError};
 
@@ -192,7 +192,9 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
                 return self.open_chapter(course, Ok(Progress::default()), FIRST_STEP, opening);
             }
             Opening::Without(rule) => {
-                let course = Story::of(*rule).to_course().map_err(FileError::Invalid)?;
+                let course = Counterexample::of(*rule)
+                    .to_course()
+                    .map_err(FileError::Invalid)?;
                 return self.open_chapter(course, Ok(Progress::default()), FIRST_STEP, opening);
             }
         };

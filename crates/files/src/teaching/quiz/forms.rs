@@ -16,7 +16,7 @@ use super::{
 use crate::teaching::drill::kind::ExerciseKind;
 use crate::teaching::possible;
 use crate::teaching::possible::{EntryCommitFate, Question, State, Verdict};
-use crate::teaching::without::{Difficulty, Harm, Story};
+use crate::teaching::without::{Counterexample, Difficulty, Harm};
 
 /// An assumption that the first printed questions lack.
 const LEASE: &str = " The leader answers reads with a lease.";
@@ -371,7 +371,7 @@ impl QuizQuestionGenerator<'_> {
 
     /// Picks a random rule of this level, and asks for the worst that can happen without it.
     fn generate_broken_rule_item(&mut self) -> Item {
-        let stories: Vec<&Story> = Story::all_in_file_order()
+        let stories: Vec<&Counterexample> = Counterexample::all_in_file_order()
             .iter()
             .filter(|story| story.level == Some(self.level))
             .collect();
@@ -477,7 +477,7 @@ mod tests {
         let items = "g4-1-hard-without".parse::<Plan>().unwrap().items(20);
         let with_lease: Vec<&Item> = items
             .iter()
-            .filter(|item| Story::of(item.rule.unwrap()).has_lease())
+            .filter(|item| Counterexample::of(item.rule.unwrap()).has_lease())
             .collect();
         assert_eq!(with_lease.len(), 6);
         for item in with_lease {

@@ -8,7 +8,7 @@ use super::Exercise;
 use crate::teaching::course::{Chapter, Choice, CourseStep, Start};
 use crate::teaching::drill;
 use crate::teaching::possible::{Answer, Question, Run, State, Verdict};
-use crate::teaching::without::Story;
+use crate::teaching::without::Counterexample;
 
 const ELECTION_HINT: &str =
     "Who can win an election? Compare the last entries: first the terms, then the lengths.";
@@ -100,7 +100,7 @@ impl Item {
 
         // A drill exercise continues with the counterexample for its most tempting mistake.
         if let Some(rule) = self.drill.as_ref().and_then(|exercise| exercise.story) {
-            let mut counterexample_course = Story::of(rule).to_course().ok()?;
+            let mut counterexample_course = Counterexample::of(rule).to_course().ok()?;
             let counterexample = counterexample_course.chapters.pop()?;
             steps.extend(counterexample.steps);
             return Some(Chapter {
@@ -113,7 +113,9 @@ impl Item {
         let mut start = match &self.logs {
             Some((state, _)) => state.save().ok()?,
             None if self.drill.is_some() => crate::save::parse("(nodes: 3)", &title).ok()?,
-            None => Story::of(self.rule?).build_start_with_broken_rule().ok()?,
+            None => Counterexample::of(self.rule?)
+                .build_start_with_broken_rule()
+                .ok()?,
         };
 
         // A yes continues with the run that proves it.

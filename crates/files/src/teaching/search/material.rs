@@ -12,7 +12,7 @@ use crate::save::{shelf, topic};
 use crate::teaching::course::level::CourseLevel;
 use crate::teaching::course::{Chapter, Course, CourseStep, runs};
 use crate::teaching::slides::{INCLUDED_MARKDOWN_LECTURES, extract_slide_transcripts};
-use crate::teaching::without::Story;
+use crate::teaching::without::Counterexample;
 
 /// The first words of instructions to a speaker or a learner. Such sentences answer no question.
 const INSTRUCTION_WORDS: [&str; 16] = [
@@ -86,7 +86,7 @@ fn build_all_articles() -> Vec<SearchArticle> {
         }
     }
 
-    articles.extend(Story::all_in_file_order().iter().map(build_rule_article));
+    articles.extend(Counterexample::all_in_file_order().iter().map(build_rule_article));
     articles.extend(shelf::shipped_names().filter_map(build_scene_article));
     articles
 }
@@ -245,7 +245,7 @@ fn build_course_level_article(chapter: &Chapter) -> SearchArticle {
 }
 
 /// Builds the article that states the rule of `story`, and the harm of breaking it.
-fn build_rule_article(story: &Story) -> SearchArticle {
+fn build_rule_article(story: &Counterexample) -> SearchArticle {
     let rule = story.rule;
     let harm = story.harm.words();
     let text = format!(

@@ -10,12 +10,12 @@ use crate::lesson::{LectureNote, Step};
 use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::teaching::course::CourseStep;
 use crate::teaching::lecture::split_shown_and_omitted_notes;
-use crate::teaching::without::{Harm, Story};
+use crate::teaching::without::{Counterexample, Harm};
 
 /// Returns the recipe for the cluster of the story about `rule`. The story's actions are scheduled
 /// commands of that cluster.
 pub(super) fn build_story_recipe(rule: Rule) -> Result<RunRecipe, String> {
-    let save = Story::of(rule).scene()?.save;
+    let save = Counterexample::of(rule).scene()?.save;
     Ok(RunRecipe::from_unnamed_save(save))
 }
 
@@ -50,7 +50,7 @@ impl LectureCompiler<'_> {
         }
 
         let run = recipe.build_cluster().ok()?;
-        Story::identify_rule(&run.save)
+        Counterexample::identify_rule(&run.save)
     }
 
     /// Adds a slide for each note of a scene, and another for its answer.
@@ -77,7 +77,7 @@ impl LectureCompiler<'_> {
     /// Adds slides with the same steps as `without` on the screen. Each step at which a single
     /// learner would choose becomes a question for the class.
     fn add_story_slides(&mut self, rule: Rule, line: usize) -> Result<(), String> {
-        let story = Story::of(rule);
+        let story = Counterexample::of(rule);
         let course = story.to_course()?;
         let [steps @ .., comparison_step] = &course.chapters[0].steps[..] else {
             unreachable!("a story has steps");

@@ -3,7 +3,7 @@
 
 use raft_simulator::playground::Command;
 
-use super::{Harm, Story};
+use super::{Counterexample, Harm};
 use crate::lesson::Condition;
 use crate::teaching::course::{Chapter, Choice, Course, CourseStep, Start, parse_glossary};
 
@@ -63,7 +63,7 @@ impl Harm {
     }
 }
 
-impl Story {
+impl Counterexample {
     /// Returns the choices of a prediction in which `outcome` is the right answer.
     fn build_choices(&self, outcome: CounterexampleOutcome) -> Vec<Choice> {
         let mut choices = Vec::new();

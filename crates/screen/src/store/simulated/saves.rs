@@ -12,7 +12,7 @@ use raft_play_files::save::{Overwrite, Past, Save, SavedRun};
 use raft_play_files::teaching::lecture::Lecture;
 use raft_play_files::teaching::lookup::TASK_NAME_PREFIX;
 use raft_play_files::teaching::slides::{AuthorFinding, CompiledLecture};
-use raft_play_files::teaching::without::Story;
+use raft_play_files::teaching::without::Counterexample;
 use raft_play_files::teaching::{homework as tasks, lookup};
 use raft_play_syntax::shell::quote_for_shell;
 use raft_server::machine::Inspect;
@@ -254,7 +254,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
 
     fn find_story_rule(&self, name: &str) -> Option<Rule> {
         let run = self.store.load_run(name, &self.watcher).ok()?;
-        Story::identify_rule(&run.save)
+        Counterexample::identify_rule(&run.save)
     }
 
     fn set_watcher(&mut self, watcher: &Watcher) {

@@ -220,7 +220,7 @@ fn play_scene(name: &str) -> Run {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn the_chain_of_each_counterexample_has_the_faults_that_it_needed() {
-    let mut stories = without::Story::all();
+    let mut stories = without::Counterexample::all();
     stories.retain(|story| story.harm != Harm::NoProgress);
 
     let runs = stories.iter().map(|story| {

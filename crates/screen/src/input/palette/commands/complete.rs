@@ -2,7 +2,7 @@
 
 use raft_play_files::language::LEADER;
 use raft_play_files::teaching::slides::{find_included_lecture_title, lecture_names};
-use raft_play_files::teaching::without::Story;
+use raft_play_files::teaching::without::Counterexample;
 use raft_simulator::playground::Condition;
 
 use super::Completion;
@@ -138,7 +138,7 @@ pub(super) fn suggest_rules_to_break(scope: &CommandScope<'_>) -> Vec<Completion
     let mut breakable_rules = Vec::new();
     let mut story_links = Vec::new();
 
-    for story in Story::all() {
+    for story in Counterexample::all() {
         let rule = story.rule;
         let can_break = rule.part_of().is_none() && scope.cluster.settings.rules.keeps(rule);
         if can_break {
@@ -159,7 +159,7 @@ pub(super) fn suggest_rules_to_break(scope: &CommandScope<'_>) -> Vec<Completion
 
 /// Suggests each rule that has a story, explained by what goes wrong without the rule.
 pub(super) fn suggest_rule_stories(_: &CommandScope<'_>) -> Vec<Completion> {
-    Story::all()
+    Counterexample::all()
         .into_iter()
         .map(|story| Completion::new(story.rule.to_string(), story.harm.words()))
         .collect()
