@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::language::describe_ambiguous_claims;
-use raft_play_files::lesson::Step;
+use raft_play_files::lesson::SceneNote;
 use raft_play_files::save;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::start_labels::StartStateLabels;
@@ -269,7 +269,7 @@ fn find_overlong_bookmarks(run: &SavedRun, past: &Past, name: &str) -> Result<Ve
 }
 
 /// Returns every text that a step can show: its note, its answer, and their versions for a lecture.
-fn collect_audience_texts(step: &Step) -> Vec<&str> {
+fn collect_audience_texts(step: &SceneNote) -> Vec<&str> {
     let mut texts = vec![step.text.as_str()];
     if let Some(answer) = &step.answer {
         texts.push(answer);

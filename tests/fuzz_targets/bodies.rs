@@ -10,7 +10,7 @@ use raft_play::playground::{
     Command, HostKind, Settings, Stop, TimedCommand, TraceEvent, World, WorldImage, WorldOptions,
 };
 use raft_play::types::{ClusterId, Entries, Entry, Incarnation, NodeId, Term, VirtualTime, WriteSequence};
-use raft_play_files::lesson::Step;
+use raft_play_files::lesson::SceneNote;
 use raft_play_files::save;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{Save, Shelf};
@@ -70,7 +70,7 @@ pub fn save_round_trip(data: &[u8]) {
     assert_eq!(save::render(&read), written);
 }
 
-fn save_of(title: Option<String>, notes: Vec<Step>) -> Save {
+fn save_of(title: Option<String>, notes: Vec<SceneNote>) -> Save {
     let image = fresh().image().expect("no disk has failed");
     Save {
         title,

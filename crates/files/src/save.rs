@@ -104,7 +104,7 @@ pub use self::template::Template;
 pub use self::text::TextError;
 use self::validate::validate_and_build_save;
 use crate::language::typed_logs::LogTableLabels;
-use crate::lesson::Step;
+use crate::lesson::SceneNote;
 pub use crate::notation::{ron_options, scalar, seconds};
 
 /// The latest version of the format. This build also reads all earlier ones.
@@ -130,7 +130,7 @@ pub struct Save {
     /// Title, if it has one.
     pub title: Option<String>,
     /// Notes, which the screen shows step by step.
-    pub notes: Vec<Step>,
+    pub notes: Vec<SceneNote>,
     /// State of the cluster.
     pub image: WorldImage,
     /// Commands to execute later, with their times. Usually empty.

@@ -4,7 +4,7 @@
 //! It advances through the notes as a user would: it skips questions at once, and waits until the
 //! run meets each condition. The run must reach the last note.
 
-use raft_play_files::lesson::{Condition, Guide, Step, Watch};
+use raft_play_files::lesson::{Condition, Guide, SceneNote, Watch};
 use raft_play_files::save::{self, Save};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{TimedCommand, World};
@@ -16,7 +16,7 @@ struct ScenePlayer {
     name: &'static str,
     world: World<KeyValue>,
     commands: Vec<TimedCommand>,
-    steps: Vec<Step>,
+    steps: Vec<SceneNote>,
     note_index: usize,
     guide: Guide,
 }
@@ -114,7 +114,7 @@ impl ScenePlayer {
 }
 
 /// Returns the initial cluster of a scene, and its notes.
-fn load_scene(name: &str) -> (World<KeyValue>, Vec<Step>) {
+fn load_scene(name: &str) -> (World<KeyValue>, Vec<SceneNote>) {
     let text = read_repo_file(&format!("saves/{name}.ron"));
     let Save { notes, image, .. } = save::parse(&text, name).unwrap_or_else(|error| panic!("{error}"));
     (restore_world(image), notes)

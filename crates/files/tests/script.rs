@@ -111,7 +111,7 @@ fn commands_have_the_same_spellings_in_all_files() {
         // This also covers lectures, which use the same notes, and experiments, which are parsed
         // like scripts.
         let note = format!("(text: \"\", lecture: (show: \"\", do: [{command}]))");
-        let note: raft_play_files::lesson::Step = raft_play_files::save::ron_options()
+        let note: raft_play_files::lesson::SceneNote = raft_play_files::save::ron_options()
             .from_str(&note)
             .expect(command);
         assert_eq!(

@@ -22,7 +22,7 @@ pub mod repl;
 pub mod start;
 pub(crate) mod windows;
 
-use raft_play_files::lesson::Step as Note;
+use raft_play_files::lesson::SceneNote;
 use raft_simulator::playground::ClusterView;
 
 pub(crate) use self::activity_info::ActivityInfo;
@@ -66,7 +66,7 @@ pub struct Start {
     /// The title of the save that was opened.
     pub title: Option<String>,
     /// The notes of the save.
-    pub notes: Vec<Note>,
+    pub notes: Vec<SceneNote>,
     /// True if the user gets hints for a first cluster. The notes of a save replace them.
     pub first_steps: bool,
     /// The colour theme.

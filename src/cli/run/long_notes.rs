@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use raft_play_files::lesson::Step;
+use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::shipped_names;
 
 use super::line::wrap_text;
@@ -20,7 +20,7 @@ const LARGE_NOTE_COLUMNS: u16 = 50;
 ///
 /// Skips unnamed saves, and the included scenes, which the user did not write.
 pub(super) fn warn_about_long_notes(
-    notes: &[Step],
+    notes: &[SceneNote],
     save_name: &str,
     stderr: &mut impl Write,
 ) -> io::Result<()> {
@@ -45,13 +45,13 @@ pub(super) fn warn_about_long_notes(
     Ok(())
 }
 
-fn is_too_long_for_screen(note: &Step) -> bool {
+fn is_too_long_for_screen(note: &SceneNote) -> bool {
     let is_too_long = |text: &str| count_wrapped_lines(text, NOTE_COLUMNS) > NOTE_LINES;
     is_too_long(&note.text) || note.answer.as_deref().is_some_and(is_too_long)
 }
 
 /// Returns true if the note has a text for lectures that does not fit in large letters.
-fn is_too_long_for_large_letters(note: &Step) -> bool {
+fn is_too_long_for_large_letters(note: &SceneNote) -> bool {
     let Some(slide) = &note.lecture else {
         return false;
     };

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use raft_consensus::RuleSet;
 use raft_play_files::language::typed_logs::LogTableLabels;
-use raft_play_files::lesson::Step;
+use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::joined::JoinedCommandPositions;
 use raft_play_files::save::{Overwrite, Past, Save, SavedRun, Shelf};
 use raft_server::machine::Inspect;
@@ -72,7 +72,7 @@ pub(crate) struct StartedCluster<M> {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SceneTexts {
     pub(crate) title: Option<String>,
-    pub(crate) notes: Vec<Step>,
+    pub(crate) notes: Vec<SceneNote>,
     /// The names of the servers and the first index, if the run began with typed logs.
     pub(crate) labels: Option<LogTableLabels>,
 }

@@ -3,7 +3,7 @@
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::playground::{ClusterView, TimedCommand};
 
-use super::Step;
+use super::SceneNote;
 use crate::language::condition::{Condition, Watch, find_latest_leader};
 
 /// Follows the user through the steps, and decides when a waiting step is done.
@@ -47,7 +47,7 @@ impl Guide {
     /// Conditions with a duration are only as exact as the interval between calls.
     pub fn follow(
         &mut self,
-        steps: &[Step],
+        steps: &[SceneNote],
         step_index: usize,
         cluster: &ClusterView,
         commands: &[TimedCommand],
@@ -61,7 +61,7 @@ impl Guide {
         std::mem::take(&mut self.is_step_finished)
     }
 
-    fn begin_step(&mut self, step: &Step, step_index: usize, command_count: usize) {
+    fn begin_step(&mut self, step: &SceneNote, step_index: usize, command_count: usize) {
         let new_watch = |condition| Watch::new(condition).with_latest_leader(self.latest_leader);
         self.watch = step.until.clone().map(new_watch);
         self.step_index = Some(step_index);
@@ -104,7 +104,7 @@ impl Guide {
     }
 
     /// Like [`watch_step`](Self::watch_step), but also begins the current step again, and forgets what was done for it.
-    pub fn restart_step(&mut self, steps: &[Step], step_index: usize, command_count: usize) {
+    pub fn restart_step(&mut self, steps: &[SceneNote], step_index: usize, command_count: usize) {
         if let Some(step) = steps.get(step_index) {
             self.begin_step(step, step_index, command_count);
         }
@@ -112,7 +112,7 @@ impl Guide {
 
     /// Makes `steps[step_index]` the current step without checking it, unless it is the current one.
     /// `command_count` is the number of commands so far.
-    pub fn watch_step(&mut self, steps: &[Step], step_index: usize, command_count: usize) {
+    pub fn watch_step(&mut self, steps: &[SceneNote], step_index: usize, command_count: usize) {
         if self.step_index != Some(step_index) {
             self.restart_step(steps, step_index, command_count);
         }

@@ -3,7 +3,7 @@
 use raft_simulator::playground::Command;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::step::Step;
+use super::step::SceneNote;
 use crate::language::condition::{Condition, Fact, WrittenCondition};
 use crate::language::{ServerNameResolver, StoredCommand, StoredCommands};
 use crate::notation::scalar::serialize_without_some;
@@ -75,7 +75,7 @@ fn deserialize_show<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option
 
 impl LectureNoteFile {
     /// If `show` is missing, takes the texts and the written condition from `step`.
-    pub(super) fn fill_in_from(&mut self, step: &Step, until: Option<&WrittenCondition>) {
+    pub(super) fn fill_in_from(&mut self, step: &SceneNote, until: Option<&WrittenCondition>) {
         if self.show.is_none() {
             let LectureNote { show, then, .. } = LectureNote::of(step);
             self.show = Some(show);
@@ -159,7 +159,7 @@ fn is_false(value: &bool) -> bool {
 impl LectureNote {
     /// Creates the default lecture note for a step that has none, from the step's text, answer and
     /// condition. Backticks are removed from the texts.
-    pub fn of(step: &Step) -> Self {
+    pub fn of(step: &SceneNote) -> Self {
         // Waiting can't meet a condition about the user's actions, such as `you crash`.
         let is_user_action = |fact: &Fact| matches!(fact, Fact::You(_));
         let until = match &step.until {
@@ -188,8 +188,8 @@ impl LectureNote {
     }
 
     /// Converts the note to the step that the audience sees. The step waits for the same condition.
-    pub fn step(&self) -> Step {
-        Step {
+    pub fn step(&self) -> SceneNote {
+        SceneNote {
             text: self.show.clone(),
             answer: self.then.clone(),
             until: self.until.clone(),

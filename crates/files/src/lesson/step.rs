@@ -11,7 +11,7 @@ use crate::language::{ServerNameResolver, StoredCommand};
 
 /// A note of a scene. It can have an answer or wait for a condition, but not both.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct SceneNote {
     /// The text, which can be a question.
     pub text: String,
     /// Answer to the question. It is hidden until the user continues.
@@ -27,7 +27,7 @@ pub struct Step {
     pub shows_commits: bool,
 }
 
-impl Step {
+impl SceneNote {
     /// Returns the visible text: the answer if it was revealed, otherwise the text.
     pub fn shown(&self, is_answered: bool) -> &str {
         match &self.answer {
@@ -81,7 +81,7 @@ impl Step {
     }
 }
 
-impl<T: Into<String>> From<T> for Step {
+impl<T: Into<String>> From<T> for SceneNote {
     fn from(text: T) -> Self {
         Self {
             text: text.into(),
@@ -117,7 +117,7 @@ struct StepFields {
     shows_commits: bool,
 }
 
-impl Serialize for Step {
+impl Serialize for SceneNote {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Self {
             text,
@@ -145,7 +145,7 @@ impl Serialize for Step {
     }
 }
 
-impl<'de> Deserialize<'de> for Step {
+impl<'de> Deserialize<'de> for SceneNote {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut file = StepFile::deserialize(deserializer)?;
 
@@ -166,7 +166,7 @@ impl<'de> Deserialize<'de> for Step {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(transparent)]
 pub(crate) struct StepFile {
-    pub(crate) step: Step,
+    pub(crate) step: SceneNote,
     /// All commands of the step's lecture note, as they were written.
     #[serde(skip)]
     pub(crate) orders: Vec<StoredCommand>,
@@ -189,7 +189,7 @@ impl StepFile {
             return Err("a note can have an answer or an `until`, not both");
         }
 
-        let mut step_file = Self::from(Step {
+        let mut step_file = Self::from(SceneNote {
             text: fields.text,
             answer: fields.answer,
             until: fields
@@ -237,8 +237,8 @@ impl StepFile {
     }
 }
 
-impl From<Step> for StepFile {
-    fn from(step: Step) -> Self {
+impl From<SceneNote> for StepFile {
+    fn from(step: SceneNote) -> Self {
         Self {
             step,
             orders: Vec::new(),
@@ -250,7 +250,7 @@ impl From<Step> for StepFile {
 impl<'de> Deserialize<'de> for StepFile {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let expected = "a note: a text, or (text: \"…\", answer: \"…\"), or (text: \"…\", until: \"…\")";
-        let from_text = |text: &str| Ok(Self::from(Step::from(text)));
+        let from_text = |text: &str| Ok(Self::from(SceneNote::from(text)));
         deserialize_text_or_fields(deserializer, expected, from_text, Self::from_fields)
     }
 }

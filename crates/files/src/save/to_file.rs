@@ -460,7 +460,7 @@ fn to_replication_state_file(state: &ReplicationState) -> ReplicationStateFile {
 /// earlier releases as possible can read it.
 pub(super) fn required_save_version(save: &Save, vtable: &MachineVtable) -> u64 {
     // Only the latest version lets a note wait for a condition such as `logs match`.
-    let mut conditions = save.notes.iter().flat_map(lesson::Step::conditions);
+    let mut conditions = save.notes.iter().flat_map(lesson::SceneNote::conditions);
     let has_extended_condition = conditions.any(lesson::Condition::has_predicates);
 
     if has_extended_condition {

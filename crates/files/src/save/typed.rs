@@ -16,7 +16,7 @@ use crate::language::{
     ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand, locate_and_check_commands,
     split_command_and_arguments,
 };
-use crate::lesson::{ConditionError, LectureNote, Step, StepFile};
+use crate::lesson::{ConditionError, LectureNote, SceneNote, StepFile};
 use crate::rehearsal::Rehearsal;
 
 impl Rehearsal {
@@ -97,7 +97,7 @@ impl UnresolvedSaveParts {
     pub(super) fn resolve_typed_commands(
         self,
         image: &WorldImage,
-    ) -> Result<(Vec<Step>, Vec<TimedCommand>), StoredCommandError> {
+    ) -> Result<(Vec<SceneNote>, Vec<TimedCommand>), StoredCommandError> {
         let schedule = self.resolve_schedule(image)?;
 
         // A command can also rely on a note that only has a condition.
@@ -132,8 +132,8 @@ impl UnresolvedSaveParts {
         image: &WorldImage,
         schedule: &[TimedCommand],
         played_notes: PlayedNotes,
-    ) -> Result<Vec<Step>, StoredCommandError> {
-        let mut steps: Vec<Step> = self
+    ) -> Result<Vec<SceneNote>, StoredCommandError> {
+        let mut steps: Vec<SceneNote> = self
             .notes
             .iter()
             .map(|note| note.step.reworded(neutralised))

@@ -7,7 +7,7 @@ use super::from_file::LocatedSaveProblem;
 use super::locate::SaveProblemLocation;
 use super::scalar::neutralised;
 use super::{Save, SaveError, format_error_position, from_file, typed, whole_save_error};
-use crate::lesson::Step;
+use crate::lesson::SceneNote;
 
 /// Whether the cluster of a save must be started once, to check that it is possible.
 #[derive(Clone, Copy)]
@@ -127,11 +127,11 @@ pub(super) fn check_machine_name(
 /// Finds the first note that waits for a server that can't exist, or that has a command that can
 /// never be executed. Returns its index and a description of the problem.
 fn find_impossible_note(
-    notes: &[Step],
+    notes: &[SceneNote],
     validate_command: &dyn Fn(&Command) -> Option<CommandError>,
     node_count: u64,
 ) -> Option<(usize, String)> {
-    let can_cluster_grow = notes.iter().any(Step::adds_servers);
+    let can_cluster_grow = notes.iter().any(SceneNote::adds_servers);
     for (index, note) in notes.iter().enumerate() {
         if let Some(problem) = find_problem_in_note(note, validate_command, node_count, can_cluster_grow) {
             return Some((index, problem));
@@ -143,7 +143,7 @@ fn find_impossible_note(
 /// Returns why a note is impossible, or `None`. `can_cluster_grow` is true if any note of the save
 /// adds servers.
 fn find_problem_in_note(
-    note: &Step,
+    note: &SceneNote,
     validate_command: &dyn Fn(&Command) -> Option<CommandError>,
     node_count: u64,
     can_cluster_grow: bool,

@@ -28,7 +28,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 pub use self::numbers::note_position;
 use crate::included;
-use crate::lesson::{LectureNote, Step, deserialize_text_or_fields};
+use crate::lesson::{LectureNote, SceneNote, deserialize_text_or_fields};
 use crate::save::document::{DocumentKind, path_named};
 use crate::save::scalar::{List, neutralised};
 use crate::save::text::read_text;
@@ -294,13 +294,13 @@ fn is_lecture(text: &str) -> bool {
 /// If any step has a [`LectureNote`], only those notes are shown. Otherwise, each step becomes a
 /// note. The last notes are left out if they have no text at all: they only tell `PgDn` how to play
 /// the scene outside of a lecture.
-pub fn notes_of(steps: &[Step]) -> Vec<LectureNote> {
+pub fn notes_of(steps: &[SceneNote]) -> Vec<LectureNote> {
     let (shown_notes, _) = split_shown_and_omitted_notes(steps);
     shown_notes
 }
 
 /// Returns the notes of [`notes_of`], and the last notes that it leaves out.
-pub(crate) fn split_shown_and_omitted_notes(steps: &[Step]) -> (Vec<LectureNote>, Vec<LectureNote>) {
+pub(crate) fn split_shown_and_omitted_notes(steps: &[SceneNote]) -> (Vec<LectureNote>, Vec<LectureNote>) {
     let mut lecture_notes: Vec<LectureNote> = steps
         .iter()
         .filter_map(|step| step.lecture.as_deref().cloned())

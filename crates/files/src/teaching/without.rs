@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::included;
 use crate::language::WaitCommand;
 pub use crate::language::parse_whole_rule;
-use crate::lesson::{Condition, Step};
+use crate::lesson::{Condition, SceneNote};
 use crate::player::PlayableCluster as _;
 use crate::rehearsal::Rehearsal;
 use crate::save::past::{Begun, PastBranch, Position};
@@ -320,13 +320,13 @@ impl Counterexample {
 
     /// Returns the [`notes`](Self::notes), each of which waits for its time in `note_ends`, and a
     /// closing hint on how to compare the branches.
-    fn build_timed_notes_with_hint(&self, note_ends: &[VirtualTime]) -> Vec<Step> {
+    fn build_timed_notes_with_hint(&self, note_ends: &[VirtualTime]) -> Vec<SceneNote> {
         let mut notes = Vec::new();
         for (text, end) in self.notes().iter().zip(note_ends) {
             let end_ms = end.nanos() / NANOS_PER_MILLI;
-            notes.push(Step {
+            notes.push(SceneNote {
                 until: format!("time {end_ms} ms").parse().ok(),
-                ..Step::from(text)
+                ..SceneNote::from(text)
             });
         }
 

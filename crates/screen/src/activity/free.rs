@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_play_files::lesson::{Guide, Step as Note};
+use raft_play_files::lesson::{Guide, SceneNote};
 use raft_simulator::playground::BranchId;
 
 use super::lecture::LectureActivity;
@@ -96,7 +96,7 @@ impl FreePlay {
     pub(crate) fn attach_answer_notes_to_branch<W: Playable>(
         &mut self,
         cx: &mut Workspace<W>,
-        steps: Vec<Note>,
+        steps: Vec<SceneNote>,
     ) {
         if self.first_steps.is_some() {
             self.first_steps = None;

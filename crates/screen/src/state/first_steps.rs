@@ -2,7 +2,7 @@
 //! next hint appears when the user has done it.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::lesson::Step;
+use raft_play_files::lesson::SceneNote;
 use raft_simulator::playground::{ClusterView, Command, NodeView, TimedCommand};
 
 use super::view::Notes;
@@ -139,7 +139,7 @@ fn has_committed_value(node: &NodeView) -> bool {
 /// ``S1 leads term 1. Press `n` to write a value.``
 ///
 /// `leader_to_restart` is the leader that the user has stopped, as long as it is not running.
-fn build_hints(cluster: &ClusterView, leader_to_restart: Option<NodeId>) -> Vec<Step> {
+fn build_hints(cluster: &ClusterView, leader_to_restart: Option<NodeId>) -> Vec<SceneNote> {
     let election = format!(
         "{}, no leader. The first to time out asks for votes.",
         format_server_count(cluster.nodes.len())
@@ -163,5 +163,5 @@ fn build_hints(cluster: &ClusterView, leader_to_restart: Option<NodeId>) -> Vec<
     };
 
     let hints = [election, write, explanation, crash, partition.to_owned()];
-    hints.map(Step::from).to_vec()
+    hints.map(SceneNote::from).to_vec()
 }

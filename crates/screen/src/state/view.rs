@@ -378,7 +378,7 @@ pub struct SaveDialog {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Notes {
     /// The steps.
-    pub steps: Vec<lesson::Step>,
+    pub steps: Vec<lesson::SceneNote>,
     /// The current step, by index.
     pub current: usize,
     /// True if the answer to the current step's question is shown.
@@ -388,7 +388,7 @@ pub struct Notes {
 }
 
 impl Notes {
-    pub(super) fn current_step(&self) -> Option<&lesson::Step> {
+    pub(super) fn current_step(&self) -> Option<&lesson::SceneNote> {
         self.steps.get(self.current)
     }
 
@@ -413,26 +413,26 @@ impl Notes {
     /// True if the notes show a question whose answer is not revealed yet. Meanwhile, the picture
     /// must not say how many servers are a majority.
     pub fn ask(&self) -> bool {
-        let is_question = self.current_step().is_some_and(lesson::Step::is_question);
+        let is_question = self.current_step().is_some_and(lesson::SceneNote::is_question);
         is_question && !self.is_answered && !self.hidden
     }
 
     /// True if the notes are visible, and a question is open or follows in a later step.
     pub(crate) fn has_question_left(&self) -> bool {
         let mut later_steps = self.steps.iter().skip(self.current + 1);
-        self.ask() || (!self.hidden && later_steps.any(lesson::Step::is_question))
+        self.ask() || (!self.hidden && later_steps.any(lesson::SceneNote::is_question))
     }
 
     /// True if the picture must not show what is committed, because that can be the hidden answer.
     pub fn hide_answer(&self) -> bool {
-        let hides_commits = |step: &lesson::Step| step.asks() && !step.shows_commits;
+        let hides_commits = |step: &lesson::SceneNote| step.asks() && !step.shows_commits;
         self.ask() && self.current_step().is_some_and(hides_commits)
     }
 
     /// Goes to the next or the previous step. If the step hides an answer, going forward shows the
     /// answer first, and going back hides it again.
     pub fn turn(&mut self, direction: Step) {
-        let has_answer = self.current_step().is_some_and(lesson::Step::asks);
+        let has_answer = self.current_step().is_some_and(lesson::SceneNote::asks);
         match direction {
             Step::Forward if has_answer && !self.is_answered => self.is_answered = true,
             Step::Back if self.is_answered => self.is_answered = false,
@@ -449,7 +449,7 @@ impl Notes {
     }
 
     /// Creates notes that show the step at which they were saved, or the first one.
-    pub(crate) fn from_steps(steps: Vec<lesson::Step>) -> Self {
+    pub(crate) fn from_steps(steps: Vec<lesson::SceneNote>) -> Self {
         let saved_index = steps.iter().position(|step| step.is_current);
         Self {
             current: saved_index.unwrap_or(0),
@@ -596,7 +596,7 @@ impl View {
     /// True if `PgDn` is the way to see what the current note waits for. In a task it is not, and
     /// neither for an instruction whose commands are unknown.
     pub(crate) fn can_play_note(&self) -> bool {
-        let is_playable = |note: &lesson::Step| {
+        let is_playable = |note: &lesson::SceneNote| {
             let waits_for_time = note.until.as_ref().and_then(awaited_clock_time).is_some();
             note.lecture.is_some() || note.is_question() || waits_for_time
         };
@@ -605,7 +605,8 @@ impl View {
 
     /// True if the current note offers `PgDn` to show its answer, or to play its step.
     pub(crate) fn offers_to_play_note(&self) -> bool {
-        let has_offer = |note: &lesson::Step| note.asks() || (note.until.is_some() && self.can_play_note());
+        let has_offer =
+            |note: &lesson::SceneNote| note.asks() || (note.until.is_some() && self.can_play_note());
         !self.notes.is_answered && self.notes.current_step().is_some_and(has_offer)
     }
 

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use raft_consensus::Rule;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::language::typed_logs::LogTableLabels;
-use raft_play_files::lesson::{CommandKind, Step};
+use raft_play_files::lesson::{CommandKind, SceneNote};
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Overwrite, Past, Save, SavedRun};
@@ -72,7 +72,7 @@ pub(crate) trait SaveFiles<W> {
     fn adopt_past(&mut self, _past: Option<&Past>) {}
 
     /// Replaces the notes that the current cluster is saved with.
-    fn replace_notes(&mut self, _notes: &[Step]) {}
+    fn replace_notes(&mut self, _notes: &[SceneNote]) {}
 
     /// Updates the solution of the current task, and the index of the current note. Must be called
     /// before a save or a share code is made, because both contain them.
@@ -322,7 +322,7 @@ impl ClusterSource {
 pub(crate) struct OpenedCluster<W> {
     pub(crate) world: W,
     pub(crate) title: Option<String>,
-    pub(crate) notes: Vec<Step>,
+    pub(crate) notes: Vec<SceneNote>,
     /// The state of the screen when it was saved. Only a save with a past has this.
     pub(crate) pose: Option<Pose>,
 }

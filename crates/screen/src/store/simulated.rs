@@ -11,7 +11,7 @@ mod tasks;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use raft_play_files::lesson::Step;
+use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::Begun;
 use raft_server::machine::Inspect;
@@ -37,7 +37,7 @@ pub struct Desk<S> {
     /// The title of the cluster. It is written to the cluster's saves.
     pub title: Option<String>,
     /// The notes of the cluster. They are written to the cluster's saves.
-    pub notes: Vec<Step>,
+    pub notes: Vec<SceneNote>,
     /// The command that runs the same cluster from its beginning without a screen. Scripts contain
     /// it in a comment.
     pub headless: String,

@@ -17,7 +17,7 @@ use super::shipped::{KIND, TASKS};
 use super::variant::{StudentNameMatching, Variant, find_placeholder};
 use crate::digest::digest;
 use crate::language::ServerNameResolver;
-use crate::lesson::{CommandKind, Step, StepFile, TYPED_COMMAND_NEEDS_SCENE_ERROR};
+use crate::lesson::{CommandKind, SceneNote, StepFile, TYPED_COMMAND_NEEDS_SCENE_ERROR};
 use crate::save::locate::SaveProblemLocation;
 use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::script::Script;
@@ -58,7 +58,7 @@ pub struct Task {
     /// Title of the task.
     pub title: String,
     /// Notes, which the screen shows step by step.
-    pub notes: Vec<Step>,
+    pub notes: Vec<SceneNote>,
     /// Starting state.
     pub start: Save,
     /// Permitted kinds of commands.
@@ -423,7 +423,10 @@ impl TaskFile<'_> {
 
     /// Resolves the server names in the notes, or returns the invalid note's location and the
     /// reason.
-    fn resolve_notes(&self, labels: &StartStateLabels) -> Result<Vec<Step>, (SaveProblemLocation, String)> {
+    fn resolve_notes(
+        &self,
+        labels: &StartStateLabels,
+    ) -> Result<Vec<SceneNote>, (SaveProblemLocation, String)> {
         let mut notes = Vec::new();
         for (index, mut note) in self.notes.iter().cloned().enumerate() {
             let location = SaveProblemLocation::Element("notes", index);
@@ -446,7 +449,7 @@ impl TaskFile<'_> {
         &self,
         start: &Save,
         goals: &[Goal],
-        notes: &[Step],
+        notes: &[SceneNote],
     ) -> Result<(), (&'static str, String)> {
         // Only an author who explicitly permits `join` expects the cluster to grow.
         let is_join = |PermittedCommandKind(kind): &PermittedCommandKind| *kind == CommandKind::Join;
@@ -522,7 +525,7 @@ impl TaskFile<'_> {
         variant: Variant,
         start: Save,
         goals: Vec<Goal>,
-        notes: Vec<Step>,
+        notes: Vec<SceneNote>,
     ) -> Task {
         let command_limit = usize::try_from(self.command_limit()).unwrap_or(usize::MAX);
         let time_limit = self.time_limit();

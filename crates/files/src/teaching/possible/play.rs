@@ -15,7 +15,7 @@ use raft_simulator::playground::{
 use super::log::{Entry, Log};
 use super::present::{log_contains, log_position_to_entry};
 use super::state::{State, TermTransition};
-use crate::lesson::Step;
+use crate::lesson::SceneNote;
 use crate::player::CommandPlayer;
 
 /// Time after which messages have arrived and disks are synced.
@@ -39,12 +39,12 @@ pub struct Run {
 
 impl Run {
     /// Returns a note for each step, which waits for the step's end.
-    pub fn notes(&self) -> impl Iterator<Item = Step> {
+    pub fn notes(&self) -> impl Iterator<Item = SceneNote> {
         self.steps.iter().map(|(text, end)| {
             let end_ms = end.nanos() / 1_000_000;
-            Step {
+            SceneNote {
                 until: format!("time {end_ms} ms").parse().ok(),
-                ..Step::from(text)
+                ..SceneNote::from(text)
             }
         })
     }

@@ -4,7 +4,7 @@ use raft_simulator::playground::ImageError;
 
 use super::{AuthorFinding, REPORTED_MISTAKES_LIMIT, SlideContentProblem};
 use crate::language::{StoredCommand, StoredCommandError, TimedStoredCommand, describe_ambiguous_claims};
-use crate::lesson::{LectureNote, Step};
+use crate::lesson::{LectureNote, SceneNote};
 use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::save::Save;
 use crate::save::locate::{SaveProblemLocation, find_line_and_column};
@@ -89,7 +89,7 @@ fn find_ambiguous_conditions(scene: &Save, scene_text: &str) -> Vec<AuthorFindin
 ///
 /// The commands are those of the note's `lecture` part. If the note has a condition of its own, the
 /// step ends there, because the next note describes that moment.
-pub fn step_of_note(note: &Step) -> LectureNote {
+pub fn step_of_note(note: &SceneNote) -> LectureNote {
     let mut step = note.lecture.as_deref().cloned().unwrap_or_default();
     if note.until.is_some() {
         step.until.clone_from(&note.until);

@@ -6,7 +6,7 @@ use super::compile::{ClusterSlideSource, LectureCompiler};
 use super::content::TextSpan;
 use super::markdown::{ParsedChoice, sanitize_line};
 use super::recipe::{ClusterOrigin, RunRecipe};
-use crate::lesson::{LectureNote, Step};
+use crate::lesson::{LectureNote, SceneNote};
 use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::teaching::course::CourseStep;
 use crate::teaching::lecture::split_shown_and_omitted_notes;
@@ -54,7 +54,7 @@ impl LectureCompiler<'_> {
     }
 
     /// Adds a slide for each note of a scene, and another for its answer.
-    fn add_scene_slides(&mut self, steps: &[Step], line: usize) -> Result<(), String> {
+    fn add_scene_slides(&mut self, steps: &[SceneNote], line: usize) -> Result<(), String> {
         // `sanitize_line` would destroy the line break before the choices and the gaps between them.
         let remove_backticks = |text: &str| text.replace('`', "");
 

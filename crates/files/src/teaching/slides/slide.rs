@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::content::{QuestionChoice, TextBlock, TextSpan, to_plain_text};
 use super::markdown::ParsedChoice;
 use crate::language::typed_logs::LogTableLabels;
-use crate::lesson::{LectureNote, Step};
+use crate::lesson::{LectureNote, SceneNote};
 use crate::rehearsal::RunSegment;
 use crate::save::Save;
 use crate::teaching::lecture::split_shown_and_omitted_notes;
@@ -139,7 +139,7 @@ impl LecturePart {
     }
 
     /// Creates the part for the notes of a scene. A scene without notes gets one slide with its title.
-    pub fn from_scene(title: String, steps: &[Step]) -> Self {
+    pub fn from_scene(title: String, steps: &[SceneNote]) -> Self {
         let (mut notes, omitted_notes) = split_shown_and_omitted_notes(steps);
         if notes.is_empty() {
             notes.push(LectureNote {
@@ -205,9 +205,9 @@ impl LectureSlide {
     }
 
     /// Converts the slide to the step that the audience sees.
-    pub fn to_step(&self) -> Step {
+    pub fn to_step(&self) -> SceneNote {
         let step = self.note.step();
-        Step {
+        SceneNote {
             answer: step.answer.or_else(|| self.answer.clone()),
             // If a command block plays the answer, the current commits can't give it away. A
             // scene's note (which has no `blocks`) hides them, as it does everywhere else.

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_play_files::lesson::{LectureNote, Step as Note};
+use raft_play_files::lesson::{LectureNote, SceneNote};
 use raft_play_files::teaching::slides::step_of_note;
 
 use crate::activity::playback::execute_note_and_set_goal;
@@ -23,7 +23,7 @@ pub(super) struct ScenePlan {
 impl ScenePlan {
     /// True if the notes say which commands to give, so that their clusters can be computed.
     /// Otherwise the plan is the user's own run.
-    pub(super) fn is_scripted(&self, notes: &[Note]) -> bool {
+    pub(super) fn is_scripted(&self, notes: &[SceneNote]) -> bool {
         !self.has_failed && notes.iter().any(|note| note.lecture.is_some())
     }
 

@@ -5,7 +5,7 @@
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::language::format_condition_with_names;
-use raft_play_files::lesson::{Guide, LectureNote, Step as Note};
+use raft_play_files::lesson::{Guide, LectureNote, SceneNote};
 use raft_play_files::teaching::slides::step_of_note;
 
 use super::plan::ScenePlan;
@@ -79,7 +79,7 @@ fn pending_step(notes: &Notes) -> LectureNote {
 
 /// True if `PgDn` can show another note or an answer, or play the step of the last note.
 pub(crate) fn can_go_forward(notes: &Notes) -> bool {
-    let has_hidden_answer = notes.steps.get(notes.current).is_some_and(Note::asks) && !notes.is_answered;
+    let has_hidden_answer = notes.steps.get(notes.current).is_some_and(SceneNote::asks) && !notes.is_answered;
     notes.current + 1 < notes.steps.len() || has_hidden_answer || pending_step(notes).plays()
 }
 

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::lesson::Step as Note;
+use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::Begun;
@@ -26,7 +26,7 @@ const TIME_LIMIT_PER_ACTION: Duration = Duration::from_secs(1);
 
 /// True if `past` begins with the scene that has these notes. Otherwise they were written for the saved
 /// state, as when a teacher adds notes to a save.
-fn starts_at_first_note(past: &Past, notes: &[Note]) -> bool {
+fn starts_at_first_note(past: &Past, notes: &[SceneNote]) -> bool {
     let has_same_notes = |save: &Save| {
         let texts = save.notes.iter().map(|note| &note.text);
         texts.eq(notes.iter().map(|note| &note.text))

@@ -2,7 +2,7 @@
 
 use raft_consensus::types::LogIndex;
 use raft_play_files::language::format_condition_with_names;
-use raft_play_files::lesson::Step;
+use raft_play_files::lesson::SceneNote;
 use raft_simulator::playground::{NodeView, RoleView};
 
 use super::{PlainPrintout, status, story};
@@ -194,7 +194,7 @@ fn list_command_hints_for_note_keys(note_text: &str) -> Vec<String> {
 }
 
 /// Says how the user gets past the current note, e.g. `` `notes on` continues.``
-fn describe_how_to_continue(step: &Step, frame: &FrameInput<'_>) -> Option<String> {
+fn describe_how_to_continue(step: &SceneNote, frame: &FrameInput<'_>) -> Option<String> {
     let notes = &frame.view.notes;
     if step.asks() && !notes.is_answered {
         return Some("`notes on` shows the answer.".to_owned());

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use raft_play_files::lesson::Step;
+use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{DocumentError, Save, UNFINISHED};
@@ -169,7 +169,7 @@ impl Homework {
         if let Some(name) = &self.unfinished_save_name {
             let reminder =
                 format!("You have begun this task before. To continue that solution: `:open {name}`");
-            notes.insert(0, Step::from(reminder));
+            notes.insert(0, SceneNote::from(reminder));
         }
 
         Save {
@@ -346,8 +346,8 @@ impl Homework {
 
 /// Returns the notes of a task, followed by a note with its limits. Its goals and questions are in the
 /// panel instead.
-pub(super) fn build_task_notes(task: &Task) -> Vec<Step> {
+pub(super) fn build_task_notes(task: &Task) -> Vec<SceneNote> {
     let mut notes = task.notes.clone();
-    notes.push(Step::from(task.limits()));
+    notes.push(SceneNote::from(task.limits()));
     notes
 }

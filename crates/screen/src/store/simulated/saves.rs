@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use raft_consensus::Rule;
-use raft_play_files::lesson::Step;
+use raft_play_files::lesson::SceneNote;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::shelf::LAST;
@@ -133,7 +133,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         }
     }
 
-    fn replace_notes(&mut self, notes: &[Step]) {
+    fn replace_notes(&mut self, notes: &[SceneNote]) {
         self.notes = notes.to_vec();
     }
 

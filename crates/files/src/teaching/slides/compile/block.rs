@@ -8,7 +8,7 @@ use crate::language::{
     ClusterCommandSpec, WaitCommand, find_verb_by_name, parse_count, parse_rule, parse_seed, parse_switch,
     require_argument, split_command_and_arguments,
 };
-use crate::lesson::Step;
+use crate::lesson::SceneNote;
 use crate::rehearsal::RunSegment;
 use crate::save::scalar::is_unsafe_to_print;
 use crate::save::{self, ron_options};
@@ -34,7 +34,7 @@ pub(super) struct PlayedCommandBlock {
 pub(in crate::teaching::slides) enum ClusterSlideSource {
     None,
     /// The notes of a scene.
-    Scene(Vec<Step>),
+    Scene(Vec<SceneNote>),
     /// The story of what happens without this rule.
     Story(Rule),
 }
@@ -297,7 +297,7 @@ impl LectureCompiler<'_> {
     }
 
     /// Replaces the current cluster with that of `recipe`, and returns the notes of its scene.
-    fn start_cluster_from_recipe(&mut self, recipe: RunRecipe) -> Result<Vec<Step>, String> {
+    fn start_cluster_from_recipe(&mut self, recipe: RunRecipe) -> Result<Vec<SceneNote>, String> {
         let run = recipe.build_cluster()?;
         let scene_notes = run.save.notes.clone();
         self.replace_cluster(recipe, run, false)?;

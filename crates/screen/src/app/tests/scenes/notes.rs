@@ -54,9 +54,9 @@ fn first_steps_advance_when_the_user_follows_them() {
 
 #[test]
 fn a_note_hides_its_answer_until_the_user_advances() {
-    let asks = Note {
+    let asks = SceneNote {
         answer: Some("S3".to_owned()),
-        ..Note::from("Who wins?")
+        ..SceneNote::from("Who wins?")
     };
     let mut notes = Notes {
         steps: vec![asks, "Run it".into()],
@@ -81,9 +81,9 @@ fn a_note_hides_its_answer_until_the_user_advances() {
 #[test]
 fn a_step_advances_when_its_condition_is_met() {
     let mut keyboard = Keyboard::new(3, 1);
-    let waits = Note {
+    let waits = SceneNote {
         until: Some("you crash and S1 is down".parse().unwrap()),
-        ..Note::from("Crash S1")
+        ..SceneNote::from("Crash S1")
     };
     keyboard.app.show_steps(vec![waits, "So".into()]);
     keyboard.press("2 c").wait(99);
@@ -97,9 +97,9 @@ fn a_step_advances_when_its_condition_is_met() {
 #[test]
 fn a_step_still_waits_if_the_user_has_looked_at_later_ones() {
     let mut keyboard = Keyboard::new(3, 1);
-    let waits = Note {
+    let waits = SceneNote {
         until: Some("a leader".parse().unwrap()),
-        ..Note::from("Run to an election")
+        ..SceneNote::from("Run to an election")
     };
     keyboard
         .app
@@ -116,9 +116,9 @@ fn a_step_still_waits_if_the_user_has_looked_at_later_ones() {
 #[test]
 fn time_pauses_when_a_note_advances_automatically() {
     let mut keyboard = Keyboard::new(3, 1);
-    let waits = Note {
+    let waits = SceneNote {
         until: Some("a leader".parse().unwrap()),
-        ..Note::from("Run to an election")
+        ..SceneNote::from("Run to an election")
     };
     keyboard.app.show_steps(vec![waits, "And now?".into()]);
     let view = |keyboard: &Keyboard| {
@@ -156,7 +156,7 @@ fn first_steps_end_when_a_rule_is_broken() {
 
 impl<W: Playable> App<W> {
     /// Replaces the notes, as if a save with these steps was opened.
-    fn show_steps(&mut self, steps: Vec<Note>) {
+    fn show_steps(&mut self, steps: Vec<SceneNote>) {
         self.navigator.activity = UserActivity::default();
         self.workspace.view.notes = Notes::from_steps(steps);
     }
