@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use raft_play_screen::cluster::story::Step;
+use raft_play_screen::cluster::story::TimeDirection;
 use raft_play_screen::state::action::{Action, LogEdit, Question};
 use raft_simulator::fuzz::Random;
 
@@ -74,7 +74,11 @@ fn an_edit_at_any_moment_changes_only_its_server() {
 
         let before = screen.app.cluster().clone();
         let id = 1 + random.below(5);
-        let edit = random.one_of(&[LogEdit::Append, LogEdit::Delete, LogEdit::Term(Step::Forward)]);
+        let edit = random.one_of(&[
+            LogEdit::Append,
+            LogEdit::Delete,
+            LogEdit::Term(TimeDirection::Forward),
+        ]);
         screen
             .does(&format!("node {id}"))
             .app

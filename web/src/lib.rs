@@ -67,7 +67,7 @@ use raft_play_screen::app::host_calls::NoteJump;
 use raft_play_screen::app::{App, AppRequest, Start};
 use raft_play_screen::cluster::session::Session;
 use raft_play_screen::cluster::simulated::NarratedWorld;
-use raft_play_screen::cluster::story::Step;
+use raft_play_screen::cluster::story::TimeDirection;
 use raft_play_screen::export::picture::Ink;
 use raft_play_screen::input::key::{KeyCode, Modifiers};
 use raft_play_screen::input::keymap::{self, KeyHint, Mode, UserKeys, UserLine};
@@ -531,8 +531,8 @@ impl Lab {
             "down" => Action::Press(place),
             "move" => Action::Drag(place),
             "up" => Action::Release(place),
-            "back" => Action::Wheel(place, Step::Back),
-            "forward" => Action::Wheel(place, Step::Forward),
+            "back" => Action::Wheel(place, TimeDirection::Back),
+            "forward" => Action::Wheel(place, TimeDirection::Forward),
             _ => return false,
         };
         self.app.update(action);

@@ -26,7 +26,7 @@ use self::lecture::LectureActivity;
 use self::playback::NextTurn;
 use self::task::TaskActivity;
 use crate::cluster::session::{Playable, Session, Ticked};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::opening::Opening;
 use crate::state::slide::ShownSlide;
 use crate::state::view::View;
@@ -160,15 +160,19 @@ impl UserActivity {
         }
     }
 
-    /// True if turning the notes by `step` returns to an interrupted lecture.
-    pub(crate) fn resumes_lecture(&self, view: &View, step: Step) -> bool {
-        matches!(self, Self::Free(free) if free.should_resume_lecture(view, step))
+    /// True if turning the notes by `direction` returns to an interrupted lecture.
+    pub(crate) fn resumes_lecture(&self, view: &View, direction: TimeDirection) -> bool {
+        matches!(self, Self::Free(free) if free.should_resume_lecture(view, direction))
     }
 
     /// Goes to the next or the previous note.
-    pub(crate) fn go_to_adjacent_note_or_slide<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
+    pub(crate) fn go_to_adjacent_note_or_slide<W: Playable>(
+        &mut self,
+        cx: &mut Workspace<W>,
+        direction: TimeDirection,
+    ) {
         if let Self::Free(free) = self
-            && free.should_resume_lecture(&cx.view, step)
+            && free.should_resume_lecture(&cx.view, direction)
         {
             // The lecture replaces the user's cluster, so that cluster must be saved first.
             if let Err(error) = cx.save_before_opening() {
@@ -179,10 +183,12 @@ impl UserActivity {
         }
 
         match self {
-            Self::Free(free) => free.go_to_adjacent_note(cx, step),
-            Self::Task(task) => notes::turn_note(&task.guide, cx, step),
-            Self::Lecture(lecture) => lecture.go_to_adjacent_slide(cx, step),
-            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.step_playback(cx, step),
+            Self::Free(free) => free.go_to_adjacent_note(cx, direction),
+            Self::Task(task) => notes::turn_note(&task.guide, cx, direction),
+            Self::Lecture(lecture) => lecture.go_to_adjacent_slide(cx, direction),
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
+                course.step_playback(cx, direction)
+            }
         }
     }
 

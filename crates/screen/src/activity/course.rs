@@ -26,7 +26,7 @@ pub(crate) use self::tools::restore_default_rules_and_timers;
 use super::lecture::LectureActivity;
 use super::playback::{ScenePlayback, SlidePosition};
 use crate::cluster::session::{Playable, Ticked};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::levels::attack::{AttemptState, LevelAttempt};
 use crate::levels::game::LevelMove;
 use crate::state::course::{Learn, Panel, Tool};
@@ -249,10 +249,10 @@ impl CourseActivity {
     }
 
     /// Moves the playback one position forward or back.
-    pub(super) fn step_playback<W: Playable>(&mut self, cx: &mut Workspace<W>, direction: Step) {
+    pub(super) fn step_playback<W: Playable>(&mut self, cx: &mut Workspace<W>, direction: TimeDirection) {
         let was_at_unplayed_step = self.playback.has_unplayed_note();
         self.playback.go_to_adjacent_position(cx, direction);
-        if direction == Step::Back || !self.is_story() {
+        if direction == TimeDirection::Back || !self.is_story() {
             return;
         }
 
@@ -386,12 +386,14 @@ impl CourseActivity {
 
         match self.step_phase() {
             // A lecturer's clicker has no digit keys for choosing a prediction.
-            CourseStepPhase::Predicting if self.lecture.is_some() => self.step_playback(cx, Step::Forward),
+            CourseStepPhase::Predicting if self.lecture.is_some() => {
+                self.step_playback(cx, TimeDirection::Forward)
+            }
             _ if panel.next.is_none() => self.shows_hint = true,
             CourseStepPhase::Done | CourseStepPhase::Reading if self.is_at_chapter_end() => {
                 return self.continue_after_chapter(cx);
             }
-            _ => self.step_playback(cx, Step::Forward),
+            _ => self.step_playback(cx, TimeDirection::Forward),
         }
         Ok(None)
     }
@@ -417,7 +419,7 @@ impl CourseActivity {
         let only_withdraws_prediction = self.prediction.is_some() && is_task_pending && !has_deviated;
         self.prediction = None;
         if !only_withdraws_prediction {
-            self.step_playback(cx, Step::Back);
+            self.step_playback(cx, TimeDirection::Back);
         }
         Ok(())
     }
@@ -441,7 +443,7 @@ impl CourseActivity {
             self.playback.restore_position(cx, step_start)?;
         }
 
-        self.step_playback(cx, Step::Forward);
+        self.step_playback(cx, TimeDirection::Forward);
         Ok(())
     }
 
@@ -459,7 +461,7 @@ impl CourseActivity {
 
         // A step with a task waits for the learner to do it.
         if self.current_step().task.is_none() {
-            self.step_playback(cx, Step::Forward);
+            self.step_playback(cx, TimeDirection::Forward);
         }
     }
 
@@ -482,7 +484,7 @@ impl CourseActivity {
             CourseStepPhase::Acting(task_tool, task_server)
                 if tool == task_tool && (task_server.is_none() || task_server == selected) =>
             {
-                self.step_playback(cx, Step::Forward);
+                self.step_playback(cx, TimeDirection::Forward);
             }
             CourseStepPhase::Predicting => cx.show_notice("Choose your prediction first."),
             _ => {

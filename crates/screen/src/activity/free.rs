@@ -9,7 +9,7 @@ use super::lecture::LectureActivity;
 use super::notes::{self, NotePlayback};
 use super::playback::NextTurn;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::first_steps::FirstSteps;
 use crate::state::overlay::Mode;
 use crate::state::view::{Notes, View};
@@ -47,15 +47,15 @@ struct ShownAnswer {
 }
 
 impl FreePlay {
-    /// True if turning the notes by `step` returns to the interrupted lecture. What the current note
+    /// True if turning the notes by `direction` returns to the interrupted lecture. What the current note
     /// offers comes first, and so do the remaining notes of an answer to "Can this happen?".
-    pub(super) fn should_resume_lecture(&self, view: &View, step: Step) -> bool {
+    pub(super) fn should_resume_lecture(&self, view: &View, direction: TimeDirection) -> bool {
         let is_answer = self.is_answer || self.shown_answer.is_some();
         let has_more_to_show = self.playback.is_playing()
             || view.offers_to_play_note()
             || (is_answer && notes::can_go_forward(&view.notes));
 
-        let stays_in_notes = step == Step::Forward && !view.notes.hidden && has_more_to_show;
+        let stays_in_notes = direction == TimeDirection::Forward && !view.notes.hidden && has_more_to_show;
         self.lecture.is_some() && !stays_in_notes
     }
 
@@ -63,7 +63,7 @@ impl FreePlay {
     pub(super) fn next_page_down_effect(&self, view: &View) -> Option<NextTurn> {
         let lecture = self.lecture.as_ref()?;
 
-        if self.should_resume_lecture(view, Step::Forward) {
+        if self.should_resume_lecture(view, TimeDirection::Forward) {
             Some(lecture.playback.next_page_down_action())
         } else {
             self.next_turn_of_notes(view)
@@ -84,11 +84,15 @@ impl FreePlay {
     }
 
     /// Handles `PgDn` or `PgUp`.
-    pub(super) fn go_to_adjacent_note<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
+    pub(super) fn go_to_adjacent_note<W: Playable>(
+        &mut self,
+        cx: &mut Workspace<W>,
+        direction: TimeDirection,
+    ) {
         if self.first_steps.is_some() {
-            notes::turn_note(&Guide::default(), cx, step);
+            notes::turn_note(&Guide::default(), cx, direction);
         } else {
-            self.playback.go_to_adjacent_note(cx, step);
+            self.playback.go_to_adjacent_note(cx, direction);
         }
     }
 

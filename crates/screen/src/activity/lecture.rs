@@ -13,7 +13,7 @@ pub(crate) use self::showing::play_and_visit_each_slide;
 use super::pace::SlidePace;
 use super::playback::{ScenePlayback, position_of_linked_slide};
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::slide::{ChosenAnswer, ShownSlide, SlidePosition};
 use crate::state::view::Host;
@@ -211,14 +211,18 @@ impl LectureActivity {
     }
 
     /// Handles `PgDn` or `PgUp`. The first call starts the lecture's clock.
-    pub(super) fn go_to_adjacent_slide<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
+    pub(super) fn go_to_adjacent_slide<W: Playable>(
+        &mut self,
+        cx: &mut Workspace<W>,
+        direction: TimeDirection,
+    ) {
         self.elapsed.get_or_insert(Duration::ZERO);
         self.pace = SlidePace::new(self.playback.end_of_next_run());
 
         let previous_position = self.playback.position;
-        self.playback.go_to_adjacent_position(cx, step);
+        self.playback.go_to_adjacent_position(cx, direction);
 
-        if step == Step::Back {
+        if direction == TimeDirection::Back {
             // Going back to a question lets the student answer it again.
             self.chosen_answer
                 .take_if(|answer| answer.question_position == self.playback.position);

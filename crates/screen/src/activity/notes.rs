@@ -10,7 +10,7 @@ use raft_play_files::lesson::Guide;
 pub(crate) use self::playback::NotePlayback;
 pub(super) use self::playback::can_go_forward;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::view::Pace;
 use crate::workspace::Workspace;
 
@@ -78,7 +78,7 @@ fn announce_next_note<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Turns to the next or the previous note, and leaves the cluster as it is. If the notes are hidden,
 /// only shows them again.
-pub(super) fn turn_note<W: Playable>(guide: &Guide, cx: &mut Workspace<W>, step: Step) {
+pub(super) fn turn_note<W: Playable>(guide: &Guide, cx: &mut Workspace<W>, direction: TimeDirection) {
     let notes = &mut cx.view.notes;
     if notes.steps.is_empty() {
         cx.show_notice("There are no notes");
@@ -90,12 +90,12 @@ pub(super) fn turn_note<W: Playable>(guide: &Guide, cx: &mut Workspace<W>, step:
     }
 
     let position_before = (notes.current, notes.is_answered);
-    notes.turn(step);
+    notes.turn(direction);
     let has_turned = (notes.current, notes.is_answered) != position_before;
 
     if !has_turned {
-        show_end_of_notes_notice(cx, step);
-    } else if step == Step::Forward && guide.is_waiting() {
+        show_end_of_notes_notice(cx, direction);
+    } else if direction == TimeDirection::Forward && guide.is_waiting() {
         let back_key = cx.toast_state.key_or_command_for("notes back");
         cx.show_notice_with_keys(
             format!("Skipped. What the next note describes may not have happened. {back_key} returns"),
@@ -104,11 +104,11 @@ pub(super) fn turn_note<W: Playable>(guide: &Guide, cx: &mut Workspace<W>, step:
     }
 }
 
-/// Tells the user that there is no further note in the direction of `step`.
-fn show_end_of_notes_notice<W: Playable>(cx: &mut Workspace<W>, step: Step) {
-    match step {
-        Step::Back => cx.show_notice("This is the first note."),
-        Step::Forward => {
+/// Tells the user that there is no further note in the direction of `direction`.
+fn show_end_of_notes_notice<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
+    match direction {
+        TimeDirection::Back => cx.show_notice("This is the first note."),
+        TimeDirection::Forward => {
             let open_key = cx.toast_state.key_or_command_for("open");
             cx.show_notice_with_keys(
                 format!("This is the last note. {open_key} opens another scene."),

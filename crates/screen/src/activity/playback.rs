@@ -56,7 +56,7 @@ use raft_simulator::playground::CommandError;
 use serde::Serialize;
 
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 pub(super) use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace, View};
 use crate::store::markdown::apply_view_command;
@@ -310,15 +310,19 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
     }
 
     /// Goes to the next or the previous position. A failure is shown to the user.
-    pub(super) fn go_to_adjacent_position<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
-        if step == Step::Forward && self.is_playing() {
+    pub(super) fn go_to_adjacent_position<W: Playable>(
+        &mut self,
+        cx: &mut Workspace<W>,
+        direction: TimeDirection,
+    ) {
+        if direction == TimeDirection::Forward && self.is_playing() {
             self.skip_to_end_of_note(cx);
             return;
         }
 
-        let result = match step {
-            Step::Forward => self.go_forward(cx),
-            Step::Back => self.go_back(cx),
+        let result = match direction {
+            TimeDirection::Forward => self.go_forward(cx),
+            TimeDirection::Back => self.go_back(cx),
         };
         if let Err(error) = result {
             cx.show_error(error);

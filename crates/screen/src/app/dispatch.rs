@@ -19,7 +19,7 @@ use super::windows::{command_palette, routing, search, why};
 use super::{App, AppRequest, guards};
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::describe::faults::describe_fault_left_after_healing;
 use crate::input::palette;
 use crate::state::action::{Action, Question, TypedLine};
@@ -109,11 +109,11 @@ impl<W: Playable> App<W> {
             Action::Pause => cx.pause(),
             Action::NextLine => time::go_to_next_line(cx, &mut navigator.activity),
             Action::PreviousLine => travel::go_to_previous_line(cx),
-            Action::ToRow(step) => self.step_by_row(step),
+            Action::ToRow(direction) => self.step_by_row(direction),
             Action::Wait(wait) => {
                 time::run_wait_command(cx, &mut navigator.activity, &wait, cx.view.last_leader)
             }
-            Action::ToMark(step) => travel::go_to_adjacent_mark(cx, step),
+            Action::ToMark(direction) => travel::go_to_adjacent_mark(cx, direction),
             Action::Home => travel::go_to_beginning(cx),
             Action::End => travel::go_to_end(cx),
             Action::GoTo(time) => travel::go_to_time(cx, time),
@@ -124,11 +124,11 @@ impl<W: Playable> App<W> {
             Action::Redo => travel::redo_command(cx),
             Action::Branch(name) => travel::switch_to_branch(cx, &name),
             Action::Compare(name) => travel::compare_with_branch(cx, &name, cx.session.snapshot().now),
-            Action::Slower => time::change_speed(cx, Step::Back),
-            Action::Faster => time::change_speed(cx, Step::Forward),
+            Action::Slower => time::change_speed(cx, TimeDirection::Back),
+            Action::Faster => time::change_speed(cx, TimeDirection::Forward),
             Action::SetSpeed(speed) => cx.view.speed = speed,
             Action::Pick(id) => panes::select_server(cx, id),
-            Action::PickNeighbour(step) => panes::select_adjacent_server(cx, step),
+            Action::PickNeighbour(direction) => panes::select_adjacent_server(cx, direction),
             Action::PickLeader => panes::select_next_leader(cx),
             Action::FollowLeader => panes::follow_leader(cx),
             Action::Back => panes::handle_escape(cx),
@@ -160,7 +160,7 @@ impl<W: Playable> App<W> {
                 search::open_help(cx, Some(String::new()))
             }
             Action::Help(question) => search::open_help(cx, question),
-            Action::TurnNotes(step) => self.turn_notes(step),
+            Action::TurnNotes(direction) => self.turn_notes(direction),
             Action::GoToSlide(address) => slides::go_to_slide(cx, &mut navigator.activity, address),
             Action::AddSlide(text) => lecture::add_slide(cx, &mut navigator.activity, &text),
             Action::DeleteSlide => lecture::delete_latest_slide(cx),
@@ -169,7 +169,7 @@ impl<W: Playable> App<W> {
             Action::Possible(text) => navigator.answer_typed_question(cx, &text),
             Action::PossibleHere(outcome) => navigator.answer_possibility_at_cursor(cx, outcome),
             Action::ShowNotes(is_visible) => cx.view.notes.hidden = !is_visible,
-            Action::Scroll(step) => self.scroll_disk_or_logs(step),
+            Action::Scroll(direction) => self.scroll_disk_or_logs(direction),
             Action::CycleZoom => panes::cycle_zoom(cx),
             Action::TogglePresenter => cx.view.presents = !cx.view.presents,
             Action::ToggleFields => cx.view.shows_fields = !cx.view.shows_fields,
@@ -182,7 +182,7 @@ impl<W: Playable> App<W> {
             Action::NextTab => self.show_next_tab(),
             Action::ShowTab(tab) => self.show_tab(tab),
             Action::MoveLink(direction) => links::move_link_selection(cx, direction),
-            Action::MoveSlider(step) => links::move_slider(cx, step),
+            Action::MoveSlider(direction) => links::move_slider(cx, direction),
             Action::MoveFinger(reach) => {
                 log_cursor::move_log_cursor(cx, reach);
                 self.scroll_entry_into_view(self.workspace.view.finger().flatten());
@@ -212,7 +212,9 @@ impl<W: Playable> App<W> {
             Action::HandIn => homework::export_solution(cx),
             Action::Export(name) => self.export_screenshot(&name),
             Action::Confirm => return self.pass_input_to_window(OverlayInput::Confirm),
-            Action::Choose(step) => return self.pass_input_to_window(OverlayInput::MoveSelection(step)),
+            Action::Choose(direction) => {
+                return self.pass_input_to_window(OverlayInput::MoveSelection(direction));
+            }
             Action::Complete => command_palette::complete_palette_line(cx),
             Action::Edit(request) => {
                 return self.pass_input_to_window(OverlayInput::EditLine(LineEdit::Key(request)));
@@ -226,7 +228,7 @@ impl<W: Playable> App<W> {
             Action::Press(place) => return self.handle_mouse_press(place),
             Action::Drag(place) => self.handle_mouse_drag(place),
             Action::Release(place) => self.handle_mouse_release(place),
-            Action::Wheel(place, step) => return self.handle_mouse_wheel(place, step),
+            Action::Wheel(place, direction) => return self.handle_mouse_wheel(place, direction),
             Action::Unbound(key) => panes::explain_unbound_key(cx, &key),
             Action::Resize(size) => cx.size = size,
             Action::Leave(_) | Action::Suspend if cx.view.host == Host::Page => {
@@ -264,13 +266,13 @@ impl<W: Playable> App<W> {
     }
 
     /// Moves by one row of the Story, or by one outcome if an explanation is open.
-    fn step_by_row(&mut self, step: Step) {
+    fn step_by_row(&mut self, direction: TimeDirection) {
         let cx = &mut self.workspace;
         if cx.view.mode() == Mode::Why {
-            return why::explain_adjacent_outcome(cx, step);
+            return why::explain_adjacent_outcome(cx, direction);
         }
 
-        let has_jumped = travel::go_to_adjacent_row(cx, step);
+        let has_jumped = travel::go_to_adjacent_row(cx, direction);
         if has_jumped {
             // `Action::ToRow` is passive, because it otherwise dispatches an action that counts.
             self.navigator.action_count += 1;
@@ -278,9 +280,9 @@ impl<W: Playable> App<W> {
         }
 
         // The next row is not known before it has happened, so time runs to the next event.
-        let single_step = match step {
-            Step::Back => Action::PreviousLine,
-            Step::Forward => Action::NextLine,
+        let single_step = match direction {
+            TimeDirection::Back => Action::PreviousLine,
+            TimeDirection::Forward => Action::NextLine,
         };
         self.dispatch(single_step);
     }

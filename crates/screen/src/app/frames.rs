@@ -4,7 +4,7 @@ use super::App;
 use super::handlers::exports;
 use super::windows::search;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::draw::draw_frame;
 use crate::draw::slide::format_answer_keys;
 use crate::export::screenshot;
@@ -28,7 +28,7 @@ impl<W: Playable> App<W> {
         FrameInput {
             slide: activity.shown_slide(&cx.view),
             is_unsaved: self.unsaved().is_some(),
-            resumes_lecture: activity.resumes_lecture(&cx.view, Step::Forward),
+            resumes_lecture: activity.resumes_lecture(&cx.view, TimeDirection::Forward),
             ..FrameInput::from_session_with_preview(&cx.session, &cx.view)
         }
     }

@@ -12,7 +12,7 @@ use super::activity_handlers::refresh;
 use super::handlers::panes;
 use crate::activity::UserActivity;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::input::{keymap, palette};
 use crate::state::action::Action;
@@ -195,8 +195,8 @@ impl<W: Playable> App<W> {
 
         let is_plain_view = cx.view.zoom.is_none() && cx.session.story().filter().is_none();
         match key.code {
-            KeyCode::Right | KeyCode::Down => self.update(Action::TurnNotes(Step::Forward)),
-            KeyCode::Left | KeyCode::Up => self.update(Action::TurnNotes(Step::Back)),
+            KeyCode::Right | KeyCode::Down => self.update(Action::TurnNotes(TimeDirection::Forward)),
+            KeyCode::Left | KeyCode::Up => self.update(Action::TurnNotes(TimeDirection::Back)),
             // The start button sends `F5` and `Esc` alternately.
             KeyCode::F(5) => cx.show_notice_with_keys(":presenter leaves presenter mode", ""),
             KeyCode::Esc if is_plain_view => {

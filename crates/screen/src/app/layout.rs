@@ -8,7 +8,7 @@ use super::windows::input::{FollowUp, OverlayInput};
 use super::windows::{routing, search};
 use crate::activity::UserActivity;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::draw;
 use crate::draw::layout::{Layout, lay_out_slide};
 use crate::input::keymap;
@@ -63,7 +63,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Scrolls the Story. `story_scroll` is the last visible line, or `None` to follow the newest.
-    pub(super) fn scroll_story(&mut self, step: Step) {
+    pub(super) fn scroll_story(&mut self, direction: TimeDirection) {
         const ROWS_PER_STEP: usize = 3;
         let area = self.workspace.screen_area();
         let Some(visible_lines) = draw::visible_story_lines(&self.frame_input(), area) else {
@@ -72,15 +72,15 @@ impl<W: Playable> App<W> {
         let story = self.workspace.session.story();
         let last_visible_row = story.row_of_line(visible_lines.end - 1);
 
-        match step {
-            Step::Back => {
+        match direction {
+            TimeDirection::Back => {
                 let is_at_top = story.row_of_line(visible_lines.start) == 0;
                 if !is_at_top {
                     self.workspace.view.story_scroll =
                         story.first_line_of_row(last_visible_row.saturating_sub(ROWS_PER_STEP));
                 }
             }
-            Step::Forward => {
+            TimeDirection::Forward => {
                 // One line can begin several rows, so skip rows whose first line is visible
                 // already.
                 let newest_row = story.row_count().saturating_sub(1);
@@ -92,17 +92,17 @@ impl<W: Playable> App<W> {
     }
 
     /// Scrolls the disk records if they are visible, else the logs.
-    pub(super) fn scroll_disk_or_logs(&mut self, step: Step) {
+    pub(super) fn scroll_disk_or_logs(&mut self, direction: TimeDirection) {
         if self.workspace.session.disk().is_some() {
-            self.scroll_disk(step);
+            self.scroll_disk(direction);
         } else {
-            self.scroll_logs(step);
+            self.scroll_logs(direction);
         }
     }
 
     /// Scrolls the disk records. `disk_scroll` is the last visible record, or `None` to follow the
     /// newest.
-    pub(super) fn scroll_disk(&mut self, step: Step) {
+    pub(super) fn scroll_disk(&mut self, direction: TimeDirection) {
         const RECORDS_PER_STEP: u64 = 3;
         let area = self.workspace.screen_area();
         let Some((first_visible, last_visible)) = draw::visible_disk_records(&self.frame_input(), area)
@@ -117,14 +117,14 @@ impl<W: Playable> App<W> {
         let first_available = records.earlier;
         let record_count = first_available + records.writes.len() as u64;
 
-        match step {
-            Step::Back => {
+        match direction {
+            TimeDirection::Back => {
                 if first_visible > first_available {
                     let new_last = last_visible.saturating_sub(RECORDS_PER_STEP);
                     self.workspace.view.disk_scroll = Some(new_last.max(first_available));
                 }
             }
-            Step::Forward => {
+            TimeDirection::Forward => {
                 let new_last = last_visible + RECORDS_PER_STEP;
                 let reaches_newest = new_last + 1 >= record_count;
                 self.workspace.view.disk_scroll = if reaches_newest { None } else { Some(new_last) };
@@ -133,7 +133,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Scrolls the logs. `log_scroll` is the first visible index, or `None` to follow their end.
-    pub(super) fn scroll_logs(&mut self, step: Step) {
+    pub(super) fn scroll_logs(&mut self, direction: TimeDirection) {
         const ENTRIES_PER_STEP: u64 = 3;
         let Some(visible) = draw::visible_log_indices(&self.frame_input(), self.workspace.screen_area())
         else {
@@ -145,10 +145,10 @@ impl<W: Playable> App<W> {
             .max()
             .unwrap_or(0);
 
-        self.workspace.view.log_scroll = match step {
-            Step::Back => Some(visible.start().saturating_sub(ENTRIES_PER_STEP).max(1)),
-            Step::Forward if visible.end() + ENTRIES_PER_STEP >= last_index => None,
-            Step::Forward => Some(visible.start() + ENTRIES_PER_STEP),
+        self.workspace.view.log_scroll = match direction {
+            TimeDirection::Back => Some(visible.start().saturating_sub(ENTRIES_PER_STEP).max(1)),
+            TimeDirection::Forward if visible.end() + ENTRIES_PER_STEP >= last_index => None,
+            TimeDirection::Forward => Some(visible.start() + ENTRIES_PER_STEP),
         };
     }
 
@@ -197,8 +197,8 @@ impl<W: Playable> App<W> {
     }
 
     /// Goes to the next or the previous note, or to another part of a long slide.
-    pub(super) fn turn_notes(&mut self, step: Step) {
-        let screenful = self.adjacent_screenful(step);
+    pub(super) fn turn_notes(&mut self, direction: TimeDirection) {
+        let screenful = self.adjacent_screenful(direction);
         let cx = &mut self.workspace;
         let activity = &mut self.navigator.activity;
 
@@ -207,13 +207,13 @@ impl<W: Playable> App<W> {
         {
             lecture.scroll_to_screenful(screenful);
         } else {
-            activity.go_to_adjacent_note_or_slide(cx, step);
+            activity.go_to_adjacent_note_or_slide(cx, direction);
         }
     }
 
     /// Returns the index of the next or previous screenful of a long slide, or `None` if the step
     /// should not scroll the slide.
-    fn adjacent_screenful(&self, step: Step) -> Option<usize> {
+    fn adjacent_screenful(&self, direction: TimeDirection) -> Option<usize> {
         let slide = self.navigator.activity.shown_slide(&self.workspace.view)?;
         if self.workspace.is_laid_out_by_host || self.navigator.activity.is_playing_note() {
             return None;
@@ -223,12 +223,12 @@ impl<W: Playable> App<W> {
         let last_index = layout.screenful_count() - 1;
         let current_index = slide.screenful.min(last_index);
 
-        match step {
-            Step::Forward if current_index < last_index => Some(current_index + 1),
-            Step::Forward => None,
+        match direction {
+            TimeDirection::Forward if current_index < last_index => Some(current_index + 1),
+            TimeDirection::Forward => None,
             // Going back first undoes what the slide or the user has done to the cluster.
-            Step::Back if slide.position.is_played || slide.is_touched => None,
-            Step::Back => current_index.checked_sub(1),
+            TimeDirection::Back if slide.position.is_played || slide.is_touched => None,
+            TimeDirection::Back => current_index.checked_sub(1),
         }
     }
 

@@ -10,7 +10,7 @@ use super::handlers::{links, panes, travel};
 use super::windows::input::{FollowUp, OverlayInput};
 use super::windows::{search, why};
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::draw::layout::Layout;
 use crate::draw::{self, Hit};
 use crate::input::keymap;
@@ -190,15 +190,15 @@ impl<W: Playable> App<W> {
     }
 
     /// Moves the selection of the open overlay, or else scrolls the pane under the mouse.
-    pub(super) fn handle_mouse_wheel(&mut self, place: Place, step: Step) -> Option<FollowUp> {
+    pub(super) fn handle_mouse_wheel(&mut self, place: Place, direction: TimeDirection) -> Option<FollowUp> {
         if self.workspace.view.overlay.is_some() {
-            return self.pass_input_to_window(OverlayInput::MoveSelection(step));
+            return self.pass_input_to_window(OverlayInput::MoveSelection(direction));
         }
 
         match self.hit_test(place) {
-            Hit::Entry { .. } | Hit::Pane(Pane::Logs) => self.scroll_logs(step),
-            Hit::Line(_) | Hit::Pane(Pane::Story) => self.scroll_story(step),
-            Hit::Pane(Pane::Inspector) if self.workspace.view.tab == Tab::Disk => self.scroll_disk(step),
+            Hit::Entry { .. } | Hit::Pane(Pane::Logs) => self.scroll_logs(direction),
+            Hit::Line(_) | Hit::Pane(Pane::Story) => self.scroll_story(direction),
+            Hit::Pane(Pane::Inspector) if self.workspace.view.tab == Tab::Disk => self.scroll_disk(direction),
             _ => {}
         }
         None

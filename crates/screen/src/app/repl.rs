@@ -20,7 +20,7 @@ use super::handlers::{saving, travel};
 use super::line_runner::{LineError, LineRunner};
 use crate::activity::UserActivity;
 use crate::cluster::session::{Playable, Session};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::input::palette;
 use crate::state::action::{Action, TypedLine};
@@ -258,7 +258,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         // A note would play over many frames. Turning a second time skips to its end.
         let turns_notes = matches!(parsed.action, Action::TurnNotes(_));
         if turns_notes && self.runner.app.workspace.view.pace == Pace::Running {
-            self.runner.app.turn_notes(Step::Forward);
+            self.runner.app.turn_notes(TimeDirection::Forward);
             self.runner.refresh_and_collect_toasts();
         }
         self.runner.app.workspace.view.pace = Pace::Paused;

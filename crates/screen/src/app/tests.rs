@@ -20,7 +20,7 @@ use ratatui::backend::TestBackend;
 use super::activity_handlers::time::FRAME;
 use super::*;
 use crate::activity::UserActivity;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::export::picture;
 use crate::state::action::{Action, Exit, Place};
 use crate::state::explanation::Because;

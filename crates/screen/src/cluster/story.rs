@@ -163,13 +163,13 @@ impl Story {
         self.shown_at(position) == Some(line)
     }
 
-    /// Returns the last shown line before `line` for [`Step::Back`], or the first shown line from
-    /// `line` on for [`Step::Forward`].
-    pub fn shown_next(&self, line: usize, direction: Step) -> Option<usize> {
+    /// Returns the last shown line before `line` for [`TimeDirection::Back`], or the first shown line from
+    /// `line` on for [`TimeDirection::Forward`].
+    pub fn shown_next(&self, line: usize, direction: TimeDirection) -> Option<usize> {
         let position = self.shown_before(line);
         match direction {
-            Step::Back => self.shown_at(position.checked_sub(1)?),
-            Step::Forward => self.shown_at(position),
+            TimeDirection::Back => self.shown_at(position.checked_sub(1)?),
+            TimeDirection::Forward => self.shown_at(position),
         }
     }
 
@@ -293,7 +293,7 @@ impl From<Vec<StoryLine>> for Story {
 
 /// A direction in a list or in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum TimeDirection {
     /// Left, up, older or earlier.
     Back,
     /// Right, down, newer or later.
@@ -363,9 +363,9 @@ mod tests {
                     let before = shown.iter().filter(|shown| **shown < line).count();
                     prop_assert_eq!(story.shown_before(line), before);
                     prop_assert_eq!(story.is_shown(line), shown.contains(&line));
-                    prop_assert_eq!(story.shown_next(line, Step::Forward), shown.get(before).copied());
+                    prop_assert_eq!(story.shown_next(line, TimeDirection::Forward), shown.get(before).copied());
                     let back = before.checked_sub(1).map(|before| shown[before]);
-                    prop_assert_eq!(story.shown_next(line, Step::Back), back);
+                    prop_assert_eq!(story.shown_next(line, TimeDirection::Back), back);
                 }
             }
         }

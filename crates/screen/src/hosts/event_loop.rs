@@ -36,7 +36,7 @@ use crate::app::{App, AppRequest};
 use crate::cluster::clock::Clock;
 use crate::cluster::progress::{Progress, WORK_TIMEOUT, Watcher};
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::input::keymap::{self, KeyHint, Mode};
 use crate::state::action::{Action, Exit, Place, Size};
@@ -702,8 +702,8 @@ fn to_mouse_action(mouse: MouseEvent) -> Option<Action> {
         MouseEventKind::Down(MouseButton::Left) => Some(Action::Press(place)),
         MouseEventKind::Up(MouseButton::Left) => Some(Action::Release(place)),
         MouseEventKind::Drag(MouseButton::Left) => Some(Action::Drag(place)),
-        MouseEventKind::ScrollUp => Some(Action::Wheel(place, Step::Back)),
-        MouseEventKind::ScrollDown => Some(Action::Wheel(place, Step::Forward)),
+        MouseEventKind::ScrollUp => Some(Action::Wheel(place, TimeDirection::Back)),
+        MouseEventKind::ScrollDown => Some(Action::Wheel(place, TimeDirection::Forward)),
         MouseEventKind::Down(_)
         | MouseEventKind::Up(_)
         | MouseEventKind::Drag(_)

@@ -30,7 +30,7 @@ use self::commands::{NOTE, PaletteCommand, STORY_SUFFIX, iter_commands};
 use self::lookup::{build_vocabulary, find_command_by_name, find_command_by_prefix, identify_command};
 use self::scope::commands_for_machine;
 use super::keymap;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::action::{Action, Question, TypedLine};
 use crate::state::prompt::{LINE_BREAK_MARK, SEVERAL_LINES_ERROR};
 use crate::state::servers::Servers;
@@ -153,16 +153,16 @@ pub(crate) fn refresh_candidates(palette: &mut Palette, scope: &CommandScope<'_>
 /// Moves the selection up or down by one candidate.
 ///
 /// Returns false for a step up without a selection. The caller then recalls earlier input.
-pub fn select(palette: &mut Palette, step: Step) -> bool {
+pub fn select(palette: &mut Palette, direction: TimeDirection) -> bool {
     // An exact match in row 0 is highlighted without a selection, so selecting starts at row 1.
     let first_selectable = usize::from(palette.is_exact);
     let row_count = palette.candidates.len();
 
-    palette.selected = match (palette.selected, step) {
-        (None, Step::Back) => return false,
-        (None, Step::Forward) if first_selectable < row_count => Some(first_selectable),
-        (Some(index), Step::Back) if index > first_selectable => Some(index - 1),
-        (Some(index), Step::Forward) if row_count > 0 => Some((index + 1).min(row_count - 1)),
+    palette.selected = match (palette.selected, direction) {
+        (None, TimeDirection::Back) => return false,
+        (None, TimeDirection::Forward) if first_selectable < row_count => Some(first_selectable),
+        (Some(index), TimeDirection::Back) if index > first_selectable => Some(index - 1),
+        (Some(index), TimeDirection::Forward) if row_count > 0 => Some((index + 1).min(row_count - 1)),
         // The selection has left the top of the list, or there is nothing to select.
         _ => None,
     };

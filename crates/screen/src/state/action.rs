@@ -11,7 +11,7 @@ use super::explanation::Explainable;
 use super::opening::Opening;
 use super::view::{Motion, Pane, Tab, ThemeName};
 use crate::cluster::speed::Speed;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 
 /// A user action. Only [`App::update`](crate::app::App::update) executes actions.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,11 +27,11 @@ pub enum Action {
     /// Goes back to the previous line of the story.
     PreviousLine,
     /// Goes to the next or the previous row of the Story.
-    ToRow(Step),
+    ToRow(TimeDirection),
     /// Lets time run for a while, or until a condition is met.
     Wait(WaitCommand),
     /// Goes to the next or the previous mark on the timeline.
-    ToMark(Step),
+    ToMark(TimeDirection),
     /// Goes to the beginning of the run.
     Home,
     /// Goes to the end of the known run.
@@ -59,7 +59,7 @@ pub enum Action {
     /// Selects a server.
     Pick(NodeId),
     /// Selects the next or the previous server.
-    PickNeighbour(Step),
+    PickNeighbour(TimeDirection),
     /// Selects the leader. If it is selected already and there are several leaders, selects the
     /// next one.
     PickLeader,
@@ -102,7 +102,7 @@ pub enum Action {
     /// Opens the help, with the results of this search if there is one.
     Help(Option<String>),
     /// Shows the next or the previous note.
-    TurnNotes(Step),
+    TurnNotes(TimeDirection),
     /// Goes to this slide of a lecture.
     GoToSlide(SlideAddress),
     /// Adds a slide with this text at the current moment.
@@ -120,7 +120,7 @@ pub enum Action {
     /// Shows or hides the notes.
     ShowNotes(bool),
     /// Scrolls the disk records if they are visible, else the logs.
-    Scroll(Step),
+    Scroll(TimeDirection),
     /// Zooms one pane after another, then shows all panes again.
     CycleZoom,
     /// Switches the large layout for lecture halls on or off.
@@ -144,7 +144,7 @@ pub enum Action {
     /// Shows this tab of the inspector. If the screen has no room for the inspector, zooms it.
     ShowTab(Tab),
     /// Moves the selected slider to its next or previous position.
-    MoveSlider(Step),
+    MoveSlider(TimeDirection),
     /// Selects a neighbouring link in the table of links.
     MoveLink(Direction),
     /// Moves the cursor in the logs.
@@ -200,7 +200,7 @@ pub enum Action {
     /// Confirms the open overlay.
     Confirm,
     /// Moves the selection in the overlay to the next or the previous row.
-    Choose(Step),
+    Choose(TimeDirection),
     /// Completes the typed line with the highlighted candidate.
     Complete,
     /// Edits the typed line.
@@ -220,7 +220,7 @@ pub enum Action {
     /// Moves the mouse with the button down.
     Drag(Place),
     /// Turns the mouse wheel.
-    Wheel(Place, Step),
+    Wheel(Place, TimeDirection),
     /// Reports a key that has no function.
     Unbound(String),
     /// Repaints the whole screen, because another program may have written to the terminal.
@@ -268,7 +268,7 @@ pub(crate) struct TypedLine {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogEdit {
     /// Raises or lowers the term of the entry, or the current term of the server.
-    Term(Step),
+    Term(TimeDirection),
     /// Appends an entry.
     Append,
     /// Deletes the entry and all after it.

@@ -10,7 +10,7 @@ use raft_simulator::playground::{ClusterView, Command, MessageId, NodeView, Plac
 use serde::Serialize;
 
 use super::shown::Shown;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::describe::decision::DecisionAnnotations;
 
@@ -38,7 +38,7 @@ pub enum Learn {
     /// Opens or closes the map of chapters.
     Chapters,
     /// Moves the selection in the open list.
-    Move(Step),
+    Move(TimeDirection),
     /// Closes the open list.
     Close,
     /// Leaves the course, and keeps its cluster.

@@ -5,7 +5,7 @@ use raft_simulator::playground::{Choice, ClusterView, MessageView, ServerNames, 
 
 use super::prompt;
 use crate::cluster::speed::is_routine;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 
 /// The state of the message list: the selected row and the list's filter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,7 +101,7 @@ impl MessageList {
     }
 
     /// Moves the selection one row up or down.
-    pub fn step(&mut self, cluster: &ClusterView, direction: Step) {
+    pub fn step(&mut self, cluster: &ClusterView, direction: TimeDirection) {
         let rows = self.rows(cluster);
         let mut row = self.chosen(&rows).map_or(0, |(row, _)| row);
         prompt::choose(&mut row, rows.len(), direction);

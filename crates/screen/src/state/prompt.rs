@@ -7,7 +7,7 @@ use raft_simulator::playground::{ClusterView, Command, ServerNames};
 use tui_input::Input;
 
 use super::view::{OpenDialog, OpenRow, PartitionDraft};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 
 /// Returns a partition draft that isolates `selected` from all other servers.
 pub fn partition_draft(cluster: &ClusterView, selected: NodeId) -> PartitionDraft {
@@ -212,12 +212,12 @@ impl History {
 
     /// Replaces `input` with the previous or the next line of the history. Returns false if no such
     /// line exists.
-    pub fn walk(&mut self, direction: Step, input: &mut Input) -> bool {
+    pub fn walk(&mut self, direction: TimeDirection, input: &mut Input) -> bool {
         let new_index = match (self.shown_index, direction) {
-            (None, Step::Back) => self.lines.len().checked_sub(1),
-            (Some(index), Step::Back) => index.checked_sub(1),
-            (None, Step::Forward) => None,
-            (Some(index), Step::Forward) => Some(index + 1),
+            (None, TimeDirection::Back) => self.lines.len().checked_sub(1),
+            (Some(index), TimeDirection::Back) => index.checked_sub(1),
+            (None, TimeDirection::Forward) => None,
+            (Some(index), TimeDirection::Forward) => Some(index + 1),
         };
         let Some(new_index) = new_index else {
             return false;
@@ -241,11 +241,11 @@ impl History {
 }
 
 /// Moves the selection in a list one row up or down. It stops at both ends.
-pub fn choose(selected_row: &mut usize, row_count: usize, direction: Step) {
+pub fn choose(selected_row: &mut usize, row_count: usize, direction: TimeDirection) {
     let last_row = row_count.saturating_sub(1);
     *selected_row = match direction {
-        Step::Back => selected_row.saturating_sub(1),
-        Step::Forward => (*selected_row + 1).min(last_row),
+        TimeDirection::Back => selected_row.saturating_sub(1),
+        TimeDirection::Forward => (*selected_row + 1).min(last_row),
     };
 }
 

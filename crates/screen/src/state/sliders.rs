@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_simulator::explain::phrases::Percentage;
 use raft_simulator::playground::{Command, LinkSettings, Settings, Span};
 
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 
 /// A setting that a slider changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -87,7 +87,7 @@ impl Slider {
 
     /// Returns the next or the previous slider. At either end of the list, returns this one.
     #[must_use]
-    pub fn neighbour(self, direction: Step) -> Self {
+    pub fn neighbour(self, direction: TimeDirection) -> Self {
         let mut index = Self::ALL.iter().position(|slider| *slider == self).unwrap_or(0);
         super::prompt::choose(&mut index, Self::ALL.len(), direction);
         Self::ALL[index]
@@ -95,12 +95,12 @@ impl Slider {
 
     /// Returns the command that moves the slider to the next or the previous stop. Returns `None` at
     /// the end.
-    pub fn moved(self, settings: &Settings, direction: Step) -> Option<Command> {
+    pub fn moved(self, settings: &Settings, direction: TimeDirection) -> Option<Command> {
         let value = self.value(settings);
         let mut stops = self.stops().iter().copied();
         let new_value = match direction {
-            Step::Back => stops.rfind(|stop| *stop < value)?,
-            Step::Forward => stops.find(|stop| *stop > value)?,
+            TimeDirection::Back => stops.rfind(|stop| *stop < value)?,
+            TimeDirection::Forward => stops.find(|stop| *stop > value)?,
         };
         Some(self.set(settings, new_value))
     }
@@ -218,7 +218,7 @@ mod tests {
     fn each_slider_reaches_all_its_stops_and_changes_nothing_else() {
         for slider in Slider::ALL {
             let mut settings = Settings::default();
-            while let Some(command) = slider.moved(&settings, Step::Back) {
+            while let Some(command) = slider.moved(&settings, TimeDirection::Back) {
                 settings = apply_command(&command, &settings);
             }
 
@@ -231,11 +231,11 @@ mod tests {
                         "{slider:?}"
                     );
                 }
-                if let Some(command) = slider.moved(&settings, Step::Forward) {
+                if let Some(command) = slider.moved(&settings, TimeDirection::Forward) {
                     settings = apply_command(&command, &settings);
                 }
             }
-            assert_eq!(slider.moved(&settings, Step::Forward), None);
+            assert_eq!(slider.moved(&settings, TimeDirection::Forward), None);
         }
     }
 

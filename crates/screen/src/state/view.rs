@@ -20,7 +20,7 @@ pub use super::overlay::Overlay;
 use super::servers::Servers;
 use crate::cluster::session::Banner;
 use crate::cluster::speed::Speed;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::describe::why::RowExplanation;
 use crate::state::explanation::MessageArrivalPreview;
@@ -431,12 +431,12 @@ impl Notes {
 
     /// Goes to the next or the previous step. If the step hides an answer, going forward shows the
     /// answer first, and going back hides it again.
-    pub fn turn(&mut self, direction: Step) {
+    pub fn turn(&mut self, direction: TimeDirection) {
         let has_answer = self.current_step().is_some_and(lesson::SceneNote::asks);
         match direction {
-            Step::Forward if has_answer && !self.is_answered => self.is_answered = true,
-            Step::Back if self.is_answered => self.is_answered = false,
-            Step::Forward | Step::Back => {
+            TimeDirection::Forward if has_answer && !self.is_answered => self.is_answered = true,
+            TimeDirection::Back if self.is_answered => self.is_answered = false,
+            TimeDirection::Forward | TimeDirection::Back => {
                 let previous_index = self.current;
                 super::prompt::choose(&mut self.current, self.steps.len(), direction);
 

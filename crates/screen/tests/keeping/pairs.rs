@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_play_files::save::{self, SavedRun};
 use raft_play_screen::app::App;
 use raft_play_screen::cluster::simulated::NarratedWorld;
-use raft_play_screen::cluster::story::Step;
+use raft_play_screen::cluster::story::TimeDirection;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
 use raft_server::machine::KeyValue;
@@ -56,7 +56,7 @@ pub(crate) fn no_pair_loses_work<H: Host>() {
             }
 
             match end {
-                "PgDn" => app.update(Action::TurnNotes(Step::Forward)),
+                "PgDn" => app.update(Action::TurnNotes(TimeDirection::Forward)),
                 "quit" => drop(app.leave().expect("it saves")),
                 _ => {}
             }

@@ -6,7 +6,7 @@ use raft_play_files::teaching::slides::{ClusterVisibility, SlideAddress};
 use super::{LectureActivity, is_same_slide};
 use crate::activity::playback::ScenePlayback;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::slide::{ChosenAnswer, LectureSlides, ShownSlide};
 use crate::state::view::Pace;
 use crate::store::open::lecture::PreparedLecture;
@@ -28,7 +28,7 @@ impl LectureActivity {
             question_position: self.playback.position,
             choice,
         });
-        self.go_to_adjacent_slide(cx, Step::Forward);
+        self.go_to_adjacent_slide(cx, TimeDirection::Forward);
     }
 
     /// Builds the slide for the playback's position. Keeps the scroll position on the same slide.
@@ -120,7 +120,7 @@ pub(crate) fn play_and_visit_each_slide<W: Playable>(
         let slide = playback.build_shown_slide(prepared.is_deck, None);
         visit(cx, slide, playback.slide_address());
 
-        playback.go_to_adjacent_position(cx, Step::Forward);
+        playback.go_to_adjacent_position(cx, TimeDirection::Forward);
         if playback.is_playing() {
             playback.skip_to_end_of_note(cx);
         }

@@ -13,7 +13,7 @@ use super::step::{has_user_done_step, is_condition_met};
 use super::{advance_note_if_condition_met, show_end_of_notes_notice, turn_note};
 use crate::activity::pace::SlidePace;
 use crate::cluster::session::{Playable, TimelinePoint};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace};
 use crate::workspace::Workspace;
@@ -88,7 +88,7 @@ pub(super) fn turn_past_step(notes: &mut Notes) {
     if notes.current + 1 == notes.steps.len() {
         notes.is_answered = true;
     } else {
-        notes.turn(Step::Forward);
+        notes.turn(TimeDirection::Forward);
     }
 }
 
@@ -190,23 +190,27 @@ impl NotePlayback {
     }
 
     /// Handles `PgDn` or `PgUp`.
-    pub(crate) fn go_to_adjacent_note<W: Playable>(&mut self, cx: &mut Workspace<W>, step: Step) {
+    pub(crate) fn go_to_adjacent_note<W: Playable>(
+        &mut self,
+        cx: &mut Workspace<W>,
+        direction: TimeDirection,
+    ) {
         if self.is_playing() {
-            return match step {
-                Step::Forward => self.skip_to_end_of_step(cx),
-                Step::Back => self.return_to_position(cx, current_position(&cx.view.notes)),
+            return match direction {
+                TimeDirection::Forward => self.skip_to_end_of_step(cx),
+                TimeDirection::Back => self.return_to_position(cx, current_position(&cx.view.notes)),
             };
         }
 
         let notes = &cx.view.notes;
         if notes.steps.is_empty() || notes.hidden || self.must_leave_cluster_alone(cx) {
-            return turn_note(&self.guide, cx, step);
+            return turn_note(&self.guide, cx, direction);
         }
 
-        match step {
-            Step::Forward if can_go_forward(&cx.view.notes) => self.go_forward(cx),
-            Step::Forward => show_end_of_notes_notice(cx, step),
-            Step::Back => self.go_back(cx),
+        match direction {
+            TimeDirection::Forward if can_go_forward(&cx.view.notes) => self.go_forward(cx),
+            TimeDirection::Forward => show_end_of_notes_notice(cx, direction),
+            TimeDirection::Back => self.go_back(cx),
         }
     }
 
@@ -294,7 +298,7 @@ impl NotePlayback {
             cx.session.go_to_point(next_point);
         } else {
             // The notes only comment on the user's run, so time may keep running.
-            cx.view.notes.turn(Step::Forward);
+            cx.view.notes.turn(TimeDirection::Forward);
             return self.record_shown_note(cx);
         }
         self.show_next_text(cx);
@@ -312,7 +316,7 @@ impl NotePlayback {
             .point_after(0)
             .is_none_or(|start| start == cx.session.current_point())
         {
-            return show_end_of_notes_notice(cx, Step::Back);
+            return show_end_of_notes_notice(cx, TimeDirection::Back);
         }
         self.return_to_position(cx, position);
     }

@@ -12,7 +12,7 @@ use crate::app::handlers::travel;
 use crate::cluster::clock::Clock;
 use crate::cluster::session::{Playable, Session, Ticked, WaitOutcome};
 use crate::cluster::speed::{self, Speed};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::servers::Servers;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{Motion, Pace};
@@ -209,7 +209,7 @@ fn announce_idle_cluster<W: Playable>(cx: &mut Workspace<W>) {
 /// Returns true if the filter shows the newest line of the story, or another line of the same time.
 fn is_newest_line_visible<W: Playable>(cx: &Workspace<W>) -> bool {
     let story = cx.session.story();
-    let Some(last_visible_line) = story.shown_next(story.len(), Step::Back) else {
+    let Some(last_visible_line) = story.shown_next(story.len(), TimeDirection::Back) else {
         return false;
     };
     story
@@ -363,11 +363,11 @@ pub(crate) fn go_to_next_line<W: Playable>(cx: &mut Workspace<W>, activity: &mut
 }
 
 /// Sets the next slower or faster speed. At the end of the scale, tells the user.
-pub(crate) fn change_speed<W: Playable>(cx: &mut Workspace<W>, step: Step) {
+pub(crate) fn change_speed<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
     let cluster = cx.session.snapshot();
-    let (speed, limit) = match step {
-        Step::Back => (speed::slower(current_speed(cx), cluster), "slowest"),
-        Step::Forward => (speed::faster(current_speed(cx), cluster), "fastest"),
+    let (speed, limit) = match direction {
+        TimeDirection::Back => (speed::slower(current_speed(cx), cluster), "slowest"),
+        TimeDirection::Forward => (speed::faster(current_speed(cx), cluster), "fastest"),
     };
 
     if speed == cx.view.speed {

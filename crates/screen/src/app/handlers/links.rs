@@ -8,7 +8,7 @@ use raft_simulator::playground::{Command, Span};
 
 use super::commands;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::action::{Direction, LinkVerb};
 use crate::state::prompt;
 use crate::state::sliders::Slider;
@@ -117,11 +117,11 @@ pub(crate) fn toggle_link<W: Playable>(cx: &mut Workspace<W>, from: NodeId, to: 
 }
 
 /// Moves the selected slider by one position.
-pub(crate) fn move_slider<W: Playable>(cx: &mut Workspace<W>, step: Step) {
+pub(crate) fn move_slider<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
     let Some(Overlay::Sliders(slider)) = cx.view.overlay else {
         return;
     };
-    if let Some(command) = slider.moved(&cx.session.snapshot().settings, step) {
+    if let Some(command) = slider.moved(&cx.session.snapshot().settings, direction) {
         commands::execute_cluster_command(cx, command);
     }
 }

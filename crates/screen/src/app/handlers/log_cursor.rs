@@ -4,7 +4,7 @@ use raft_consensus::types::LogIndex;
 
 use super::panes;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::action::{Direction, Reach};
 use crate::state::view::Overlay;
 use crate::workspace::Workspace;
@@ -45,11 +45,11 @@ pub(crate) fn move_log_cursor<W: Playable>(cx: &mut Workspace<W>, movement: Reac
             Some(_) | None => cursor,
         },
         Reach::Cell(Direction::Up) => {
-            panes::select_adjacent_server(cx, Step::Back);
+            panes::select_adjacent_server(cx, TimeDirection::Back);
             cursor
         }
         Reach::Cell(Direction::Down) => {
-            panes::select_adjacent_server(cx, Step::Forward);
+            panes::select_adjacent_server(cx, TimeDirection::Forward);
             cursor
         }
     };

@@ -3,7 +3,7 @@
 use raft_consensus::types::NodeId;
 
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::explanation::AskedIn;
 use crate::state::overlay::Mode;
 use crate::state::view::{Overlay, Pane, Selection, Tab};
@@ -20,7 +20,7 @@ pub(crate) fn select_server<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
 
 /// Selects the previous or the next server in the order of the rows on the screen. Wraps around
 /// at both ends.
-pub(crate) fn select_adjacent_server<W: Playable>(cx: &mut Workspace<W>, step: Step) {
+pub(crate) fn select_adjacent_server<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
     let groups = cx.current_frame().visible_or_drafted_partition_groups();
     let ids: Vec<NodeId> = groups.into_iter().flat_map(|group| group.servers).collect();
     let selected = cx.view.selected(cx.session.snapshot());
@@ -28,9 +28,9 @@ pub(crate) fn select_adjacent_server<W: Playable>(cx: &mut Workspace<W>, step: S
         return;
     };
 
-    let new_index = match step {
-        Step::Back => (index + ids.len() - 1) % ids.len(),
-        Step::Forward => (index + 1) % ids.len(),
+    let new_index = match direction {
+        TimeDirection::Back => (index + ids.len() - 1) % ids.len(),
+        TimeDirection::Forward => (index + 1) % ids.len(),
     };
     cx.view.selection = Selection::Node(ids[new_index]);
 }

@@ -3,7 +3,7 @@
 use raft_consensus::types::VirtualTime;
 
 use crate::cluster::session::{Playable, Undone};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::describe::why::subject;
 use crate::state::frame::FrameInput;
 use crate::state::servers::Servers;
@@ -25,11 +25,11 @@ enum StoryCursorTarget {
 
 /// Returns where `↑` or `↓` moves the cursor in the Story, or `None` if the key must step by a
 /// single event instead.
-fn find_story_cursor_target(input: &FrameInput<'_>, step: Step) -> Option<StoryCursorTarget> {
+fn find_story_cursor_target(input: &FrameInput<'_>, direction: TimeDirection) -> Option<StoryCursorTarget> {
     let story = input.story;
     let journey = input.journey;
     let is_at_beginning = journey.here(story.len()).is_none();
-    if step == Step::Back && is_at_beginning {
+    if direction == TimeDirection::Back && is_at_beginning {
         return None;
     }
 
@@ -41,9 +41,9 @@ fn find_story_cursor_target(input: &FrameInput<'_>, step: Step) -> Option<StoryC
     {
         let row = story.row_of_line(cursor_line);
         let mut lines = story.rows().all()[row].line_indices.iter().copied();
-        let adjacent_line = match step {
-            Step::Back => lines.rfind(|line| *line < cursor_line),
-            Step::Forward => lines.find(|line| *line > cursor_line),
+        let adjacent_line = match direction {
+            TimeDirection::Back => lines.rfind(|line| *line < cursor_line),
+            TimeDirection::Forward => lines.find(|line| *line > cursor_line),
         };
         if let Some(line) = adjacent_line {
             return Some(StoryCursorTarget::Event(line));
@@ -52,10 +52,10 @@ fn find_story_cursor_target(input: &FrameInput<'_>, step: Step) -> Option<StoryC
     }
 
     // At the present, `↓` steps through new events, unless it can move on from a selected row.
-    let target_row = find_adjacent_row(input, current_row, step);
+    let target_row = find_adjacent_row(input, current_row, direction);
     let moves_between_rows = story.chosen_row().is_some() && target_row.is_some();
     let is_at_present = journey.past.is_none();
-    if step == Step::Forward && is_at_present && !moves_between_rows {
+    if direction == TimeDirection::Forward && is_at_present && !moves_between_rows {
         return None;
     }
     Some(target_row.map_or(StoryCursorTarget::Edge, StoryCursorTarget::Row))
@@ -65,16 +65,20 @@ fn find_story_cursor_target(input: &FrameInput<'_>, step: Step) -> Option<StoryC
 ///
 /// Without a current row, the shown moment decides: back leads to the last row that has begun, and
 /// forward to the first row that is not decided yet.
-fn find_adjacent_row(input: &FrameInput<'_>, current_row: Option<usize>, step: Step) -> Option<usize> {
+fn find_adjacent_row(
+    input: &FrameInput<'_>,
+    current_row: Option<usize>,
+    direction: TimeDirection,
+) -> Option<usize> {
     let story = input.story;
     let row_count = story.rows().all().len();
     let passed_lines = input.journey.passed(story.len());
 
-    let row = match (step, current_row) {
-        (Step::Back, Some(row)) => row.checked_sub(1)?,
-        (Step::Back, None) => story.history().count_begun_rows(passed_lines).checked_sub(1)?,
-        (Step::Forward, Some(row)) => row + 1,
-        (Step::Forward, None) => {
+    let row = match (direction, current_row) {
+        (TimeDirection::Back, Some(row)) => row.checked_sub(1)?,
+        (TimeDirection::Back, None) => story.history().count_begun_rows(passed_lines).checked_sub(1)?,
+        (TimeDirection::Forward, Some(row)) => row + 1,
+        (TimeDirection::Forward, None) => {
             (0..row_count).find(|row| subject::cursor_line_of_row(story, *row) >= passed_lines)?
         }
     };
@@ -110,7 +114,7 @@ pub(crate) fn go_to_previous_line<W: Playable>(cx: &mut Workspace<W>) {
         return cx.show_notice("This is the beginning");
     };
 
-    let has_arrived = match cx.session.story().shown_next(current_line, Step::Back) {
+    let has_arrived = match cx.session.story().shown_next(current_line, TimeDirection::Back) {
         Some(line) => cx.session.go_to_line(line),
         None => cx.session.go_home(),
     };
@@ -119,10 +123,10 @@ pub(crate) fn go_to_previous_line<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Goes to the previous or the next row of the Story. In an unfolded row, steps through its
 /// events first. Returns false if there is no row to go to, and the caller must step by an event.
-pub(crate) fn go_to_adjacent_row<W: Playable>(cx: &mut Workspace<W>, step: Step) -> bool {
+pub(crate) fn go_to_adjacent_row<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) -> bool {
     let scene = cx.current_frame();
     let target = if scene.steps_by_rows() {
-        find_story_cursor_target(&scene, step)
+        find_story_cursor_target(&scene, direction)
     } else {
         None
     };
@@ -130,14 +134,14 @@ pub(crate) fn go_to_adjacent_row<W: Playable>(cx: &mut Workspace<W>, step: Step)
         return false;
     };
 
-    let has_arrived = match (target, step) {
+    let has_arrived = match (target, direction) {
         (StoryCursorTarget::Row(row), _) => {
             let line = subject::cursor_line_of_row(cx.session.story(), row);
             cx.session.go_to_row(row, line)
         }
         (StoryCursorTarget::Event(line), _) => cx.session.go_to_line(line),
-        (StoryCursorTarget::Edge, Step::Back) => cx.session.go_home(),
-        (StoryCursorTarget::Edge, Step::Forward) => cx.session.go_to_end(),
+        (StoryCursorTarget::Edge, TimeDirection::Back) => cx.session.go_home(),
+        (StoryCursorTarget::Edge, TimeDirection::Forward) => cx.session.go_to_end(),
     };
     pause_and_report_jump(cx, has_arrived);
     true
@@ -152,21 +156,21 @@ pub(crate) fn find_next_visible_story_line<W: Playable>(cx: &Workspace<W>) -> Op
     }
 
     let next_line = cx.session.here().map_or(0, |line| line + 1);
-    cx.session.story().shown_next(next_line, Step::Forward)
+    cx.session.story().shown_next(next_line, TimeDirection::Forward)
 }
 
 /// Goes to the previous or the next mark on the timeline. Without such a mark, goes to the
 /// beginning or the end of the run.
-pub(crate) fn go_to_adjacent_mark<W: Playable>(cx: &mut Workspace<W>, step: Step) {
+pub(crate) fn go_to_adjacent_mark<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
     let is_at_beginning = cx.session.here().is_none();
     let is_in_past = cx.session.journey().past.is_some();
 
-    let has_arrived = match (find_adjacent_marked_line(cx, step), step) {
+    let has_arrived = match (find_adjacent_marked_line(cx, direction), direction) {
         (Some(line), _) => cx.session.go_to_line(line),
-        (None, Step::Back) if is_at_beginning => return cx.show_notice("This is the beginning"),
-        (None, Step::Back) => cx.session.go_home(),
-        (None, Step::Forward) if is_in_past => cx.session.go_to_end(),
-        (None, Step::Forward) => {
+        (None, TimeDirection::Back) if is_at_beginning => return cx.show_notice("This is the beginning"),
+        (None, TimeDirection::Back) => cx.session.go_home(),
+        (None, TimeDirection::Forward) if is_in_past => cx.session.go_to_end(),
+        (None, TimeDirection::Forward) => {
             let run_key = cx.toast_state.key_or_command_for("run");
             return cx.show_notice_with_keys(
                 format!("This is the last mark. {run_key} continues"),
@@ -178,14 +182,14 @@ pub(crate) fn go_to_adjacent_mark<W: Playable>(cx: &mut Workspace<W>, step: Step
 }
 
 /// Returns the nearest line in this direction that has a mark and that the filter shows.
-fn find_adjacent_marked_line<W: Playable>(cx: &Workspace<W>, step: Step) -> Option<usize> {
+fn find_adjacent_marked_line<W: Playable>(cx: &Workspace<W>, direction: TimeDirection) -> Option<usize> {
     let story = cx.session.story();
     let current_line = cx.session.here();
     let has_visible_mark = |line: &usize| story[*line].mark.is_some() && story.is_shown(*line);
 
-    match step {
-        Step::Back => (0..current_line?).rfind(has_visible_mark),
-        Step::Forward => {
+    match direction {
+        TimeDirection::Back => (0..current_line?).rfind(has_visible_mark),
+        TimeDirection::Forward => {
             let next_line = current_line.map_or(0, |line| line + 1);
             (next_line..story.len()).find(has_visible_mark)
         }
@@ -315,21 +319,21 @@ fn report_unknown_branch<W: Playable>(cx: &mut Workspace<W>, name: &str) {
 }
 
 /// Moves the comparison to the next or the previous line of either branch.
-pub(crate) fn step_comparison<W: Playable>(cx: &mut Workspace<W>, step: Step) {
+pub(crate) fn step_comparison<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
     let Some(Overlay::Compare(comparison)) = &cx.view.overlay else {
         return;
     };
     let [_, other_side] = &comparison.sides;
     let other_branch = other_side.branch.to_string();
 
-    let target_time = match step {
-        Step::Back => comparison.previous_line(),
-        Step::Forward => comparison.next_line(),
+    let target_time = match direction {
+        TimeDirection::Back => comparison.previous_line(),
+        TimeDirection::Forward => comparison.next_line(),
     };
-    match (target_time, step) {
+    match (target_time, direction) {
         (Some(time), _) => compare_with_branch(cx, &other_branch, time),
-        (None, Step::Back) => cx.show_notice("The branches are equal before this"),
-        (None, Step::Forward) => cx.show_notice("Both branches end here. Esc closes the comparison"),
+        (None, TimeDirection::Back) => cx.show_notice("The branches are equal before this"),
+        (None, TimeDirection::Forward) => cx.show_notice("Both branches end here. Esc closes the comparison"),
     }
 }
 

@@ -16,7 +16,7 @@ use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
 use crate::app::handlers::reachability;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::action::{LogEdit, Outcome};
 use crate::state::explanation::{Because, Cause};
 use crate::state::opening::Opening;
@@ -93,10 +93,10 @@ fn apply_log_edit(
 }
 
 /// Returns the next or the previous term. Stops at 0.
-fn step_term(term: u64, step: Step) -> u64 {
-    match step {
-        Step::Forward => term + 1,
-        Step::Back => term.saturating_sub(1),
+fn step_term(term: u64, direction: TimeDirection) -> u64 {
+    match direction {
+        TimeDirection::Forward => term + 1,
+        TimeDirection::Back => term.saturating_sub(1),
     }
 }
 

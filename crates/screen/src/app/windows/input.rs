@@ -4,7 +4,7 @@ use raft_consensus::types::NodeId;
 use raft_play_files::save::Overwrite;
 use tui_input::{Input, InputRequest};
 
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::input::palette::CommandFeedback;
 use crate::state::action::{Action, TypedLine};
 use crate::state::opening::Opening;
@@ -14,7 +14,7 @@ use crate::state::view::Palette;
 /// Input for an overlay.
 pub(crate) enum OverlayInput<'a> {
     /// Moves the selection.
-    MoveSelection(Step),
+    MoveSelection(TimeDirection),
     /// Changes the typed line.
     EditLine(LineEdit<'a>),
     /// A click on a server.

@@ -9,7 +9,7 @@ use super::{InputHistories, command_palette, open_dialog, save_dialog, search, w
 use crate::app::handlers::{dialogs, links, log_cursor, messages, travel};
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::input::palette;
 use crate::state::action::Question;
 use crate::state::message_list::MessageList;
@@ -151,17 +151,17 @@ fn route_overlay_input<W: Playable>(
     }
 
     match (overlay, input) {
-        (Overlay::Why(_) | Overlay::Because(_), OverlayInput::MoveSelection(step)) => {
-            why::explain_adjacent_step(cx, step);
+        (Overlay::Why(_) | Overlay::Because(_), OverlayInput::MoveSelection(direction)) => {
+            why::explain_adjacent_step(cx, direction);
         }
         (Overlay::Why(_) | Overlay::Because(_), OverlayInput::Confirm) => why::go_to_explained_step(cx),
 
-        (Overlay::Help(help), OverlayInput::MoveSelection(step)) => {
-            prompt::choose(&mut help.page, help_page_count, step);
+        (Overlay::Help(help), OverlayInput::MoveSelection(direction)) => {
+            prompt::choose(&mut help.page, help_page_count, direction);
         }
 
-        (Overlay::Palette(palette), OverlayInput::MoveSelection(step)) => {
-            let is_within_list = step_palette_history_or_selection(palette, history, step);
+        (Overlay::Palette(palette), OverlayInput::MoveSelection(direction)) => {
+            let is_within_list = step_palette_history_or_selection(palette, history, direction);
             if !is_within_list {
                 command_palette::with_palette(cx, palette::refresh_candidates);
             }
@@ -180,8 +180,11 @@ fn route_overlay_input<W: Playable>(
         (Overlay::Save(_), input) => return save_dialog::handle_save_dialog_input(cx, history, input),
 
         (Overlay::Propose(typed_line), OverlayInput::EditLine(edit)) => edit.apply_to(typed_line),
-        (Overlay::Propose(typed_line) | Overlay::Filter(typed_line), OverlayInput::MoveSelection(step)) => {
-            let has_recalled_line = history.walk(step, typed_line);
+        (
+            Overlay::Propose(typed_line) | Overlay::Filter(typed_line),
+            OverlayInput::MoveSelection(direction),
+        ) => {
+            let has_recalled_line = history.walk(direction, typed_line);
             if has_recalled_line {
                 dialogs::apply_typed_filter(cx);
             }
@@ -204,17 +207,19 @@ fn route_overlay_input<W: Playable>(
 
         (Overlay::Link { .. }, OverlayInput::ClickServer(id)) => dialogs::confirm_link_prompt(cx, id),
 
-        (Overlay::Messages(list), OverlayInput::MoveSelection(step)) => list.step(cluster, step),
+        (Overlay::Messages(list), OverlayInput::MoveSelection(direction)) => list.step(cluster, direction),
         (Overlay::Messages(_), OverlayInput::ClickServer(id)) => {
             messages::toggle_message_server_filter(cx, id);
         }
         (Overlay::Messages(_), OverlayInput::ClickRow(row)) => messages::handle_message_click(cx, row),
 
-        (Overlay::Sliders(slider), OverlayInput::MoveSelection(step)) => {
-            *slider = slider.neighbour(step);
+        (Overlay::Sliders(slider), OverlayInput::MoveSelection(direction)) => {
+            *slider = slider.neighbour(direction);
         }
 
-        (Overlay::Compare(_), OverlayInput::MoveSelection(step)) => travel::step_comparison(cx, step),
+        (Overlay::Compare(_), OverlayInput::MoveSelection(direction)) => {
+            travel::step_comparison(cx, direction)
+        }
         (Overlay::Compare(_), OverlayInput::Confirm) => travel::switch_to_compared_branch(cx),
 
         (
@@ -233,12 +238,16 @@ fn route_overlay_input<W: Playable>(
 /// keys walk through it while no candidate is selected.
 ///
 /// Returns true if the step was within the list, which leaves the typed line unchanged.
-fn step_palette_history_or_selection(palette: &mut Palette, history: &mut History, step: Step) -> bool {
+fn step_palette_history_or_selection(
+    palette: &mut Palette,
+    history: &mut History,
+    direction: TimeDirection,
+) -> bool {
     if palette.selected.is_none() {
-        let has_recalled_line = history.walk(step, &mut palette.input);
+        let has_recalled_line = history.walk(direction, &mut palette.input);
         if has_recalled_line {
             return false;
         }
     }
-    palette::select(palette, step)
+    palette::select(palette, direction)
 }

@@ -5,7 +5,7 @@ use raft_simulator::playground::Weight;
 
 use crate::app::handlers::{panes, travel};
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::describe::request;
 use crate::describe::why::{RowExplanation, subject};
 use crate::state::explanation::{self, AskedIn, Because, Explainable, MessageArrivalPreview};
@@ -31,7 +31,7 @@ pub(crate) fn explain_current_moment<W: Playable>(cx: &mut Workspace<W>) {
 
     // If the filter hides that line, use the last visible one before it.
     let colon = cx.toast_state.command_prefix();
-    match cx.session.story().shown_next(line + 1, Step::Back) {
+    match cx.session.story().shown_next(line + 1, TimeDirection::Back) {
         Some(visible_line) => show_explanation(cx, visible_line, None),
         None => cx.show_notice_with_keys(
             format!("The filter shows no events yet. {colon}filter off shows all"),
@@ -69,29 +69,29 @@ pub(crate) fn explain_story_line<W: Playable>(cx: &mut Workspace<W>, line: usize
 
 /// Selects the next or the previous step of the open chain of causes. For a single event,
 /// explains the next or the previous event that the filter shows.
-pub(super) fn explain_adjacent_step<W: Playable>(cx: &mut Workspace<W>, step: Step) {
+pub(super) fn explain_adjacent_step<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
     let Some(line) = cx.view.explained() else {
         return;
     };
 
     if let Some(chain) = cx.view.chain_of_causes() {
         let mut step_index = chain.step_index_of_line(line).unwrap_or(0);
-        prompt::choose(&mut step_index, chain.steps.len(), step);
+        prompt::choose(&mut step_index, chain.steps.len(), direction);
         return show_explanation(cx, chain.steps[step_index].line, Some(chain.clone()));
     }
 
     // A forward search includes its start, and a backward search excludes it.
-    let search_start = match step {
-        Step::Back => line,
-        Step::Forward => line + 1,
+    let search_start = match direction {
+        TimeDirection::Back => line,
+        TimeDirection::Forward => line + 1,
     };
-    if let Some(adjacent_line) = cx.session.story().shown_next(search_start, step) {
+    if let Some(adjacent_line) = cx.session.story().shown_next(search_start, direction) {
         show_explanation(cx, adjacent_line, None);
     }
 }
 
 /// Explains the previous or the next outcome that a user would ask about.
-pub(crate) fn explain_adjacent_outcome<W: Playable>(cx: &mut Workspace<W>, step: Step) {
+pub(crate) fn explain_adjacent_outcome<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
     let story = cx.session.story();
     let current_row = match cx.view.chain_of_causes() {
         Some(chain) => Some(chain.row),
@@ -104,11 +104,12 @@ pub(crate) fn explain_adjacent_outcome<W: Playable>(cx: &mut Workspace<W>, step:
         return;
     };
 
-    let adjacent_row = subject::notable_rows_from(story, current_row, step, passed_line_count(cx)).next();
-    match (adjacent_row, step) {
+    let adjacent_row =
+        subject::notable_rows_from(story, current_row, direction, passed_line_count(cx)).next();
+    match (adjacent_row, direction) {
         (Some(row), _) => explain_story_row(cx, row),
-        (None, Step::Back) => cx.show_notice("Nothing earlier needs an explanation"),
-        (None, Step::Forward) => cx.show_notice("Nothing later needs an explanation"),
+        (None, TimeDirection::Back) => cx.show_notice("Nothing earlier needs an explanation"),
+        (None, TimeDirection::Forward) => cx.show_notice("Nothing later needs an explanation"),
     }
 }
 

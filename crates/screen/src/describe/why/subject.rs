@@ -5,7 +5,7 @@ use raft_simulator::explain::story::{
 };
 use raft_simulator::explain::{LifelineRole, RequestContent};
 
-use crate::cluster::story::{Step, Story};
+use crate::cluster::story::{Story, TimeDirection};
 
 /// The number of rows to search. The limit keeps a frame cheap in a long run.
 const SEARCH_LIMIT: usize = 40;
@@ -170,13 +170,13 @@ pub(crate) fn find_last_violation_row(story: &Story, passed_lines: usize) -> Opt
 pub(crate) fn notable_rows_from(
     story: &Story,
     start_row: usize,
-    direction: Step,
+    direction: TimeDirection,
     passed_lines: usize,
 ) -> Box<dyn Iterator<Item = usize> + '_> {
     let is_notable = move |row_index: &usize| is_worth_explaining(story, *row_index, passed_lines);
     match direction {
-        Step::Back => Box::new((0..start_row).rev().filter(is_notable)),
-        Step::Forward => Box::new((start_row + 1..story.rows().all().len()).filter(is_notable)),
+        TimeDirection::Back => Box::new((0..start_row).rev().filter(is_notable)),
+        TimeDirection::Forward => Box::new((start_row + 1..story.rows().all().len()).filter(is_notable)),
     }
 }
 

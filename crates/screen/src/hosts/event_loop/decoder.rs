@@ -272,7 +272,7 @@ mod tests {
 
     use super::super::to_mouse_action;
     use super::*;
-    use crate::cluster::story::Step;
+    use crate::cluster::story::TimeDirection;
     use crate::state::action::{Action, Place};
 
     const SHORT_GAP: Duration = Duration::from_millis(20);
@@ -437,7 +437,7 @@ mod tests {
             let [Event::Mouse(mouse)] = decode_reads([sequence.as_bytes()], SHORT_GAP)[..] else {
                 panic!("{sequence:?} is not one mouse event");
             };
-            let wheel = Action::Wheel(Place { column, row }, Step::Forward);
+            let wheel = Action::Wheel(Place { column, row }, TimeDirection::Forward);
             assert_eq!(to_mouse_action(mouse), Some(wheel), "{sequence:?}");
         }
     }

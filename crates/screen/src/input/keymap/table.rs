@@ -13,7 +13,7 @@ use raft_simulator::playground::{Command, Condition};
 
 use super::{Bar, Binding, Effect, Key, Mode, Row};
 use crate::cluster::speed::Speed;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::input::key::KeyCode;
 use crate::input::keymap::KeyGroup;
 use crate::state::action::{Action, Exit, Question, Verb};
@@ -85,7 +85,7 @@ fn time_rows() -> Vec<Row> {
             "↓ j",
             "next row of the Story",
             &[DOWN, Key::Char('j')],
-            Action::ToRow(Step::Forward),
+            Action::ToRow(TimeDirection::Forward),
             "next-row",
         )
         .with_bar_hint(9, "↑↓", "events", is_stepping_by_events)
@@ -94,7 +94,7 @@ fn time_rows() -> Vec<Row> {
             "↑ k",
             "previous row",
             &[UP, Key::Char('k')],
-            Action::ToRow(Step::Back),
+            Action::ToRow(TimeDirection::Back),
             "previous-row",
         ),
         key_row(".", "next event", &[Key::Char('.')], Action::NextLine, "next"),
@@ -109,14 +109,14 @@ fn time_rows() -> Vec<Row> {
             ">",
             "next mark on the timeline",
             &[Key::Char('>')],
-            Action::ToMark(Step::Forward),
+            Action::ToMark(TimeDirection::Forward),
             "next-mark",
         ),
         key_row(
             "<",
             "previous mark",
             &[Key::Char('<')],
-            Action::ToMark(Step::Back),
+            Action::ToMark(TimeDirection::Back),
             "previous-mark",
         ),
         key_row("Home", "go to the beginning", &[HOME], Action::Home, "home"),
@@ -170,14 +170,14 @@ fn selection_rows() -> Vec<Row> {
             "→",
             "select the next server",
             &[RIGHT],
-            Action::PickNeighbour(Step::Forward),
+            Action::PickNeighbour(TimeDirection::Forward),
             "next-node",
         ),
         key_row(
             "←",
             "select the previous server",
             &[LEFT],
-            Action::PickNeighbour(Step::Back),
+            Action::PickNeighbour(TimeDirection::Back),
             "previous-node",
         ),
         key_row(
@@ -401,21 +401,21 @@ fn view_rows() -> Vec<Row> {
             "[",
             "unfold the logs, scroll back",
             &[Key::Char('[')],
-            Action::Scroll(Step::Back),
+            Action::Scroll(TimeDirection::Back),
             "scroll back",
         ),
         key_row(
             "]",
             "scroll forward",
             &[Key::Char(']')],
-            Action::Scroll(Step::Forward),
+            Action::Scroll(TimeDirection::Forward),
             "scroll on",
         ),
         key_row(
             "PgDn",
             "next note",
             &[PAGE_DOWN],
-            Action::TurnNotes(Step::Forward),
+            Action::TurnNotes(TimeDirection::Forward),
             "notes on",
         )
         .with_bar_hint(0, "PgDn", "next", is_presenting_notes),
@@ -423,7 +423,7 @@ fn view_rows() -> Vec<Row> {
             "PgUp",
             "previous note",
             &[PAGE_UP],
-            Action::TurnNotes(Step::Back),
+            Action::TurnNotes(TimeDirection::Back),
             "notes back",
         ),
         key_row(
@@ -568,12 +568,12 @@ fn up_down_row(mode: Mode, description: &'static str) -> Row {
     mode_row(mode, "↑↓", description)
         .bind(
             &[UP, Key::Char('k'), Key::Char(',')],
-            Action::Choose(Step::Back),
+            Action::Choose(TimeDirection::Back),
             "",
         )
         .bind(
             &[DOWN, Key::Char('j'), Key::Char('.')],
-            Action::Choose(Step::Forward),
+            Action::Choose(TimeDirection::Forward),
             "",
         )
 }

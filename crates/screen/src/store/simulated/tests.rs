@@ -224,7 +224,7 @@ fn a_save_opens_at_the_note_at_which_it_was_made() {
 
     for note in [0, 1, note_count - 1] {
         while current_note(&app) < note {
-            app.update(Action::TurnNotes(crate::cluster::story::Step::Forward));
+            app.update(Action::TurnNotes(crate::cluster::story::TimeDirection::Forward));
         }
         app.update(Action::Save(format!("note-{note}")));
         assert_eq!(current_note(&home.load_save(&format!("note-{note}"))), note);

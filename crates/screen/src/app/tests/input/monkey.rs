@@ -29,8 +29,8 @@ fn choose_place(random: &mut Random, width: u16, height: u16) -> Place {
 fn use_mouse(keyboard: &mut Keyboard, random: &mut Random, width: u16, height: u16) {
     let place = choose_place(random, width, height);
     match random.below(6) {
-        0 => keyboard.app.update(Action::Wheel(place, Step::Back)),
-        1 => keyboard.app.update(Action::Wheel(place, Step::Forward)),
+        0 => keyboard.app.update(Action::Wheel(place, TimeDirection::Back)),
+        1 => keyboard.app.update(Action::Wheel(place, TimeDirection::Forward)),
         2 => {
             let end = choose_place(random, width, height);
             for action in [Action::Press(place), Action::Drag(end), Action::Release(end)] {

@@ -65,12 +65,12 @@ fn a_note_hides_its_answer_until_the_user_advances() {
     let note_text = |notes: &Notes| notes.steps[notes.current].shown(notes.is_answered).to_owned();
     assert_eq!(note_text(&notes), "Who wins?");
     let turned = [
-        (Step::Forward, "S3"),
-        (Step::Back, "Who wins?"),
-        (Step::Forward, "S3"),
-        (Step::Forward, "Run it"),
-        (Step::Forward, "Run it"),
-        (Step::Back, "Who wins?"),
+        (TimeDirection::Forward, "S3"),
+        (TimeDirection::Back, "Who wins?"),
+        (TimeDirection::Forward, "S3"),
+        (TimeDirection::Forward, "Run it"),
+        (TimeDirection::Forward, "Run it"),
+        (TimeDirection::Back, "Who wins?"),
     ];
     for (step, expected) in turned {
         notes.turn(step);

@@ -3,7 +3,7 @@
 use raft_play_files::teaching::quiz;
 
 use super::{DOWN, ENTER, ESC, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, UP, digit_to_number, mode_row};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::input::key::KeyCode;
 use crate::input::keymap::{Key, Mode, Row};
 use crate::state::action::{Action, Exit};
@@ -36,8 +36,8 @@ fn navigation_rows() -> Vec<Row> {
         mode_row(Mode::Course, "1-9", "choose an answer, or select a server")
             .bind_digits(|id| Action::Learn(Learn::Number(digit_to_number(id)))),
         mode_row(Mode::Course, "←→", "select another server")
-            .bind(&[LEFT], Action::PickNeighbour(Step::Back), "")
-            .bind(&[RIGHT], Action::PickNeighbour(Step::Forward), ""),
+            .bind(&[LEFT], Action::PickNeighbour(TimeDirection::Back), "")
+            .bind(&[RIGHT], Action::PickNeighbour(TimeDirection::Forward), ""),
     ]
 }
 
@@ -134,9 +134,9 @@ fn exercise_and_help_rows() -> Vec<Row> {
             &[Key::Char('X')],
             Learn::Reset,
         ),
-        course_row("↑↓", "choose in a list", &[UP], Learn::Move(Step::Back)).bind(
+        course_row("↑↓", "choose in a list", &[UP], Learn::Move(TimeDirection::Back)).bind(
             &[DOWN],
-            Action::Learn(Learn::Move(Step::Forward)),
+            Action::Learn(Learn::Move(TimeDirection::Forward)),
             "",
         ),
         course_row("Esc", "close a list", &[ESC], Learn::Close),

@@ -1,7 +1,7 @@
 //! The keys that edit the logs at the cursor, and that ask what can happen there.
 
 use super::{mode_row, with_lowest_priority};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::input::keymap::{Key, Mode, Row};
 use crate::state::action::{Action, LogEdit, Outcome};
 
@@ -26,10 +26,10 @@ pub(super) fn rows() -> Vec<Row> {
             "+",
             "term up",
             &[Key::Char('+'), Key::Char('=')],
-            LogEdit::Term(Step::Forward),
+            LogEdit::Term(TimeDirection::Forward),
         )
         .with_description("raise the term of the entry or server"),
-        edit_row("-", "down", &[Key::Char('-')], LogEdit::Term(Step::Back))
+        edit_row("-", "down", &[Key::Char('-')], LogEdit::Term(TimeDirection::Back))
             .with_description("lower that term"),
         edit_row("a", "add", &[Key::Char('a')], LogEdit::Append).with_description("append an entry"),
         edit_row("d", "delete", &[Key::Char('d')], LogEdit::Delete)

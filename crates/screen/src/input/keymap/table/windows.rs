@@ -6,7 +6,7 @@ use super::{
     DOWN, END, ENTER, ESC, HOME, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TAB, UP, digit_to_number, main_row,
     mode_row, up_down_row, with_lowest_priority,
 };
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::input::keymap::{Key, KeyGroup, Mode, Row};
 use crate::state::action::{Action, Direction, LinkVerb, Question, Reach};
 
@@ -26,12 +26,12 @@ fn help_and_explanation_rows() -> Vec<Row> {
         mode_row(Mode::Help, "↑↓", "turn the page")
             .bind(
                 &[UP, PAGE_UP, Key::Char('k'), Key::Char(',')],
-                Action::Choose(Step::Back),
+                Action::Choose(TimeDirection::Back),
                 "",
             )
             .bind(
                 &[DOWN, PAGE_DOWN, Key::Char('j'), Key::Char('.')],
-                Action::Choose(Step::Forward),
+                Action::Choose(TimeDirection::Forward),
                 "",
             ),
         mode_row(Mode::Help, "Esc", "back").bind(
@@ -45,8 +45,8 @@ fn help_and_explanation_rows() -> Vec<Row> {
             .bind(&[ENTER], Action::Confirm, ""),
         mode_row(Mode::Why, "←→", "other outcomes")
             .with_description("explain the previous or the next outcome")
-            .bind(&[LEFT], Action::ToRow(Step::Back), "")
-            .bind(&[RIGHT], Action::ToRow(Step::Forward), ""),
+            .bind(&[LEFT], Action::ToRow(TimeDirection::Back), "")
+            .bind(&[RIGHT], Action::ToRow(TimeDirection::Forward), ""),
         mode_row(Mode::Why, "Esc", "back").bind(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
         mode_row(Mode::Point, "←→", "entry")
             .with_description("select an entry")
@@ -148,16 +148,24 @@ fn link_and_slider_rows() -> Vec<Row> {
         ),
         mode_row(Mode::Sliders, "←→", "change")
             .with_description("move the slider")
-            .bind(&[LEFT, Key::Char('-')], Action::MoveSlider(Step::Back), "")
+            .bind(
+                &[LEFT, Key::Char('-')],
+                Action::MoveSlider(TimeDirection::Back),
+                "",
+            )
             .bind(
                 &[RIGHT, Key::Char('+'), Key::Char('=')],
-                Action::MoveSlider(Step::Forward),
+                Action::MoveSlider(TimeDirection::Forward),
                 "",
             ),
         mode_row(Mode::Sliders, "↑↓", "choose")
             .with_description("select a slider")
-            .bind(&[UP, Key::Char('k')], Action::Choose(Step::Back), "")
-            .bind(&[DOWN, Key::Char('j')], Action::Choose(Step::Forward), ""),
+            .bind(&[UP, Key::Char('k')], Action::Choose(TimeDirection::Back), "")
+            .bind(
+                &[DOWN, Key::Char('j')],
+                Action::Choose(TimeDirection::Forward),
+                "",
+            ),
         mode_row(Mode::Sliders, "Space", "run, pause")
             .with_description("run or pause")
             .bind(&[Key::Char(' ')], Action::ToggleRun, ""),
@@ -213,8 +221,8 @@ pub(super) fn palette_and_help_rows() -> impl Iterator<Item = Row> {
 fn prompt_rows() -> Vec<Row> {
     let choose_row = |mode| {
         mode_row(mode, "↑↓", "choose")
-            .bind(&[UP], Action::Choose(Step::Back), "")
-            .bind(&[DOWN], Action::Choose(Step::Forward), "")
+            .bind(&[UP], Action::Choose(TimeDirection::Back), "")
+            .bind(&[DOWN], Action::Choose(TimeDirection::Forward), "")
     };
     // In prompts without a list, the arrows recall earlier input. The key bar does not show that.
     let history_row = |mode| Row {

@@ -8,7 +8,7 @@ use raft_play_files::teaching::slides::SlideAddress;
 use raft_simulator::playground::MessageId;
 
 use super::form::parse_choice;
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::input::palette::CommandScope;
 use crate::state::action::{Action, Question};
 use crate::state::explanation::Explainable;
@@ -30,8 +30,8 @@ pub(super) fn parse_zoom_target(text: &str, _: &CommandScope<'_>) -> Result<Acti
 /// Parses the way to scroll: `back` or `on`.
 pub(super) fn parse_scroll_direction(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     let choices = [
-        ("back", Action::Scroll(Step::Back)),
-        ("on", Action::Scroll(Step::Forward)),
+        ("back", Action::Scroll(TimeDirection::Back)),
+        ("on", Action::Scroll(TimeDirection::Forward)),
     ];
     parse_choice(text, &choices)
 }
@@ -124,8 +124,8 @@ pub(super) fn parse_notes_navigation(text: &str, _: &CommandScope<'_>) -> Result
 /// Parses a word that turns, hides or shows the notes, e.g. `back`.
 fn parse_notes_word(text: &str) -> Result<Action, String> {
     let choices = [
-        ("on", Action::TurnNotes(Step::Forward)),
-        ("back", Action::TurnNotes(Step::Back)),
+        ("on", Action::TurnNotes(TimeDirection::Forward)),
+        ("back", Action::TurnNotes(TimeDirection::Back)),
         ("hide", Action::ShowNotes(false)),
         ("show", Action::ShowNotes(true)),
     ];

@@ -4,7 +4,7 @@ use raft_play_files::language::reject_arguments;
 
 use super::super::complete::{suggest_non_leader_servers, suggest_servers};
 use super::super::{PaletteCommand, action_command, cluster_command};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::action::Action;
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
@@ -28,10 +28,10 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
             "previous-node",
             "previous-node",
             "select the previous server",
-            |text, _| reject_arguments(text, Action::PickNeighbour(Step::Back)),
+            |text, _| reject_arguments(text, Action::PickNeighbour(TimeDirection::Back)),
         ),
         action_command("next-node", "next-node", "select the next server", |text, _| {
-            reject_arguments(text, Action::PickNeighbour(Step::Forward))
+            reject_arguments(text, Action::PickNeighbour(TimeDirection::Forward))
         }),
         cluster_command("crash").with_completions(suggest_servers),
         cluster_command("cut-power").with_completions(suggest_servers),

@@ -8,7 +8,7 @@ use super::super::time::{
     parse_speed_argument, suggest_bookmarks, suggest_branches, suggest_other_branches,
 };
 use super::super::{PaletteCommand, action_command};
-use crate::cluster::story::Step;
+use crate::cluster::story::TimeDirection;
 use crate::state::action::{Action, Question};
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
@@ -38,22 +38,22 @@ fn navigation_commands() -> Vec<PaletteCommand> {
             "next-row",
             "next-row",
             "go to the next row of the Story",
-            |text, _| reject_arguments(text, Action::ToRow(Step::Forward)),
+            |text, _| reject_arguments(text, Action::ToRow(TimeDirection::Forward)),
         ),
         action_command(
             "previous-row",
             "previous-row",
             "go to the previous row of the Story",
-            |text, _| reject_arguments(text, Action::ToRow(Step::Back)),
+            |text, _| reject_arguments(text, Action::ToRow(TimeDirection::Back)),
         ),
         action_command(
             "previous-mark",
             "previous-mark",
             "go to the previous mark",
-            |text, _| reject_arguments(text, Action::ToMark(Step::Back)),
+            |text, _| reject_arguments(text, Action::ToMark(TimeDirection::Back)),
         ),
         action_command("next-mark", "next-mark", "go to the next mark", |text, _| {
-            reject_arguments(text, Action::ToMark(Step::Forward))
+            reject_arguments(text, Action::ToMark(TimeDirection::Forward))
         }),
         action_command("home", "home", "go to the beginning", |text, _| {
             reject_arguments(text, Action::Home)
