@@ -3,7 +3,7 @@
 use std::fs;
 
 use raft_play_screen::cluster::story::TimeDirection;
-use raft_play_screen::state::action::{Action, LogEdit, Question};
+use raft_play_screen::state::action::{Action, DialogKind, LogEdit};
 use raft_simulator::fuzz::Random;
 
 use crate::common::actions::action;
@@ -18,7 +18,7 @@ fn pasted_logs_keep_their_lines() {
         "\r\n\t1\t2\t3\r\nS1:\t5\t6\t7\r\n\r\nS2:\t5\t8\r\nS3:\t5\t8\r\n",
     ] {
         let mut app = Learner::with_seed(folder.path(), 1).app;
-        app.update(Action::Ask(Question::Palette("logs ")));
+        app.update(Action::Ask(DialogKind::Palette("logs ")));
         app.update(Action::Paste(text.to_owned()));
         app.update(Action::Confirm);
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::{Duration, SystemTime};
 
 use raft_play_files::save::{BYTES_MAX, SavedRun, shipped_text};
-use raft_play_screen::state::action::{Action, Question};
+use raft_play_screen::state::action::{Action, DialogKind};
 use raft_play_screen::state::view::Overlay;
 use raft_simulator::playground::MachineVtable;
 
@@ -40,7 +40,7 @@ fn top_after(lines: &str) -> String {
 
 /// Presses `s`, and returns the name in the prompt.
 fn offered(screen: &mut Learner) -> String {
-    screen.app.update(Action::Ask(Question::Save));
+    screen.app.update(Action::Ask(DialogKind::Save));
     match &screen.app.frame_input().view.overlay {
         Some(Overlay::Save(dialog)) => dialog.name.value().to_owned(),
         other => panic!("{other:?}"),

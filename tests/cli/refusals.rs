@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use raft_play_screen::state::action::{Action, Question, Verb};
+use raft_play_screen::state::action::{Action, DialogKind, Verb};
 use raft_play_screen::state::view::Overlay;
 use tempfile::TempDir;
 
@@ -46,7 +46,7 @@ fn a_refusal_names_the_typed_command() {
         assert_eq!(screen.does(line).error(), refusal);
         assert!(graded(&folder, &[line]).contains(&refusal), "{line}");
 
-        screen.app.update(Action::Ask(Question::Palette("")));
+        screen.app.update(Action::Ask(DialogKind::Palette("")));
         screen.app.update(Action::Paste(line.to_owned()));
         screen.app.update(Action::Confirm);
         let Some(Overlay::Palette(palette)) = &screen.app.frame_input().view.overlay else {

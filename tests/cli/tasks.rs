@@ -6,7 +6,7 @@ use raft_play::experiment::Experiment;
 use raft_play::playground::Command;
 use raft_play::types::NodeId;
 use raft_play_files::save::SavedRun;
-use raft_play_screen::state::action::{Action, Question};
+use raft_play_screen::state::action::{Action, DialogKind};
 use raft_play_screen::state::view::Overlay;
 use raft_simulator::playground::MachineVtable;
 
@@ -199,7 +199,7 @@ fn a_refusal_recommends_only_what_the_task_allows() {
             "A task can't become a lecture. Leave out `.md` to save your work, or type :hand-in",
         ),
     ] {
-        screen.app.update(Action::Ask(Question::Palette("")));
+        screen.app.update(Action::Ask(DialogKind::Palette("")));
         screen.app.update(Action::Paste(line.to_owned()));
         screen.app.update(Action::Confirm);
         let Some(Overlay::Palette(palette)) = &screen.app.frame_input().view.overlay else {

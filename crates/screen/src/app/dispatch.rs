@@ -22,7 +22,7 @@ use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::describe::faults::describe_fault_left_after_healing;
 use crate::input::palette;
-use crate::state::action::{Action, Question, TypedLine};
+use crate::state::action::{Action, DialogKind, TypedLine};
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::view::{Host, Pace};
@@ -147,11 +147,11 @@ impl<W: Playable> App<W> {
                 Ok(line) => self.dispatch_typed_line(line),
                 Err(error) => cx.show_error(error),
             },
-            Action::Ask(Question::Point) => {
+            Action::Ask(DialogKind::Point) => {
                 self.reveal_last_entry();
-                routing::open_overlay(&mut self.workspace, &mut self.input_histories, Question::Point);
+                routing::open_overlay(&mut self.workspace, &mut self.input_histories, DialogKind::Point);
             }
-            Action::Ask(question) => routing::open_overlay(cx, &mut self.input_histories, question),
+            Action::Ask(kind) => routing::open_overlay(cx, &mut self.input_histories, kind),
             Action::Why => why::explain_current_moment(cx),
             Action::WhyLine(line) => why::explain_story_line(cx, line),
             Action::WhyOf(subject) => why::explain_subject(cx, subject, None),

@@ -31,7 +31,7 @@ use self::lookup::{build_vocabulary, find_command_by_name, find_command_by_prefi
 use self::scope::commands_for_machine;
 use super::keymap;
 use crate::cluster::story::TimeDirection;
-use crate::state::action::{Action, Question, TypedLine};
+use crate::state::action::{Action, DialogKind, TypedLine};
 use crate::state::prompt::{LINE_BREAK_MARK, SEVERAL_LINES_ERROR};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
@@ -211,7 +211,7 @@ fn confirm_typed_line(palette: &mut Palette, scope: &CommandScope<'_>) -> Option
     match resolve_and_complete_line(&line, scope) {
         ResolvedPaletteLine::Runnable(_, typed_line) => match typed_line.action {
             // This action would only reopen the palette with the same text, e.g. `break `.
-            Action::Ask(Question::Palette(prefix)) if prefix == line => {
+            Action::Ask(DialogKind::Palette(prefix)) if prefix == line => {
                 stay_with_error(palette, format_missing_argument_error(line.trim(), scope))
             }
             _ => Some(typed_line),

@@ -90,7 +90,7 @@ pub enum Action {
     /// Parses and runs a line of the palette. It comes from a user's key binding, a search result or the page.
     Words(String),
     /// Opens a prompt or a dialog.
-    Ask(Question),
+    Ask(DialogKind),
     /// Explains the newest line of the story.
     Why,
     /// Explains this line of the story.
@@ -374,7 +374,7 @@ pub enum LinkVerb {
 
 /// A prompt or a dialog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Question {
+pub enum DialogKind {
     /// The palette, with this text typed already.
     Palette(&'static str),
     /// The prompt for a value to propose.

@@ -4,7 +4,7 @@
 
 use raft_simulator::playground::Command;
 
-use super::action::{Action, Question};
+use super::action::{Action, DialogKind};
 use super::opening::Opening;
 use super::view::Tab;
 
@@ -184,16 +184,18 @@ fn find_servers_for_command(command: &Command) -> ServersNeeded {
     }
 }
 
-fn find_servers_for_dialog(dialog: Question) -> ServersNeeded {
+fn find_servers_for_dialog(dialog: DialogKind) -> ServersNeeded {
     match dialog {
-        Question::Partition
-        | Question::Link { .. }
-        | Question::Messages
-        | Question::Links
-        | Question::Sliders
-        | Question::Open
-        | Question::Palette("break " | "branch ") => ServersNeeded::Simulated,
-        Question::Propose => ServersNeeded::Running,
-        Question::Palette(_) | Question::Filter | Question::Point | Question::Save => ServersNeeded::Any,
+        DialogKind::Partition
+        | DialogKind::Link { .. }
+        | DialogKind::Messages
+        | DialogKind::Links
+        | DialogKind::Sliders
+        | DialogKind::Open
+        | DialogKind::Palette("break " | "branch ") => ServersNeeded::Simulated,
+        DialogKind::Propose => ServersNeeded::Running,
+        DialogKind::Palette(_) | DialogKind::Filter | DialogKind::Point | DialogKind::Save => {
+            ServersNeeded::Any
+        }
     }
 }

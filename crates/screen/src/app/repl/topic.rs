@@ -1,6 +1,6 @@
 //! Decides what the prompt prints for a line.
 
-use crate::state::action::{Action, Question};
+use crate::state::action::{Action, DialogKind};
 use crate::state::opening::Opening;
 use crate::state::view::{Pane, Tab};
 
@@ -66,7 +66,7 @@ impl ReplReplyKind {
             | Action::FollowLeader
             | Action::ToggleFields => Self::Pane(PrintedPane::Tab(Tab::Node)),
             Action::ShowTab(tab) => Self::Pane(PrintedPane::Tab(*tab)),
-            Action::Ask(Question::Palette("branch ")) => Self::Pane(PrintedPane::Tab(Tab::Branches)),
+            Action::Ask(DialogKind::Palette("branch ")) => Self::Pane(PrintedPane::Tab(Tab::Branches)),
             Action::ShowNotes(_) => Self::Pane(PrintedPane::Note),
             Action::Help(search) => Self::Pane(PrintedPane::Help(search.clone())),
             Action::Report => Self::Pane(PrintedPane::Json),
@@ -75,14 +75,17 @@ impl ReplReplyKind {
             | Action::Grade
             | Action::Compare(_)
             | Action::Possible(_)
-            | Action::Ask(Question::Palette(_) | Question::Messages | Question::Links | Question::Open) => {
-                Self::Pane(PrintedPane::Window)
-            }
+            | Action::Ask(
+                DialogKind::Palette(_) | DialogKind::Messages | DialogKind::Links | DialogKind::Open,
+            ) => Self::Pane(PrintedPane::Window),
 
             Action::NextTab
             | Action::CycleZoom
             | Action::Ask(
-                Question::Filter | Question::Partition | Question::Save | Question::Link { one_way: false },
+                DialogKind::Filter
+                | DialogKind::Partition
+                | DialogKind::Save
+                | DialogKind::Link { one_way: false },
             ) => Self::Incomplete,
             Action::Ask(_)
             | Action::Learn(_)

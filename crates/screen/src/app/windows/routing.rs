@@ -11,7 +11,7 @@ use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::story::TimeDirection;
 use crate::input::palette;
-use crate::state::action::Question;
+use crate::state::action::DialogKind;
 use crate::state::message_list::MessageList;
 use crate::state::prompt::{self, History};
 use crate::state::sliders::Slider;
@@ -49,15 +49,15 @@ fn find_paste_error(overlay: &Overlay, input: &OverlayInput<'_>) -> Option<Strin
     None
 }
 
-/// Opens the prompt or the dialog for `question`, in place of any open overlay.
+/// Opens the prompt or the dialog of this kind, in place of any open overlay.
 pub(crate) fn open_overlay<W: Playable>(
     cx: &mut Workspace<W>,
     histories: &mut InputHistories,
-    question: Question,
+    kind: DialogKind,
 ) {
     let needs_links = matches!(
-        question,
-        Question::Partition | Question::Link { .. } | Question::Links
+        kind,
+        DialogKind::Partition | DialogKind::Link { .. } | DialogKind::Links
     );
     if needs_links && cx.session.snapshot().nodes.len() < 2 {
         return cx.show_error("There is only one server, so there is no link.");
@@ -65,23 +65,23 @@ pub(crate) fn open_overlay<W: Playable>(
 
     let scope = cx.command_scope();
     let selected = scope.selected;
-    let overlay = match question {
-        Question::Palette(text) => Some(Overlay::Palette(palette::open_with_text(text, &scope))),
-        Question::Propose => Some(Overlay::Propose(Input::default())),
-        Question::Filter => {
+    let overlay = match kind {
+        DialogKind::Palette(text) => Some(Overlay::Palette(palette::open_with_text(text, &scope))),
+        DialogKind::Propose => Some(Overlay::Propose(Input::default())),
+        DialogKind::Filter => {
             let text = cx.session.story().filter().map_or("", Filter::text);
             Some(Overlay::Filter(text.into()))
         }
-        Question::Partition => selected
+        DialogKind::Partition => selected
             .map(|id| prompt::partition_draft(scope.cluster, id))
             .map(Overlay::Partition),
-        Question::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
-        Question::Messages => Some(Overlay::Messages(MessageList::new(scope.cluster))),
-        Question::Links => links::new_link_table(cx),
-        Question::Sliders => Some(Overlay::Sliders(Slider::default())),
-        Question::Point => selected.map(|_| Overlay::Point(log_cursor::last_index_of_selected_server(cx))),
-        Question::Save => Some(Overlay::Save(save_dialog::new_save_dialog(cx))),
-        Question::Open => Some(Overlay::Open(open_dialog::autosave_and_build_open_dialog(cx))),
+        DialogKind::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
+        DialogKind::Messages => Some(Overlay::Messages(MessageList::new(scope.cluster))),
+        DialogKind::Links => links::new_link_table(cx),
+        DialogKind::Sliders => Some(Overlay::Sliders(Slider::default())),
+        DialogKind::Point => selected.map(|_| Overlay::Point(log_cursor::last_index_of_selected_server(cx))),
+        DialogKind::Save => Some(Overlay::Save(save_dialog::new_save_dialog(cx))),
+        DialogKind::Open => Some(Overlay::Open(open_dialog::autosave_and_build_open_dialog(cx))),
     };
 
     let previous = std::mem::replace(&mut cx.view.overlay, overlay);

@@ -12,7 +12,7 @@ use super::*;
 use crate::app::{App, Start};
 use crate::cluster::speed::Speed;
 use crate::input::keymap;
-use crate::state::action::{Action, Question};
+use crate::state::action::{Action, DialogKind};
 use crate::state::servers::Servers;
 use crate::state::view::{Overlay, Pace};
 use crate::store::observed::ObservedDesk;
@@ -233,7 +233,7 @@ fn the_screen_offers_only_what_is_possible() {
         assert!(!offers("partition") && !offers("workload") && offers("beginning"));
         assert_eq!(offers("write"), proposes, "{servers:?}");
     }
-    app.update(Action::Ask(Question::Palette("")));
+    app.update(Action::Ask(DialogKind::Palette("")));
     let Some(Overlay::Palette(palette)) = &app.frame_input().view.overlay else {
         panic!("no palette")
     };
@@ -258,7 +258,7 @@ fn the_screen_offers_only_what_is_possible() {
     };
     app.update(Action::ToggleRun);
     assert!(toast_text(&app).unwrap().contains("Home goes to the beginning"));
-    app.update(Action::Ask(Question::Partition));
+    app.update(Action::Ask(DialogKind::Partition));
     assert!(toast_text(&app).unwrap().contains("This is a recording"));
     assert!(app.frame_input().view.overlay.is_none());
 }

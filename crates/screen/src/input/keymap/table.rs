@@ -16,7 +16,7 @@ use crate::cluster::speed::Speed;
 use crate::cluster::story::TimeDirection;
 use crate::input::key::KeyCode;
 use crate::input::keymap::KeyGroup;
-use crate::state::action::{Action, Exit, Question, Verb};
+use crate::state::action::{Action, DialogKind, Exit, Verb};
 use crate::state::frame::FrameInput;
 use crate::state::opening::Opening;
 use crate::state::view::Pace;
@@ -214,7 +214,7 @@ fn server_rows() -> Vec<Row> {
             "N",
             "type a value to write",
             &[Key::Char('N')],
-            Action::Ask(Question::Propose),
+            Action::Ask(DialogKind::Propose),
             "type-proposal",
         ),
         key_row(
@@ -273,7 +273,7 @@ fn timer_and_network_rows() -> Vec<Row> {
     let key_row = |label, description, keys, action, command| {
         main_row(KeyGroup::Network, label, description).bind(keys, action, command)
     };
-    let ask_for_link = |one_way| Action::Ask(Question::Link { one_way });
+    let ask_for_link = |one_way| Action::Ask(DialogKind::Link { one_way });
 
     vec![
         timer_row(
@@ -294,7 +294,7 @@ fn timer_and_network_rows() -> Vec<Row> {
             "p",
             "choose a partition",
             &[Key::Char('p')],
-            Action::Ask(Question::Partition),
+            Action::Ask(DialogKind::Partition),
             "partition",
         )
         .with_bar_hint(1, "p", "partition", may_partition),
@@ -324,21 +324,21 @@ fn timer_and_network_rows() -> Vec<Row> {
             "l",
             "show a table of all links",
             &[Key::Char('l')],
-            Action::Ask(Question::Links),
+            Action::Ask(DialogKind::Links),
             "links",
         ),
         key_row(
             "L",
             "adjust delay and loss",
             &[Key::Char('L')],
-            Action::Ask(Question::Sliders),
+            Action::Ask(DialogKind::Sliders),
             "sliders",
         ),
         key_row(
             "m",
             "list the messages",
             &[Key::Char('m')],
-            Action::Ask(Question::Messages),
+            Action::Ask(DialogKind::Messages),
             "messages",
         )
         .with_bar_hint(0, "m", "choose event", is_in_manual_mode),
@@ -364,7 +364,7 @@ fn view_rows() -> Vec<Row> {
             "e",
             "explain or edit an entry",
             &[Key::Char('e')],
-            Action::Ask(Question::Point),
+            Action::Ask(DialogKind::Point),
             "point",
         ),
         key_row(
@@ -386,7 +386,7 @@ fn view_rows() -> Vec<Row> {
             "/",
             "filter the Story",
             &[Key::Char('/')],
-            Action::Ask(Question::Filter),
+            Action::Ask(DialogKind::Filter),
             "filter",
         ),
         key_row(
@@ -447,14 +447,14 @@ fn file_and_program_rows() -> Vec<Row> {
             "b",
             "break a rule",
             &[Key::Char('b')],
-            Action::Ask(Question::Palette("break ")),
+            Action::Ask(DialogKind::Palette("break ")),
             "break",
         ),
         key_row(
             "s",
             "save",
             &[Key::Char('s')],
-            Action::Ask(Question::Save),
+            Action::Ask(DialogKind::Save),
             "save",
         )
         .with_real_server_help("s", "save the recording")
@@ -463,7 +463,7 @@ fn file_and_program_rows() -> Vec<Row> {
             "o",
             "open a scene or a save",
             &[Key::Char('o')],
-            Action::Ask(Question::Open),
+            Action::Ask(DialogKind::Open),
             "open",
         )
         .with_bar_hint(7, "o", "open", always_applies),
@@ -501,7 +501,7 @@ fn file_and_program_rows() -> Vec<Row> {
             ":",
             "type a command",
             &[Key::Char(':')],
-            Action::Ask(Question::Palette("")),
+            Action::Ask(DialogKind::Palette("")),
             "palette",
         )
         .with_bar_hint(5, ":", "type", always_applies),

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::cluster::story::TimeDirection;
 use crate::input::keymap::{Key, KeyGroup, Mode, Row};
-use crate::state::action::{Action, Direction, LinkVerb, Question, Reach};
+use crate::state::action::{Action, DialogKind, Direction, LinkVerb, Reach};
 
 pub(super) fn rows() -> Vec<Row> {
     let mut rows = help_and_explanation_rows();
@@ -188,7 +188,11 @@ fn task_rows() -> Vec<Row> {
             .bind_digits(|id| Action::EditAnswer(digit_to_number(id))),
         mode_row(Mode::Task, "n", "your name")
             .with_description("enter your name")
-            .bind(&[Key::Char('n')], Action::Ask(Question::Palette("student ")), ""),
+            .bind(
+                &[Key::Char('n')],
+                Action::Ask(DialogKind::Palette("student ")),
+                "",
+            ),
         mode_row(Mode::Task, "s", "hand in")
             .with_description("write your solution to a file")
             .bind(&[Key::Char('s')], Action::HandIn, ""),
@@ -212,7 +216,7 @@ pub(super) fn palette_and_help_rows() -> impl Iterator<Item = Row> {
     modes.into_iter().map(|mode| Row {
         mode,
         ..main_row(KeyGroup::Rest, ": ?", "all commands; keys")
-            .bind(&[Key::Char(':')], Action::Ask(Question::Palette("")), "")
+            .bind(&[Key::Char(':')], Action::Ask(DialogKind::Palette("")), "")
             .bind(&[Key::Char('?')], Action::Help(None), "")
     })
 }

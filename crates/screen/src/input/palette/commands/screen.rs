@@ -10,7 +10,7 @@ use raft_simulator::playground::MessageId;
 use super::form::parse_choice;
 use crate::cluster::story::TimeDirection;
 use crate::input::palette::CommandScope;
-use crate::state::action::{Action, Question};
+use crate::state::action::{Action, DialogKind};
 use crate::state::explanation::Explainable;
 use crate::state::opening::Opening;
 use crate::state::view::{Motion, Pane, Tab, ThemeName};
@@ -79,7 +79,7 @@ pub(super) fn parse_subject_to_explain(text: &str, scope: &CommandScope<'_>) -> 
 )]
 pub(super) fn parse_story_filter(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     Ok(match text.trim() {
-        "" => Action::Ask(Question::Filter),
+        "" => Action::Ask(DialogKind::Filter),
         "off" => Action::Filter(String::new()),
         words => Action::Filter(words.to_owned()),
     })

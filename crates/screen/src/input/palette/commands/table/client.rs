@@ -4,7 +4,7 @@ use raft_play_files::language::reject_arguments;
 
 use super::super::complete::suggest_workloads;
 use super::super::{PaletteCommand, action_command, cluster_command};
-use crate::state::action::{Action, Question};
+use crate::state::action::{Action, DialogKind};
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
     vec![
@@ -18,7 +18,7 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
             "type-proposal",
             "type-proposal",
             "type a value to propose",
-            |text, _| reject_arguments(text, Action::Ask(Question::Propose)),
+            |text, _| reject_arguments(text, Action::Ask(DialogKind::Propose)),
         ),
         cluster_command("read"),
     ]

@@ -7,7 +7,7 @@ use super::super::message::{
     suggest_all_messages, suggest_held_messages, suggest_messages_on_the_wire, suggest_undelivered_messages,
 };
 use super::super::{PaletteCommand, action_command, cluster_command};
-use crate::state::action::{Action, Question};
+use crate::state::action::{Action, DialogKind};
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
     vec![
@@ -15,7 +15,7 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
             "messages",
             "messages",
             "list the messages, to drop, hold or deliver one",
-            |text, _| reject_arguments(text, Action::Ask(Question::Messages)),
+            |text, _| reject_arguments(text, Action::Ask(DialogKind::Messages)),
         ),
         cluster_command("drop").with_completions(suggest_all_messages),
         cluster_command("hold").with_completions(suggest_messages_on_the_wire),

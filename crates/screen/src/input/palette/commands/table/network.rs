@@ -4,7 +4,7 @@ use raft_play_files::language::reject_arguments;
 
 use super::super::complete::{suggest_network_shapes, suggest_servers};
 use super::super::{Completion, PaletteCommand, action_command, cluster_command};
-use crate::state::action::{Action, Question};
+use crate::state::action::{Action, DialogKind};
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
     vec![
@@ -15,18 +15,18 @@ pub(super) fn commands() -> Vec<PaletteCommand> {
             "cut-one-way",
             "cut-one-way",
             "choose a link, and cut it in one direction",
-            |text, _| reject_arguments(text, Action::Ask(Question::Link { one_way: true })),
+            |text, _| reject_arguments(text, Action::Ask(DialogKind::Link { one_way: true })),
         ),
         cluster_command("restore"),
         cluster_command("shape").with_completions(suggest_network_shapes),
         action_command("links", "links", "show all links", |text, _| {
-            reject_arguments(text, Action::Ask(Question::Links))
+            reject_arguments(text, Action::Ask(DialogKind::Links))
         }),
         action_command(
             "sliders",
             "sliders",
             "change latency, loss and timeouts while time runs",
-            |text, _| reject_arguments(text, Action::Ask(Question::Sliders)),
+            |text, _| reject_arguments(text, Action::Ask(DialogKind::Sliders)),
         ),
         cluster_command("heal")
             .with_screen_parser(|text| (text == "all").then_some(Ok(Action::EndFaults)))

@@ -10,7 +10,7 @@ use super::super::screen::{
     parse_status_format, parse_story_filter, parse_subject_to_explain, parse_theme, parse_zoom_target,
 };
 use super::super::{PaletteCommand, STATUS, action_command};
-use crate::state::action::{Action, Question};
+use crate::state::action::{Action, DialogKind};
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
     let mut commands = inspection_commands();
@@ -39,7 +39,7 @@ fn inspection_commands() -> Vec<PaletteCommand> {
             "point",
             "point",
             "select an entry or server with arrows, to explain it",
-            |text, _| reject_arguments(text, Action::Ask(Question::Point)),
+            |text, _| reject_arguments(text, Action::Ask(DialogKind::Point)),
         ),
         action_command(
             "filter",

@@ -9,7 +9,7 @@ use super::super::time::{
 };
 use super::super::{PaletteCommand, action_command};
 use crate::cluster::story::TimeDirection;
-use crate::state::action::{Action, Question};
+use crate::state::action::{Action, DialogKind};
 
 pub(super) fn commands() -> Vec<PaletteCommand> {
     let mut commands = navigation_commands();
@@ -120,7 +120,7 @@ fn history_commands() -> Vec<PaletteCommand> {
         .with_example("compare main")
         .with_completions(suggest_other_branches),
         action_command("branches", "branches", "list the branches", |text, _| {
-            reject_arguments(text, Action::Ask(Question::Palette("branch ")))
+            reject_arguments(text, Action::Ask(DialogKind::Palette("branch ")))
         }),
     ]
 }
