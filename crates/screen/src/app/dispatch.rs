@@ -183,9 +183,9 @@ impl<W: Playable> App<W> {
             Action::ShowTab(tab) => self.show_tab(tab),
             Action::MoveLink(direction) => links::move_link_selection(cx, direction),
             Action::MoveSlider(direction) => links::move_slider(cx, direction),
-            Action::MoveFinger(reach) => {
+            Action::MoveLogCursor(reach) => {
                 log_cursor::move_log_cursor(cx, reach);
-                self.scroll_entry_into_view(self.workspace.view.finger().flatten());
+                self.scroll_entry_into_view(self.workspace.view.log_cursor().flatten());
             }
             Action::OnLink(verb) => links::change_selected_link(cx, verb),
             Action::SetTheme(theme) => cx.view.theme = theme,

@@ -72,7 +72,7 @@ pub(super) fn format_legend_or_cursor_keys(
     theme: &Theme,
     max_width: u16,
 ) -> String {
-    let has_cursor = input.view.finger().is_some();
+    let has_cursor = input.view.log_cursor().is_some();
     if has_cursor {
         let can_edit = input.view.servers == Servers::Simulated
             && input.view.assignment.is_none()
@@ -386,7 +386,7 @@ fn draw_cell(
     let node = lane.node;
     let area = cell_area(column, lane.area);
     let is_selected = input.view.selected(input.snapshot) == Some(node.id);
-    let cursor_index = input.view.finger().flatten();
+    let cursor_index = input.view.log_cursor().flatten();
     let has_cursor = is_selected && cursor_index == Some(LogIndex::new(column.span.last));
 
     let Some(cell) = LogCell::new(input, node, column.span) else {

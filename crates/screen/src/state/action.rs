@@ -148,7 +148,7 @@ pub enum Action {
     /// Selects a neighbouring link in the table of links.
     MoveLink(Direction),
     /// Moves the cursor in the logs.
-    MoveFinger(Reach),
+    MoveLogCursor(Reach),
     /// Acts on the selected link.
     OnLink(LinkVerb),
     /// Sets how messages are animated.

@@ -133,7 +133,7 @@ impl Action {
             | Self::ShowTab(_)
             | Self::MoveSlider(_)
             | Self::MoveLink(_)
-            | Self::MoveFinger(_)
+            | Self::MoveLogCursor(_)
             | Self::SetTheme(_)
             | Self::Save(_)
             | Self::Export(_)

@@ -643,7 +643,7 @@ impl View {
 
     /// Returns the position of the cursor in the logs: an entry of the selected server, or
     /// `Some(None)` for the server itself. Returns `None` if there is no cursor.
-    pub fn finger(&self) -> Option<Option<LogIndex>> {
+    pub fn log_cursor(&self) -> Option<Option<LogIndex>> {
         if let Some(Overlay::Point(entry)) = &self.overlay {
             Some(*entry)
         } else {

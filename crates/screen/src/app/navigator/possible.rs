@@ -131,7 +131,7 @@ impl Navigator {
 
     /// Edits the selected server, and opens a cluster with the result.
     fn try_edit_logs<W: Playable>(&mut self, cx: &mut Workspace<W>, edit: LogEdit) -> Result<(), String> {
-        let cursor = cx.view.finger().flatten();
+        let cursor = cx.view.log_cursor().flatten();
         let selected = cx.view.selected(cx.session.snapshot());
         self.activity.check_may_ask_possibility(&cx.view)?;
         let mut state = possible::plain_state(cx.session.snapshot()).map_err(
@@ -212,7 +212,7 @@ impl Navigator {
             return;
         };
 
-        let cursor = cx.view.finger().flatten();
+        let cursor = cx.view.log_cursor().flatten();
         let position = cursor.and_then(|index| node.log.position_at(index));
         let entry = position.map(|position| possible::Entry {
             term: position.term.number(),

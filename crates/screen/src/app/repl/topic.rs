@@ -137,7 +137,7 @@ impl ReplReplyKind {
             | Action::FoldMessages
             | Action::MoveSlider(_)
             | Action::MoveLink(_)
-            | Action::MoveFinger(_)
+            | Action::MoveLogCursor(_)
             | Action::OnLink(_)
             | Action::Confirm
             | Action::Choose(_)

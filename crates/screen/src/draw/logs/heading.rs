@@ -315,7 +315,7 @@ impl LogHeadingLayout {
         let marker = if is_selected { glyph::HERE } else { ' ' };
 
         // A cursor without a log index is on the server itself.
-        let has_cursor = is_selected && input.view.finger() == Some(None);
+        let has_cursor = is_selected && input.view.log_cursor() == Some(None);
         let name_style = if has_cursor {
             theme.chosen
         } else if ServerStatus::as_believed_by(node, input.snapshot) == ServerStatus::Down {

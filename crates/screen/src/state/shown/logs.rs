@@ -49,7 +49,7 @@ impl FrameInput<'_> {
 
         // An entry is drawn if a decision or the user's cursor points at it.
         let decision = self.decision_annotations().unwrap_or_default();
-        let cursor_index = self.view.finger().flatten();
+        let cursor_index = self.view.log_cursor().flatten();
         for index in decision.annotated_indices().chain(cursor_index) {
             hidden_count = hidden_count.min(index.number().saturating_sub(1));
         }

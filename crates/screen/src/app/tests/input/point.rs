@@ -10,7 +10,7 @@ use crate::testing::Keyboard;
 
 /// Returns the log index under the cursor, or `None` if the cursor is on the server itself.
 fn cursor_index(keyboard: &Keyboard) -> Option<u64> {
-    match keyboard.app.frame_input().view.finger() {
+    match keyboard.app.frame_input().view.log_cursor() {
         Some(entry) => entry.map(LogIndex::number),
         None => panic!("there is no finger: {:?}", keyboard.app.mode()),
     }

@@ -50,27 +50,27 @@ fn help_and_explanation_rows() -> Vec<Row> {
         mode_row(Mode::Why, "Esc", "back").bind(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
         mode_row(Mode::Point, "←→", "entry")
             .with_description("select an entry")
-            .bind(&[LEFT], Action::MoveFinger(Reach::Cell(Direction::Left)), "")
-            .bind(&[RIGHT], Action::MoveFinger(Reach::Cell(Direction::Right)), ""),
+            .bind(&[LEFT], Action::MoveLogCursor(Reach::Cell(Direction::Left)), "")
+            .bind(&[RIGHT], Action::MoveLogCursor(Reach::Cell(Direction::Right)), ""),
         mode_row(Mode::Point, "↑↓", "server")
             .with_description("select a server")
             .bind(
                 &[UP, Key::Char('k')],
-                Action::MoveFinger(Reach::Cell(Direction::Up)),
+                Action::MoveLogCursor(Reach::Cell(Direction::Up)),
                 "",
             )
             .bind(
                 &[DOWN, Key::Char('j')],
-                Action::MoveFinger(Reach::Cell(Direction::Down)),
+                Action::MoveLogCursor(Reach::Cell(Direction::Down)),
                 "",
             )
             .bind_digits(Action::Pick),
         with_lowest_priority(mode_row(Mode::Point, "Home", "its name"))
             .with_description("select the server instead of an entry")
-            .bind(&[HOME], Action::MoveFinger(Reach::Node), ""),
+            .bind(&[HOME], Action::MoveLogCursor(Reach::Node), ""),
         with_lowest_priority(mode_row(Mode::Point, "End", "newest"))
             .with_description("select the last entry")
-            .bind(&[END], Action::MoveFinger(Reach::Last), ""),
+            .bind(&[END], Action::MoveLogCursor(Reach::Last), ""),
         mode_row(Mode::Point, "Enter", "why")
             .with_description("explain the selected entry or server")
             .bind(&[ENTER], Action::WhyChosen, ""),
