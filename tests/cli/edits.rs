@@ -51,7 +51,7 @@ fn an_edited_scene_is_saved_with_its_title_and_notes() {
         (input.view.title.as_deref(), input.view.notes.steps.len()),
         (Some("Mine"), 2)
     );
-    assert_eq!(input.snapshot.nodes[1].log, input.snapshot.nodes[0].log);
+    assert_eq!(input.cluster.nodes[1].log, input.cluster.nodes[0].log);
     assert!(!screen.does("1100").app.cluster().nodes[0].is_up());
 }
 

@@ -60,7 +60,7 @@ fn seen(screen: &Learner) -> String {
         "{:#?}",
         (
             screen.trace_hash(),
-            input.snapshot.now,
+            input.cluster.now,
             &journey.branches,
             journey.branch,
             &journey.bookmarks,

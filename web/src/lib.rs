@@ -708,9 +708,9 @@ pub fn run_hash(scene: Option<String>, seed: u32, seconds: u32) -> Result<String
     let mut session = Session::new(world);
 
     let duration = Duration::from_secs(u64::from(seconds));
-    let end = session.snapshot().now.after(duration);
+    let end = session.cluster().now.after(duration);
     session.replay(&[], end, u32::MAX)?;
-    Ok(format_trace_hash(session.snapshot().trace_hash))
+    Ok(format_trace_hash(session.cluster().trace_hash))
 }
 
 /// Formats a hash as 32 hex digits, like the reports of `raft-play run`.

@@ -80,7 +80,7 @@ pub struct Start {
 impl<W: Playable> App<W> {
     /// Returns the cluster at the current moment. While a step is explained, the frame shows an earlier one.
     pub fn cluster(&self) -> &ClusterView {
-        self.workspace.session.snapshot()
+        self.workspace.session.cluster()
     }
 
     /// Returns true if the notes are the hints for a user's first cluster.

@@ -147,7 +147,7 @@ pub(crate) fn draw_frame(
     canvas: &mut Canvas<'_>,
 ) {
     let theme = Theme::of(frame.view)
-        .with_distinct_term_colours(frame.snapshot)
+        .with_distinct_term_colours(frame.cluster)
         .with_server_names(frame.story.names());
 
     if frame.view.ascii {

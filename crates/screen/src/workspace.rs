@@ -90,7 +90,7 @@ impl<W: Playable> Workspace<W> {
         // The logs are not enough: a lost write is in no log. The counter of proposals is not enough
         // either, because it is not saved. But a save has the commands.
         let highest_in_commands = self.highest_value_in_commands();
-        let highest_in_logs = highest_x_value_in_logs(self.session.snapshot());
+        let highest_in_logs = highest_x_value_in_logs(self.session.cluster());
         highest_in_commands
             .max(self.last_proposed_number)
             .max(highest_in_logs)
@@ -190,7 +190,7 @@ impl<W: Playable> Workspace<W> {
 
     /// Returns everything that a typed command can refer to.
     pub(crate) fn command_scope(&self) -> CommandScope<'_> {
-        let cluster = self.session.snapshot();
+        let cluster = self.session.cluster();
         CommandScope {
             names: self.server_names(),
             machine_vtable: self.machine_vtable(),

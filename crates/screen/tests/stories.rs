@@ -15,8 +15,8 @@ use crate::learner::Learner;
 /// The choice is derived from the logs and the client's responses, independently of the story.
 fn derive_answer(harm: Harm, learner: &Learner) -> String {
     let input = learner.app.frame_input();
-    let nodes = &input.snapshot.nodes;
-    let leaders = input.snapshot.leaders();
+    let nodes = &input.cluster.nodes;
+    let leaders = input.cluster.leaders();
 
     // Only reads have a `way`.
     let requests = &input.view.requests;
@@ -141,7 +141,7 @@ fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
             }
             // A later moment would give the answer to the next question away.
             let input = learner.app.frame_input();
-            let now = format!("time {} ms", input.snapshot.now.nanos() / 1_000_000);
+            let now = format!("time {} ms", input.cluster.now.nanos() / 1_000_000);
             assert_eq!(
                 now.parse().ok(),
                 input.view.notes.steps[note_index].until,

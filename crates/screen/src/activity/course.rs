@@ -479,7 +479,7 @@ impl CourseActivity {
             return Ok(());
         }
 
-        let selected = cx.view.selected(cx.session.snapshot());
+        let selected = cx.view.selected(cx.session.cluster());
         match self.step_phase() {
             CourseStepPhase::Acting(task_tool, task_server)
                 if tool == task_tool && (task_server.is_none() || task_server == selected) =>
@@ -565,13 +565,13 @@ impl CourseActivity {
         }
         self.select_task_server(cx);
 
-        let selected = cx.view.selected(cx.session.snapshot());
+        let selected = cx.view.selected(cx.session.cluster());
         let is_paused = cx.view.pace == Pace::Paused;
         let mut panel = panel::build_panel(self, selected, has_deviated, is_paused);
         if self.attempt.is_none() && !has_deviated {
-            panel.marks = self.build_log_annotations(cx.session.snapshot(), cx.session.story());
+            panel.marks = self.build_log_annotations(cx.session.cluster(), cx.session.story());
         }
-        panel.shown = shown::choose_shown(self.kind, &panel, &cx.view.notes, cx.session.snapshot());
+        panel.shown = shown::choose_shown(self.kind, &panel, &cx.view.notes, cx.session.cluster());
         cx.view.course = Some(Box::new(panel));
     }
 

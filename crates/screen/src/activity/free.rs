@@ -205,11 +205,11 @@ impl FreePlay {
             return;
         }
 
-        if first_steps.detect_end_of_tour(cx.session.snapshot(), cx.view.last_leader, cx.session.commands()) {
+        if first_steps.detect_end_of_tour(cx.session.cluster(), cx.view.last_leader, cx.session.commands()) {
             self.first_steps = None;
             cx.view.notes = Notes::default();
         } else {
-            first_steps.follow(cx.session.snapshot(), cx.view.last_leader, &mut cx.view.notes);
+            first_steps.follow(cx.session.cluster(), cx.view.last_leader, &mut cx.view.notes);
         }
     }
 }

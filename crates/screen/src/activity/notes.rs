@@ -17,7 +17,7 @@ use crate::workspace::Workspace;
 /// Lets the guide watch the current note's condition. Must be called before the cluster can change.
 pub(super) fn watch_current_note<W: Playable>(guide: &mut Guide, cx: &Workspace<W>) {
     let notes = &cx.view.notes;
-    guide.look(cx.session.snapshot());
+    guide.look(cx.session.cluster());
     guide.watch_step(&notes.steps, notes.current, cx.session.commands().len());
 }
 
@@ -42,7 +42,7 @@ pub(super) fn advance_note_if_condition_met<W: Playable>(
     let is_condition_met = guide.follow(
         &notes.steps,
         notes.current,
-        cx.session.snapshot(),
+        cx.session.cluster(),
         cx.session.commands(),
     );
     if !is_condition_met {

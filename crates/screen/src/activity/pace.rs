@@ -113,7 +113,7 @@ impl SlidePace {
             }
 
             let waiting_reads = count_waiting_reads(cx);
-            let has_news = self.record_state_and_detect_change(cx.session.snapshot(), waiting_reads);
+            let has_news = self.record_state_and_detect_change(cx.session.cluster(), waiting_reads);
             if has_news {
                 self.time_without_news = Duration::ZERO;
                 break;
@@ -124,7 +124,7 @@ impl SlidePace {
 
     /// Returns the speed for the next tick: the view's speed, unless a message must be watched.
     fn choose_speed<W: Playable>(&self, cx: &Workspace<W>) -> Speed {
-        let cluster = cx.session.snapshot();
+        let cluster = cx.session.cluster();
 
         // Heartbeats usually pass quickly. But a read waits for them, and they can carry a commit.
         let is_finale = self

@@ -102,7 +102,7 @@ pub enum NextTurn {
 }
 
 fn current_run_point<W: Playable>(cx: &Workspace<W>) -> RunPoint {
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     RunPoint {
         now: cluster.now,
         trace_hash: cluster.trace_hash,
@@ -433,7 +433,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         self.goal_deadline = None;
 
         let rehearsed_run = self.current_slide().run.as_ref();
-        let has_diverged = rehearsed_run.is_some_and(|run| run.hash != cx.session.snapshot().trace_hash);
+        let has_diverged = rehearsed_run.is_some_and(|run| run.hash != cx.session.cluster().trace_hash);
         self.show_position(cx, self.position_after_playing());
 
         // If the lecturer has acted while the note was playing, the next `PgDn` must restore the plan.
@@ -481,7 +481,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         let mut slide_view = View::default();
         for command in &self.slide_at(position).view_commands {
             // Ignore errors: the command may name a server of an earlier cluster.
-            let _ = apply_view_command(&mut slide_view, command, cx.session.snapshot());
+            let _ = apply_view_command(&mut slide_view, command, cx.session.cluster());
         }
 
         cx.view.shows_fields = slide_view.shows_fields;
@@ -511,7 +511,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         };
 
         self.hide_violation_in_story(&mut cx.view, self.position_after_playing());
-        let is_over = is_goal_met || cx.session.snapshot().now >= deadline;
+        let is_over = is_goal_met || cx.session.cluster().now >= deadline;
         if is_over {
             self.finish_note(cx, is_goal_met);
         }

@@ -44,7 +44,7 @@ impl TaskActivity {
             }
         }
 
-        let cluster = cx.session.snapshot();
+        let cluster = cx.session.cluster();
         let state = GradedState {
             trace_hash: cluster.trace_hash,
             now: cluster.now,

@@ -123,7 +123,7 @@ impl<W: Playable> App<W> {
             Action::Redo if navigator.can_redo_edit(cx) => navigator.redo_edit(cx),
             Action::Redo => travel::redo_command(cx),
             Action::Branch(name) => travel::switch_to_branch(cx, &name),
-            Action::Compare(name) => travel::compare_with_branch(cx, &name, cx.session.snapshot().now),
+            Action::Compare(name) => travel::compare_with_branch(cx, &name, cx.session.cluster().now),
             Action::Slower => time::change_speed(cx, TimeDirection::Back),
             Action::Faster => time::change_speed(cx, TimeDirection::Forward),
             Action::SetSpeed(speed) => cx.view.speed = speed,
@@ -290,9 +290,9 @@ impl<W: Playable> App<W> {
     /// Executes `heal all`, and tells the user about a fault that it does not end.
     fn end_all_faults(&mut self) {
         let cx = &mut self.workspace;
-        let commands = build_heal_all_commands(cx.session.snapshot(), cx.session.disk_overrides());
+        let commands = build_heal_all_commands(cx.session.cluster(), cx.session.disk_overrides());
         let colon = cx.toast_state.command_prefix();
-        if let Some(notice) = describe_fault_left_after_healing(cx.session.snapshot(), colon) {
+        if let Some(notice) = describe_fault_left_after_healing(cx.session.cluster(), colon) {
             cx.show_notice(notice);
         } else if commands.is_empty() {
             cx.show_notice("No fault is on");

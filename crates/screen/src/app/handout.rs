@@ -60,7 +60,7 @@ pub fn handout<S: Store + 'static>(
     }
 
     play_and_visit_each_slide(cx, *prepared, |cx, slide, position| {
-        cx.view.last_leader = cx.view.followed_leader(cx.session.snapshot());
+        cx.view.last_leader = cx.view.followed_leader(cx.session.cluster());
         cx.view.requests = cx.session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
         cx.view.toast = None;
         handout.add_slide(&FrameInput::from_session(&cx.session, &cx.view), slide, position);

@@ -155,7 +155,7 @@ impl<W: Playable> App<W> {
         let first_digit = first_digit?;
         let second_digit = key_to_digit(key)?;
         let id = NodeId::new(10 * first_digit.number + second_digit);
-        let server_exists = self.workspace.session.snapshot().node(id).is_some();
+        let server_exists = self.workspace.session.cluster().node(id).is_some();
         if !server_exists {
             return None;
         }
@@ -218,7 +218,7 @@ impl<W: Playable> App<W> {
             return KeyOutcome::Ignored;
         }
 
-        let nodes = &self.workspace.session.snapshot().nodes;
+        let nodes = &self.workspace.session.cluster().nodes;
         let begins_longer_number =
             |digit| digit > 0 && nodes.iter().any(|node| node.id.number() / 10 == digit);
         match (first_digit, key_to_digit(key)) {

@@ -39,7 +39,7 @@ impl<W: Playable> App<W> {
         // The node tab is shown only for an explicitly selected server, not for a followed leader.
         let previous_selection = self.workspace.view.selection;
         if tab == Tab::Node
-            && let Some(id) = self.workspace.view.selected(self.workspace.session.snapshot())
+            && let Some(id) = self.workspace.view.selected(self.workspace.session.cluster())
         {
             self.workspace.view.selection = Selection::Node(id);
         }
@@ -55,7 +55,7 @@ impl<W: Playable> App<W> {
     pub(super) fn refresh_disk_records(&mut self) {
         let is_disk_visible = self.workspace.view.tab == Tab::Disk && self.is_inspector_visible();
         let server = if is_disk_visible {
-            self.workspace.view.selected(self.workspace.session.snapshot())
+            self.workspace.view.selected(self.workspace.session.cluster())
         } else {
             None
         };
@@ -139,7 +139,7 @@ impl<W: Playable> App<W> {
         else {
             return;
         };
-        let nodes = self.workspace.session.snapshot().nodes.iter();
+        let nodes = self.workspace.session.cluster().nodes.iter();
         let last_index = nodes
             .map(|node| node.log.last_index().number())
             .max()
@@ -156,7 +156,7 @@ impl<W: Playable> App<W> {
     /// the logs are not visible, zooms them.
     pub(super) fn reveal_last_entry(&mut self) {
         let cx = &self.workspace;
-        let has_server = cx.view.selected(cx.session.snapshot()).is_some();
+        let has_server = cx.view.selected(cx.session.cluster()).is_some();
         if !has_server {
             return;
         }

@@ -249,7 +249,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         let parse_result = palette::parse_line(text, &self.command_scope());
-        if parse_result.is_err() && refers_to_missing_leader(text, self.app.workspace.session.snapshot()) {
+        if parse_result.is_err() && refers_to_missing_leader(text, self.app.workspace.session.cluster()) {
             self.wait_for_prerequisite(CommandPrerequisite::Leader);
             return palette::parse_line(text, &self.command_scope());
         }
@@ -272,7 +272,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             }
             // The screen would draw another seed.
             Action::Open(Opening::New(nodes, None)) => {
-                let seed = self.app.workspace.session.snapshot().seed;
+                let seed = self.app.workspace.session.cluster().seed;
                 Ok(Action::Open(Opening::New(nodes, Some(seed))))
             }
             action => Ok(action),
@@ -337,7 +337,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         // Remember the state before the command.
-        let cluster = self.app.workspace.session.snapshot();
+        let cluster = self.app.workspace.session.cluster();
         let leader_before = cluster.leaders().first().map(|leader| leader.id);
         let position_before = self.run_position();
         let pending = self.pending_commands().unwrap_or(PendingCommands {

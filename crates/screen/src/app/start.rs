@@ -130,7 +130,7 @@ impl<W: Playable> App<W> {
 
         let servers = if session.is_live() {
             Servers::Live
-        } else if session.snapshot().is_observed {
+        } else if session.cluster().is_observed {
             Servers::Recorded
         } else {
             Servers::Simulated
@@ -138,7 +138,7 @@ impl<W: Playable> App<W> {
 
         // The hints for a first cluster are shown as notes, so the notes of a save replace them.
         let (first_steps, notes) = if start.first_steps && start.notes.is_empty() {
-            let (first_steps, notes) = FirstSteps::new(session.snapshot());
+            let (first_steps, notes) = FirstSteps::new(session.cluster());
             (Some(first_steps), notes)
         } else {
             (None, Notes::from_steps(start.notes))
@@ -185,8 +185,7 @@ impl<W: Playable> App<W> {
             // A line can name a server that joins during the script, so replay the script first.
             self.catch_up();
 
-            let result =
-                apply_view_command(&mut self.workspace.view, line, self.workspace.session.snapshot());
+            let result = apply_view_command(&mut self.workspace.view, line, self.workspace.session.cluster());
             if let Err(message) = result {
                 self.workspace.show_error(message);
             }

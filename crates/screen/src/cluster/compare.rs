@@ -21,7 +21,7 @@ pub struct Side {
     /// The name of the branch.
     pub branch: BranchId,
     /// The state of the cluster at the compared time.
-    pub snapshot: ClusterView,
+    pub cluster: ClusterView,
     /// All known lines, including those after the compared time. Starts shortly before the branches
     /// diverge.
     pub(crate) lines: Vec<StoryLine>,
@@ -100,7 +100,7 @@ impl Comparison {
     /// Returns the compared time.
     pub fn at(&self) -> VirtualTime {
         let [left, right] = &self.sides;
-        left.snapshot.now.max(right.snapshot.now)
+        left.cluster.now.max(right.cluster.now)
     }
 
     /// Returns the time of the first line that only one branch has.
@@ -144,7 +144,7 @@ mod tests {
         story.extend(lines.iter().filter(|line| line.at <= cluster.now).cloned());
         Side {
             branch,
-            snapshot: cluster,
+            cluster,
             lines,
             story,
             requests: Vec::new(),

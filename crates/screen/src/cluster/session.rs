@@ -305,7 +305,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns the current state of the cluster.
-    pub fn snapshot(&self) -> &ClusterView {
+    pub fn cluster(&self) -> &ClusterView {
         &self.cluster
     }
 

@@ -125,7 +125,7 @@ pub(super) fn draw_cluster_pane(
 ///
 /// It explains only symbols that stay on the screen for a while. Messages carry their own labels.
 fn format_legend(input: &FrameInput<'_>) -> String {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     if matches!(input.view.overlay, Some(Overlay::Why(_))) {
         let past_line_count = input.journey.passed(input.story.len());
         let is_cursor_in_future = input.journey.cursor >= Some(past_line_count);
@@ -173,7 +173,7 @@ pub(super) fn draw_partition_groups(
         }
 
         for &(id, card_area) in &island.cards {
-            if let Some(node) = input.snapshot.node(id) {
+            if let Some(node) = input.cluster.node(id) {
                 let fault = find_server_fault(faults, id);
                 card::draw_server_card(input, node, fault, theme, card_area, buffer);
             }

@@ -53,7 +53,7 @@ pub fn draw(
     });
     let inputs = [0, 1].map(|side| {
         FrameInput::new(
-            &comparison.sides[side].snapshot,
+            &comparison.sides[side].cluster,
             &comparison.sides[side].story,
             &views[side],
         )
@@ -125,7 +125,7 @@ fn draw_logs(inputs: &[FrameInput<'_>; 2], columns: &BranchColumns, theme: &Them
             .lanes
             .iter()
             .filter(|lane| lane.area.y == columns.gutter.y + row)
-            .any(|lane| server_differs(lane.node, inputs[0].snapshot, inputs[1].snapshot));
+            .any(|lane| server_differs(lane.node, inputs[0].cluster, inputs[1].cluster));
         columns.draw_gutter_mark(differs, theme, row, buffer);
     }
 }
@@ -198,10 +198,10 @@ fn draw_titles(
 ) {
     let branch_style = theme.accent.add_modifier(Modifier::BOLD);
     for (side, area) in comparison.sides.iter().zip(columns.sides) {
-        let leaders = format_leaders(&side.snapshot, names);
+        let leaders = format_leaders(&side.cluster, names);
         Pen::new(buffer, area, 0)
             .write(&side.branch.to_string(), branch_style)
-            .write(&format!("  {} s  {leaders}", side.snapshot.now), theme.strong);
+            .write(&format!("  {} s  {leaders}", side.cluster.now), theme.strong);
     }
     columns.draw_gutter_mark(false, theme, 0, buffer);
 }
@@ -240,7 +240,7 @@ fn draw_stories(
         let mut area = columns.sides[side];
         let mark_column = take_left(&mut area, 1);
         let lifelines = if has_lifelines {
-            LifelineColumns::fit_into_area(input.snapshot, area)
+            LifelineColumns::fit_into_area(input.cluster, area)
         } else {
             None
         };

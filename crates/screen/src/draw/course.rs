@@ -102,7 +102,7 @@ pub(super) fn draw(input: &FrameInput<'_>, panel: &Panel, theme: &Theme, screen:
 fn draw_buttons(input: &FrameInput<'_>, panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     // The row of tools begins with the server that they act on.
     let shows_tools = !panel.tools.is_empty() && panel.list.is_none();
-    if shows_tools && let Some(server) = input.view.selected(input.snapshot) {
+    if shows_tools && let Some(server) = input.view.selected(input.cluster) {
         Pen::new(buffer, area, 0)
             .skip(1)
             .write(&format!("{server}:"), theme.strong);

@@ -30,14 +30,14 @@ pub(super) struct Figure2FieldGroup {
 /// Draws the fields of the selected server, and of a message in flight if there is a suitable one.
 pub fn draw_fields_pane(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let inner = pane::draw_titled_frame("Fields", "names as in Figure 2 of the paper", theme, area, buffer);
-    let selected_id = input.view.selected(input.snapshot);
-    let Some(node) = selected_id.and_then(|id| input.snapshot.node(id)) else {
+    let selected_id = input.view.selected(input.cluster);
+    let Some(node) = selected_id.and_then(|id| input.cluster.node(id)) else {
         return;
     };
 
     let names = input.story.names();
     let mut groups = vec![collect_server_fields(node, names, !input.view.shown().commits)];
-    if let Some(message) = choose_message_to_show(node.id, input.snapshot) {
+    if let Some(message) = choose_message_to_show(node.id, input.cluster) {
         groups.push(collect_message_fields(message, names));
     }
 

@@ -198,7 +198,7 @@ fn next_longer_form_fits(parts: &[HeaderPart], index: usize, max_width: u16) -> 
 
 /// Returns e.g. `safe ✓` or `✗ 2 violations`, and its style.
 fn format_safety_status(input: &FrameInput<'_>, has_test_failed: bool, theme: &Theme) -> (String, Style) {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     if input.visible_violation().is_some() {
         return (format!("{} VIOLATION", glyph::DOWN), theme.alarm);
     }
@@ -220,7 +220,7 @@ fn format_safety_status(input: &FrameInput<'_>, has_test_failed: bool, theme: &T
 /// Returns the parts for the pace, the time, the branch and the speed.
 fn build_time_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
     let (pace, pace_style) = choose_pace_label(input, theme);
-    let now = format!("{} s", input.snapshot.now);
+    let now = format!("{} s", input.cluster.now);
     let time_forms = match input.journey.past {
         Some(past) => Wordings::from([format!("{now} of {}", past.end), now]),
         None => Wordings::from([now]),
@@ -242,7 +242,7 @@ fn build_time_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
 
 /// Returns the label that says how time moves, e.g. `PAUSED` between spaces, and its style.
 fn choose_pace_label(input: &FrameInput<'_>, theme: &Theme) -> (&'static str, Style) {
-    if input.snapshot.settings.manual {
+    if input.cluster.settings.manual {
         return (" MANUAL ", theme.chosen);
     }
 
@@ -256,7 +256,7 @@ fn choose_pace_label(input: &FrameInput<'_>, theme: &Theme) -> (&'static str, St
         Pace::Paused => (" PAUSED ", theme.chosen),
         Pace::Running if is_held => (" PAUSED ", theme.chosen),
         Pace::Running if is_past => (" REPLAY ", theme.good),
-        Pace::Running if input.snapshot.is_observed => (" LIVE ", theme.good),
+        Pace::Running if input.cluster.is_observed => (" LIVE ", theme.good),
         Pace::Running => (" RUNNING ", theme.good),
         Pace::ToNextLine => (" TO NEXT ", theme.good),
     }
@@ -331,7 +331,7 @@ fn build_pressed_key_part(input: &FrameInput<'_>, theme: &Theme) -> Option<Heade
 
 /// Returns the parts for cut links, broken rules, extensions and the seed.
 fn build_settings_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     // The settings of real servers are unknown.
     if cluster.is_observed {
         return Vec::new();
@@ -421,10 +421,10 @@ fn format_extensions(cluster: &ClusterView) -> [String; 2] {
 /// there is none.
 fn build_leader_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
     let (stale_leaders, working_leaders): (Vec<_>, Vec<_>) = input
-        .snapshot
+        .cluster
         .leaders()
         .into_iter()
-        .partition(|leader| input.view.shown().conclusions && is_stale(leader, input.snapshot));
+        .partition(|leader| input.view.shown().conclusions && is_stale(leader, input.cluster));
 
     if working_leaders.is_empty() {
         let warning = if stale_leaders.is_empty() {
@@ -471,8 +471,8 @@ fn build_stale_leader_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<Header
 
     let mut parts = Vec::new();
     let is_shown_as_stale =
-        |leader: &&NodeView| input.view.shown().conclusions && is_stale(leader, input.snapshot);
-    for leader in input.snapshot.leaders().into_iter().filter(is_shown_as_stale) {
+        |leader: &&NodeView| input.view.shown().conclusions && is_stale(leader, input.cluster);
+    for leader in input.cluster.leaders().into_iter().filter(is_shown_as_stale) {
         let name = input.story.names().of(leader.id).to_string();
         let short_name = fit(&name, label::ORDINARY_NAME_WIDTH);
         let forms = [

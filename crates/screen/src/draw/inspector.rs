@@ -15,7 +15,7 @@ use crate::state::view::Tab;
 
 /// Draws the inspector's frame and its current tab.
 pub fn draw(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let selected_node = input.view.selected(cluster).and_then(|id| cluster.node(id));
     let names = input.story.names();
 

@@ -61,7 +61,7 @@ impl NameColumnWidths {
     /// names don't show them.
     pub(super) fn measure(input: &FrameInput<'_>, max_name_width: u16) -> Self {
         let names = input.story.names();
-        let ids = || input.snapshot.nodes.iter().map(|node| node.id);
+        let ids = || input.cluster.nodes.iter().map(|node| node.id);
         let name_widths = ids().map(|id| width(&names.of(id).to_string()));
         let name_width = name_widths.max().unwrap_or(0).min(max_name_width);
 

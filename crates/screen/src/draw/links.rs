@@ -51,7 +51,7 @@ struct LinkTableLayout {
 impl LinkTableLayout {
     /// Fits the table into `inner`. If not all links fit, scrolls so that `selected` is visible.
     fn new(input: &FrameInput<'_>, selected: LinkChoice, inner: Rect) -> Self {
-        let nodes = &input.snapshot.nodes;
+        let nodes = &input.cluster.nodes;
         let max_name_width = (inner.width / 8).max(ORDINARY_NAME_WIDTH);
         let sender_label_widths = NameColumnWidths::measure(input, max_name_width);
         let sender_column_width = MIN_SENDER_WIDTH.max(sender_label_widths.width() + 2);
@@ -100,7 +100,7 @@ fn overlay_area(screen: Rect) -> Rect {
 
 /// Draws the table of links, and a description of the selected link below it.
 pub fn draw(input: &FrameInput<'_>, selected: LinkChoice, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let names = input.story.names();
     let area = overlay_area(screen);
     let title = "Links · delay in ms, from the row to the column";
@@ -140,7 +140,7 @@ fn draw_receiver_headings(input: &FrameInput<'_>, table: &LinkTableLayout, theme
     let shows_names = table.cell_width >= MIN_WIDTH_FOR_NAME && table.cell_width > needed_name_width;
 
     pen.skip(table.sender_column_width);
-    for receiver in table.visible_receivers(input.snapshot) {
+    for receiver in table.visible_receivers(input.cluster) {
         let heading = if shows_names {
             let name = input.story.names().of(receiver).to_string();
             fit(&name, table.cell_width - 1).into_owned()
@@ -307,8 +307,8 @@ pub fn hit_test(input: &FrameInput<'_>, selected: LinkChoice, screen: Rect, posi
 
     let row = usize::from(position.y - cells_top);
     let column = usize::from((position.x - cells_left) / table.cell_width);
-    let sender = table.visible_senders(input.snapshot).nth(row);
-    let receiver = table.visible_receivers(input.snapshot).nth(column);
+    let sender = table.visible_senders(input.cluster).nth(row);
+    let receiver = table.visible_receivers(input.cluster).nth(column);
     match (sender, receiver) {
         (Some(from), Some(to)) => Hit::Link(LinkChoice { from, to }),
         _ => Hit::Nothing,

@@ -102,7 +102,7 @@ fn collect_legend_items(input: &FrameInput<'_>, table: &LogTableLayout<'_>, them
 
     // Explain which servers and indices are shown.
     let lane_count = table.lanes.len();
-    let server_count = input.snapshot.nodes.len();
+    let server_count = input.cluster.nodes.len();
     if lane_count < server_count {
         items.push(format!("{lane_count} of {server_count} servers: ← →"));
     }
@@ -114,7 +114,7 @@ fn collect_legend_items(input: &FrameInput<'_>, table: &LogTableLayout<'_>, them
     }
 
     // Explain the contents of the cells.
-    if let Some(leader) = input.snapshot.current_leader()
+    if let Some(leader) = input.cluster.current_leader()
         && has_marker(glyph::CONFLICT)
     {
         let leader_name = table.heading.format_name(leader.id, input);
@@ -180,7 +180,7 @@ fn explain_command_shorthand(input: &FrameInput<'_>, table: &LogTableLayout<'_>)
         return None;
     }
 
-    let log = &input.snapshot.reference()?.log;
+    let log = &input.cluster.reference()?.log;
     for column in table.columns.iter().rev() {
         let shows_command = !column.span.is_folded() && column.widths.value > 0;
         if shows_command
@@ -385,7 +385,7 @@ fn draw_cell(
 ) {
     let node = lane.node;
     let area = cell_area(column, lane.area);
-    let is_selected = input.view.selected(input.snapshot) == Some(node.id);
+    let is_selected = input.view.selected(input.cluster) == Some(node.id);
     let cursor_index = input.view.log_cursor().flatten();
     let has_cursor = is_selected && cursor_index == Some(LogIndex::new(column.span.last));
 

@@ -94,7 +94,7 @@ fn rows_area(inner: Rect) -> Rect {
 
 /// Draws the list of events, and a description of the selected event below it.
 pub fn draw(input: &FrameInput<'_>, list: &MessageList, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let names = input.story.names();
     let area = overlay_area(layout, *buffer.area());
     let list_area = rows_area(pane::area_inside_box(area));

@@ -64,7 +64,7 @@ pub fn draw(
         Overlay::Messages(list) => messages::draw(frame, list, theme, layout, buffer),
         Overlay::Links(selected) => links::draw(frame, *selected, theme, screen, buffer),
         Overlay::Sliders(selected) => {
-            sliders::draw(&frame.snapshot.settings, *selected, theme, layout, buffer);
+            sliders::draw(&frame.cluster.settings, *selected, theme, layout, buffer);
         }
         Overlay::Task(progress) => task::draw_window(progress, theme, layout, buffer),
         Overlay::Compare(comparison) => compare::draw(frame, comparison, theme, screen, buffer),
@@ -143,7 +143,7 @@ pub fn hit_test(input: &FrameInput<'_>, layout: &Layout, screen: Rect, position:
         Overlay::Palette(palette) => Some(palette::hit_test(palette, screen, position)),
         Overlay::Open(dialog) => Some(open::hit_test(dialog, screen, position)),
         Overlay::Messages(list) if messages::covers_position(layout, screen, position) => {
-            Some(messages::hit_test(input.snapshot, list, layout, screen, position))
+            Some(messages::hit_test(input.cluster, list, layout, screen, position))
         }
         Overlay::Links(selected) => Some(links::hit_test(input, *selected, screen, position)),
         Overlay::Sliders(_) => sliders::hit_test(layout, position),

@@ -91,7 +91,7 @@ pub fn draw_propose_prompt(
     };
     draw_hint_row(examples, "Enter · Esc", theme, area, buffer);
 
-    let label = match input.view.proposal_goal(input.snapshot) {
+    let label = match input.view.proposal_goal(input.cluster) {
         Some(receiver) => format!(" Propose at {}: ", input.story.names().of(receiver)),
         None => " Propose: ".to_owned(),
     };

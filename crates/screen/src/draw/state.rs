@@ -38,11 +38,11 @@ pub(super) fn comparison_pane_height(sides: &[StateComparisonSide; 2], pane_widt
 
 /// Draws the two states that show a mistake, or else the state of the selected server.
 pub(super) fn draw_state_pane(frame: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let selected_id = frame.view.selected(frame.snapshot);
+    let selected_id = frame.view.selected(frame.cluster);
 
     let hidden_row_count = if let Some(sides) = frame.diverging_machine_states() {
         draw_state_comparison(sides, theme, area, buffer)
-    } else if let Some(node) = selected_id.and_then(|id| frame.snapshot.node(id)) {
+    } else if let Some(node) = selected_id.and_then(|id| frame.cluster.node(id)) {
         draw_server_state(frame, node, theme, area, buffer)
     } else {
         return;

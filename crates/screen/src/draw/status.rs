@@ -97,7 +97,7 @@ fn build_status_lines(input: &FrameInput<'_>, theme: &Theme, max_width: u16) -> 
 /// would distract or mislead.
 pub(super) fn describe_leader_progress(input: &FrameInput<'_>) -> Option<Wordings> {
     let view = input.view;
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let leader = cluster.node(view.proposal_goal(cluster)?)?;
 
     let presents_decision = view.presents && input.decision_annotations().is_some();

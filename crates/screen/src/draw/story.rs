@@ -48,7 +48,7 @@ fn empty_story_notice(input: &FrameInput<'_>) -> &'static str {
         "No event matches. Esc shows all"
     } else if input.view.welcomes {
         RAFT_PURPOSE
-    } else if input.snapshot.delivered == 0 {
+    } else if input.cluster.delivered == 0 {
         "Nothing has happened yet"
     } else {
         "Nothing has happened since the save"
@@ -121,7 +121,7 @@ fn lay_out_lifelines_and_list(input: &FrameInput<'_>, area: Rect) -> (Option<Lif
         return (None, list_area);
     }
 
-    let lifelines = LifelineColumns::fit_into_area(input.snapshot, list_area);
+    let lifelines = LifelineColumns::fit_into_area(input.cluster, list_area);
     if lifelines.is_some() {
         // The first row shows the numbers of the servers.
         take_top(&mut list_area, 1);

@@ -109,13 +109,13 @@ pub(crate) fn record_animation_with_slide<W: Playable>(
     view.violation = session.violation();
     recorder.draw_and_append_picture(&session, &mut view, LINE_FRAMES)?;
 
-    while session.snapshot().now < shot.to {
+    while session.cluster().now < shot.to {
         // Advance by one line of the Story, or by one frame.
-        let time_before = session.snapshot().now;
+        let time_before = session.cluster().now;
         let outcome = if shot.steps {
             session.finish_line()
         } else {
-            session.tick(FRAME_DURATION, view.speed_now(session.snapshot()))
+            session.tick(FRAME_DURATION, view.speed_now(session.cluster()))
         };
 
         // A violation shows its banner, but does not end the recording.
@@ -124,7 +124,7 @@ pub(crate) fn record_animation_with_slide<W: Playable>(
             session.go_on();
         }
 
-        let now = session.snapshot().now;
+        let now = session.cluster().now;
         let has_run_ended = match outcome {
             Ticked::NoLine | Ticked::End => true,
             Ticked::RunsOn => shot.steps || (now == time_before && !session.is_alive()),
@@ -232,7 +232,7 @@ impl<'a> FrameRecorder<'a> {
             ));
         }
 
-        view.last_leader = view.followed_leader(session.snapshot());
+        view.last_leader = view.followed_leader(session.cluster());
         view.requests = session.latest_client_requests(request::SHOWN_REQUEST_COUNT);
         let frame = FrameInput {
             slide: self.slide,

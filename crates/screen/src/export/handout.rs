@@ -196,7 +196,7 @@ fn render_cluster_svg(frame: &FrameInput<'_>, slide: &ShownSlide) -> String {
         is_picture: true,
         ..ShownSlide::default()
     };
-    let server_count = u16::try_from(frame.snapshot.nodes.len()).unwrap_or(0);
+    let server_count = u16::try_from(frame.cluster.nodes.len()).unwrap_or(0);
     let extra_rows = server_count.saturating_sub(SERVERS_IN_CLUSTER_AREA);
     let area = Rect {
         height: CLUSTER_AREA.height + extra_rows,

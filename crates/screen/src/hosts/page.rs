@@ -195,7 +195,7 @@ pub enum Open {
 
 impl Open {
     fn from_overlay(overlay: &Overlay, input: &FrameInput<'_>) -> Self {
-        let cluster = input.snapshot;
+        let cluster = input.cluster;
         let names = input.story.names();
 
         match overlay {
@@ -269,7 +269,7 @@ impl<W: Playable> App<W> {
     pub fn stage(&self, requested_column: Option<u64>) -> Stage {
         let frame = &self.frame_input();
         let is_time_running = self.runs();
-        let cluster = frame.snapshot;
+        let cluster = frame.cluster;
         let view = frame.view;
         let names = frame.story.names();
 
@@ -491,7 +491,7 @@ fn list_overlay_keys(input: &FrameInput<'_>) -> Vec<(String, String)> {
 /// Returns the first log index to show. That is the requested one if possible. Without a request,
 /// the newest entries are shown.
 fn choose_first_visible_log_index(input: &FrameInput<'_>, requested_column: Option<u64>) -> u64 {
-    let newest_start = first_column_showing_newest_entries(input.snapshot);
+    let newest_start = first_column_showing_newest_entries(input.cluster);
     let mut first_column = match requested_column {
         Some(column) => column.clamp(1, newest_start),
         None => newest_start,

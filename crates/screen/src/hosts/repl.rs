@@ -281,7 +281,7 @@ impl<W: Playable> ReplLoop<'_, W> {
     fn print_reply_and_return_line_error(&mut self, reply: ReplReply) -> io::Result<Option<LineError>> {
         let app = self.repl.app();
         append_events_to_log(app, &mut self.log);
-        if !app.workspace.current_frame().snapshot.broken.is_empty() {
+        if !app.workspace.current_frame().cluster.broken.is_empty() {
             self.has_violation = true;
         }
 

@@ -33,7 +33,7 @@ impl FrameInput<'_> {
 
         // Leaders and candidates send requests to all others. Only a receiver has few links.
         let is_running_receiver = |node: &NodeView| {
-            node.is_up() && !ServerStatus::from_node(node, self.snapshot).is_leader_or_candidate()
+            node.is_up() && !ServerStatus::from_node(node, self.cluster).is_leader_or_candidate()
         };
         let selected_server = match self.view.selection {
             Selection::Node(id) => Some(id),
@@ -42,13 +42,13 @@ impl FrameInput<'_> {
         self.current_event_servers()
             .into_iter()
             .chain(selected_server)
-            .find(|id| group.contains(id) && self.snapshot.node(*id).is_some_and(is_running_receiver))
+            .find(|id| group.contains(id) && self.cluster.node(*id).is_some_and(is_running_receiver))
     }
 
     /// Returns the [focused server](Self::focused_server_if_group_is_crowded) of each crowded
     /// group. Empty if no server sends requests, because then no link is in use.
     pub(crate) fn focused_servers(&self) -> Vec<NodeId> {
-        let cluster = self.snapshot;
+        let cluster = self.cluster;
         let sends_requests = |node| ServerStatus::from_node(node, cluster).is_leader_or_candidate();
         if cluster.nodes.len() < CROWDED_GROUP_SIZE || !cluster.nodes.iter().any(sends_requests) {
             return Vec::new();
@@ -64,7 +64,7 @@ impl FrameInput<'_> {
     /// server, or are unrelated to the outcome at which time is stopped.
     pub(crate) fn hidden_messages(&self) -> BTreeSet<MessageId> {
         let is_at_outcome = self.is_stopped_at_outcome();
-        if !is_at_outcome && self.snapshot.nodes.len() < CROWDED_GROUP_SIZE {
+        if !is_at_outcome && self.cluster.nodes.len() < CROWDED_GROUP_SIZE {
             return BTreeSet::new();
         }
 
@@ -72,7 +72,7 @@ impl FrameInput<'_> {
         let event_servers = self.current_event_servers();
         for group in self.visible_or_drafted_partition_groups() {
             let focused_server = self.focused_server_if_group_is_crowded(&group.servers);
-            for message in &self.snapshot.messages {
+            for message in &self.cluster.messages {
                 let sender = message.envelope.from;
                 let receiver = message.envelope.to;
                 if !group.servers.contains(&sender) || self.is_selected_or_held(message) {
@@ -99,7 +99,7 @@ impl FrameInput<'_> {
         }
 
         let mut rival_votes = Vec::new();
-        for leader in self.snapshot.leaders() {
+        for leader in self.cluster.leaders() {
             let Some(voters) = self.voters_of_rival_leader(leader) else {
                 continue;
             };
@@ -118,7 +118,7 @@ impl FrameInput<'_> {
     /// True if the picture shows a step of an explanation, or a violation has stopped time. Always
     /// false in manual mode, and if events are not shown.
     fn is_stopped_at_outcome(&self) -> bool {
-        if !self.view.shown().events || self.snapshot.settings.manual {
+        if !self.view.shown().events || self.cluster.settings.manual {
             return false;
         }
 

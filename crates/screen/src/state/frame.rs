@@ -19,7 +19,7 @@ use crate::describe::why::CauseStep;
 #[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub struct FrameInput<'a> {
     /// The state of the cluster.
-    pub snapshot: &'a ClusterView,
+    pub cluster: &'a ClusterView,
     /// The known story, oldest line first. It leaves out heartbeats.
     pub story: &'a Story,
     /// The position in time.
@@ -67,7 +67,7 @@ impl<'a> FrameInput<'a> {
             machine_facts: session.machine_facts(),
             lost_messages: session.lost(),
             is_failed_lab_test: session.has_failed,
-            ..Self::new(session.snapshot(), session.story(), view)
+            ..Self::new(session.cluster(), session.story(), view)
         }
     }
 
@@ -76,7 +76,7 @@ impl<'a> FrameInput<'a> {
     pub(crate) fn from_session_with_preview<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
         let mut frame = Self::from_session(session, view);
         if let Some(moment_preview) = session.moment_preview() {
-            frame.snapshot = &moment_preview.cluster;
+            frame.cluster = &moment_preview.cluster;
             frame.journey = &moment_preview.journey;
             frame.lost_messages = &moment_preview.lost;
             frame.disk_overrides = &moment_preview.disks;
@@ -86,12 +86,12 @@ impl<'a> FrameInput<'a> {
     }
 
     /// Creates a frame that shows only a cluster and its story, at the end of the run.
-    pub(crate) fn new(snapshot: &'a ClusterView, story: &'a Story, view: &'a View) -> Self {
+    pub(crate) fn new(cluster: &'a ClusterView, story: &'a Story, view: &'a View) -> Self {
         static NO_DISK_OVERRIDES: DiskOverrides = DiskOverrides::new();
         static NO_FACTS: StateMachineFacts = StateMachineFacts::empty();
 
         Self {
-            snapshot,
+            cluster,
             story,
             journey: &PRESENT,
             view,
@@ -129,6 +129,6 @@ impl<'a> FrameInput<'a> {
 
     /// Returns a label for each active fault of a link, a disk or a clock.
     pub(crate) fn active_fault_labels(&self) -> Vec<FaultLabel> {
-        label_active_faults(self.snapshot, self.disk_overrides)
+        label_active_faults(self.cluster, self.disk_overrides)
     }
 }

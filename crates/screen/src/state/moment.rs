@@ -26,7 +26,7 @@ impl FrameInput<'_> {
     pub(crate) fn steps_by_rows(&self) -> bool {
         // With typed logs each decision matters, and the presenter layout has no Story.
         let has_typed_logs = self.story.labels().is_some();
-        let steps_by_events = has_typed_logs || self.view.presents || self.snapshot.settings.manual;
+        let steps_by_events = has_typed_logs || self.view.presents || self.cluster.settings.manual;
         !steps_by_events && self.story.filter().is_none()
     }
 
@@ -57,8 +57,7 @@ impl FrameInput<'_> {
     /// Returns the index of the Story line at which time is stopped, if the picture may show it.
     pub(super) fn visible_event_line_while_stopped(&self) -> Option<usize> {
         let is_explaining = matches!(self.view.overlay, Some(Overlay::Why(_)));
-        let is_time_stopped =
-            is_explaining || self.view.pace == Pace::Paused || self.snapshot.settings.manual;
+        let is_time_stopped = is_explaining || self.view.pace == Pace::Paused || self.cluster.settings.manual;
         if !self.view.shown().events || !is_time_stopped {
             return None;
         }
@@ -72,7 +71,7 @@ impl FrameInput<'_> {
         // The user has not asked for this event. So it replaces the usual headline only if it is a
         // decision at this very moment, and it never replaces a note.
         let is_decision = self.story.line_facts(line).decision.is_some();
-        let is_happening_now = self.story[line].at == self.snapshot.now;
+        let is_happening_now = self.story[line].at == self.cluster.now;
         if is_decision && is_happening_now && !self.shows_notes() {
             Some(line)
         } else {
@@ -86,7 +85,7 @@ impl FrameInput<'_> {
 
         // An explanation can show an earlier moment, at which nothing was violated yet.
         let is_explaining = matches!(self.view.overlay, Some(Overlay::Why(_)));
-        let is_before_violation = self.snapshot.broken.is_empty() || self.snapshot.now < banner.at;
+        let is_before_violation = self.cluster.broken.is_empty() || self.cluster.now < banner.at;
         if is_explaining && is_before_violation {
             return None;
         }
@@ -111,7 +110,7 @@ impl FrameInput<'_> {
             return None;
         }
 
-        DecisionAnnotations::from_story_line(line, self.snapshot, self.story)
+        DecisionAnnotations::from_story_line(line, self.cluster, self.story)
     }
 
     /// Returns the headline, in at least one wording. It describes the decision or event at which

@@ -128,7 +128,7 @@ impl ShownSlide {
         };
         self.has_writes
             || input.is_about_logs()
-            || input.snapshot.nodes.iter().any(|node| has_content(&node.log))
+            || input.cluster.nodes.iter().any(|node| has_content(&node.log))
     }
 }
 

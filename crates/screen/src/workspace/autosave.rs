@@ -161,7 +161,7 @@ impl<W: Playable> Workspace<W> {
 
         let to_save = RunToSave {
             title: self.title_for_autosave(&run),
-            summary: summarize_run(&run, self.session.snapshot()),
+            summary: summarize_run(&run, self.session.cluster()),
             run,
             is_work,
             continued_version: self.autosave.saver.continued_version,

@@ -12,7 +12,7 @@ impl<W: Playable> Workspace<W> {
     /// Updates the parts of the view that are derived from the cluster, such as the followed
     /// leader, the server that `r` restarts, and the latest requests.
     pub(crate) fn refresh_view(&mut self) {
-        self.view.last_leader = self.view.followed_leader(self.session.snapshot());
+        self.view.last_leader = self.view.followed_leader(self.session.cluster());
         self.view.stopped_last = self.find_server_to_restart();
         self.close_outdated_explanation();
         self.view.requests = match self.session.moment_preview() {
@@ -25,7 +25,7 @@ impl<W: Playable> Workspace<W> {
     /// Returns the selected server if it is stopped, else the stopped server that the user stopped
     /// last, else any stopped server.
     pub(crate) fn find_server_to_restart(&self) -> Option<NodeId> {
-        let cluster = self.session.snapshot();
+        let cluster = self.session.cluster();
         if cluster.nodes.iter().all(NodeView::is_up) {
             return None;
         }

@@ -118,7 +118,7 @@ impl<W: Playable> Workspace<W> {
         // Log the pending story lines first, so that the journal stays in order.
         self.flush_story_to_journal();
         if let Some(journal) = &mut self.toast_state.journal {
-            let now = self.session.snapshot().now;
+            let now = self.session.cluster().now;
             let marker = if is_error { '!' } else { '-' };
             journal.push(format!("{now:>9}  {marker} {text}"));
         }
@@ -158,7 +158,7 @@ impl<W: Playable> Workspace<W> {
 
     /// Shows e.g. `There is no S7. The servers are S1 to S5`.
     pub(crate) fn show_missing_server_error(&mut self, id: NodeId) {
-        let error = format_missing_server_error(self.session.snapshot(), self.server_names(), id);
+        let error = format_missing_server_error(self.session.cluster(), self.server_names(), id);
         self.show_error(error);
     }
 
@@ -174,7 +174,7 @@ impl<W: Playable> Workspace<W> {
 
     /// Removes a "There is no leader" toast once a leader has been elected.
     pub(super) fn drop_outdated_toast(&mut self) {
-        if self.toast_state.reports_missing_leader && !self.session.snapshot().leaders().is_empty() {
+        if self.toast_state.reports_missing_leader && !self.session.cluster().leaders().is_empty() {
             self.view.toast = None;
             self.toast_state.reports_missing_leader = false;
         }

@@ -185,7 +185,7 @@ impl CourseActivity {
     /// Uses a tool on the selected server, as the next move of the attempt.
     fn make_move_with_tool<W: Playable>(&mut self, cx: &mut Workspace<W>, tool: Tool) -> Result<(), String> {
         // Read the selection first, because skipping turns can change it.
-        let selected = cx.view.selected(cx.session.snapshot());
+        let selected = cx.view.selected(cx.session.cluster());
         self.skip_running_turns(cx);
 
         if let Some(attempt) = &mut self.attempt

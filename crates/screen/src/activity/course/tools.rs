@@ -21,7 +21,7 @@ pub(super) fn experiment_with_tool<W: Playable>(
     tool: Tool,
     server: NodeId,
 ) -> Result<(), String> {
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     if let Some(refusal) = tool.explain_refusal_with_advice(server, cluster) {
         return Err(refusal);
     }
@@ -46,7 +46,7 @@ pub(super) fn experiment_with_tool<W: Playable>(
 /// Switches all rules on and restores the default timers, so that the playground gets ordinary
 /// Raft.
 pub(crate) fn restore_default_rules_and_timers<W: Playable>(cx: &mut Workspace<W>) {
-    let settings = cx.session.snapshot().settings.clone();
+    let settings = cx.session.cluster().settings.clone();
     execute_scripted_commands(cx, settings.rules.incomplete().map(Command::Keep));
 
     if settings.election_timeout != Settings::default().election_timeout {
@@ -56,7 +56,7 @@ pub(crate) fn restore_default_rules_and_timers<W: Playable>(cx: &mut Workspace<W
 
 fn restore_default_timers<W: Playable>(cx: &mut Workspace<W>) {
     let defaults = Settings::default();
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     let to_millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
 
     let mut commands = Vec::new();

@@ -142,9 +142,9 @@ impl NotePlayback {
         self.shown_note = Some(ShownNote {
             position,
             point,
-            was_condition_met: is_condition_met(&pending_step(notes), cx.session.snapshot(), &[]),
+            was_condition_met: is_condition_met(&pending_step(notes), cx.session.cluster(), &[]),
         });
-        self.guide.look(cx.session.snapshot());
+        self.guide.look(cx.session.cluster());
         self.guide
             .restart_step(&notes.steps, notes.current, point.moment.commands);
     }
@@ -171,7 +171,7 @@ impl NotePlayback {
         };
 
         playing.latest_point = cx.session.current_point();
-        if is_goal_met || cx.session.snapshot().now >= playing.deadline {
+        if is_goal_met || cx.session.cluster().now >= playing.deadline {
             self.finish_step(cx, is_goal_met);
         }
     }
@@ -448,7 +448,7 @@ impl NotePlayback {
             && step.commands.is_empty()
             && let Some(player) = self
                 .guide
-                .create_player_for_current_step(cx.session.snapshot().now)
+                .create_player_for_current_step(cx.session.cluster().now)
         {
             cx.session.go_on();
             cx.session.set_goal(player);

@@ -24,7 +24,7 @@ pub(super) fn has_user_done_step<W: Playable>(
     let first_new_command = if step.again { 0 } else { shown_at.commands };
     let new_commands = session.commands().get(first_new_command..).unwrap_or_default();
 
-    let cluster = session.snapshot();
+    let cluster = session.cluster();
     if step.until.is_some() && !is_condition_met(step, cluster, new_commands) {
         return false;
     }

@@ -232,7 +232,7 @@ pub(crate) fn repeat_script<W: Playable>(cx: &mut Workspace<W>, script: Script) 
 /// such state, warns if another version of the simulator recorded it.
 fn warn_if_replay_differs<W: Playable>(cx: &mut Workspace<W>, script: &Script) {
     match script.expected() {
-        Some(expected_state) if expected_state != Fingerprint::of(cx.session.snapshot()) => {
+        Some(expected_state) if expected_state != Fingerprint::of(cx.session.cluster()) => {
             cx.show_lasting_error(
                 "This is not the recorded run: here its commands lead to another state".to_owned(),
             );

@@ -31,7 +31,7 @@ pub(crate) fn refresh_view_and_notes<W: Playable>(cx: &mut Workspace<W>, activit
         cx.view.welcomes = false;
     }
 
-    activity.observe_cluster(cx.session.snapshot());
+    activity.observe_cluster(cx.session.cluster());
 }
 
 /// Updates everything that depends on the cluster, after an action of the user.

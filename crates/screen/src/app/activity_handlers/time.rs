@@ -62,7 +62,7 @@ pub(crate) fn time_until_next_tick<W: Playable>(
 }
 
 fn current_speed<W: Playable>(cx: &Workspace<W>) -> Speed {
-    cx.view.speed_now(cx.session.snapshot())
+    cx.view.speed_now(cx.session.cluster())
 }
 
 /// Returns the wall time between two frames while time runs. A low speed needs fewer frames.
@@ -71,7 +71,7 @@ fn frame_interval<W: Playable>(cx: &Workspace<W>) -> Duration {
         return REDUCED_MOTION_FRAME;
     }
 
-    match speed::rate(current_speed(cx), cx.session.snapshot()) {
+    match speed::rate(current_speed(cx), cx.session.cluster()) {
         Some(rate) if cx.view.pace == Pace::Running => {
             rate.wall_for(MIN_VISIBLE_STEP).clamp(FRAME, SLOW_FRAME)
         }
@@ -259,7 +259,7 @@ pub(crate) fn run_wait_command<W: Playable>(
         WaitOutcome::Met if waits_for_condition && !has_moved => cx.show_notice("This is true already"),
         WaitOutcome::Met | WaitOutcome::Violation => travel::announce_new_branch(cx),
         WaitOutcome::Stopped => {
-            let now = cx.session.snapshot().now;
+            let now = cx.session.cluster().now;
             cx.show_error(format!(
                 "This takes too long, and has stopped at {now} s. Give the command again to go on"
             ));
@@ -341,7 +341,7 @@ fn is_at_end_of_recording<W: Playable>(cx: &Workspace<W>) -> bool {
     if can_continue || cx.session.violation().is_some() {
         return false;
     }
-    cx.session.snapshot().nodes.iter().any(NodeView::is_up)
+    cx.session.cluster().nodes.iter().any(NodeView::is_up)
 }
 
 /// Jumps to the next line of the Story if it has happened already. Otherwise lets time run
@@ -364,7 +364,7 @@ pub(crate) fn go_to_next_line<W: Playable>(cx: &mut Workspace<W>, activity: &mut
 
 /// Sets the next slower or faster speed. At the end of the scale, tells the user.
 pub(crate) fn change_speed<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     let (speed, limit) = match direction {
         TimeDirection::Back => (speed::slower(current_speed(cx), cluster), "slowest"),
         TimeDirection::Forward => (speed::faster(current_speed(cx), cluster), "fastest"),

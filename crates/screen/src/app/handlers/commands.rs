@@ -53,7 +53,7 @@ pub(crate) fn check_task_permits_or_show_error<W: Playable>(
     };
     let verb = cx
         .typed_verb
-        .unwrap_or_else(|| find_verb_for_command(first_command, cx.session.snapshot()));
+        .unwrap_or_else(|| find_verb_for_command(first_command, cx.session.cluster()));
     let attempt = AttemptedCommands {
         verb: Some(verb),
         commands,
@@ -71,7 +71,7 @@ pub(crate) fn check_task_permits_or_show_error<W: Playable>(
 /// Gives the command of a key such as `c` (crash) to the selected server. `r` (restart) prefers
 /// a stopped server.
 pub(crate) fn apply_server_verb<W: Playable>(cx: &mut Workspace<W>, verb: Verb) {
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     let selected = cx.view.selected(cluster).and_then(|id| cluster.node(id));
     let target = match verb {
         Verb::Restart => {
@@ -100,7 +100,7 @@ pub(crate) fn propose_next_value<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Starts or stops the simulated clients.
 pub(crate) fn toggle_workload<W: Playable>(cx: &mut Workspace<W>) {
-    let is_running = cx.session.snapshot().settings.load.is_some();
+    let is_running = cx.session.cluster().settings.load.is_some();
     let load = if is_running { None } else { Some(Load::default()) };
     execute_cluster_command(cx, Command::Load(load));
 }
@@ -121,7 +121,7 @@ pub(crate) fn propose<W: Playable>(cx: &mut Workspace<W>, to: Option<NodeId>, co
     }
 
     let receiver = to
-        .or(cx.view.proposal_goal(cx.session.snapshot()))
+        .or(cx.view.proposal_goal(cx.session.cluster()))
         .or_else(|| cx.current_frame().write_target_without_leader());
     let is_default_receiver = to.is_none();
     let notice = receiver.and_then(|id| format_proposal_notice(cx, command, id, is_default_receiver));
@@ -158,7 +158,7 @@ fn format_proposal_notice<W: Playable>(
     receiver: NodeId,
     is_default_receiver: bool,
 ) -> Option<ProposalNotice> {
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     let receiver_name = cx.server_names().of(receiver);
 
     // The user may not know that there is another leader by now.

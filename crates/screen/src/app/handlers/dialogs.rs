@@ -55,7 +55,7 @@ pub(crate) fn apply_typed_filter<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Moves a server into the current group of the partition draft.
 pub(crate) fn move_server_into_partition_group<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
-    if cx.session.snapshot().node(id).is_none() {
+    if cx.session.cluster().node(id).is_none() {
         return cx.show_missing_server_error(id);
     }
 

@@ -21,7 +21,7 @@ const DEFAULT_DIAGRAM_NANOS: u64 = 300_000_000;
 
 /// Writes the user's commands up to the shown moment to a script file.
 pub(crate) fn export_script<W: Playable>(cx: &mut Workspace<W>, file: &str) {
-    let final_state = Fingerprint::of(cx.session.snapshot());
+    let final_state = Fingerprint::of(cx.session.cluster());
     let recording = cx.session.run_so_far();
     let files = cx.files.as_mut();
     let write_result = files.write_script(file, recording, Some(final_state));
@@ -34,7 +34,7 @@ pub(crate) fn export_script<W: Playable>(cx: &mut Workspace<W>, file: &str) {
     // Warn a user who is viewing the past, who could otherwise hand in half of a solution.
     let is_viewing_past = cx.session.journey().past.is_some();
     let message_prefix = if is_viewing_past {
-        let now = cx.session.snapshot().now;
+        let now = cx.session.cluster().now;
         format!(
             "This is the past, so only your commands up to {now} s are saved. End goes to the end. The file is"
         )
@@ -50,7 +50,7 @@ pub(crate) fn export_lamport_diagram<W: Playable>(
     file: &str,
     time_range: Option<(VirtualTime, VirtualTime)>,
 ) {
-    let now = cx.session.snapshot().now;
+    let now = cx.session.cluster().now;
     let default_from = VirtualTime::from_nanos(now.nanos().saturating_sub(DEFAULT_DIAGRAM_NANOS));
     let (from, to) = time_range.unwrap_or((default_from, now));
     if from == now {
@@ -80,7 +80,7 @@ pub(crate) fn export_animation<W: Playable>(
     steps: bool,
     slide: Option<&ShownSlide>,
 ) {
-    let now = cx.session.snapshot().now;
+    let now = cx.session.cluster().now;
     if to > now {
         return cx.show_error(RunStretchError::Future(to, now).to_string());
     }

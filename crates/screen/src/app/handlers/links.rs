@@ -30,7 +30,7 @@ fn map_span_bounds(span: Span, change: fn(Duration) -> Duration) -> Span {
 /// Creates the table of links, with the link from the selected server to the first other one
 /// selected. Returns `None` if there are fewer than two servers.
 pub(crate) fn new_link_table<W: Playable>(cx: &Workspace<W>) -> Option<Overlay> {
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     let from = cx.view.selected(cluster)?;
     let to = cluster.nodes.iter().find(|node| node.id != from)?.id;
     Some(Overlay::Links(LinkChoice { from, to }))
@@ -38,7 +38,7 @@ pub(crate) fn new_link_table<W: Playable>(cx: &Workspace<W>) -> Option<Overlay> 
 
 /// Moves the selection in the table of links by one cell. It stops at the edges.
 pub(crate) fn move_link_selection<W: Playable>(cx: &mut Workspace<W>, direction: Direction) {
-    let nodes = &cx.session.snapshot().nodes;
+    let nodes = &cx.session.cluster().nodes;
     let Some(Overlay::Links(link)) = &mut cx.view.overlay else {
         return;
     };
@@ -83,7 +83,7 @@ pub(crate) fn change_selected_link<W: Playable>(cx: &mut Workspace<W>, verb: Lin
         return cx.show_error(format!("{} has no link to itself", cx.server_names().of(from)));
     }
 
-    let mut settings = cx.session.snapshot().link(from, to);
+    let mut settings = cx.session.cluster().link(from, to);
     match verb {
         LinkVerb::Cut | LinkVerb::CutBothWays => {
             let is_one_way = verb == LinkVerb::Cut;
@@ -108,7 +108,7 @@ pub(crate) fn change_selected_link<W: Playable>(cx: &mut Workspace<W>, verb: Lin
 
 /// Cuts a link, or restores it if it is cut. Shows an error if that is impossible.
 pub(crate) fn toggle_link<W: Playable>(cx: &mut Workspace<W>, from: NodeId, to: NodeId, is_one_way: bool) {
-    match prompt::toggle_link_command(cx.session.snapshot(), cx.server_names(), from, to, is_one_way) {
+    match prompt::toggle_link_command(cx.session.cluster(), cx.server_names(), from, to, is_one_way) {
         Ok(command) => {
             commands::execute_cluster_command(cx, command);
         }
@@ -121,7 +121,7 @@ pub(crate) fn move_slider<W: Playable>(cx: &mut Workspace<W>, direction: TimeDir
     let Some(Overlay::Sliders(slider)) = cx.view.overlay else {
         return;
     };
-    if let Some(command) = slider.moved(&cx.session.snapshot().settings, direction) {
+    if let Some(command) = slider.moved(&cx.session.cluster().settings, direction) {
         commands::execute_cluster_command(cx, command);
     }
 }
@@ -134,7 +134,7 @@ pub(crate) fn handle_slider_click<W: Playable>(
 ) {
     cx.view.overlay = Some(Overlay::Sliders(slider));
 
-    let settings = &cx.session.snapshot().settings;
+    let settings = &cx.session.cluster().settings;
     if let Some(value) = clicked_value
         && value != slider.value(settings)
     {

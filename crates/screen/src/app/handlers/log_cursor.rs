@@ -11,7 +11,7 @@ use crate::workspace::Workspace;
 
 /// Returns `None` if the selected server's log has no entries.
 pub(crate) fn last_index_of_selected_server<W: Playable>(cx: &Workspace<W>) -> Option<LogIndex> {
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     let selected = cx.view.selected(cluster)?;
     let log = &cluster.node(selected)?.log;
 
@@ -27,7 +27,7 @@ pub(crate) fn move_log_cursor<W: Playable>(cx: &mut Workspace<W>, movement: Reac
     };
 
     // The cursor can reach the indices of all logs, not only those of the selected server.
-    let nodes = &cx.session.snapshot().nodes;
+    let nodes = &cx.session.cluster().nodes;
     let first_index = nodes.iter().map(|node| node.log.first_index()).min();
     let last_index = nodes.iter().map(|node| node.log.last_index()).max();
     let has_entries = first_index <= last_index;

@@ -13,7 +13,7 @@ use crate::workspace::Workspace;
 /// Drops, holds, releases, duplicates or delivers the selected message. In manual mode, a row
 /// can be another event, such as a timer, which only `Deliver` executes.
 pub(crate) fn apply_message_verb<W: Playable>(cx: &mut Workspace<W>, verb: MessageVerb) {
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     let Some(Overlay::Messages(list)) = &mut cx.view.overlay else {
         return;
     };
@@ -38,7 +38,7 @@ pub(crate) fn apply_message_verb<W: Playable>(cx: &mut Workspace<W>, verb: Messa
 
 /// Limits the list to one server. If it is limited to that server already, removes the limit.
 pub(crate) fn toggle_message_server_filter<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
-    if cx.session.snapshot().node(id).is_none() {
+    if cx.session.cluster().node(id).is_none() {
         return cx.show_missing_server_error(id);
     }
 
@@ -60,7 +60,7 @@ pub(crate) fn handle_message_click<W: Playable>(cx: &mut Workspace<W>, row: usiz
         return;
     };
 
-    let was_selected = list.choose(cx.session.snapshot(), row);
+    let was_selected = list.choose(cx.session.cluster(), row);
     if was_selected {
         apply_message_verb(cx, MessageVerb::Deliver);
     }
@@ -83,7 +83,7 @@ pub(crate) fn toggle_manual_mode<W: Playable>(cx: &mut Workspace<W>) {
             "Events happen by themselves again. {toggle_key} returns to manual mode"
         ));
     } else {
-        cx.view.overlay = Some(Overlay::Messages(MessageList::new(cx.session.snapshot())));
+        cx.view.overlay = Some(Overlay::Messages(MessageList::new(cx.session.cluster())));
         cx.show_notice(format!(
             "Manual mode: you choose the next event. {toggle_key} ends it"
         ));

@@ -11,7 +11,7 @@ use crate::workspace::Workspace;
 
 /// Selects a server, or shows an error if it doesn't exist.
 pub(crate) fn select_server<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
-    if cx.session.snapshot().node(id).is_some() {
+    if cx.session.cluster().node(id).is_some() {
         cx.view.selection = Selection::Node(id);
     } else {
         cx.show_missing_server_error(id);
@@ -23,7 +23,7 @@ pub(crate) fn select_server<W: Playable>(cx: &mut Workspace<W>, id: NodeId) {
 pub(crate) fn select_adjacent_server<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
     let groups = cx.current_frame().visible_or_drafted_partition_groups();
     let ids: Vec<NodeId> = groups.into_iter().flat_map(|group| group.servers).collect();
-    let selected = cx.view.selected(cx.session.snapshot());
+    let selected = cx.view.selected(cx.session.cluster());
     let Some(index) = ids.iter().position(|id| Some(*id) == selected) else {
         return;
     };
@@ -44,7 +44,7 @@ pub(crate) fn follow_leader<W: Playable>(cx: &mut Workspace<W>) {
 /// Selects the leader with the highest term. If a leader is selected already, selects the next
 /// one, because stale leaders can exist beside it.
 pub(crate) fn select_next_leader<W: Playable>(cx: &mut Workspace<W>) {
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     let leaders = cluster.leaders();
     if leaders.is_empty() {
         return cx.show_no_leader_error("There is no leader now. Wait for an election.".to_owned());

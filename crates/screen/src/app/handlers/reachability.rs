@@ -14,7 +14,7 @@ pub(crate) fn warn_if_start_is_unreachable<W: Playable>(cx: &mut Workspace<W>) {
         return;
     }
 
-    if let Some(reason) = possible::objection(cx.session.snapshot()) {
+    if let Some(reason) = possible::objection(cx.session.cluster()) {
         show_unreachable_verdict(cx, &cx.server_names().replace_usual_names(&reason));
     }
 }
@@ -70,7 +70,7 @@ fn format_state_remarks<W: Playable>(cx: &Workspace<W>, state: &State) -> String
     }
 
     // Ask the cluster and not `state`, because an edit keeps the votes of a run.
-    if let Ok(opened_state) = possible::plain_state(cx.session.snapshot()) {
+    if let Ok(opened_state) = possible::plain_state(cx.session.cluster()) {
         let labelled_state = apply_current_labels(cx, opened_state);
         remarks.extend(labelled_state.describe_implied_votes());
     }

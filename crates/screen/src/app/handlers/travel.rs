@@ -94,7 +94,7 @@ pub(crate) fn pause_and_report_jump<W: Playable>(cx: &mut Workspace<W>, has_arri
 
     let was_stopped = cx.session.take_stopped();
     if was_stopped {
-        let now = cx.session.snapshot().now;
+        let now = cx.session.cluster().now;
         cx.show_notice(format!("Stopped at {now} s"));
         return false;
     }
@@ -220,14 +220,14 @@ pub(crate) fn go_to_time<W: Playable>(cx: &mut Workspace<W>, time: VirtualTime) 
     let has_arrived = cx.session.go_to_time(time);
     pause_and_report_jump(cx, has_arrived);
 
-    if has_arrived && cx.session.snapshot().now < time {
+    if has_arrived && cx.session.cluster().now < time {
         announce_end_of_run(cx);
     }
 }
 
 /// Shows e.g. `The run ends at 2.500 s`, and how to continue unless the run is a recording.
 fn announce_end_of_run<W: Playable>(cx: &mut Workspace<W>) {
-    let now = cx.session.snapshot().now;
+    let now = cx.session.cluster().now;
     let notice = format!("The run ends at {now} s");
 
     match cx.view.servers {
@@ -252,7 +252,7 @@ pub(crate) fn undo_command<W: Playable>(cx: &mut Workspace<W>) {
         Undone::Back(undone_command) => {
             pause_and_report_jump(cx, true);
 
-            let now = cx.session.snapshot().now;
+            let now = cx.session.cluster().now;
             let notice = format!("back to {now} s, before: {undone_command}");
             let redo_key = cx.toast_state.key_or_command_for("redo");
             cx.show_notice_with_keys(format!("{notice} · {redo_key} returns"), notice);
@@ -268,7 +268,7 @@ pub(crate) fn redo_command<W: Playable>(cx: &mut Workspace<W>) {
 
     let has_succeeded = pause_and_report_jump(cx, has_arrived);
     if has_succeeded {
-        cx.show_notice(format!("back at {} s", cx.session.snapshot().now));
+        cx.show_notice(format!("back at {} s", cx.session.cluster().now));
     }
 }
 
@@ -348,14 +348,14 @@ pub(crate) fn switch_to_compared_branch<W: Playable>(cx: &mut Workspace<W>) {
     let has_arrived = cx.session.switch_at(branch, comparison.at());
     let has_succeeded = pause_and_report_jump(cx, has_arrived);
     if has_succeeded {
-        let now = cx.session.snapshot().now;
+        let now = cx.session.cluster().now;
         cx.show_notice(format!("Branch {branch}, at {now} s"));
     }
 }
 
 /// Bookmarks the current moment under this name.
 pub(crate) fn add_bookmark<W: Playable>(cx: &mut Workspace<W>, name: &str) {
-    let now = cx.session.snapshot().now;
+    let now = cx.session.cluster().now;
     cx.session.bookmark(name);
     let go = cx.toast_state.format_command(&format!("go {name}"));
     cx.show_notice(format!("Bookmark {name} is at {now} s. {go} returns to it"));

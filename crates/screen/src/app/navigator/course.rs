@@ -21,7 +21,7 @@ impl Navigator {
     pub(crate) fn handle_learn_action<W: Playable>(&mut self, cx: &mut Workspace<W>, action: Learn) {
         match action {
             Learn::Drill => {
-                let seed = cx.session.snapshot().seed;
+                let seed = cx.session.cluster().seed;
                 let plan = Plan::with_latest_generator(seed).to_drill(&[]);
                 self.open_or_show_error(cx, Opening::quiz_with_default_length(plan));
             }
@@ -98,7 +98,7 @@ impl Navigator {
 /// True if the cluster has learners that the course shows as followers. The level without
 /// majorities does so, because it has not introduced voters yet.
 fn shows_learners_as_followers<W: Playable>(cx: &Workspace<W>) -> bool {
-    let nodes = &cx.session.snapshot().nodes;
+    let nodes = &cx.session.cluster().nodes;
     let has_learners = nodes
         .iter()
         .any(|node| !node.log.configuration().learners.is_empty());

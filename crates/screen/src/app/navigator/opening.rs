@@ -78,7 +78,7 @@ impl Navigator {
         // A quiz without a plan uses the seed of the current cluster.
         let opening = match opening {
             Opening::Quiz(None, count) => Opening::Quiz(
-                Some(Plan::with_latest_generator(cx.session.snapshot().seed)),
+                Some(Plan::with_latest_generator(cx.session.cluster().seed)),
                 count,
             ),
             opening => opening,

@@ -132,9 +132,9 @@ impl Navigator {
     /// Edits the selected server, and opens a cluster with the result.
     fn try_edit_logs<W: Playable>(&mut self, cx: &mut Workspace<W>, edit: LogEdit) -> Result<(), String> {
         let cursor = cx.view.log_cursor().flatten();
-        let selected = cx.view.selected(cx.session.snapshot());
+        let selected = cx.view.selected(cx.session.cluster());
         self.activity.check_may_ask_possibility(&cx.view)?;
-        let mut state = possible::plain_state(cx.session.snapshot()).map_err(
+        let mut state = possible::plain_state(cx.session.cluster()).map_err(
             |_| "Only logs without snapshots, changes of the members and broken rules can be edited",
         )?;
         let server = state
@@ -207,7 +207,7 @@ impl Navigator {
         cx: &mut Workspace<W>,
         outcome: Outcome,
     ) {
-        let cluster = cx.session.snapshot();
+        let cluster = cx.session.cluster();
         let Some(node) = cx.view.selected(cluster).and_then(|id| cluster.node(id)) else {
             return;
         };
@@ -333,7 +333,7 @@ impl Navigator {
 
         // The page's address holds the logs and the question. Read the logs before they are
         // replaced.
-        let question_opening = possible::plain_state(cx.session.snapshot())
+        let question_opening = possible::plain_state(cx.session.cluster())
             .map(|state| Opening::Logs(reachability::apply_current_labels(cx, state), Some(question)));
 
         let run = SavedRun::from(save).with_labels(cx.session.story().labels().cloned());

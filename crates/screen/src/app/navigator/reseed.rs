@@ -25,7 +25,7 @@ impl Navigator {
         } else {
             "the whole algorithm"
         };
-        if cx.session.snapshot().settings.rules.is_plain_figure_2() == is_plain {
+        if cx.session.cluster().settings.rules.is_plain_figure_2() == is_plain {
             return cx.show_notice(format!("This run follows {algorithm_name} already"));
         }
 

@@ -26,7 +26,7 @@ impl PrintedSoFar {
     /// Treats the Story up to the shown moment as printed, e.g. after a jump in time.
     pub(super) fn mark_story_as_printed(&mut self, input: &FrameInput<'_>) {
         self.story_line_count = story::count_lines_so_far(input);
-        self.newest_message = input.snapshot.messages.iter().map(|message| message.id).max();
+        self.newest_message = input.cluster.messages.iter().map(|message| message.id).max();
     }
 
     /// Prints every new event, after the user has executed a single step.
@@ -60,7 +60,7 @@ impl PrintedSoFar {
         let is_first_cluster = self.cluster_number.is_none();
         help::print_greeting(frame, is_first_cluster, out);
 
-        let nodes = &frame.snapshot.nodes;
+        let nodes = &frame.cluster.nodes;
         let has_begun_term = nodes.iter().any(|node| node.term.number() > 0);
         if has_begun_term && !frame.shows_only_text() {
             status::print_cluster_status(frame, out);

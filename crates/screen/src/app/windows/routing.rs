@@ -59,7 +59,7 @@ pub(crate) fn open_overlay<W: Playable>(
         kind,
         DialogKind::Partition | DialogKind::Link { .. } | DialogKind::Links
     );
-    if needs_links && cx.session.snapshot().nodes.len() < 2 {
+    if needs_links && cx.session.cluster().nodes.len() < 2 {
         return cx.show_error("There is only one server, so there is no link.");
     }
 
@@ -141,7 +141,7 @@ fn route_overlay_input<W: Playable>(
     help_page_count: usize,
 ) -> Option<FollowUp> {
     let history = histories.entry(cx.view.mode()).or_default();
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     let overlay = cx.view.overlay.as_mut()?;
 
     match (&input, overlay.input()) {

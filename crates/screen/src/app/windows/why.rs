@@ -164,7 +164,7 @@ fn find_chain_with_line<W: Playable>(cx: &Workspace<W>, line: usize) -> Option<R
 
     // The line can be later than the shown moment, but the chain must include it.
     let passed_lines = passed_line_count(cx).max(line + 1);
-    let outlook = story.outlook(cx.session.snapshot());
+    let outlook = story.outlook(cx.session.cluster());
     subject::find_rows_begun_or_decided_by(story, line)
         .into_iter()
         .map(|row| RowExplanation::for_row(story, row, passed_lines, &outlook))
@@ -178,7 +178,7 @@ pub(crate) fn explain_subject<W: Playable>(
     subject: Explainable,
     asked_in: Option<AskedIn>,
 ) {
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     let story = cx.session.story();
     let passed_lines = &story[..passed_line_count(cx)];
 
@@ -218,7 +218,7 @@ pub(crate) fn explain_selection<W: Playable>(cx: &mut Workspace<W>) {
         return;
     };
 
-    let cluster = cx.session.snapshot();
+    let cluster = cx.session.cluster();
     list.settle(cluster);
     let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
         return cx.show_notice("There is nothing to select");
@@ -231,7 +231,7 @@ pub(crate) fn explain_selection<W: Playable>(cx: &mut Workspace<W>) {
 
 /// Explains the selected server's entry at the cursor, or the server itself for `None`.
 fn explain_at_log_cursor<W: Playable>(cx: &mut Workspace<W>, cursor: Option<LogIndex>) {
-    let Some(node) = cx.view.selected(cx.session.snapshot()) else {
+    let Some(node) = cx.view.selected(cx.session.cluster()) else {
         return;
     };
 

@@ -67,7 +67,7 @@ impl<W: Playable> Session<W> {
         story.truncate(self.journey.passed(story.len()));
         Some(Side {
             branch,
-            snapshot: self.cluster.clone(),
+            cluster: self.cluster.clone(),
             lines: self.story.to_vec(),
             story,
             requests: self.world.requests(REQUESTS_KEPT),

@@ -167,7 +167,7 @@ fn no_time_is_lost_between_ticks() {
         }
 
         let expected = Rate::new(numerator, denominator).virtual_in(wall);
-        let passed = session.snapshot().now.since(VirtualTime::default());
+        let passed = session.cluster().now.since(VirtualTime::default());
         let difference = expected.abs_diff(passed);
         assert!(
             difference <= Duration::from_nanos(2 * ticks * u64::from(numerator)),
@@ -183,7 +183,7 @@ fn the_automatic_speed_loses_no_time_at_events() {
         session.tick(Duration::from_millis(1), Speed::Auto);
     }
     // No message is in flight, so the speed stays at 1/8 despite the events.
-    let passed = session.snapshot().now.since(VirtualTime::default());
+    let passed = session.cluster().now.since(VirtualTime::default());
     let difference = passed.abs_diff(Duration::from_micros(12_500));
     assert!(difference < Duration::from_nanos(10), "{passed:?}");
     assert_eq!(session.story().len(), 6);
@@ -200,14 +200,14 @@ fn search_stops_after_event_that_produces_line() {
         }
         assert_eq!(session.story().len(), line);
     }
-    assert_eq!(session.snapshot().now, VirtualTime::from_nanos(90_000_000));
+    assert_eq!(session.cluster().now, VirtualTime::from_nanos(90_000_000));
 }
 
 #[test]
 fn search_gives_up_at_its_limit() {
     let mut session = Session::new(FakeCluster::new(&[FAR_FUTURE_MICROS]));
     assert_eq!(session.finish_line(), Ticked::NoLine);
-    assert_eq!(session.snapshot().now, VirtualTime::default().after(SEARCH_LIMIT));
+    assert_eq!(session.cluster().now, VirtualTime::default().after(SEARCH_LIMIT));
     assert!(!session.is_searching());
 }
 

@@ -28,7 +28,7 @@ const TIMER_WARNING_PERMILLE: u64 = 200;
 /// Returns the width that a card's top row needs for everything but the name. A card without a
 /// frame has its role symbol and a space instead of the two corners.
 fn top_row_width_without_name(input: &FrameInput<'_>) -> u16 {
-    let terms = input.snapshot.nodes.iter().map(|node| node.term.number());
+    let terms = input.cluster.nodes.iter().map(|node| node.term.number());
     let highest_term = terms.max().unwrap_or(0);
     MARKER_AND_CORNERS_WIDTH + width(" t") + count_digits(highest_term)
 }
@@ -152,7 +152,7 @@ impl ServerCard<'_> {
         let id = self.node.id;
         let name_column = self.top_row.name_column;
 
-        let is_selected = input.view.selected(input.snapshot) == Some(id);
+        let is_selected = input.view.selected(input.cluster) == Some(id);
         let marker = if is_selected { glyph::HERE } else { ' ' };
         let name_style = if self.is_down() { theme.faint } else { theme.strong };
 
@@ -314,7 +314,7 @@ impl ServerCard<'_> {
 /// candidate isn't campaigning, or if the vote doesn't fit.
 fn format_campaign_vote(input: &FrameInput<'_>, voter: &NodeView, max_width: u16) -> Option<String> {
     let candidate_id = input.vote_shown_on_card(voter)?;
-    let candidate = input.snapshot.node(candidate_id)?;
+    let candidate = input.cluster.node(candidate_id)?;
     if !is_campaigning(candidate) {
         return None;
     }

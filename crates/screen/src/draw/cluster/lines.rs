@@ -49,7 +49,7 @@ impl PartitionGroupLayout {
 /// ones. That is the case if the cluster isn't partitioned, but many links, and at least half, are
 /// cut.
 pub(super) fn working_links_if_mostly_cut(input: &FrameInput<'_>) -> Option<Vec<UndirectedLink>> {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let mut working_links = Vec::new();
     let mut cut_count = 0;
     for from in &cluster.nodes {
@@ -94,7 +94,7 @@ pub(super) fn collect_leader_and_vote_lines(
     island: &PartitionGroupLayout,
     theme: &Theme,
 ) -> LinkLines {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let is_in_focus = island.build_focus_filter(input);
 
     let mut lines = LinkLines::new();

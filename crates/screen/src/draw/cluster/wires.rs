@@ -124,7 +124,7 @@ fn should_draw_line_for_message(
     }
 
     let (from, to) = undirected_link_of(message);
-    let cuts = &input.snapshot.cut;
+    let cuts = &input.cluster.cut;
     let is_cut_both_ways = cuts.contains(&(from, to)) && cuts.contains(&(to, from));
     !is_cut_both_ways
 }
@@ -274,7 +274,7 @@ fn message_progress_permille(message: &MessageView, input: &FrameInput<'_>, them
             // The animation can start later than the message was sent, if the message was stuck.
             let mut animated_message = message.clone();
             animated_message.sent = input.drawn_departure_time(message);
-            animated_message.travelled_permille(input.snapshot.now)
+            animated_message.travelled_permille(input.cluster.now)
         }
         Motion::Reduced => REDUCED_MOTION_PERMILLE,
     }
@@ -332,7 +332,7 @@ impl NetworkLinkCanvas<'_> {
     fn draw_card_labels(&mut self, input: &FrameInput<'_>, theme: &Theme) -> BTreeSet<NodeId> {
         let mut servers_with_remark = BTreeSet::new();
         for &(id, card) in &self.island.cards {
-            let Some(node) = input.snapshot.node(id) else {
+            let Some(node) = input.cluster.node(id) else {
                 continue;
             };
 
@@ -345,7 +345,7 @@ impl NetworkLinkCanvas<'_> {
 
             if card.height == 1
                 && is_campaigning(node)
-                && let Some(tally) = VoteTally::for_candidate(node, input.snapshot)
+                && let Some(tally) = VoteTally::for_candidate(node, input.cluster)
             {
                 let voter_lists = tally.format_voter_list_variants(input.story.names());
                 let style = theme.term(node.term).add_modifier(Modifier::BOLD);

@@ -119,7 +119,7 @@ fn build_legend(
     message_arrow: Option<char>,
     buffer: &Buffer,
 ) -> Vec<String> {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let roles: Vec<&str> = cluster
         .nodes
         .iter()

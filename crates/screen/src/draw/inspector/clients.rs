@@ -47,7 +47,7 @@ pub fn draw(input: &FrameInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buf
         rows_below_verdict
     };
     let lanes = most_recently_used_lanes(&clients.lanes, usize::from(max_lanes));
-    let scale = TimeScale::fit_to_lanes(&lanes, input.snapshot.now, inner.width.saturating_sub(NAME_WIDTH));
+    let scale = TimeScale::fit_to_lanes(&lanes, input.cluster.now, inner.width.saturating_sub(NAME_WIDTH));
 
     let mut next_row = 1;
     for lane in &lanes {
@@ -171,7 +171,7 @@ fn format_request_counts(clients: &ClientsView, input: &FrameInput<'_>) -> Strin
         (total, 0) => format!("{total} requests"),
         (total, unanswered) => format!("{total} requests, {unanswered} without an answer"),
     };
-    match input.snapshot.settings.load {
+    match input.cluster.settings.load {
         Some(load) => format!("{counts}; {} a second", load.per_second),
         None => counts,
     }

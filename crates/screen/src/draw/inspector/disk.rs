@@ -87,7 +87,7 @@ pub(in crate::draw) fn answer_disk_questions(
 pub fn draw(input: &FrameInput<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     let areas = DiskTabAreas::split(inner, count_essential_answers(node));
 
-    let answers = answer_disk_questions(node, input.snapshot, CommandPrefix::Colon);
+    let answers = answer_disk_questions(node, input.cluster, CommandPrefix::Colon);
     for (row, (question, answer)) in (0..areas.answers.height).zip(&answers) {
         let mut pen = Pen::new(buffer, areas.answers, row);
         pen.skip(1).write(question, theme.accent);
@@ -105,7 +105,7 @@ pub fn draw(input: &FrameInput<'_>, node: &NodeView, theme: &Theme, inner: Rect,
 /// Returns the first and the last visible write, counted from the start of the disk's log.
 pub fn visible_write_range(input: &FrameInput<'_>, inner: Rect) -> Option<(u64, u64)> {
     let disk_records = input.disk?;
-    let node = input.snapshot.node(disk_records.node)?;
+    let node = input.cluster.node(disk_records.node)?;
     let areas = DiskTabAreas::split(inner, count_essential_answers(node));
     records::visible_write_range(disk_records, input.view.disk_scroll, areas.records)
 }

@@ -152,7 +152,7 @@ pub(crate) fn answer_server_questions(
     reveal_hint: &str,
 ) -> Vec<QuestionAndAnswer> {
     let outlook = input.outlook();
-    if input.snapshot.is_observed {
+    if input.cluster.is_observed {
         return answer_for_observed_server(node, &outlook, input.story.names());
     }
 
@@ -187,7 +187,7 @@ fn answer_for_simulated_server(
     outlook: &ClusterOutlook<'_>,
     reveal_hint: &str,
 ) -> Vec<QuestionAndAnswer> {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let names = input.story.names();
 
     let mut commit_status = answer_commit_status_question(node, outlook, names);
@@ -344,7 +344,7 @@ fn describe_read_results(node: &NodeView, input: &FrameInput<'_>) -> QuestionAnd
     };
     let contents = fit(&contents, max_width);
 
-    let linearizable_reads = describe_linearizable_reads(node, input.snapshot, input.story.names());
+    let linearizable_reads = describe_linearizable_reads(node, input.cluster, input.story.names());
     (
         question,
         format!("its own state is {contents}. {linearizable_reads}"),

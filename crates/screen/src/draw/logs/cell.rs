@@ -239,7 +239,7 @@ fn choose_entry_status_symbol(
         return is_committed.then_some(glyph::CHECK);
     }
 
-    let leader = input.snapshot.current_leader();
+    let leader = input.cluster.current_leader();
     let term_in_leader_log = leader.and_then(|leader| leader.log.term_at(index));
     let conflicts_with_leader = term_in_leader_log.is_some_and(|term| term != entry_term);
 

@@ -130,7 +130,7 @@ fn collect_important_indices(input: &FrameInput<'_>) -> ImportantIndices {
         highlighted_indices.push(index);
     }
 
-    let nodes = &input.snapshot.nodes;
+    let nodes = &input.cluster.nodes;
     ImportantIndices::from_logs(
         nodes,
         |node| input.visible_commit_index(node),
@@ -141,7 +141,7 @@ fn collect_important_indices(input: &FrameInput<'_>) -> ImportantIndices {
 
 /// Returns the index of the last command among the newest entries of the reference log.
 fn find_last_command_index(input: &FrameInput<'_>) -> Option<LogIndex> {
-    let log = &input.snapshot.reference()?.log;
+    let log = &input.cluster.reference()?.log;
     let has_command = |index: &LogIndex| {
         log.entry(*index)
             .is_some_and(|entry| entry.payload.command().is_some())
@@ -154,12 +154,12 @@ fn find_last_command_index(input: &FrameInput<'_>) -> Option<LogIndex> {
 /// True if any server has membership changes or sessions. Their entries need wider cells, because a
 /// few letters of their names would say nothing.
 pub(super) fn has_membership_changes_or_sessions(input: &FrameInput<'_>) -> bool {
-    let mut nodes = input.snapshot.nodes.iter();
+    let mut nodes = input.cluster.nodes.iter();
     nodes.any(|node| node.log.configurations().len() > 1) || has_sessions(input)
 }
 
 fn has_sessions(input: &FrameInput<'_>) -> bool {
-    let mut nodes = input.snapshot.nodes.iter();
+    let mut nodes = input.cluster.nodes.iter();
     nodes.any(|node| node.sessions.iter().next().is_some())
 }
 
@@ -299,7 +299,7 @@ impl LogColumnPlanner<'_, '_> {
         let mut cache = self.content_cache.borrow_mut();
         *cache.entry((span.first, span.last)).or_insert_with(|| {
             let mut widest = MaxLogCellWidths::default();
-            for node in &self.input.snapshot.nodes {
+            for node in &self.input.cluster.nodes {
                 if let Some(cell) = LogCell::new(self.input, node, span) {
                     widest.term = widest.term.max(width(&cell.term_text));
                     widest.value = widest.value.max(width(&cell.value));
@@ -433,7 +433,7 @@ impl LogColumnPlanner<'_, '_> {
     /// column.
     fn widen_snapshot_column(&self, spans: &[IndexSpan], all_widths: &mut [LogCellWidths]) {
         let Some(first_span) = spans.first() else { return };
-        let mut nodes = self.input.snapshot.nodes.iter();
+        let mut nodes = self.input.cluster.nodes.iter();
         let is_compacted_everywhere =
             nodes.all(|node| node.snapshot.is_some() && node.log.base().index.number() >= first_span.last);
         if !is_compacted_everywhere || !self.input.view.shown().snapshot_blocks {

@@ -61,8 +61,8 @@ impl VoterSet {
 
 /// Returns the selected server, unless it is down. The footer counts this server's entries.
 fn find_counted_server<'a>(input: &FrameInput<'a>) -> Option<&'a NodeView> {
-    let selected_id = input.view.selected(input.snapshot)?;
-    let node = input.snapshot.node(selected_id)?;
+    let selected_id = input.view.selected(input.cluster)?;
+    let node = input.cluster.node(selected_id)?;
     if node.condition == Condition::Down {
         None
     } else {
@@ -129,7 +129,7 @@ impl<'t> ReplicaCounts<'t> {
         for column in &table.columns {
             let index = LogIndex::new(column.span.last);
             if node.log.entry(index).is_some() {
-                let count = count_copies_on_disk(node, index, input.snapshot);
+                let count = count_copies_on_disk(node, index, input.cluster);
                 columns.push(ColumnCount { column, index, count });
             }
         }

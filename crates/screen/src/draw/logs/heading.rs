@@ -77,7 +77,7 @@ impl LogHeadingColumn {
 
     /// Returns the width for the title and for every server's value, with a space before them.
     fn measure_width(self, input: &FrameInput<'_>) -> u16 {
-        let nodes = input.snapshot.nodes.iter();
+        let nodes = input.cluster.nodes.iter();
         let widest_value = nodes.map(|node| width(&self.format_value(input, node))).max();
         widest_value.unwrap_or(0).max(width(self.title())) + 1
     }
@@ -115,7 +115,7 @@ fn choose_leading_columns(input: &FrameInput<'_>, lane_width: u16) -> &'static [
     // In a wide lane, each entry of a short log has a column, whose title shows the last index.
     let has_short_log =
         |node: &NodeView| !node.unknown.log && node.log.last_index().number() <= MAX_SHORT_LOG_LENGTH;
-    if lane_width >= MIN_WIDE_LANE_WIDTH && input.snapshot.nodes.iter().all(has_short_log) {
+    if lane_width >= MIN_WIDE_LANE_WIDTH && input.cluster.nodes.iter().all(has_short_log) {
         return &[Term, Commit];
     }
 
@@ -149,8 +149,8 @@ fn choose_role_width(input: &FrameInput<'_>, lane_width: u16) -> u16 {
 
     // The role of a server that is joining or leaving can have a longer name.
     let mut role_width = FULL_ROLE_WIDTH;
-    for node in &input.snapshot.nodes {
-        if let Some([full_name, _]) = membership_role_names(node, input.snapshot) {
+    for node in &input.cluster.nodes {
+        if let Some([full_name, _]) = membership_role_names(node, input.cluster) {
             role_width = role_width.max(ROLE_SYMBOL_WIDTH + 1 + width(full_name));
         }
     }
@@ -311,14 +311,14 @@ impl LogHeadingLayout {
         area: Rect,
         buffer: &mut Buffer,
     ) {
-        let is_selected = input.view.selected(input.snapshot) == Some(node.id);
+        let is_selected = input.view.selected(input.cluster) == Some(node.id);
         let marker = if is_selected { glyph::HERE } else { ' ' };
 
         // A cursor without a log index is on the server itself.
         let has_cursor = is_selected && input.view.log_cursor() == Some(None);
         let name_style = if has_cursor {
             theme.chosen
-        } else if ServerStatus::as_believed_by(node, input.snapshot) == ServerStatus::Down {
+        } else if ServerStatus::as_believed_by(node, input.cluster) == ServerStatus::Down {
             theme.faint
         } else {
             theme.strong
@@ -341,7 +341,7 @@ fn draw_role(
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let status = ServerStatus::as_believed_by(node, input.snapshot);
+    let status = ServerStatus::as_believed_by(node, input.cluster);
     let style = label::status_style(status, node.term, theme);
     let mut pen = Pen::new(buffer, area, 0);
     pen.put(label::status_symbol(status), style).put(' ', style);
@@ -354,7 +354,7 @@ fn draw_role(
     {
         pen.write(verdict.without_subject(), theme.hidden_fact_style());
     } else {
-        let role_names = membership_role_names(node, input.snapshot).unwrap_or(status.long_and_short_name());
+        let role_names = membership_role_names(node, input.cluster).unwrap_or(status.long_and_short_name());
         pen.write(&choose_longest_fitting(&role_names, pen.left()), style);
     }
 }

@@ -57,7 +57,7 @@ pub(in crate::draw) struct LogTableLayout<'a> {
 
 /// Returns the height that the table needs with one row per lane, split into `block_count` blocks.
 pub(in crate::draw) fn table_height_for_block_count(input: &FrameInput<'_>, block_count: u16) -> u16 {
-    let server_count = saturate_to_u16(input.snapshot.nodes.len());
+    let server_count = saturate_to_u16(input.cluster.nodes.len());
     let mut height = TITLE_HEIGHT + server_count.div_ceil(block_count);
 
     // Only a single block reserves rows for the separators and the footer.
@@ -89,7 +89,7 @@ fn height_with_separators(input: &FrameInput<'_>, pitch: u16, separator_count: u
 /// Returns the height that the table needs in one block at this pitch, if there is no partition.
 pub(in crate::draw) fn height_without_separators(input: &FrameInput<'_>, pitch: u16) -> u16 {
     // Each lane but the last takes `pitch` rows. The last one needs no gap below it.
-    let upper_lane_count = saturate_to_u16(input.snapshot.nodes.len().saturating_sub(1));
+    let upper_lane_count = saturate_to_u16(input.cluster.nodes.len().saturating_sub(1));
     let lanes_height = upper_lane_count
         .saturating_mul(pitch)
         .saturating_add(cell_height(pitch));
@@ -167,7 +167,7 @@ type GroupedServer<'a> = (&'a NodeView, usize);
 fn list_servers_by_group<'a>(input: &FrameInput<'a>, groups: &[PartitionGroup]) -> Vec<GroupedServer<'a>> {
     let mut servers = Vec::new();
     for (group_index, group) in groups.iter().enumerate() {
-        for node in group.servers.iter().filter_map(|id| input.snapshot.node(*id)) {
+        for node in group.servers.iter().filter_map(|id| input.cluster.node(*id)) {
             servers.push((node, group_index));
         }
     }
@@ -311,7 +311,7 @@ impl<'a> LogTableLayout<'a> {
 
         // Lay out the rows.
         let grid = LaneGrid::new(area, servers.len(), separator_count, pitch);
-        let first_visible = grid.scroll_offset(&servers, input.view.selected(input.snapshot));
+        let first_visible = grid.scroll_offset(&servers, input.view.selected(input.cluster));
         let placed = grid.place_lanes(&servers[first_visible..]);
         let title_rows = (0..grid.block_count)
             .map(|block| grid.row_area(block, area.y))

@@ -52,8 +52,8 @@ pub(crate) const TASK_HELP: &str = "`grade` lists your goals, `answer 1 TEXT` an
 pub(crate) fn print_greeting(frame: &FrameInput<'_>, is_first_cluster: bool, out: &mut PlainPrintout) {
     let size_and_seed = format!(
         "{}, seed {}",
-        format_server_count(frame.snapshot.nodes.len()),
-        frame.snapshot.seed
+        format_server_count(frame.cluster.nodes.len()),
+        frame.cluster.seed
     );
     let introduction = match &frame.view.title {
         Some(title) if frame.shows_only_text() => format!("{title}:"),

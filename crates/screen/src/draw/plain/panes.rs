@@ -27,8 +27,8 @@ const CONTINUE_HINT: &str = "`notes on` continues.";
 
 /// Prints a tab of the inspector.
 pub(crate) fn print_inspector_tab(tab: Tab, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
-    let selected_id = frame.view.selected(frame.snapshot);
-    let Some(server) = selected_id.and_then(|id| frame.snapshot.node(id)) else {
+    let selected_id = frame.view.selected(frame.cluster);
+    let Some(server) = selected_id.and_then(|id| frame.cluster.node(id)) else {
         out.push_text("There is no server");
         return;
     };
@@ -47,7 +47,7 @@ fn print_server_tab(server: &NodeView, input: &FrameInput<'_>, out: &mut PlainPr
     let field_group = fields::collect_server_fields(server, input.story.names(), hides_commits);
     out.push_text(&field_group.heading);
 
-    let role = ServerStatus::as_believed_by(server, input.snapshot).long_and_short_name()[0].to_owned();
+    let role = ServerStatus::as_believed_by(server, input.cluster).long_and_short_name()[0].to_owned();
     let mut rows = vec![vec!["role".to_owned(), role]];
     for (name, value) in field_group.fields {
         rows.push(vec![name.to_owned(), value]);
@@ -101,7 +101,7 @@ fn format_log_rows(server: &NodeView, input: &FrameInput<'_>) -> Vec<Vec<String>
 /// Prints the questions and answers about a server's disk.
 fn print_disk_tab(server: &NodeView, input: &FrameInput<'_>, out: &mut PlainPrintout) {
     out.push_text(&format!("Disk of {}", input.story.names().of(server.id)));
-    let answers = disk::answer_disk_questions(server, input.snapshot, CommandPrefix::Nothing).into_iter();
+    let answers = disk::answer_disk_questions(server, input.cluster, CommandPrefix::Nothing).into_iter();
     out.push_table(answers.map(|(question, answer)| vec![question.to_owned(), answer]));
 }
 
@@ -260,7 +260,7 @@ pub(crate) fn print_open_overlay(frame: &FrameInput<'_>, out: &mut PlainPrintout
 
 /// Prints the messages in flight. In manual mode, prints all events that can happen next.
 fn print_message_list(list: &MessageList, input: &FrameInput<'_>, out: &mut PlainPrintout) {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let events = list.rows(cluster);
     if cluster.settings.manual {
         out.push_text("What can happen next. `deliver ID`, `fire-timer N` and `finish-write N` execute it");
@@ -275,7 +275,7 @@ fn print_message_list(list: &MessageList, input: &FrameInput<'_>, out: &mut Plai
 
 /// Prints a sentence about the link from each server to each other server.
 fn print_all_links(input: &FrameInput<'_>, out: &mut PlainPrintout) {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     for sender in &cluster.nodes {
         for receiver in cluster.nodes.iter().filter(|receiver| receiver.id != sender.id) {
             let link = LinkChoice {
@@ -290,7 +290,7 @@ fn print_all_links(input: &FrameInput<'_>, out: &mut PlainPrintout) {
 /// Prints the Story rows and the status of each compared branch.
 fn print_branch_comparison(frame: &FrameInput<'_>, comparison: &Comparison, out: &mut PlainPrintout) {
     for side in &comparison.sides {
-        out.push_text(&format!("Branch {} at {} s", side.branch, side.snapshot.now));
+        out.push_text(&format!("Branch {} at {} s", side.branch, side.cluster.now));
         for row_index in side.select_rows_to_show(comparison.parted_at(), MAX_LISTED_ITEMS.into()) {
             // The row is shown in its final state, after all lines of the run.
             let row = &side.story.rows().all()[row_index];
@@ -298,6 +298,6 @@ fn print_branch_comparison(frame: &FrameInput<'_>, comparison: &Comparison, out:
             out.push_with_time(time, &row.describe_final_state());
         }
 
-        status::print_cluster_status(&FrameInput::new(&side.snapshot, &side.story, frame.view), out);
+        status::print_cluster_status(&FrameInput::new(&side.cluster, &side.story, frame.view), out);
     }
 }

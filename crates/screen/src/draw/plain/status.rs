@@ -47,7 +47,7 @@ pub fn format_cluster_status<M: Inspect + Default>(
 pub(crate) fn print_cluster_status(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     let headings = ["id", "role", "term", "commit"];
     let mut rows = vec![headings.map(str::to_owned).to_vec()];
-    for node in &frame.snapshot.nodes {
+    for node in &frame.cluster.nodes {
         rows.push(format_server_cells(frame, node));
     }
 
@@ -76,7 +76,7 @@ pub(crate) fn print_cluster_status(frame: &FrameInput<'_>, out: &mut PlainPrinto
 /// Returns a server's name, role, term and commit index. The last is `-` if it is not shown.
 fn format_server_cells(input: &FrameInput<'_>, node: &NodeView) -> Vec<String> {
     let name = input.story.names().of(node.id).to_string();
-    let role = ServerStatus::as_believed_by(node, input.snapshot).long_and_short_name()[0].to_owned();
+    let role = ServerStatus::as_believed_by(node, input.cluster).long_and_short_name()[0].to_owned();
     let commit = match input.visible_commit_index(node) {
         Some(index) => index.to_string(),
         None => "-".to_owned(),
@@ -102,7 +102,7 @@ fn choose_log_columns(input: &FrameInput<'_>, max_width: u16) -> Vec<IndexSpan> 
     };
 
     let commit_index = |node: &NodeView| input.visible_commit_index(node);
-    ImportantIndices::from_logs(&input.snapshot.nodes, commit_index, std::iter::empty()).fold_to_fit(fits)
+    ImportantIndices::from_logs(&input.cluster.nodes, commit_index, std::iter::empty()).fold_to_fit(fits)
 }
 
 /// Returns the heading of a column, e.g. `#4` or `#1-3`, followed by its cell for each server.
@@ -115,7 +115,7 @@ fn format_log_column(input: &FrameInput<'_>, span: IndexSpan) -> Vec<String> {
     };
 
     let mut cells = vec![heading];
-    for node in &input.snapshot.nodes {
+    for node in &input.cluster.nodes {
         let overlap_start = node.log.first_index().number().max(first);
         let overlap_end = node.log.last_index().number().min(last);
         let has_entries_in_span = overlap_start <= overlap_end;
@@ -141,7 +141,7 @@ fn format_legend(input: &FrameInput<'_>, has_folds: bool) -> String {
     }
 
     let has_marked_tail = |node: &NodeView| is_marked_as_uncommitted(input, node, node.log.last_index());
-    if input.snapshot.nodes.iter().any(has_marked_tail) {
+    if input.cluster.nodes.iter().any(has_marked_tail) {
         legend += " * means not known to be committed.";
     }
     if has_folds {
@@ -157,7 +157,7 @@ fn is_marked_as_uncommitted(input: &FrameInput<'_>, node: &NodeView, index: LogI
     }
 
     // A server that is down has no commit index, but an entry without a mark would look committed.
-    input.view.shown().values && node.log.entry(index).is_some() && !input.snapshot.is_committed(node, index)
+    input.view.shown().values && node.log.entry(index).is_some() && !input.cluster.is_committed(node, index)
 }
 
 /// Returns e.g. `2:x=1*` for an entry, `snapshot` if it was compacted, and an empty string if the
@@ -186,7 +186,7 @@ fn format_entry_cell(input: &FrameInput<'_>, node: &NodeView, index: LogIndex) -
 /// Prints one line for each kind of fault or changed setting, e.g. `Partition: S1 S2 | S3`. Prints
 /// nothing for a healthy cluster with the default settings.
 fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
-    let cluster = frame.snapshot;
+    let cluster = frame.cluster;
     let names = frame.story.names();
     let mut print_list = |title: &str, items: Vec<String>, separator: &str| {
         if !items.is_empty() {

@@ -31,9 +31,9 @@ pub(crate) fn print_current_situation(input: &FrameInput<'_>, out: &mut PlainPri
     let situation = if input.view.shown().conclusions {
         unstyled_sentence_text(&input.describe_situation())
     } else {
-        describe_who_leads(input.snapshot, input.story.names(), true)
+        describe_who_leads(input.cluster, input.story.names(), true)
     };
-    out.push_with_time(input.snapshot.now, &format!("Now: {situation}"));
+    out.push_with_time(input.cluster.now, &format!("Now: {situation}"));
 }
 
 /// Prints one Story line with its time. If the line is the first effect of an AppendEntries, it is
@@ -142,7 +142,7 @@ fn print_newly_lost_or_doomed_requests(
         let is_new_row = row.first_line_index >= new_lines.start;
         let is_new_status = is_new_row || status != status_after(new_lines.start);
         if is_lost && is_new_status {
-            out.push_with_time(input.snapshot.now, &row.describe_without_command(new_lines.end));
+            out.push_with_time(input.cluster.now, &row.describe_without_command(new_lines.end));
         }
     }
 }
@@ -155,10 +155,10 @@ fn print_sent_messages(
     out: &mut PlainPrintout,
 ) {
     let names = input.story.names();
-    let now = input.snapshot.now;
+    let now = input.cluster.now;
 
     let mut new_messages = Vec::new();
-    for message in &input.snapshot.messages {
+    for message in &input.cluster.messages {
         let is_new = Some(message.id) > newest_old_message && message.sent == now;
         // The Story already has an event for each request for votes.
         let has_story_event = matches!(

@@ -63,7 +63,7 @@ fn is_browsing(input: &FrameInput<'_>) -> bool {
 
 /// True if the cursor is shown, and unfolds its row. Pausing alone doesn't show it.
 pub(super) fn is_cursor_shown(input: &FrameInput<'_>) -> bool {
-    let is_stepping = input.view.pace == Pace::ToNextLine || input.snapshot.settings.manual;
+    let is_stepping = input.view.pace == Pace::ToNextLine || input.cluster.settings.manual;
     is_browsing(input) || is_stepping
 }
 

@@ -52,12 +52,12 @@ fn assert_only_committed_entries_are_filled(keyboard: &Keyboard, situation: &str
             continue;
         };
 
-        let colours = Theme::of(&view).with_distinct_term_colours(frame.snapshot);
+        let colours = Theme::of(&view).with_distinct_term_colours(frame.cluster);
         // An entry has several cells. It is filled if any of them has the term's colour.
         let mut entries = BTreeMap::new();
         for position in layout.logs.unwrap().positions() {
             if let Hit::Entry { node, index } = logs::hit_test(&table, position) {
-                let term = frame.snapshot.node(node).unwrap().log.term_at(index).unwrap();
+                let term = frame.cluster.node(node).unwrap().log.term_at(index).unwrap();
                 let is_filled = Some(terminal.backend().buffer()[position].bg) == colours.term(term).fg;
                 *entries.entry((node, index)).or_insert(false) |= is_filled;
             }
@@ -65,7 +65,7 @@ fn assert_only_committed_entries_are_filled(keyboard: &Keyboard, situation: &str
 
         checked_count += entries.len();
         for ((id, index), is_filled) in entries {
-            let node = frame.snapshot.node(id).unwrap();
+            let node = frame.cluster.node(id).unwrap();
             let is_known_committed = frame.visible_commit_index(node).is_some() && index <= node.commit;
             assert_eq!(
                 is_filled,

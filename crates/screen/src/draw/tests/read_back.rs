@@ -111,7 +111,7 @@ fn first_conflict_indices(cluster: &ClusterView) -> BTreeSet<u64> {
 /// the screen has cards.
 #[track_caller]
 fn assert_screen_matches_cluster(input: &FrameInput<'_>, view: &View, size: (u16, u16)) -> bool {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
 
     // Nothing may be drawn over other content.
     OVERDRAWN_CELLS.take();
@@ -290,7 +290,7 @@ fn course_panel_with_all_words(input: &FrameInput<'_>) -> Box<Panel> {
         CourseActivityKind::Course,
         &panel,
         &input.view.notes,
-        input.snapshot,
+        input.cluster,
     );
     panel
 }
@@ -335,7 +335,7 @@ fn assert_random_runs_read_back(seeds: Range<u64>) {
                 theme: random.one_of(&[ThemeName::Dark, ThemeName::Mono]),
                 ..plain_view.clone()
             };
-            if input.snapshot.nodes.len() <= 5 && random.one_in(3) {
+            if input.cluster.nodes.len() <= 5 && random.one_in(3) {
                 random_view.course = Some(course_panel_with_all_words(&input));
                 random_view.ascii = false;
             }
@@ -347,7 +347,7 @@ fn assert_random_runs_read_back(seeds: Range<u64>) {
             if has_cards {
                 screens_with_cards += 1;
             }
-            if !first_conflict_indices(input.snapshot).is_empty() {
+            if !first_conflict_indices(input.cluster).is_empty() {
                 moments_with_conflicts += 1;
             }
         }
@@ -384,7 +384,7 @@ fn each_split_of_five_servers_has_its_islands() {
         for size in &SIZES[..2] {
             assert!(assert_screen_matches_cluster(&input, input.view, *size));
 
-            let buffer = render_screen(input.snapshot, input.story, input.view, *size);
+            let buffer = render_screen(input.cluster, input.story, input.view, *size);
             let islands = Screen::from_buffer(&buffer).read_islands();
             assert!(
                 islands[0].title.starts_with('2') && islands[1].title == "3 of 5: a majority",
@@ -413,18 +413,18 @@ fn log_ends_and_conflicts_are_never_folded() {
         ..input.view.clone()
     };
     let last_indices: BTreeSet<u64> = input
-        .snapshot
+        .cluster
         .nodes
         .iter()
         .map(|node| node.log.last_index().number())
         .collect();
     assert!(
-        !first_conflict_indices(input.snapshot).is_empty() && last_indices.last() > Some(&100),
+        !first_conflict_indices(input.cluster).is_empty() && last_indices.last() > Some(&100),
         "{last_indices:?}"
     );
     for size in SIZES {
         assert_screen_matches_cluster(&input, &view, size);
-        let buffer = render_screen(input.snapshot, input.story, &view, size);
+        let buffer = render_screen(input.cluster, input.story, &view, size);
         let columns = Screen::from_buffer(&buffer).read_logs().columns;
         assert!(columns.is_superset(&last_indices), "{columns:?} {last_indices:?}");
     }
@@ -444,7 +444,7 @@ fn each_included_scene_is_read_back() {
                 ..input.view.clone()
             };
             let has_cards = assert_screen_matches_cluster(&input, &view, size);
-            assert!(has_cards || presents && input.snapshot.nodes.len() > 5, "{name}");
+            assert!(has_cards || presents && input.cluster.nodes.len() > 5, "{name}");
         }
     }
 }

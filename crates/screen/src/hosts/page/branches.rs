@@ -45,7 +45,7 @@ impl Branches {
 
 impl Branch {
     fn from_side(side: &Side, names: &ServerNames) -> Self {
-        let cluster = &side.snapshot;
+        let cluster = &side.cluster;
         let first_column = first_column_showing_newest_entries(cluster);
         let shows_values = true;
 

@@ -26,7 +26,7 @@ pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &FrameInput<'_>) {
     let Some(panel) = input.view.course.as_deref() else {
         return;
     };
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let vocabulary = &panel.knows;
 
     filter_and_retime_course_messages(stage, input);
@@ -61,7 +61,7 @@ pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &FrameInput<'_>) {
 /// Removes routine messages until the course has introduced heartbeats, and sets the departure
 /// times that the course animates.
 fn filter_and_retime_course_messages(stage: &mut Stage, input: &FrameInput<'_>) {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
 
     // The stage has one parcel for each of the cluster's messages, in the same order.
     let parcels = std::mem::take(&mut stage.messages);
@@ -131,7 +131,7 @@ fn explain_disabled_course_button(button: &Button, panel: &Panel, input: &FrameI
         return Some("Choose an answer first.".to_owned());
     }
 
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let selected_server = input.view.selected(cluster)?;
     tool.explain_refusal_with_advice(selected_server, cluster)
 }

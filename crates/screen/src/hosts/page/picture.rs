@@ -150,7 +150,7 @@ struct PageRequestCard {
 impl PageClusterDiagram {
     /// Removes the leaders' remarks and tallies, which say how many copies an entry has.
     pub(super) fn hide_copy_counts(&mut self, input: &FrameInput<'_>) {
-        let leaders = input.snapshot.leaders();
+        let leaders = input.cluster.leaders();
         for server in &mut self.servers {
             if leaders.iter().any(|leader| leader.id == server.id) {
                 server.remark = Wordings::default();
@@ -165,7 +165,7 @@ impl PageClusterDiagram {
 
     /// Builds the diagram. `first_column` is the first visible log index.
     pub(super) fn new(input: &FrameInput<'_>, faults: Vec<FaultLabel>, first_column: u64) -> Self {
-        let cluster = input.snapshot;
+        let cluster = input.cluster;
         let shown = input.view.shown();
 
         let groups = input.visible_or_drafted_partition_groups();
@@ -222,7 +222,7 @@ impl PageClusterDiagram {
 /// Returns a label for each message of the stage, in the same order.
 fn label_messages(input: &FrameInput<'_>) -> Vec<String> {
     let mut labels = Vec::new();
-    for message in &input.snapshot.messages {
+    for message in &input.cluster.messages {
         // The stage leaves out the same messages.
         if !input.shows_kind_of(message) {
             continue;
@@ -276,7 +276,7 @@ fn label_non_command_entries(input: &FrameInput<'_>, first_column: u64) -> BTree
         return labels;
     }
 
-    for node in &input.snapshot.nodes {
+    for node in &input.cluster.nodes {
         for index in (first_column..=last_visible_column(first_column)).map(LogIndex::new) {
             let Some(entry) = node.log.entry(index) else {
                 continue;
@@ -304,7 +304,7 @@ fn build_headline(input: &FrameInput<'_>) -> StyledSentence {
         return vec![styled_part(violation, SentenceTone::Bad)];
     }
 
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let shown = input.view.shown();
     let text = match shown.headline {
         Headline::ServerCount => format!("{}.", situation::format_server_count(cluster.nodes.len())),
@@ -329,7 +329,7 @@ impl PageServer {
         }
 
         let (status, status_names) = if input.view.shown().observer_facts {
-            let status = ServerStatus::from_node(node, input.snapshot);
+            let status = ServerStatus::from_node(node, input.cluster);
             (status, status.long_and_short_name().into())
         } else {
             (card.status, card.role_names.clone())
@@ -349,7 +349,7 @@ impl PageServer {
             has_term: card.term.is_some(),
             has_timer: card.timer_permille.is_some(),
             commit: input.visible_commit_index(node),
-            is_saving: server::is_waiting_for_slow_write(node, input.snapshot),
+            is_saving: server::is_waiting_for_slow_write(node, input.cluster),
             remark: count.remark,
             tally: count.tally,
             values: format_values_if_relevant(node, input),
@@ -365,7 +365,7 @@ fn format_values_if_relevant(node: &NodeView, input: &FrameInput<'_>) -> String 
     // A prepared cluster has a title, and shows the values. In a new one, the logs say enough until
     // the user sends a read.
     let is_scene = view.title.is_some();
-    let has_workload = input.snapshot.settings.load.is_some();
+    let has_workload = input.cluster.settings.load.is_some();
     let is_read = |request: &ClientBar| request.way.is_some();
     let has_user_read = !has_workload && view.requests.iter().any(is_read);
 
@@ -399,7 +399,7 @@ fn describe_candidate_votes(
     vote_count: usize,
     input: &FrameInput<'_>,
 ) -> Option<VoteOrCopyCount> {
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     if !input.view.shown().tallies {
         return None;
     }
@@ -433,7 +433,7 @@ fn describe_leader_copies(leader: &NodeView, input: &FrameInput<'_>) -> Option<V
         return None;
     }
 
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let counted = prediction::counted(leader, cluster)?;
     let is_entry_hidden = counted.index.number() <= input.hidden_leading_entry_count();
     if is_entry_hidden {

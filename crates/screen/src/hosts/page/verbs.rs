@@ -64,7 +64,7 @@ pub(super) fn build_action_buttons(input: &FrameInput<'_>, may_undo: bool) -> Ve
 /// enabled.
 fn explain_disabled_tool(tool: Tool, command_kind: CommandKind, input: &FrameInput<'_>) -> Option<String> {
     let view = input.view;
-    let cluster = input.snapshot;
+    let cluster = input.cluster;
     let Some(node) = view.selected(cluster).and_then(|id| cluster.node(id)) else {
         return Some("There is no server.".to_owned());
     };

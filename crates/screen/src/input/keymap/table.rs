@@ -654,7 +654,7 @@ fn is_showing_figure_2_fields(input: &FrameInput<'_>) -> bool {
 }
 
 fn is_in_manual_mode(input: &FrameInput<'_>) -> bool {
-    input.snapshot.settings.manual
+    input.cluster.settings.manual
 }
 
 fn always_applies(_: &FrameInput<'_>) -> bool {
@@ -671,8 +671,8 @@ fn is_running(input: &FrameInput<'_>) -> bool {
 }
 
 fn is_selected_server_in(input: &FrameInput<'_>, condition: Condition) -> bool {
-    let selected_id = input.view.selected(input.snapshot);
-    let selected_node = selected_id.and_then(|id| input.snapshot.node(id));
+    let selected_id = input.view.selected(input.cluster);
+    let selected_node = selected_id.and_then(|id| input.cluster.node(id));
     selected_node.is_some_and(|node| node.condition == condition)
 }
 
@@ -694,12 +694,12 @@ fn may_thaw(input: &FrameInput<'_>) -> bool {
 
 /// True if the server that `r` would restart or thaw is in this condition.
 fn is_last_stopped_server_in(input: &FrameInput<'_>, condition: Condition) -> bool {
-    let stopped_node = input.view.stopped_last.and_then(|id| input.snapshot.node(id));
+    let stopped_node = input.view.stopped_last.and_then(|id| input.cluster.node(id));
     stopped_node.is_some_and(|node| node.condition == condition)
 }
 
 fn may_propose(input: &FrameInput<'_>) -> bool {
-    let has_leader = !input.snapshot.leaders().is_empty();
+    let has_leader = !input.cluster.leaders().is_empty();
     has_leader && input.view.permits(CommandKind::Propose)
 }
 
@@ -708,6 +708,6 @@ fn may_partition(input: &FrameInput<'_>) -> bool {
 }
 
 fn may_heal(input: &FrameInput<'_>) -> bool {
-    let has_cut_links = !input.snapshot.cut.is_empty();
+    let has_cut_links = !input.cluster.cut.is_empty();
     has_cut_links && input.view.permits(CommandKind::Heal)
 }

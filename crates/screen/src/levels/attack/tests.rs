@@ -61,7 +61,7 @@ fn play_in_session(chapter: &Chapter, moves: &[LevelMove], has_rule: bool) -> (L
     attempt.skip_remaining_turns(&mut session);
 
     assert_eq!(
-        session.snapshot().trace_hash,
+        session.cluster().trace_hash,
         attempt.current_turn().end.hash,
         "{}",
         format_moves(moves)
@@ -89,13 +89,13 @@ fn last_turn_after(setup: &LevelSetup, moves: &[LevelMove]) -> LevelTurn {
 fn run_for(session: &mut LevelSession, milliseconds: u64) {
     let duration = Duration::from_millis(milliseconds);
     session.aim_at(None, duration);
-    session.finish_goal(session.snapshot().now.after(duration));
+    session.finish_goal(session.cluster().now.after(duration));
 }
 
 /// Returns true if a run has done real harm. It does not use the level's win conditions, but the
 /// simulator's checks, or what happens when the run continues.
 fn verify_harm_independently(chapter: &Chapter, session: &mut LevelSession) -> bool {
-    let cluster = session.snapshot().clone();
+    let cluster = session.cluster().clone();
     match (
         CourseLevel::from_chapter(chapter).unwrap().promise,
         chapter.name.as_str(),
@@ -104,7 +104,7 @@ fn verify_harm_independently(chapter: &Chapter, session: &mut LevelSession) -> b
             // No server wins the current term or a later one.
             run_for(session, 3000);
             let highest_term = cluster.nodes.iter().map(|node| node.term).max();
-            let leaders = session.snapshot().leaders();
+            let leaders = session.cluster().leaders();
             leaders.iter().all(|leader| Some(leader.term) < highest_term)
         }
         (RaftGuarantee::Answers | RaftGuarantee::HasRoom, _) => verify_write_stays_blocked(&cluster, session),
@@ -136,7 +136,7 @@ fn verify_write_stays_blocked(cluster: &ClusterView, session: &mut LevelSession)
 
     let last_request = session.latest_client_requests(1).pop();
     let is_answered = last_request.is_some_and(|request| matches!(request.end, BarEnd::Answered { .. }));
-    let ends_with_leader = !session.snapshot().leaders().is_empty();
+    let ends_with_leader = !session.cluster().leaders().is_empty();
     !is_answered && ends_with_leader == had_leader
 }
 
@@ -144,7 +144,7 @@ fn verify_write_stays_blocked(cluster: &ClusterView, session: &mut LevelSession)
 /// `cluster` is the state at the win.
 fn verify_incomplete_leader_can_win(cluster: &ClusterView, session: &mut LevelSession) -> bool {
     let has_incomplete_leader =
-        |session: &LevelSession| session.snapshot().broken.contains(&"LeaderCompleteness");
+        |session: &LevelSession| session.cluster().broken.contains(&"LeaderCompleteness");
     let running = cluster.nodes.iter().filter(|node| node.is_up());
     let best_candidate = running
         .max_by_key(|node| (node.log.last_position(), node.term))
@@ -175,7 +175,7 @@ fn assert_wins_only_without_rule(chapter: &Chapter, moves: &[LevelMove]) {
     );
 
     let (replay, session) = play_in_session(chapter, moves, true);
-    assert!(session.snapshot().broken.is_empty(), "{context}");
+    assert!(session.cluster().broken.is_empty(), "{context}");
     assert!(
         replay.started_turns.iter().all(|turn| turn.harm.is_none()),
         "{context} beats the rule"

@@ -19,7 +19,7 @@ impl<'a> FrameInput<'a> {
     /// Returns the server that the user has selected. Following the leader does not count.
     pub(crate) fn explicitly_selected_server(&self) -> Option<&'a NodeView> {
         match self.view.selection {
-            Selection::Node(id) => self.snapshot.node(id),
+            Selection::Node(id) => self.cluster.node(id),
             Selection::Leader => None,
         }
     }
@@ -31,9 +31,9 @@ impl<'a> FrameInput<'a> {
                 let electors_text = self
                     .describe_voters_of_rival_leader(node)
                     .map(|forms| forms.longest().clone());
-                ServerCardTexts::for_course(node, self.snapshot, vocabulary, electors_text)
+                ServerCardTexts::for_course(node, self.cluster, vocabulary, electors_text)
             }
-            None => ServerCardTexts::new(node, self.snapshot, self.server_card_detail_wordings(node)),
+            None => ServerCardTexts::new(node, self.cluster, self.server_card_detail_wordings(node)),
         }
     }
 
@@ -44,7 +44,7 @@ impl<'a> FrameInput<'a> {
             return forms;
         }
 
-        let activity = server::describe_activity(node, self.snapshot, self.story.names());
+        let activity = server::describe_activity(node, self.cluster, self.story.names());
         let is_down = node.condition == Condition::Down;
         let is_idle = activity.is_empty() || (is_down && node.failure.is_none());
         if is_idle && let Some(candidate) = self.vote_shown_on_card(node) {
@@ -88,7 +88,7 @@ impl<'a> FrameInput<'a> {
         if knows_leader && !node.contents.is_empty() {
             return None;
         }
-        server::find_vote_in_open_election(node, self.snapshot)
+        server::find_vote_in_open_election(node, self.cluster)
     }
 
     /// Formats the values that a server has applied, e.g. `x=1 y=2`.
@@ -103,7 +103,7 @@ impl<'a> FrameInput<'a> {
     /// is empty if there is nothing to say.
     pub(crate) fn describe_server_activity(&self, node: &NodeView) -> Wordings {
         if let Some(vocabulary) = self.view.course_vocabulary() {
-            let activity = vocabulary.classify_activity(node, self.snapshot);
+            let activity = vocabulary.classify_activity(node, self.cluster);
             return match (self.describe_voters_of_rival_leader(node), activity) {
                 // The course doesn't shorten `elected by S2`.
                 (Some(electors), _) => {
@@ -119,7 +119,7 @@ impl<'a> FrameInput<'a> {
             return elector_texts;
         }
 
-        let cluster = self.snapshot;
+        let cluster = self.cluster;
         let names = self.story.names();
         let is_saving = node.is_up() && server::is_waiting_for_slow_write(node, cluster);
         if let Some(candidate_id) = server::find_vote_in_open_election(node, cluster) {
@@ -164,7 +164,7 @@ impl<'a> FrameInput<'a> {
         if let Some(forms) = self.describe_voters_of_rival_leader(node) {
             return forms.longest().clone();
         }
-        vocabulary.classify_activity(node, self.snapshot).to_long_text()
+        vocabulary.classify_activity(node, self.cluster).to_long_text()
     }
 
     /// Returns a remark about a server's leadership or membership that the server does not know.
@@ -174,9 +174,8 @@ impl<'a> FrameInput<'a> {
         }
 
         let name = || self.story.names().of(node.id);
-        let membership_remark =
-            HiddenFactRemark::for_unnoticed_membership_change(node, self.snapshot, name());
-        let leadership_remark = HiddenFactRemark::for_stale_leader(node, self.snapshot, name());
+        let membership_remark = HiddenFactRemark::for_unnoticed_membership_change(node, self.cluster, name());
+        let leadership_remark = HiddenFactRemark::for_stale_leader(node, self.cluster, name());
         leadership_remark.or(membership_remark)
     }
 
@@ -223,7 +222,7 @@ impl<'a> FrameInput<'a> {
             return None;
         }
         let leader_count = self
-            .snapshot
+            .cluster
             .nodes
             .iter()
             .filter(|server| leads_this_term(server))

@@ -18,7 +18,7 @@ use crate::state::view::Pace;
 impl<'a> FrameInput<'a> {
     /// Returns which outcomes are still possible at the shown moment.
     pub(crate) fn outlook(&self) -> ClusterOutlook<'a> {
-        self.story.outlook(self.snapshot)
+        self.story.outlook(self.cluster)
     }
 
     /// Returns how many lines of the Story have happened by the shown moment.
@@ -32,7 +32,7 @@ impl<'a> FrameInput<'a> {
         let is_at_start = self
             .story
             .initial_facts
-            .is_some_and(|start| start.opened_at == self.snapshot.now);
+            .is_some_and(|start| start.opened_at == self.cluster.now);
         let has_history = !self.story.is_empty() || self.journey.past.is_some();
         is_at_start && self.view.pace == Pace::Paused && !has_history
     }
@@ -50,7 +50,7 @@ impl<'a> FrameInput<'a> {
     pub(crate) fn visible_or_drafted_partition_groups(&self) -> Vec<PartitionGroup> {
         let partition = match self.view.draft() {
             Some(draft) => &draft.groups,
-            None => &self.snapshot.partition,
+            None => &self.cluster.partition,
         };
         let all_servers_vote = self.are_all_servers_voters();
         let shown = self.view.shown();
@@ -59,7 +59,7 @@ impl<'a> FrameInput<'a> {
         } else {
             shown.majority_of_voters
         };
-        let groups = build_partition_groups(self.snapshot, partition, shows_majority);
+        let groups = build_partition_groups(self.cluster, partition, shows_majority);
 
         // A question can be about which servers vote, unless all of them do.
         let counts_reveal_answer = !shows_majority && !all_servers_vote;
@@ -80,7 +80,7 @@ impl<'a> FrameInput<'a> {
 
     /// True if every known configuration has as many voters as there are servers, and is not joint.
     fn are_all_servers_voters(&self) -> bool {
-        let cluster = self.snapshot;
+        let cluster = self.cluster;
         cluster
             .nodes
             .iter()
@@ -92,13 +92,13 @@ impl<'a> FrameInput<'a> {
 
     /// Returns the links that are cut within a group.
     pub(crate) fn cut_links(&self) -> Vec<CutLink> {
-        find_cut_links_within_groups(self.snapshot)
+        find_cut_links_within_groups(self.cluster)
     }
 
     /// Describes the state of the whole cluster in one sentence, for the headline.
     pub(crate) fn describe_situation(&self) -> StyledSentence {
         let entry_status = |position| self.visible_write_status_of_entry(position);
-        situation::describe_situation(self.snapshot, self.story, self.past_line_count(), &entry_status)
+        situation::describe_situation(self.cluster, self.story, self.past_line_count(), &entry_status)
     }
 
     /// Explains why no leader will be elected by waiting, without a full stop. Returns e.g.
@@ -156,7 +156,7 @@ impl<'a> FrameInput<'a> {
     /// Describes how the current violation harms clients, e.g. `A client has got a wrong answer`.
     /// Returns `None` unless a rule is disabled.
     pub(crate) fn describe_violation_harm(&self) -> Option<&'static str> {
-        let keeps_all_rules = self.snapshot.settings.rules.broken().next().is_none();
+        let keeps_all_rules = self.cluster.settings.rules.broken().next().is_none();
         if keeps_all_rules {
             return None;
         }

@@ -22,7 +22,7 @@ impl FrameInput<'_> {
     pub(crate) fn uses_blackboard_notation(&self) -> bool {
         self.story.labels().is_some()
             || self.is_about_logs()
-            || self.snapshot.settings.rules.is_plain_figure_2()
+            || self.cluster.settings.rules.is_plain_figure_2()
     }
 
     /// Returns the last index of the initial logs if an author has typed them, or else 0.
@@ -55,7 +55,7 @@ impl FrameInput<'_> {
         }
 
         // Never hide more entries than the shortest log has.
-        for node in &self.snapshot.nodes {
+        for node in &self.cluster.nodes {
             hidden_count = hidden_count.min(node.log.last_index().number());
         }
         hidden_count

@@ -16,21 +16,21 @@ impl<'a> FrameInput<'a> {
     /// Returns the visible messages: the selected one first, and heartbeats last.
     pub(crate) fn visible_messages(&self) -> Vec<&'a MessageView> {
         let hidden = self.hidden_messages();
-        let mut messages: Vec<&MessageView> = self.snapshot.messages.iter().collect();
+        let mut messages: Vec<&MessageView> = self.cluster.messages.iter().collect();
         messages.retain(|message| self.shows_kind_of(message) && !hidden.contains(&message.id));
 
         // `false` sorts before `true`.
         let selected = self.selected_message();
         messages.sort_by_cached_key(|message| {
             let is_unselected = Some(message.id) != selected;
-            (is_unselected, is_routine(message, self.snapshot))
+            (is_unselected, is_routine(message, self.cluster))
         });
         messages
     }
 
     /// False for a heartbeat or its response, while those are not shown.
     pub(crate) fn shows_kind_of(&self, message: &MessageView) -> bool {
-        self.view.shown().heartbeats || !is_routine(message, self.snapshot)
+        self.view.shown().heartbeats || !is_routine(message, self.cluster)
     }
 
     /// Returns the time at which a message starts to move along its link in the picture.
@@ -39,7 +39,7 @@ impl<'a> FrameInput<'a> {
             return message.sent;
         }
 
-        let link = self.snapshot.link(message.envelope.from, message.envelope.to);
+        let link = self.cluster.link(message.envelope.from, message.envelope.to);
         let total_delay = message.due.since(message.sent);
         let time_held = total_delay.saturating_sub(link.latency.max());
         message.sent.after(time_held)
@@ -48,7 +48,7 @@ impl<'a> FrameInput<'a> {
     /// Returns the message that is selected in the message list, if that list is open.
     fn selected_message(&self) -> Option<MessageId> {
         match &self.view.overlay {
-            Some(Overlay::Messages(list)) => list.message(self.snapshot).map(|message| message.id),
+            Some(Overlay::Messages(list)) => list.message(self.cluster).map(|message| message.id),
             Some(_) | None => None,
         }
     }
@@ -64,13 +64,13 @@ impl<'a> FrameInput<'a> {
         if self.view.shown().all_message_labels {
             return ElectionContention::None;
         }
-        ElectionContention::from_group(servers, self.snapshot)
+        ElectionContention::from_group(servers, self.cluster)
     }
 
     /// Returns the messages among these servers that are drawn without a label, to keep an election
     /// readable.
     pub(crate) fn unlabelled_messages_in_election(&self, servers: &BTreeSet<NodeId>) -> BTreeSet<MessageId> {
-        let has_election = self.snapshot.messages.iter().any(election::is_election_message);
+        let has_election = self.cluster.messages.iter().any(election::is_election_message);
         if !has_election {
             return BTreeSet::new();
         }
@@ -78,7 +78,7 @@ impl<'a> FrameInput<'a> {
         // Collect the messages that compete for room for their labels.
         let hidden = self.hidden_messages();
         let mut competitors = Vec::new();
-        for message in &self.snapshot.messages {
+        for message in &self.cluster.messages {
             let is_in_group =
                 servers.contains(&message.envelope.from) && servers.contains(&message.envelope.to);
             let always_has_label =
@@ -102,7 +102,7 @@ impl<'a> FrameInput<'a> {
 
     /// True if a message is drawn as a dot, without a label.
     pub(crate) fn is_drawn_as_dot(&self, message: &MessageView) -> bool {
-        is_routine(message, self.snapshot) && !self.is_highlighted_commit_heartbeat(message)
+        is_routine(message, self.cluster) && !self.is_highlighted_commit_heartbeat(message)
     }
 
     /// True for a heartbeat that will advance its receiver's commit index, if those get a label.
@@ -111,13 +111,13 @@ impl<'a> FrameInput<'a> {
             return false;
         };
 
-        if !self.view.shown().commit_labels || !is_routine(message, self.snapshot) {
+        if !self.view.shown().commit_labels || !is_routine(message, self.cluster) {
             return false;
         }
 
         // A follower only commits as far as the heartbeat shows that its log matches the leader's.
         let new_commit = request.commit.min(request.previous.index);
-        let receiver = self.snapshot.node(message.envelope.to);
+        let receiver = self.cluster.node(message.envelope.to);
         receiver.is_some_and(|receiver| receiver.is_up() && receiver.commit < new_commit)
     }
 
@@ -136,7 +136,7 @@ impl<'a> FrameInput<'a> {
         }
 
         message::format_short_label(&envelope.message, |index, entry| {
-            match self.snapshot.node(envelope.from) {
+            match self.cluster.node(envelope.from) {
                 Some(sender) => content::format_entry_in_log(&sender.log, index, entry, self.story),
                 None => content::format_entry(entry, self.story.machine_vtable(), self.story.names()),
             }
@@ -149,7 +149,7 @@ impl<'a> FrameInput<'a> {
         if matches!(message.whereabouts, Whereabouts::Held { .. }) {
             return format!(
                 "{} stuck",
-                vocabulary.format_message_label(envelope, self.snapshot)
+                vocabulary.format_message_label(envelope, self.cluster)
             );
         }
         if self.is_highlighted_commit_heartbeat(message) {
@@ -161,7 +161,7 @@ impl<'a> FrameInput<'a> {
         {
             return format!("after t{}", request.previous.term);
         }
-        vocabulary.format_message_label(envelope, self.snapshot)
+        vocabulary.format_message_label(envelope, self.cluster)
     }
 }
 

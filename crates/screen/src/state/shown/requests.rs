@@ -110,12 +110,12 @@ impl<'a> FrameInput<'a> {
             return None;
         }
 
-        if let Some(selected) = view.selected(self.snapshot)
-            && self.snapshot.node(selected).is_some_and(NodeView::is_up)
+        if let Some(selected) = view.selected(self.cluster)
+            && self.cluster.node(selected).is_some_and(NodeView::is_up)
         {
             return Some(selected);
         }
-        let first_running = self.snapshot.nodes.iter().find(|node| node.is_up())?;
+        let first_running = self.cluster.nodes.iter().find(|node| node.is_up())?;
         Some(first_running.id)
     }
 }

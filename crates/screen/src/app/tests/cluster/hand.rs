@@ -19,7 +19,7 @@ fn start_with_entry_in_flight() -> Keyboard {
 
 fn has_message_titled(keyboard: &Keyboard, is_wanted: impl Fn(&str) -> bool) -> bool {
     let input = keyboard.app.frame_input();
-    let labels = input.snapshot.messages.iter().map(|message| {
+    let labels = input.cluster.messages.iter().map(|message| {
         crate::describe::message::format_kind_and_route(
             message,
             raft_simulator::playground::ServerNames::usual(),
@@ -32,14 +32,14 @@ fn has_message_titled(keyboard: &Keyboard, is_wanted: impl Fn(&str) -> bool) -> 
 fn selected_choice(keyboard: &Keyboard) -> Option<Choice> {
     let input = keyboard.app.frame_input();
     match &input.view.overlay {
-        Some(Overlay::Messages(hand)) => hand.chosen(&hand.rows(input.snapshot)).map(|(_, choice)| choice),
+        Some(Overlay::Messages(hand)) => hand.chosen(&hand.rows(input.cluster)).map(|(_, choice)| choice),
         _ => None,
     }
 }
 
 fn message_whereabouts(keyboard: &Keyboard, choice: Choice) -> Option<Whereabouts> {
     let input = keyboard.app.frame_input();
-    crate::state::message_list::message_of(input.snapshot, choice).map(|message| message.whereabouts)
+    crate::state::message_list::message_of(input.cluster, choice).map(|message| message.whereabouts)
 }
 
 #[test]

@@ -10,7 +10,7 @@ fn node_ids(numbers: &[u64]) -> Vec<NodeId> {
 
 fn selected_server(keyboard: &Keyboard) -> Option<NodeId> {
     let input = keyboard.app.frame_input();
-    input.view.selected(input.snapshot)
+    input.view.selected(input.cluster)
 }
 
 fn server_condition(keyboard: &Keyboard, id: NodeId) -> Condition {
@@ -23,8 +23,8 @@ fn a_crashed_leader_stays_selected_and_can_be_restarted() {
     let first = leader_id(&keyboard);
     keyboard.press("c");
     let input = keyboard.app.frame_input();
-    assert_eq!(input.snapshot.node(first).unwrap().condition, Condition::Down);
-    assert_eq!(input.view.selected(input.snapshot), Some(first));
+    assert_eq!(input.cluster.node(first).unwrap().condition, Condition::Down);
+    assert_eq!(input.view.selected(input.cluster), Some(first));
     keyboard.press("r f");
     assert_eq!(server_condition(&keyboard, first), Condition::Frozen);
     keyboard.press("r");
@@ -84,7 +84,7 @@ fn the_label_and_the_inspector_show_the_same_acknowledgement_count() {
             .filter(|line| line.contains("x=1 has "))
             .map(str::to_owned);
         let answers =
-            crate::draw::inspector::node::answer_server_questions(input.snapshot.leaders()[0], &input, "");
+            crate::draw::inspector::node::answer_server_questions(input.cluster.leaders()[0], &input, "");
         let texts: Vec<String> = label
             .chain(answers.into_iter().map(|(_, answer)| answer))
             .collect();

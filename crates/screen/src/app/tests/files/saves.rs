@@ -44,7 +44,7 @@ fn an_opened_save_is_paused_and_has_its_notes_and_its_past() {
         .type_text("min")
         .press("Enter");
     let input = keyboard.app.frame_input();
-    assert_eq!(input.snapshot.trace_hash, saved_hash);
+    assert_eq!(input.cluster.trace_hash, saved_hash);
     assert_eq!(input.view.pace, Pace::Paused);
     assert_eq!(input.view.notes.steps, ["Look at it", "Run it"].map(Into::into));
     assert_eq!(input.view.title.as_deref(), Some("mine"));

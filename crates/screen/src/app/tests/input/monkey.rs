@@ -64,7 +64,7 @@ fn play_at_random(keyboard: &mut Keyboard, seed: u64, input_count: usize) -> usi
 
         let input = keyboard.app.frame_input();
         longest_story = longest_story.max(input.story.len());
-        assert!(input.view.selected(input.snapshot).is_some());
+        assert!(input.view.selected(input.cluster).is_some());
         let _ = keymap::bar(&input, 80);
         let _ = keyboard.app.rests_for();
 

@@ -159,7 +159,7 @@ fn undo_returns_from_a_series_of_results() {
     }
 
     let input = keyboard.press("u").app.frame_input();
-    assert_eq!((input.snapshot.trace_hash, input.view.presents), (hash, false));
+    assert_eq!((input.cluster.trace_hash, input.view.presents), (hash, false));
 }
 
 #[test]

@@ -201,7 +201,7 @@ fn marks_agree_with_the_decisions_of_seeded_runs() {
             );
             let annotated = AnnotatedDecision {
                 before: &before,
-                after: input.snapshot,
+                after: input.cluster,
                 id: input.story[line].node.unwrap(),
                 annotations,
             };

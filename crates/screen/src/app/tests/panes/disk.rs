@@ -42,7 +42,7 @@ fn the_disk_tab_predicts_what_a_power_failure_loses() {
     insta::assert_snapshot!("disk_200x50", render_screen(&mut keyboard, 200, 50));
     keyboard.press("C");
     let input = keyboard.app.frame_input();
-    let node = input.snapshot.node(lead).unwrap();
+    let node = input.cluster.node(lead).unwrap();
     assert_eq!((node.log.last_index().number(), node.disk.unsynced), (1, 0));
     assert_screen_shows(
         &mut keyboard,

@@ -120,7 +120,7 @@ fn a_link_of_an_election_has_at_most_one_label() {
             .iter()
             .flat_map(|group| input.unlabelled_messages_in_election(&group.servers))
             .collect();
-        for link in links_with_vote_messages(input.snapshot) {
+        for link in links_with_vote_messages(input.cluster) {
             let mut messages = input.visible_messages();
             messages.retain(|message| undirected_link_of(message) == link && !input.is_drawn_as_dot(message));
             shared_links += usize::from(messages.len() > 1);

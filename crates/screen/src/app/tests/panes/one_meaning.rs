@@ -283,7 +283,7 @@ fn a_large_cluster_draws_the_messages_of_one_server() {
 fn a_violation_stops_on_a_picture_without_messages() {
     let keyboard = play_commands(&["break one-vote-per-term", "crash 5", "tie-timers", "wait 1s"]);
     let input = keyboard.app.frame_input();
-    assert!(input.visible_violation().is_some() && !input.snapshot.messages.is_empty());
+    assert!(input.visible_violation().is_some() && !input.cluster.messages.is_empty());
     assert!(input.visible_messages().is_empty());
 }
 

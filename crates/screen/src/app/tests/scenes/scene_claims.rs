@@ -184,7 +184,7 @@ fn assert_text_is_shown_and_true(keyboard: &Keyboard, scene: &str, text: &Claime
 
     let condition: NoteCondition = text.claim.parse().unwrap();
     assert!(
-        Watch::new(condition).is_met(input.snapshot, &[]),
+        Watch::new(condition).is_met(input.cluster, &[]),
         "{scene}: `{}` is false beside: {shown_text}\n{}",
         text.claim,
         render_plain_text(keyboard, 100, 30)

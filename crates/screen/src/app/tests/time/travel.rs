@@ -325,8 +325,8 @@ fn two_branches_are_compared_side_by_side() {
         (branch.branch.to_string(), main.branch.to_string()),
         ("b1".to_owned(), "main".to_owned())
     );
-    assert_eq!(branch.snapshot.now, main.snapshot.now);
-    assert_eq!(branch.snapshot.trace_hash, before.1);
+    assert_eq!(branch.cluster.now, main.cluster.now);
+    assert_eq!(branch.cluster.trace_hash, before.1);
     assert_eq!(
         comparison.parted_at(),
         Some(parted),
@@ -341,15 +341,15 @@ fn two_branches_are_compared_side_by_side() {
     let [left, right] = &comparison.sides;
     assert!((0..left.story.rows().all().len()).all(|row| left.is_row_shared_with(row, right)));
     assert_eq!(
-        comparison.sides[0].snapshot.trace_hash,
-        comparison.sides[1].snapshot.trace_hash
+        comparison.sides[0].cluster.trace_hash,
+        comparison.sides[1].cluster.trace_hash
     );
     while shown_comparison(&keyboard).at() < parted {
         keyboard.press("↓");
     }
     assert_ne!(
-        shown_comparison(&keyboard).sides[0].snapshot.trace_hash,
-        shown_comparison(&keyboard).sides[1].snapshot.trace_hash
+        shown_comparison(&keyboard).sides[0].cluster.trace_hash,
+        shown_comparison(&keyboard).sides[1].cluster.trace_hash
     );
     keyboard.press("Esc");
     assert_eq!(
@@ -412,8 +412,8 @@ fn stopping_a_comparison_leaves_the_session_unchanged() {
     let state = |keyboard: &Keyboard| {
         let input = keyboard.app.frame_input();
         (
-            input.snapshot.trace_hash,
-            input.snapshot.now,
+            input.cluster.trace_hash,
+            input.cluster.now,
             input.story.to_vec(),
             input.journey.branch,
         )

@@ -159,18 +159,18 @@ fn a_cause_without_a_story_line_is_given_as_a_sentence() {
     let input = keyboard.app.frame_input();
     let because = explain_cause_of_subject(
         Explainable::Vote(NodeId::new(2)),
-        input.snapshot,
+        input.cluster,
         input.story.names(),
         input.story,
     )
     .expect("there is S2");
     assert!(matches!(&because.cause, Cause::Untold(sentence) if sentence.contains("has not voted")));
-    let gossip = crate::state::explanation::thing_of(input.snapshot, Choice::Gossip(NodeId::new(1)));
+    let gossip = crate::state::explanation::thing_of(input.cluster, Choice::Gossip(NodeId::new(1)));
     assert_eq!(gossip, Explainable::Node(NodeId::new(1)));
     assert!(
         explain_cause_of_subject(
             Explainable::Node(NodeId::new(9)),
-            input.snapshot,
+            input.cluster,
             input.story.names(),
             input.story
         )

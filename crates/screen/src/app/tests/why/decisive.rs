@@ -91,7 +91,7 @@ impl Case {
         let wait = |keyboard: &mut Keyboard, millis| keyboard.run_command(&format!("wait {millis}ms"));
         wait(keyboard, 600);
 
-        let cluster = keyboard.app.workspace.session.snapshot();
+        let cluster = keyboard.app.workspace.session.cluster();
         let leader = cluster.current_leader()?.id;
         let servers: Vec<NodeId> = cluster.nodes.iter().map(|node| node.id).collect();
         let start = keyboard
@@ -109,7 +109,7 @@ impl Case {
             .collect();
         let mut times = Vec::new();
         for fault in &faults {
-            times.push(keyboard.app.workspace.session.snapshot().now);
+            times.push(keyboard.app.workspace.session.cluster().now);
             keyboard.app.update(Action::Do(fault.clone()));
             wait(keyboard, 1);
         }

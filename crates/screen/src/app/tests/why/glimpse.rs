@@ -26,7 +26,7 @@ fn each_step_shows_the_same_cluster_as_travelling_to_its_line() {
             );
             let input = keyboard.app.frame_input();
             assert_eq!(
-                Fingerprint::of(input.snapshot),
+                Fingerprint::of(input.cluster),
                 Fingerprint::of(visitor.app.cluster()),
                 "{lines}"
             );
@@ -124,7 +124,7 @@ fn a_command_acts_at_the_present_and_ends_the_explanation() {
 
     let input = keyboard.app.frame_input();
     assert!(input.view.overlay.is_none() && input.journey.branches.is_empty());
-    assert_eq!(input.snapshot.now, now);
+    assert_eq!(input.cluster.now, now);
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::testing::Keyboard;
 fn collect_reason_texts(mut keyboard: Keyboard) -> String {
     let input = keyboard.app.frame_input();
     let mut texts = vec![keyboard.toast().to_owned(), headline_text(&keyboard)];
-    for node in &input.snapshot.nodes {
+    for node in &input.cluster.nodes {
         let answers = answer_server_questions(node, &input, "").into_iter();
         texts.extend(answers.map(|(question, answer)| format!("{question} {answer}")));
     }

@@ -256,7 +256,7 @@ fn draw_record(
         let sync_status = match sync_end {
             Some(time) => format!(
                 "its sync ends in {}",
-                format_duration(time.since(input.snapshot.now))
+                format_duration(time.since(input.cluster.now))
             ),
             None => "no sync under way".to_owned(),
         };

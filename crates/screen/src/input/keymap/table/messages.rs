@@ -71,7 +71,7 @@ fn ranked_row(rank: u8, label: &'static str, description: &'static str) -> Row {
 /// True if the message list is open and not empty, so that a message or an event is selected.
 fn has_selected_row(input: &FrameInput<'_>) -> bool {
     match &input.view.overlay {
-        Some(Overlay::Messages(message_list)) => !message_list.rows(input.snapshot).is_empty(),
+        Some(Overlay::Messages(message_list)) => !message_list.rows(input.cluster).is_empty(),
         Some(_) | None => false,
     }
 }
@@ -79,7 +79,7 @@ fn has_selected_row(input: &FrameInput<'_>) -> bool {
 /// Returns true if a message is selected and satisfies `predicate`.
 fn selected_message_matches(input: &FrameInput<'_>, predicate: fn(&MessageView) -> bool) -> bool {
     match &input.view.overlay {
-        Some(Overlay::Messages(message_list)) => message_list.message(input.snapshot).is_some_and(predicate),
+        Some(Overlay::Messages(message_list)) => message_list.message(input.cluster).is_some_and(predicate),
         Some(_) | None => false,
     }
 }
