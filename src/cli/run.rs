@@ -430,7 +430,7 @@ fn write_animation<M: Inspect + Default>(
     stretch: Option<(VirtualTime, VirtualTime)>,
     steps: bool,
 ) -> Result<(), CliError> {
-    use raft_play_screen::cluster::session::Session;
+    use raft_play_screen::cluster::session::RewindableCluster;
     use raft_play_screen::cluster::simulated::NarratedWorld;
     use raft_play_screen::export::animation::{self, Shot};
     use raft_play_screen::state::action::Size;
@@ -460,7 +460,8 @@ fn write_animation<M: Inspect + Default>(
     let mut world = NarratedWorld::new(copy.world, copy.narrator).followed_by(commands);
     world.set_labels(copy.scene.labels);
 
-    let contents = animation::record(Session::new(world), &shot, format).map_err(CliError::Usage)?;
+    let contents =
+        animation::record(RewindableCluster::new(world), &shot, format).map_err(CliError::Usage)?;
     save::write_text(path, &contents, Overwrite::Replace)?;
     Ok(())
 }

@@ -65,7 +65,7 @@ use raft_play_files::teaching::quiz;
 use raft_play_files::teaching::slides::{SlideAddress, is_lesson, unpack_lesson};
 use raft_play_screen::app::host_calls::NoteJump;
 use raft_play_screen::app::{App, AppRequest, Start};
-use raft_play_screen::cluster::session::Session;
+use raft_play_screen::cluster::session::RewindableCluster;
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::story::TimeDirection;
 use raft_play_screen::export::picture::Ink;
@@ -705,7 +705,7 @@ pub fn run_hash(scene: Option<String>, seed: u32, seconds: u32) -> Result<String
         },
     };
     let world = cluster_at(&origin).map_err(|error| error.to_string())?;
-    let mut session = Session::new(world);
+    let mut session = RewindableCluster::new(world);
 
     let duration = Duration::from_secs(u64::from(seconds));
     let end = session.cluster().now.after(duration);

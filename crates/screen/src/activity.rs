@@ -25,7 +25,7 @@ use self::free::FreePlay;
 use self::lecture::LectureActivity;
 use self::playback::NextTurn;
 use self::task::TaskActivity;
-use crate::cluster::session::{Playable, Session, Ticked};
+use crate::cluster::session::{Playable, RewindableCluster, Ticked};
 use crate::cluster::story::TimeDirection;
 use crate::state::opening::Opening;
 use crate::state::slide::ShownSlide;
@@ -274,7 +274,7 @@ impl UserActivity {
     }
 
     /// True if the cluster is nothing but typed logs: it has no commands, branches or bookmarks.
-    pub(crate) fn is_editing_logs<W: Playable>(&self, session: &Session<W>) -> bool {
+    pub(crate) fn is_editing_logs<W: Playable>(&self, session: &RewindableCluster<W>) -> bool {
         let journey = session.journey();
         let (_, _, end_of_branch) = session.position_and_branch_end();
         let is_untouched =
@@ -293,7 +293,7 @@ impl UserActivity {
     /// Returns the open Markdown lecture, unless the user has changed its cluster.
     pub(crate) fn unchanged_markdown_lecture<W: Playable>(
         &self,
-        session: &Session<W>,
+        session: &RewindableCluster<W>,
     ) -> Option<&OpenMarkdownLecture> {
         match self {
             Self::Lecture(lecture) if session.user_action_count() == 0 => lecture.markdown(),

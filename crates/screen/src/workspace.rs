@@ -14,7 +14,7 @@ use ratatui::layout::Rect;
 use self::autosave::AutosaveState;
 use self::pending::{AppRequest, BackgroundSave, PendingHostOutput, PendingRunReplay};
 use self::toast::ToastState;
-use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
+use crate::cluster::session::{Playable, RewindableCluster, SessionHistoryRecovery};
 use crate::cluster::values::{highest_x_value_in_logs, parse_x_value};
 use crate::input::palette::CommandScope;
 use crate::state::action::{Exit, Size};
@@ -32,7 +32,7 @@ const DEFAULT_SIZE: Size = Size {
 /// A cluster, the user's view of it, and its saves.
 pub(crate) struct Workspace<W: Playable> {
     /// The cluster, with its Story and its history.
-    pub(crate) session: Session<W>,
+    pub(crate) session: RewindableCluster<W>,
     /// The running recovery of an opened save's history. Time stands still until it has finished.
     pub(crate) recovery: Option<Box<SessionHistoryRecovery<W>>>,
     /// The run of a script or a share code, until `App::catch_up` has replayed it.
@@ -57,7 +57,7 @@ pub(crate) struct Workspace<W: Playable> {
 
 impl<W: Playable> Workspace<W> {
     /// Creates a workspace whose current state counts as saved.
-    pub(crate) fn new(session: Session<W>, view: View, files: Box<dyn ScreenFiles<W>>) -> Self {
+    pub(crate) fn new(session: RewindableCluster<W>, view: View, files: Box<dyn ScreenFiles<W>>) -> Self {
         let mut workspace = Self {
             session,
             recovery: None,
@@ -142,7 +142,7 @@ impl<W: Playable> Workspace<W> {
         // The last story lines of the old session would be lost otherwise.
         self.flush_story_to_journal();
 
-        let mut session = Session::new(world);
+        let mut session = RewindableCluster::new(world);
         if self.toast_state.journal.is_some() {
             session.keep_journal();
         }

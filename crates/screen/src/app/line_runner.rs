@@ -16,7 +16,7 @@ use raft_simulator::playground::{BranchId, Command, Moment};
 use super::App;
 use super::activity_handlers::{recovery, refresh, slides, time};
 use super::handlers::travel;
-use crate::cluster::session::{Playable, Session, WaitOutcome};
+use crate::cluster::session::{Playable, RewindableCluster, WaitOutcome};
 use crate::input::keymap::find_command_for_key;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::{Action, TypedLine};
@@ -471,7 +471,10 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
     /// Lets `run_session` advance the cluster's time, and reports why it stopped. In manual mode,
     /// no time passes.
-    fn advance_cluster_and_report_stop(&mut self, run_session: impl FnOnce(&mut Session<W>) -> WaitOutcome) {
+    fn advance_cluster_and_report_stop(
+        &mut self,
+        run_session: impl FnOnce(&mut RewindableCluster<W>) -> WaitOutcome,
+    ) {
         self.pending = None;
         let cx = &mut self.app.workspace;
         if cx.session.is_manual() {

@@ -19,7 +19,7 @@ use super::activity_handlers::{lecture, time};
 use super::handlers::{saving, travel};
 use super::line_runner::{LineError, LineRunner};
 use crate::activity::UserActivity;
-use crate::cluster::session::{Playable, Session};
+use crate::cluster::session::{Playable, RewindableCluster};
 use crate::cluster::story::TimeDirection;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::input::palette;
@@ -438,7 +438,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         let activity = &mut self.runner.app.navigator.activity;
         let mut has_time_left = cx.session.start_wait_timer();
         while cx.view.pace == Pace::ToNextLine && has_time_left() {
-            let tick_outcome = time::advance_session_with_guide(cx, activity, Session::finish_line);
+            let tick_outcome = time::advance_session_with_guide(cx, activity, RewindableCluster::finish_line);
             time::handle_tick_result(cx, activity, tick_outcome);
             travel::announce_new_branch(cx);
         }

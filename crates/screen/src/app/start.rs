@@ -17,7 +17,7 @@ use super::windows::InputHistories;
 use super::{App, Start};
 use crate::activity::UserActivity;
 use crate::activity::free::FreePlay;
-use crate::cluster::session::{Playable, Session};
+use crate::cluster::session::{Playable, RewindableCluster};
 use crate::cluster::simulated::NarratedWorld;
 use crate::cluster::speed::Speed;
 use crate::state::first_steps::FirstSteps;
@@ -125,7 +125,7 @@ impl<W: Playable> App<W> {
 
     /// Creates an application that shows `world`. The caller must then begin an activity.
     fn new_without_activity(world: W, files: Box<dyn ScreenFiles<W>>, start: Start) -> Self {
-        let mut session = Session::new(world);
+        let mut session = RewindableCluster::new(world);
         session.end_at(files.task_end_time());
 
         let servers = if session.is_live() {

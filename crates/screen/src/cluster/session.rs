@@ -67,7 +67,7 @@ pub const REPLAY_MOST: u64 = 1_000_000;
 
 /// A cluster, its story and its commands.
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
-pub struct Session<W: Playable> {
+pub struct RewindableCluster<W: Playable> {
     world: W,
     cluster: ClusterView,
     /// See [`set_omits_machine_contents`](Self::set_omits_machine_contents).
@@ -127,7 +127,7 @@ pub struct Session<W: Playable> {
     pub(crate) has_failed: bool,
 }
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Creates a session for this cluster.
     pub fn new(mut world: W) -> Self {
         let timeline = Timeline::new(&mut world);

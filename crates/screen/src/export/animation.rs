@@ -13,7 +13,7 @@ use ratatui::layout::Rect;
 use ratatui::style::{Color, Modifier};
 
 use super::picture;
-use crate::cluster::session::{Playable, Session, Ticked};
+use crate::cluster::session::{Playable, RewindableCluster, Ticked};
 use crate::describe::request;
 use crate::draw::draw_frame;
 use crate::state::action::Size;
@@ -92,14 +92,18 @@ impl Format {
 /// # Errors
 ///
 /// Returns a message for the user if the part is too long, or if it is not reached.
-pub fn record<W: Playable>(session: Session<W>, shot: &Shot, format: Format) -> Result<String, String> {
+pub fn record<W: Playable>(
+    session: RewindableCluster<W>,
+    shot: &Shot,
+    format: Format,
+) -> Result<String, String> {
     record_animation_with_slide(None, session, shot, format)
 }
 
 /// Like [`record`], but also draws `slide` in every picture.
 pub(crate) fn record_animation_with_slide<W: Playable>(
     slide: Option<&ShownSlide>,
-    mut session: Session<W>,
+    mut session: RewindableCluster<W>,
     shot: &Shot,
     format: Format,
 ) -> Result<String, String> {
@@ -166,7 +170,7 @@ fn view_for_recording(user_view: &View) -> View {
 }
 
 /// Returns the number of frames that a viewer needs to read the newest line of the Story.
-fn frames_to_read_last_line<W: Playable>(session: &Session<W>) -> usize {
+fn frames_to_read_last_line<W: Playable>(session: &RewindableCluster<W>) -> usize {
     let char_count = session.story().last().map_or(0, |line| line.long.chars().count());
     LINE_FRAMES + char_count / CHARS_PER_FRAME
 }
@@ -219,7 +223,7 @@ impl<'a> FrameRecorder<'a> {
     /// Returns a message for the user if the recording becomes too long or too large.
     fn draw_and_append_picture<W: Playable>(
         &mut self,
-        session: &Session<W>,
+        session: &RewindableCluster<W>,
         view: &mut View,
         frame_count: usize,
     ) -> Result<(), String> {
@@ -413,7 +417,7 @@ mod tests {
     }
 
     /// Returns a run of three servers in which S1 crashes at 500 ms.
-    fn session_with_crash() -> Session<NarratedWorld<KeyValue>> {
+    fn session_with_crash() -> RewindableCluster<NarratedWorld<KeyValue>> {
         let world = World::new(WorldOptions {
             nodes: 3,
             seed: 1,
@@ -427,7 +431,7 @@ mod tests {
             command: Command::Crash(NodeId::new(1)),
         };
         let world = NarratedWorld::from_the_start(world.unwrap());
-        Session::new(world.with_scheduled_user_commands(&[crash]))
+        RewindableCluster::new(world.with_scheduled_user_commands(&[crash]))
     }
 
     fn shot_between(from_millis: u64, to_millis: u64, steps: bool) -> Shot {

@@ -10,7 +10,7 @@ use super::{refresh, slides};
 use crate::activity::UserActivity;
 use crate::app::handlers::travel;
 use crate::cluster::clock::Clock;
-use crate::cluster::session::{Playable, Session, Ticked, WaitOutcome};
+use crate::cluster::session::{Playable, RewindableCluster, Ticked, WaitOutcome};
 use crate::cluster::speed::{self, Speed};
 use crate::cluster::story::TimeDirection;
 use crate::state::servers::Servers;
@@ -128,7 +128,7 @@ pub(crate) fn run_cluster_for_frame<W: Playable>(
 pub(crate) fn advance_session_with_guide<W: Playable, T>(
     cx: &mut Workspace<W>,
     activity: &mut UserActivity,
-    run_session: impl FnOnce(&mut Session<W>) -> T,
+    run_session: impl FnOnce(&mut RewindableCluster<W>) -> T,
 ) -> T {
     slides::watch_current_note(cx, activity);
 
@@ -349,7 +349,7 @@ fn is_at_end_of_recording<W: Playable>(cx: &Workspace<W>) -> bool {
 pub(crate) fn go_to_next_line<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserActivity) {
     // If the previous step is still running, finish it at once.
     if cx.view.pace == Pace::ToNextLine && cx.session.is_searching() {
-        let ticked = advance_session_with_guide(cx, activity, Session::finish_line);
+        let ticked = advance_session_with_guide(cx, activity, RewindableCluster::finish_line);
         handle_tick_result(cx, activity, ticked);
     }
 

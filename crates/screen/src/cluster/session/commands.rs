@@ -4,7 +4,7 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_simulator::playground::{Command, CommandError, PORTION, TimedCommand};
 
-use super::{Playable, REPLAY_MOST, Session};
+use super::{Playable, REPLAY_MOST, RewindableCluster};
 
 /// A recorded run.
 #[derive(Clone, Copy, Debug)]
@@ -17,7 +17,7 @@ pub struct Recording<'a> {
     pub events: u32,
 }
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Returns the recorded commands.
     pub fn commands(&self) -> &[TimedCommand] {
         self.timeline.commands()

@@ -3,13 +3,13 @@
 use raft_consensus::types::VirtualTime;
 use raft_simulator::playground::BranchId;
 
-use super::{Playable, Session};
+use super::{Playable, RewindableCluster};
 use crate::cluster::compare::{Comparison, Side};
 
 /// Number of requests that are kept of each branch.
 const REQUESTS_KEPT: usize = 2;
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Compares the current branch with another one at a given time. A branch that ends earlier is
     /// run up to that time.
     ///

@@ -9,12 +9,12 @@ use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::RunSegment;
 
 use super::play::SessionPlayerAdapter;
-use super::{Playable, Session, Ticked};
+use super::{Playable, RewindableCluster, Ticked};
 
-/// Maximum wall time of [`Session::finish_goal`].
+/// Maximum wall time of [`RewindableCluster::finish_goal`].
 const GOAL_LIMIT: Duration = Duration::from_secs(10);
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Runs `tick`. If the current note waits for a time, the tick ends at exactly that time, even
     /// if no event happens then.
     pub(crate) fn run_tick_capped_at_note_time(

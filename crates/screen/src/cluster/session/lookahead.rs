@@ -9,9 +9,9 @@ use raft_play_files::rehearsal::{default_effect_duration, run_ahead_to_find_last
 use raft_simulator::playground::{ClusterView, Command, CommandError, TimedCommand};
 
 use super::moment_preview::with_scratch_world;
-use super::{Playable, Session, WaitOutcome};
+use super::{Playable, RewindableCluster, WaitOutcome};
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Runs `work` on a scratch cluster in the current state. Returns `None` if the state can't be
     /// copied.
     fn with_lookahead_cluster<T>(

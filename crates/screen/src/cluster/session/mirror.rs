@@ -2,7 +2,7 @@
 
 use raft_simulator::playground::BranchId;
 
-use super::{Playable, Session};
+use super::{Playable, RewindableCluster};
 
 /// Which run the user's data folder follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,7 +15,7 @@ pub(crate) enum DataFolderSyncTarget {
     Never,
 }
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Returns what the data folder must follow if this run is opened again at this moment.
     pub(crate) fn sync_target_after_reopening(&self) -> DataFolderSyncTarget {
         if self.is_mirrored_to_data_folder() {

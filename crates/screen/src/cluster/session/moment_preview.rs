@@ -6,7 +6,7 @@ use raft_play_files::language::DiskOverrides;
 use raft_simulator::explain::StoryEvent;
 use raft_simulator::playground::{ClientBar, ClusterView};
 
-use super::{Playable, Session};
+use super::{Playable, RewindableCluster};
 use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::position::{Journey, Past};
 use crate::cluster::simulated::LostMessage;
@@ -38,7 +38,7 @@ pub(super) fn with_scratch_world<W: Playable, T>(world: &mut W, work: impl FnOnc
     Some(result)
 }
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Returns the moment that the screen shows instead of the current one, if there is a preview.
     pub(crate) fn moment_preview(&self) -> Option<&MomentPreview> {
         self.moment_preview.as_deref()

@@ -9,14 +9,14 @@ use raft_simulator::playground::{Branch, BranchId, HostKind, Moment};
 
 use super::run::WallTimeLimit;
 use super::travel::Bookmark;
-use super::{DataFolderSyncTarget, Playable, Session};
+use super::{DataFolderSyncTarget, Playable, RewindableCluster};
 
 /// Maximum number of events in a branch of a save. Repeating them takes some minutes.
 const RECOVERED_EVENTS_MAX: u64 = 100_000_000;
 /// The error if the replay of a save does not lead to the saved state.
 const REPLAY_DIVERGED: &str = "here its commands lead to another state";
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Returns all branches, the bookmarks and the current moment, as a save stores them. The
     /// caller must fill in the start and the note.
     pub(crate) fn to_saved_past(&self) -> Past {
@@ -209,7 +209,7 @@ impl<W: Playable> Session<W> {
 /// Rebuilds a session by replaying the past of a save, a portion at a time. Meanwhile, the screen
 /// shows the stored state.
 pub(crate) struct SessionHistoryRecovery<W: Playable> {
-    session: Session<W>,
+    session: RewindableCluster<W>,
     past: Past,
     pose: Pose,
     /// The index of the branch that is being replayed.
@@ -223,7 +223,7 @@ impl<W: Playable> SessionHistoryRecovery<W> {
     pub(crate) fn new(mut initial_world: W, past: Past, pose: Pose) -> Self {
         initial_world.run_on(HostKind::Inline);
         Self {
-            session: Session::new(initial_world),
+            session: RewindableCluster::new(initial_world),
             past,
             pose,
             branch_index: 0,
@@ -300,7 +300,7 @@ impl<W: Playable> SessionHistoryRecovery<W> {
     /// # Errors
     ///
     /// Returns how the two sessions differ, if they do. `stored` is then unchanged.
-    pub(crate) fn replace_stored_session(self, stored: &mut Session<W>) -> Result<Past, String> {
+    pub(crate) fn replace_stored_session(self, stored: &mut RewindableCluster<W>) -> Result<Past, String> {
         let Self {
             session: mut replayed,
             past,

@@ -5,12 +5,12 @@ use raft_play_files::lesson::Guide;
 use raft_play_files::player::{CommandPlayer, PlayableCluster, PlayerStopReason};
 use raft_simulator::playground::{ClusterView, Command, CommandError, HostKind, TimedCommand};
 
-use super::{Playable, Session};
+use super::{Playable, RewindableCluster};
 
 /// A session as the player sees it. A command that the timeline knows already counts as an event.
-pub(super) struct SessionPlayerAdapter<'a, W: Playable>(pub(super) &'a mut Session<W>);
+pub(super) struct SessionPlayerAdapter<'a, W: Playable>(pub(super) &'a mut RewindableCluster<W>);
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Runs the player on this session until it stops, or until `should_continue` returns false.
     /// `should_continue` is called after each step. Refused commands are skipped.
     pub(super) fn play_while(

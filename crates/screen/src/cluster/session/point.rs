@@ -3,7 +3,7 @@
 use raft_play_files::player::CommandPlayer;
 use raft_simulator::playground::{BranchId, Moment};
 
-use super::{Playable, Session};
+use super::{Playable, RewindableCluster};
 
 /// A moment of a branch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,7 +19,7 @@ impl TimelinePoint {
     }
 }
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Returns the point that the session shows.
     pub(crate) fn current_point(&self) -> TimelinePoint {
         let (branch, moment) = self.current_position();

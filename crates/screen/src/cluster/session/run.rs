@@ -6,7 +6,7 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_simulator::playground::Timeline;
 
-use super::{LiveClusterState, Playable, Session};
+use super::{LiveClusterState, Playable, RewindableCluster};
 use crate::cluster::clock::Clock;
 use crate::cluster::speed::{self, Rate, Speed};
 
@@ -14,7 +14,7 @@ use crate::cluster::speed::{self, Rate, Speed};
 pub(super) const SEARCH_LIMIT: Duration = Duration::from_secs(2);
 /// Virtual time of a tick at [`Speed::Max`] if wall time is unlimited.
 const GREATEST_SPEED_TICK: Duration = Duration::from_secs(1);
-/// Maximum wall time of [`Session::finish_line`].
+/// Maximum wall time of [`RewindableCluster::finish_line`].
 const FINISH_LIMIT: Duration = Duration::from_secs(1);
 /// The rate at which a search for the next line starts at [`Speed::Max`].
 const MAX_SPEED_SEARCH_RATE: Rate = Rate::new(100, 1);
@@ -61,13 +61,13 @@ pub enum Ticked {
     NoLine,
     /// A safety property was violated.
     Violation,
-    /// The condition of [`Session::aim_at`] is met.
+    /// The condition of [`RewindableCluster::aim_at`] is met.
     Goal,
-    /// The time of [`Session::end_at`] is reached.
+    /// The time of [`RewindableCluster::end_at`] is reached.
     End,
 }
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Advances virtual time by the amount that corresponds to the wall time `wall` at this speed.
     pub fn tick(&mut self, wall: Duration, speed: Speed) -> Ticked {
         self.search = None;

@@ -153,7 +153,7 @@ fn fixed_speed(numerator: u32, denominator: u32) -> Speed {
 #[test]
 fn no_time_is_lost_between_ticks() {
     for (numerator, denominator) in [(1, 1000), (1, 40), (3, 7), (1, 1), (7, 1)] {
-        let mut session = Session::new(FakeCluster::new(&[FAR_FUTURE_MICROS]));
+        let mut session = RewindableCluster::new(FakeCluster::new(&[FAR_FUTURE_MICROS]));
         let mut wall = Duration::ZERO;
         let mut tick_nanos = 1;
         let mut ticks = 0;
@@ -178,7 +178,8 @@ fn no_time_is_lost_between_ticks() {
 
 #[test]
 fn the_automatic_speed_loses_no_time_at_events() {
-    let mut session = Session::new(FakeCluster::new(&[1, 2, 3, 500, 501, 2_000, FAR_FUTURE_MICROS]));
+    let mut session =
+        RewindableCluster::new(FakeCluster::new(&[1, 2, 3, 500, 501, 2_000, FAR_FUTURE_MICROS]));
     for _ in 0..100 {
         session.tick(Duration::from_millis(1), Speed::Auto);
     }
@@ -191,7 +192,7 @@ fn the_automatic_speed_loses_no_time_at_events() {
 
 #[test]
 fn search_stops_after_event_that_produces_line() {
-    let mut session = Session::new(FakeCluster::new(&[40_000, 40_000, 90_000, FAR_FUTURE_MICROS]));
+    let mut session = RewindableCluster::new(FakeCluster::new(&[40_000, 40_000, 90_000, FAR_FUTURE_MICROS]));
     for line in 1..=3 {
         let mut ticks = 0;
         while session.tick_to_line(Duration::from_millis(33), Speed::Auto) == Ticked::RunsOn {
@@ -205,7 +206,7 @@ fn search_stops_after_event_that_produces_line() {
 
 #[test]
 fn search_gives_up_at_its_limit() {
-    let mut session = Session::new(FakeCluster::new(&[FAR_FUTURE_MICROS]));
+    let mut session = RewindableCluster::new(FakeCluster::new(&[FAR_FUTURE_MICROS]));
     assert_eq!(session.finish_line(), Ticked::NoLine);
     assert_eq!(session.cluster().now, VirtualTime::default().after(SEARCH_LIMIT));
     assert!(!session.is_searching());
@@ -213,7 +214,7 @@ fn search_gives_up_at_its_limit() {
 
 #[test]
 fn records_only_accepted_commands() {
-    let mut session = Session::new(FakeCluster::new(&[FAR_FUTURE_MICROS]));
+    let mut session = RewindableCluster::new(FakeCluster::new(&[FAR_FUTURE_MICROS]));
     session.tick(Duration::from_millis(5), fixed_speed(1, 1));
     session.command(Command::Heal).unwrap();
     session.command(Command::SpreadTimers).unwrap_err();
@@ -227,7 +228,7 @@ fn records_only_accepted_commands() {
 #[test]
 fn long_story_stays_within_line_limit() {
     let due: Vec<u64> = (1..=60_000).collect();
-    let mut session = Session::new(FakeCluster::new(&due));
+    let mut session = RewindableCluster::new(FakeCluster::new(&due));
     for _ in 0..100 {
         session.tick(Duration::from_millis(10), fixed_speed(10, 1));
         assert!(session.story().len() <= LINES_MAX);

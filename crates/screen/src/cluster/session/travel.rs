@@ -8,7 +8,7 @@ use raft_consensus::types::{NodeId, VirtualTime};
 use raft_simulator::explain::story::{NarratedLine, StoryHistory};
 use raft_simulator::playground::{Branch, BranchId, Moment, ReturnPoint, TimedCommand, Weight};
 
-use super::{Playable, Session};
+use super::{Playable, RewindableCluster};
 use crate::cluster::position::{BranchRow, Journey, Past};
 
 /// The result of an undo.
@@ -97,7 +97,7 @@ impl TimeTravelHistory {
     }
 }
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Returns the current position in time.
     pub fn journey(&self) -> &Journey {
         &self.journey

@@ -8,7 +8,7 @@ use raft_play_files::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::rehearsal::{RehearsalError, explain_unmet_condition};
 use raft_simulator::playground::Moment;
 
-use super::{Playable, Session};
+use super::{Playable, RewindableCluster};
 
 /// Maximum wall time of one wait.
 const WALL_MAX: Duration = Duration::from_secs(10);
@@ -31,11 +31,11 @@ pub(crate) struct RunningWait<'a> {
     command: &'a WaitCommand,
     start: Moment,
     player: CommandPlayer,
-    /// See [`Session::start_wait_timer`].
+    /// See [`RewindableCluster::start_wait_timer`].
     has_time: Box<dyn FnMut() -> bool + 'a>,
 }
 
-impl<W: Playable> Session<W> {
+impl<W: Playable> RewindableCluster<W> {
     /// Begins an `until` or `wait` command. `leader` is the latest leader, which may be down by now.
     pub(crate) fn begin_wait<'a>(&mut self, wait: &'a WaitCommand, leader: Option<NodeId>) -> RunningWait<'a>
     where

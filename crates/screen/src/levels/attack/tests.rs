@@ -16,7 +16,7 @@ use super::super::hint::{MoveHint, find_nearest_win};
 use super::*;
 use crate::cluster::simulated::NarratedWorld;
 
-type LevelSession = Session<NarratedWorld<KeyValue>>;
+type LevelSession = RewindableCluster<NarratedWorld<KeyValue>>;
 
 /// Returns the chapter of each level, and its setup with the rule off.
 fn load_all_levels() -> Vec<(Chapter, LevelSetup)> {
@@ -54,7 +54,7 @@ fn play_in_session(chapter: &Chapter, moves: &[LevelMove], has_rule: bool) -> (L
     let played_steps = if has_rule { 2 } else { 1 };
     let image = chapter.start_after(played_steps).unwrap().image;
     let world = World::restore(image, HostKind::Inline, None).unwrap();
-    let mut session = Session::new(NarratedWorld::from_here(world));
+    let mut session = RewindableCluster::new(NarratedWorld::from_here(world));
 
     let setup = LevelSetup::from_chapter(chapter, has_rule).unwrap();
     let mut attempt = LevelAttempt::start(&mut session, setup, moves, false);

@@ -18,7 +18,7 @@ use raft_server::machine::Inspect;
 use raft_simulator::playground::HostKind;
 
 use super::{Desk, Store, recording_to_script};
-use crate::cluster::session::{Playable as _, REPLAY_MOST, Recording, Session};
+use crate::cluster::session::{Playable as _, REPLAY_MOST, Recording, RewindableCluster};
 use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};
 use crate::store::error::{FileError, UnsupportedError};
@@ -153,7 +153,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
     ) -> Result<PathBuf, FileError> {
         // The diagram is collected while a second cluster replays the run.
         let OpenedCluster { world, title, .. } = self.create_replay_cluster::<M>(run)?;
-        let mut session = Session::new(world.drawn(from, to));
+        let mut session = RewindableCluster::new(world.drawn(from, to));
         session.watch(self.watcher.clone());
 
         let commands = run.recording.commands;
@@ -183,7 +183,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
 
         // The frames are recorded while a second cluster replays the run.
         let world = self.create_replay_cluster::<M>(run)?.world;
-        let mut session = Session::new(world.with_scheduled_user_commands(run.recording.commands));
+        let mut session = RewindableCluster::new(world.with_scheduled_user_commands(run.recording.commands));
         session.watch(self.watcher.clone());
 
         let text = animation::record_animation_with_slide(run.slide, session, &shot, format)

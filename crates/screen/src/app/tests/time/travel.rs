@@ -6,7 +6,7 @@ use raft_simulator::playground::{Command, StoryLine};
 
 use crate::app::tests::{current_line_index, current_time, leader_id, render_screen, trace_hash};
 use crate::cluster::progress::Watcher;
-use crate::cluster::session::Session;
+use crate::cluster::session::RewindableCluster;
 use crate::cluster::speed::Speed;
 use crate::state::action::{Action, Place};
 use crate::state::view::{Overlay, Pace};
@@ -452,7 +452,7 @@ fn a_frame_does_not_wait_for_a_busy_cluster() {
     );
     let world =
         crate::cluster::simulated::NarratedWorld::<raft_server::machine::KeyValue>::from_here(world.unwrap());
-    let mut session = Session::new(world);
+    let mut session = RewindableCluster::new(world);
     // This clock advances by a millisecond each time that it is read.
     let clock = crate::cluster::clock::Clock(|| {
         static READ_COUNT: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(0);
