@@ -55,16 +55,16 @@ const ACTIONS: &[&str] = &[
 fn seen(screen: &Learner) -> String {
     let input = screen.app.frame_input();
     let story: Vec<&str> = input.story.iter().map(|line| line.long.as_str()).collect();
-    let journey = input.journey;
+    let history_position = input.history_position;
     format!(
         "{:#?}",
         (
             screen.trace_hash(),
             input.cluster.now,
-            &journey.branches,
-            journey.branch,
-            &journey.bookmarks,
-            journey.past,
+            &history_position.branches,
+            history_position.branch,
+            &history_position.bookmarks,
+            history_position.past,
             story
         )
     )

@@ -94,7 +94,12 @@ fn state(screen: &Learner, folder: &Path) -> String {
         toast: toast.filter(|toast| !toast.text.starts_with("That ")),
         ..input.view.clone()
     };
-    let state = (screen.trace_hash(), input.journey, view, screen.app.has_request());
+    let state = (
+        screen.trace_hash(),
+        input.history_position,
+        view,
+        screen.app.has_request(),
+    );
     let name = folder.file_name().unwrap().to_str().unwrap();
     format!("{state:?}").replace(name, "")
 }

@@ -275,10 +275,11 @@ impl UserActivity {
 
     /// True if the cluster is nothing but typed logs: it has no commands, branches or bookmarks.
     pub(crate) fn is_editing_logs<W: Playable>(&self, session: &RewindableCluster<W>) -> bool {
-        let journey = session.journey();
+        let history_position = session.history_position();
         let (_, _, end_of_branch) = session.position_and_branch_end();
-        let is_untouched =
-            end_of_branch.commands == 0 && journey.branches.is_empty() && journey.bookmarks.is_empty();
+        let is_untouched = end_of_branch.commands == 0
+            && history_position.branches.is_empty()
+            && history_position.bookmarks.is_empty();
         is_untouched && self.has_typed_logs()
     }
 

@@ -196,7 +196,7 @@ impl<W: Playable> Workspace<W> {
             machine_vtable: self.machine_vtable(),
             cluster,
             selected: self.view.selected(cluster),
-            journey: self.session.journey(),
+            history_position: self.session.history_position(),
             host: self.view.host,
             servers: self.view.servers,
             keeps_text_of_writes: false,

@@ -37,7 +37,7 @@ fn a_yes_opens_a_branch_whose_notes_lead_to_the_goal() {
     assert_eq!(
         (
             format_logs(&learner),
-            learner.app.frame_input().journey.branches.len()
+            learner.app.frame_input().history_position.branches.len()
         ),
         (before, 2)
     );

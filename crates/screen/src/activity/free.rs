@@ -108,7 +108,7 @@ impl FreePlay {
         }
 
         self.answers.push(AnswerBranch {
-            branch: cx.session.journey().branch,
+            branch: cx.session.history_position().branch,
             notes: Notes::from_steps(steps),
             playback: NotePlayback::default(),
         });
@@ -118,7 +118,7 @@ impl FreePlay {
     /// Swaps the notes on the screen if the user has entered or left the branch of an answer.
     fn show_notes_of_current_branch<W: Playable>(&mut self, cx: &mut Workspace<W>) {
         // A branch inherits the notes of its nearest ancestor that is an answer.
-        let lineage = cx.session.branch_lineage(cx.session.journey().branch);
+        let lineage = cx.session.branch_lineage(cx.session.history_position().branch);
         let answer_index = lineage.iter().find_map(|branch| self.find_answer(*branch));
         let shown_index = self.shown_answer.as_ref().map(|answer| answer.index);
         if answer_index == shown_index {

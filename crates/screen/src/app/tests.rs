@@ -115,7 +115,7 @@ fn trace_hash(keyboard: &Keyboard) -> u128 {
 /// Returns the index of the story line at the current moment.
 fn current_line_index(keyboard: &Keyboard) -> Option<usize> {
     let input = keyboard.app.frame_input();
-    input.journey.here(input.story.len())
+    input.history_position.here(input.story.len())
 }
 
 /// Returns the texts of all rows of the Story, whether or not they fit on the screen.

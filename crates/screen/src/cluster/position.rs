@@ -5,7 +5,7 @@ use raft_simulator::playground::BranchId;
 
 /// The position of the view in the history of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Journey {
+pub struct HistoryPosition {
     /// The line of the story that the user went to, by index. `None` means the last line up to now.
     pub cursor: Option<usize>,
     /// The known future. `None` at the end of the branch.
@@ -39,9 +39,9 @@ pub struct BranchRow {
 }
 
 /// The position in a run without branches, at its end.
-pub static PRESENT: Journey = Journey::present(BranchId::MAIN);
+pub static PRESENT: HistoryPosition = HistoryPosition::present(BranchId::MAIN);
 
-impl Journey {
+impl HistoryPosition {
     /// Returns the parent of the current branch. For the first run, returns the newest branch.
     /// Returns `None` if there is only one branch.
     pub fn other_branch(&self) -> Option<BranchId> {

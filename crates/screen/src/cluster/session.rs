@@ -46,7 +46,7 @@ use self::travel::TimeTravelHistory;
 use super::clock::Clock;
 use super::filter::Filter;
 use super::machine::StateMachineFacts;
-use super::position::{Journey, PRESENT};
+use super::position::{HistoryPosition, PRESENT};
 use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
 use super::start::InitialClusterFacts;
@@ -85,7 +85,7 @@ pub struct RewindableCluster<W: Playable> {
     /// The per-server overrides of the disk settings.
     disk_overrides: DiskOverrides,
     machine: StateMachineFacts,
-    journey: Journey,
+    history_position: HistoryPosition,
     moment_preview: Option<Box<MomentPreview>>,
     /// All known lines of the current branch, including the future.
     story: Story,
@@ -168,7 +168,7 @@ impl<W: Playable> RewindableCluster<W> {
             disk: None,
             disk_overrides,
             time_travel: TimeTravelHistory::new(lines_before_session),
-            journey: PRESENT.clone(),
+            history_position: PRESENT.clone(),
             moment_preview: None,
             world,
             story,

@@ -127,8 +127,8 @@ pub(super) fn draw_cluster_pane(
 fn format_legend(input: &FrameInput<'_>) -> String {
     let cluster = input.cluster;
     if matches!(input.view.overlay, Some(Overlay::Why(_))) {
-        let past_line_count = input.journey.passed(input.story.len());
-        let is_cursor_in_future = input.journey.cursor >= Some(past_line_count);
+        let past_line_count = input.history_position.passed(input.story.len());
+        let is_cursor_in_future = input.history_position.cursor >= Some(past_line_count);
         if is_cursor_in_future {
             "just before this step".to_owned()
         } else {

@@ -221,7 +221,7 @@ fn format_safety_status(input: &FrameInput<'_>, has_test_failed: bool, theme: &T
 fn build_time_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
     let (pace, pace_style) = choose_pace_label(input, theme);
     let now = format!("{} s", input.cluster.now);
-    let time_forms = match input.journey.past {
+    let time_forms = match input.history_position.past {
         Some(past) => Wordings::from([format!("{now} of {}", past.end), now]),
         None => Wordings::from([now]),
     };
@@ -230,8 +230,8 @@ fn build_time_parts(input: &FrameInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
         HeaderPart::new_required(RANK_DETAIL, theme.strong, time_forms),
     ];
 
-    if !input.journey.branches.is_empty() {
-        let branch = input.journey.branch.to_string();
+    if !input.history_position.branches.is_empty() {
+        let branch = input.history_position.branch.to_string();
         parts.push(HeaderPart::new_optional(RANK_ESSENTIAL, theme.accent, [branch]));
     }
     if let Some(speed) = format_speed(input) {
@@ -246,7 +246,7 @@ fn choose_pace_label(input: &FrameInput<'_>, theme: &Theme) -> (&'static str, St
         return (" MANUAL ", theme.chosen);
     }
 
-    let is_past = input.journey.past.is_some();
+    let is_past = input.history_position.past.is_some();
     let is_held = input.view.is_held();
     if is_past && (input.view.pace == Pace::Paused || is_held) {
         return (" PAST ", theme.chosen);

@@ -99,7 +99,7 @@ fn draw_frame(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
     }
 
     // The beginning of a long Story is replaced by a summary.
-    let passed_lines = input.journey.passed(story.len());
+    let passed_lines = input.history_position.passed(story.len());
     let summary = story.history().summary();
     let is_within_summary = summary.is_some_and(|summary| passed_lines <= summary.lines().len());
     if is_within_summary {
@@ -220,7 +220,7 @@ fn draw_item_with_cursor_state(
 
 /// True if the item lies after the shown moment, because the user has gone back in time.
 fn is_future_item(input: &FrameInput<'_>, item: &StoryPaneItem) -> bool {
-    line_index_of_item(input, item) >= input.journey.passed(input.story.len())
+    line_index_of_item(input, item) >= input.history_position.passed(input.story.len())
 }
 
 /// Returns the Story row if `item` is the row itself, and not a line that belongs to it.
@@ -243,7 +243,7 @@ fn draw_item_lifelines(
     pen: &mut Pen<'_>,
 ) {
     let story = input.story;
-    let passed_lines = input.journey.passed(story.len());
+    let passed_lines = input.history_position.passed(story.len());
     let signs = match *item {
         StoryPaneItem::Row(row) if !input.hides_result_of_row(row) => {
             RowLifelineSigns::for_row(story.history(), row, passed_lines)
@@ -268,7 +268,7 @@ fn draw_item_sentence(
     pen: &mut Pen<'_>,
 ) {
     let story = input.story;
-    let passed_lines = input.journey.passed(story.len());
+    let passed_lines = input.history_position.passed(story.len());
     let line_index = line_index_of_item(input, item);
     let line = &story[line_index];
     let row = item_as_row(input, item);
@@ -320,7 +320,7 @@ fn choose_sentence_style(
     let line = &input.story[line_index_of_item(input, item)];
     let row = item_as_row(input, item);
     let weight = row.map_or(line.weight, StoryRow::weight);
-    let passed_lines = input.journey.passed(input.story.len());
+    let passed_lines = input.history_position.passed(input.story.len());
     let is_side_effect_violation = row.is_some_and(
         |row| matches!(row.content_after(passed_lines), RowContent::Violation(violation) if violation.is_side_effect),
     );

@@ -17,7 +17,7 @@ const LEFT_MARGIN: u16 = 1;
 /// Draws the timeline. A dot shows the current time: on the line in the past, or else after it.
 pub fn draw(input: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let line_width = measure_line_width(area);
-    let is_past = input.journey.past.is_some();
+    let is_past = input.history_position.past.is_some();
     let current_column = time_to_column(input.cluster.now, run_end_time(input), line_width);
 
     let mut pen = Pen::new(buffer, area, 0);
@@ -47,7 +47,10 @@ fn measure_line_width(area: Rect) -> u16 {
 
 /// Returns the latest time that the run has reached.
 fn run_end_time(input: &FrameInput<'_>) -> VirtualTime {
-    input.journey.past.map_or(input.cluster.now, |past| past.end)
+    input
+        .history_position
+        .past
+        .map_or(input.cluster.now, |past| past.end)
 }
 
 /// Returns the time at `position`. The dot after the line counts as the end of the run.

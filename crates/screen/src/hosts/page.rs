@@ -275,7 +275,7 @@ impl<W: Playable> App<W> {
 
         let first_column = choose_first_visible_log_index(frame, requested_column);
         let selected_server = view.selected(cluster).and_then(|id| cluster.node(id));
-        let current_line = frame.journey.here(frame.story.len());
+        let current_line = frame.history_position.here(frame.story.len());
         let (events, current_event) = sentence::collect_events_around_line(frame.story, current_line);
         let longest_timeout = cluster.settings.election_timeout.max();
 
@@ -302,7 +302,11 @@ impl<W: Playable> App<W> {
 
         let mut stage = Stage {
             now: cluster.now.into(),
-            end: frame.journey.past.map_or(cluster.now, |past| past.end).into(),
+            end: frame
+                .history_position
+                .past
+                .map_or(cluster.now, |past| past.end)
+                .into(),
             runs: is_time_running,
             speed: format_speed(view.speed),
             title: view.title.clone(),
@@ -317,7 +321,10 @@ impl<W: Playable> App<W> {
             why: explain_event(frame, current_line),
             open: self.describe_overlay(frame),
             keys: list_overlay_keys(frame),
-            other_branch: frame.journey.other_branch().map(|branch| branch.to_string()),
+            other_branch: frame
+                .history_position
+                .other_branch()
+                .map(|branch| branch.to_string()),
             marks: sentence::collect_timeline_marks(frame.story),
             note: self.build_current_note(frame),
             broken_rules: cluster

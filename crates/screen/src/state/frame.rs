@@ -7,7 +7,7 @@ use raft_simulator::playground::{ClientsView, ClusterView, DiskRecords, StateCom
 use super::slide::ShownSlide;
 use super::view::{Tab, View};
 use crate::cluster::machine::StateMachineFacts;
-use crate::cluster::position::{Journey, PRESENT};
+use crate::cluster::position::{HistoryPosition, PRESENT};
 use crate::cluster::session::{Playable, RewindableCluster};
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::story::Story;
@@ -23,7 +23,7 @@ pub struct FrameInput<'a> {
     /// The known story, oldest line first. It leaves out heartbeats.
     pub story: &'a Story,
     /// The position in time.
-    pub journey: &'a Journey,
+    pub history_position: &'a HistoryPosition,
     /// The view settings.
     pub view: &'a View,
     /// The client history, if the clients tab is open.
@@ -60,7 +60,7 @@ impl<'a> FrameInput<'a> {
             None
         };
         Self {
-            journey: session.journey(),
+            history_position: session.history_position(),
             clients,
             disk: session.disk(),
             disk_overrides: session.disk_overrides(),
@@ -80,7 +80,7 @@ impl<'a> FrameInput<'a> {
         let mut frame = Self::from_session(session, view);
         if let Some(moment_preview) = session.moment_preview() {
             frame.cluster = &moment_preview.cluster;
-            frame.journey = &moment_preview.journey;
+            frame.history_position = &moment_preview.history_position;
             frame.lost_messages = &moment_preview.lost;
             frame.disk_overrides = &moment_preview.disks;
             frame.machine_facts = &moment_preview.machine;
@@ -96,7 +96,7 @@ impl<'a> FrameInput<'a> {
         Self {
             cluster,
             story,
-            journey: &PRESENT,
+            history_position: &PRESENT,
             view,
             clients: None,
             disk: None,

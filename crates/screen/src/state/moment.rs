@@ -17,7 +17,7 @@ impl FrameInput<'_> {
 
     /// True while the user steps from event to event, including while time runs to the next one.
     pub(crate) fn is_stepping(&self) -> bool {
-        let is_paused_at_step = self.journey.cursor.is_some() && self.view.pace == Pace::Paused;
+        let is_paused_at_step = self.history_position.cursor.is_some() && self.view.pace == Pace::Paused;
         let is_running_to_step = self.view.pace == Pace::ToNextLine;
         (is_paused_at_step || is_running_to_step) && self.view.shown().events
     }
@@ -47,7 +47,8 @@ impl FrameInput<'_> {
             return Some(row);
         }
 
-        let is_at_event = self.journey.cursor.is_some() || self.visible_event_line_while_stopped().is_some();
+        let is_at_event =
+            self.history_position.cursor.is_some() || self.visible_event_line_while_stopped().is_some();
         if is_at_event {
             return None;
         }
@@ -62,8 +63,8 @@ impl FrameInput<'_> {
             return None;
         }
 
-        let line = self.journey.here(self.story.len())?;
-        let has_user_selected_line = self.journey.cursor.is_some();
+        let line = self.history_position.here(self.story.len())?;
+        let has_user_selected_line = self.history_position.cursor.is_some();
         if has_user_selected_line {
             return Some(line);
         }

@@ -117,7 +117,7 @@ pub(crate) fn apply_view_command(view: &mut View, line: &str, cluster: &ClusterV
         machine_vtable: MachineVtable::key_value(),
         cluster,
         selected: None,
-        journey: &PRESENT,
+        history_position: &PRESENT,
         keeps_text_of_writes: true,
         command_prefix: CommandPrefix::Colon,
         host: Host::Terminal,

@@ -38,7 +38,7 @@ pub(crate) fn add_slide<W: Playable>(cx: &mut Workspace<W>, activity: &mut UserA
     }
 
     // A recorded lecture has only one part, so all its slides are numbered `1.N`.
-    let number = cx.session.journey().bookmarks.len();
+    let number = cx.session.history_position().bookmarks.len();
     let colon = cx.toast_state.command_prefix();
     cx.show_notice(format!(
         "Slide 1.{number}: {} · {colon}save NAME.md writes the lecture",

@@ -32,7 +32,7 @@ pub(crate) fn export_script<W: Playable>(cx: &mut Workspace<W>, file: &str) {
     }
 
     // Warn a user who is viewing the past, who could otherwise hand in half of a solution.
-    let is_viewing_past = cx.session.journey().past.is_some();
+    let is_viewing_past = cx.session.history_position().past.is_some();
     let message_prefix = if is_viewing_past {
         let now = cx.session.cluster().now;
         format!(

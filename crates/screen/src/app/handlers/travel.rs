@@ -27,8 +27,8 @@ enum StoryCursorTarget {
 /// single event instead.
 fn find_story_cursor_target(input: &FrameInput<'_>, direction: TimeDirection) -> Option<StoryCursorTarget> {
     let story = input.story;
-    let journey = input.journey;
-    let is_at_beginning = journey.here(story.len()).is_none();
+    let history_position = input.history_position;
+    let is_at_beginning = history_position.here(story.len()).is_none();
     if direction == TimeDirection::Back && is_at_beginning {
         return None;
     }
@@ -37,7 +37,7 @@ fn find_story_cursor_target(input: &FrameInput<'_>, direction: TimeDirection) ->
     // row.
     let mut current_row = story.chosen_row();
     if current_row.is_none()
-        && let Some(cursor_line) = journey.cursor
+        && let Some(cursor_line) = history_position.cursor
     {
         let row = story.row_of_line(cursor_line);
         let mut lines = story.rows().all()[row].line_indices.iter().copied();
@@ -54,7 +54,7 @@ fn find_story_cursor_target(input: &FrameInput<'_>, direction: TimeDirection) ->
     // At the present, `↓` steps through new events, unless it can move on from a selected row.
     let target_row = find_adjacent_row(input, current_row, direction);
     let moves_between_rows = story.chosen_row().is_some() && target_row.is_some();
-    let is_at_present = journey.past.is_none();
+    let is_at_present = history_position.past.is_none();
     if direction == TimeDirection::Forward && is_at_present && !moves_between_rows {
         return None;
     }
@@ -72,7 +72,7 @@ fn find_adjacent_row(
 ) -> Option<usize> {
     let story = input.story;
     let row_count = story.rows().all().len();
-    let passed_lines = input.journey.passed(story.len());
+    let passed_lines = input.history_position.passed(story.len());
 
     let row = match (direction, current_row) {
         (TimeDirection::Back, Some(row)) => row.checked_sub(1)?,
@@ -149,8 +149,8 @@ pub(crate) fn go_to_adjacent_row<W: Playable>(cx: &mut Workspace<W>, direction: 
 
 /// Returns the next line that the filter shows, or `None` if it has not happened yet.
 pub(crate) fn find_next_visible_story_line<W: Playable>(cx: &Workspace<W>) -> Option<usize> {
-    let journey = cx.session.journey();
-    let is_at_present = journey.past.is_none() && journey.cursor.is_none();
+    let history_position = cx.session.history_position();
+    let is_at_present = history_position.past.is_none() && history_position.cursor.is_none();
     if is_at_present {
         return None;
     }
@@ -163,7 +163,7 @@ pub(crate) fn find_next_visible_story_line<W: Playable>(cx: &Workspace<W>) -> Op
 /// beginning or the end of the run.
 pub(crate) fn go_to_adjacent_mark<W: Playable>(cx: &mut Workspace<W>, direction: TimeDirection) {
     let is_at_beginning = cx.session.here().is_none();
-    let is_in_past = cx.session.journey().past.is_some();
+    let is_in_past = cx.session.history_position().past.is_some();
 
     let has_arrived = match (find_adjacent_marked_line(cx, direction), direction) {
         (Some(line), _) => cx.session.go_to_line(line),
@@ -286,10 +286,10 @@ pub(crate) fn switch_to_branch<W: Playable>(cx: &mut Workspace<W>, name: &str) {
 
 /// Shows the branch with this name next to the current one, both at `time`.
 pub(crate) fn compare_with_branch<W: Playable>(cx: &mut Workspace<W>, name: &str, time: VirtualTime) {
-    if cx.session.journey().branches.is_empty() {
+    if cx.session.history_position().branches.is_empty() {
         return cx.show_error("There is only one branch. Go back and do something else to begin another one");
     }
-    if cx.session.journey().branch.to_string() == name {
+    if cx.session.history_position().branch.to_string() == name {
         return cx.show_error(format!("{name} is the current branch. Name another one"));
     }
 
@@ -377,7 +377,7 @@ pub(crate) fn announce_new_branch<W: Playable>(cx: &mut Workspace<W>) {
         return;
     };
 
-    let new_branch = cx.session.journey().branch;
+    let new_branch = cx.session.history_position().branch;
     let branch = cx.toast_state.format_command(&format!("branch {old_branch}"));
     let compare = cx.toast_state.format_command(&format!("compare {old_branch}"));
     cx.show_notice_with_keys(

@@ -16,7 +16,7 @@ use crate::workspace::Workspace;
 
 /// Returns the number of story lines that have happened up to the shown moment.
 fn passed_line_count<W: Playable>(cx: &Workspace<W>) -> usize {
-    cx.session.journey().passed(cx.session.story().len())
+    cx.session.history_position().passed(cx.session.story().len())
 }
 
 /// Explains the row with the cursor, or the last row that was not routine, or else the event at
@@ -202,7 +202,7 @@ pub(super) fn go_to_explained_step<W: Playable>(cx: &mut Workspace<W>) {
     };
 
     cx.view.overlay = None;
-    if cx.session.journey().cursor != Some(line) {
+    if cx.session.history_position().cursor != Some(line) {
         let has_arrived = cx.session.go_to_line(line);
         travel::pause_and_report_jump(cx, has_arrived);
     }

@@ -17,7 +17,7 @@ impl<W: Playable> RewindableCluster<W> {
     /// was stopped. The session itself doesn't change.
     pub fn compare(&mut self, other_name: &str, time: VirtualTime) -> Option<Comparison> {
         let other_branch = self.find_branch_id_by_name(other_name)?;
-        let current_branch = self.journey.branch;
+        let current_branch = self.history_position.branch;
 
         // Visiting the branches moves the session, so remember where it is.
         let return_point = self.timeline.return_point(&mut self.world)?;
@@ -64,7 +64,7 @@ impl<W: Playable> RewindableCluster<W> {
 
         let mut story = self.story.clone();
         story.show_only(None);
-        story.truncate(self.journey.passed(story.len()));
+        story.truncate(self.history_position.passed(story.len()));
         Some(Side {
             branch,
             cluster: self.cluster.clone(),

@@ -8,14 +8,14 @@ use raft_simulator::playground::{ClientBar, ClusterView};
 
 use super::{Playable, RewindableCluster};
 use crate::cluster::machine::StateMachineFacts;
-use crate::cluster::position::{Journey, Past};
+use crate::cluster::position::{HistoryPosition, Past};
 use crate::cluster::simulated::LostMessage;
 
 /// The cluster at a line of the story.
 pub(crate) struct MomentPreview {
     pub(crate) cluster: ClusterView,
     /// Its cursor is that line.
-    pub(crate) journey: Journey,
+    pub(crate) history_position: HistoryPosition,
     pub(crate) disks: DiskOverrides,
     pub(crate) machine: StateMachineFacts,
     pub(crate) requests: Vec<ClientBar>,
@@ -68,16 +68,19 @@ impl<W: Playable> RewindableCluster<W> {
             let lines_in_session = world.told().saturating_sub(lines_before_session);
             let past = Past {
                 passed: self.story.history().count_retained_lines(lines_in_session),
-                end: self.journey.past.map_or(self.cluster.now, |past| past.end),
+                end: self
+                    .history_position
+                    .past
+                    .map_or(self.cluster.now, |past| past.end),
             };
             let is_past = past.passed < self.story.len() || cluster.now < past.end;
 
             self.story.trace_facts = world.trace_facts();
             self.moment_preview = Some(Box::new(MomentPreview {
-                journey: Journey {
+                history_position: HistoryPosition {
                     cursor: Some(line),
                     past: is_past.then_some(past),
-                    ..self.journey.clone()
+                    ..self.history_position.clone()
                 },
                 disks: world.disk_overrides(),
                 machine: world.machine_facts(&cluster),

@@ -9,7 +9,7 @@ use raft_simulator::explain::story::{NarratedLine, StoryHistory};
 use raft_simulator::playground::{Branch, BranchId, Moment, ReturnPoint, TimedCommand, Weight};
 
 use super::{Playable, RewindableCluster};
-use crate::cluster::position::{BranchRow, Journey, Past};
+use crate::cluster::position::{BranchRow, HistoryPosition, Past};
 
 /// The result of an undo.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,13 +99,13 @@ impl TimeTravelHistory {
 
 impl<W: Playable> RewindableCluster<W> {
     /// Returns the current position in time.
-    pub fn journey(&self) -> &Journey {
-        &self.journey
+    pub fn history_position(&self) -> &HistoryPosition {
+        &self.history_position
     }
 
     /// Returns the current line of the story, by index.
     pub fn here(&self) -> Option<usize> {
-        self.journey.here(self.story.len())
+        self.history_position.here(self.story.len())
     }
 
     /// Returns how many of the cluster's first `line_count` lines the story has. It lacks those
@@ -146,11 +146,11 @@ impl<W: Playable> RewindableCluster<W> {
             self.clients.take();
         }
 
-        self.refresh_journey();
+        self.refresh_history_position();
     }
 
     /// Recomputes the position in time, with the lists of branches and bookmarks.
-    fn refresh_journey(&mut self) {
+    fn refresh_history_position(&mut self) {
         let (is_past, end) = match self.live {
             Some(live) => (!live.shows_present, live.known_until),
             None => (self.timeline.is_past(&self.world), self.timeline.end().at),
@@ -173,7 +173,7 @@ impl<W: Playable> RewindableCluster<W> {
             .iter()
             .map(|bookmark| (bookmark.name.clone(), bookmark.moment.at));
 
-        self.journey = Journey {
+        self.history_position = HistoryPosition {
             cursor: self.time_travel.cursor,
             past,
             branch: self.timeline.branch().id(),
@@ -230,7 +230,7 @@ impl<W: Playable> RewindableCluster<W> {
 
         // A server saves before it answers. An earlier decision than that is about another request.
         let max_save_duration = self.cluster.settings.disk.latency.max() * 2;
-        let past_lines = 0..self.journey.passed(self.story.len());
+        let past_lines = 0..self.history_position.passed(self.story.len());
         let is_recent = |line: &usize| self.cluster.now.since(self.story[*line].at) <= max_save_duration;
         let is_decision_of_server = |line: &usize| {
             self.story[*line].node == server && self.story.line_facts(*line).decision.is_some()
@@ -381,11 +381,16 @@ impl<W: Playable> RewindableCluster<W> {
         if !has_arrived {
             return Undone::Lost;
         }
-        self.time_travel.redo_stack.push((self.journey.branch, start));
+        self.time_travel
+            .redo_stack
+            .push((self.history_position.branch, start));
         self.time_travel.undo_target = Some(target);
 
         // The next line of the story describes the first undone command.
-        let next_line = self.journey.past.and_then(|past| self.story.get(past.passed));
+        let next_line = self
+            .history_position
+            .past
+            .and_then(|past| self.story.get(past.passed));
         let description = next_line.map(|line| line.short.clone()).unwrap_or_default();
         let other_command_count = start.commands - first_index - 1;
         if other_command_count == 0 {
@@ -412,7 +417,7 @@ impl<W: Playable> RewindableCluster<W> {
     /// if there is nothing to redo.
     pub fn redo(&mut self) -> Option<bool> {
         let (branch, moment) = self.time_travel.redo_stack.pop()?;
-        if branch != self.journey.branch {
+        if branch != self.history_position.branch {
             let has_switched = self.go_to_end_of_branch(branch);
             if !has_switched {
                 return Some(false);
@@ -679,7 +684,7 @@ impl<W: Playable> RewindableCluster<W> {
     /// current branch and its ancestors count.
     pub(crate) fn delete_latest_bookmark(&mut self) -> Option<String> {
         let here = self.timeline.here(&self.world);
-        let lineage = self.branch_lineage(self.journey.branch);
+        let lineage = self.branch_lineage(self.history_position.branch);
         let is_passed = |bookmark: &Bookmark| bookmark.moment <= here && lineage.contains(&bookmark.branch);
         let index = self.time_travel.bookmarks.iter().rposition(is_passed)?;
 

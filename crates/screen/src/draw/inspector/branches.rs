@@ -11,21 +11,21 @@ use crate::state::frame::FrameInput;
 
 /// Draws the tree of branches, scrolled so that the current branch is visible.
 pub fn draw(input: &FrameInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
-    let journey = input.journey;
-    if journey.branches.is_empty() {
+    let history_position = input.history_position;
+    if history_position.branches.is_empty() {
         draw_single_branch_hint(theme, inner, buffer);
         return;
     }
 
-    let tree = flatten_branch_tree(&journey.branches);
+    let tree = flatten_branch_tree(&history_position.branches);
     let current_index = tree
         .iter()
-        .position(|(_, branch)| branch.id == journey.branch)
+        .position(|(_, branch)| branch.id == history_position.branch)
         .unwrap_or(0);
     let first_visible = current_index.saturating_sub(usize::from(inner.height.saturating_sub(1)));
 
     for (row, &(depth, branch)) in (0..inner.height).zip(&tree[first_visible..]) {
-        let is_current = branch.id == journey.branch;
+        let is_current = branch.id == history_position.branch;
         draw_branch(
             branch,
             depth,

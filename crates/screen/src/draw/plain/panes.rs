@@ -107,17 +107,17 @@ fn print_disk_tab(server: &NodeView, input: &FrameInput<'_>, out: &mut PlainPrin
 
 /// Prints the name of the current branch, and a table of all branches.
 fn print_branches_tab(input: &FrameInput<'_>, out: &mut PlainPrintout) {
-    let journey = input.journey;
-    if journey.branches.is_empty() {
+    let history_position = input.history_position;
+    if history_position.branches.is_empty() {
         out.push_text("There is one branch. `undo` and another command begin a second one");
         return;
     }
 
     out.push_text(&format!(
         "This is branch {}. `branch NAME` and `compare NAME` show another one",
-        journey.branch
+        history_position.branch
     ));
-    let branches = journey.branches.iter();
+    let branches = history_position.branches.iter();
     out.push_table(branches.map(|branch| vec![branch.id.to_string(), branch.words()]));
 }
 

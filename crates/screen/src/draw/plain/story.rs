@@ -22,7 +22,7 @@ use crate::state::frame::FrameInput;
 /// Returns the number of Story lines that the run has produced up to the shown moment. Unlike an
 /// index, this number stays valid when the Story is shortened.
 pub(crate) fn count_lines_so_far(input: &FrameInput<'_>) -> u64 {
-    let first_future_line = input.journey.passed(input.story.len());
+    let first_future_line = input.history_position.passed(input.story.len());
     input.story.history().line_number_in_run(first_future_line)
 }
 
@@ -193,7 +193,7 @@ fn print_sent_messages(
 /// shown moment.
 fn unprinted_line_range(input: &FrameInput<'_>, printed_lines: u64) -> Range<usize> {
     let start = input.story.history().count_retained_lines(printed_lines);
-    let end = input.journey.passed(input.story.len());
+    let end = input.history_position.passed(input.story.len());
     start..end
 }
 

@@ -44,7 +44,7 @@ pub(super) fn cursor_line(input: &FrameInput<'_>) -> Option<usize> {
     let newest_line = input.story.len().checked_sub(1)?;
     match input.view.explained() {
         Some(line) => Some(line.min(newest_line)),
-        None => input.journey.here(input.story.len()),
+        None => input.history_position.here(input.story.len()),
     }
 }
 
@@ -58,7 +58,9 @@ pub(super) fn selected_row(input: &FrameInput<'_>) -> Option<usize> {
 
 /// True if the user has gone to a line, or asks about one.
 fn is_browsing(input: &FrameInput<'_>) -> bool {
-    input.view.explained().is_some() || input.journey.past.is_some() || input.journey.cursor.is_some()
+    input.view.explained().is_some()
+        || input.history_position.past.is_some()
+        || input.history_position.cursor.is_some()
 }
 
 /// True if the cursor is shown, and unfolds its row. Pausing alone doesn't show it.
@@ -117,7 +119,10 @@ fn find_selected_or_latest_row_reason(input: &FrameInput<'_>, reason_width: u16)
     let row = match selected_row(input) {
         Some(row) => row,
         None if is_browsing(input) => return None,
-        None => subject::choose_default_row_to_explain(input.story, input.journey.passed(input.story.len()))?,
+        None => subject::choose_default_row_to_explain(
+            input.story,
+            input.history_position.passed(input.story.len()),
+        )?,
     };
 
     let lines = lay_out_row_problem_or_cause(input, row, reason_width);
@@ -131,7 +136,7 @@ fn find_selected_or_latest_row_reason(input: &FrameInput<'_>, reason_width: u16)
 /// selected row names its cause, and a win continues with the words that its row has no room for.
 fn lay_out_row_problem_or_cause(input: &FrameInput<'_>, row: usize, reason_width: u16) -> Vec<StoryPaneItem> {
     let story = input.story;
-    let passed_lines = input.journey.passed(story.len());
+    let passed_lines = input.history_position.passed(story.len());
 
     let mut reason =
         why::describe_row_problem(story, row, passed_lines, &input.outlook(), CommandPrefix::Colon);
@@ -153,7 +158,7 @@ fn lay_out_row_problem_or_cause(input: &FrameInput<'_>, row: usize, reason_width
 /// Returns e.g. `after failed elections`, if the row of a win is too narrow for these words.
 fn find_rest_of_win(input: &FrameInput<'_>, row: usize, reason_width: u16) -> Option<String> {
     let row = &input.story.rows().all()[row];
-    let passed_lines = input.journey.passed(input.story.len());
+    let passed_lines = input.history_position.passed(input.story.len());
     row.content_after(passed_lines).winner()?;
 
     let sentence = unstyled_sentence_text(row.sentence_variants(passed_lines).longest());

@@ -127,7 +127,7 @@ impl PageStory {
             StoryRows::All => {}
         }
 
-        let past_line_count = frame.journey.passed(story.len());
+        let past_line_count = frame.history_position.passed(story.len());
         let rows = if story.filter().is_some() {
             build_filtered_event_rows(frame, past_line_count)
         } else {

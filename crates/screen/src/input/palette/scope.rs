@@ -5,7 +5,7 @@ use raft_play_files::language::{DiskOverrides, ParseContext, ServerNameResolver,
 use raft_simulator::playground::{ClusterView, Command, MachineVtable, ServerNames};
 
 use super::commands::{PaletteCommand, iter_commands};
-use crate::cluster::position::Journey;
+use crate::cluster::position::HistoryPosition;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::state::servers::{KEY_VALUE_COMMANDS, Servers};
 use crate::state::view::Host;
@@ -17,7 +17,7 @@ pub(crate) struct CommandScope<'a> {
     /// The selected server.
     pub(crate) selected: Option<NodeId>,
     /// The position in time, with the bookmarks and the branches.
-    pub(crate) journey: &'a Journey,
+    pub(crate) history_position: &'a HistoryPosition,
     pub(crate) host: Host,
     pub(crate) servers: Servers,
     /// The names of the servers, as the screen shows them.

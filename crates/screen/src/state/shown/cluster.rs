@@ -23,7 +23,7 @@ impl<'a> FrameInput<'a> {
 
     /// Returns how many lines of the Story have happened by the shown moment.
     pub(in crate::state) fn past_line_count(&self) -> usize {
-        self.journey.passed(self.story.len())
+        self.history_position.passed(self.story.len())
     }
 
     /// True until time first runs or the user first acts. Going back in time does not make it true
@@ -33,7 +33,7 @@ impl<'a> FrameInput<'a> {
             .story
             .initial_facts
             .is_some_and(|start| start.opened_at == self.cluster.now);
-        let has_history = !self.story.is_empty() || self.journey.past.is_some();
+        let has_history = !self.story.is_empty() || self.history_position.past.is_some();
         is_at_start && self.view.pace == Pace::Paused && !has_history
     }
 

@@ -39,7 +39,7 @@ fn a_branch_can_begin_in_the_shortened_part() {
         "heal",
         "wait 2s",
     ]);
-    let name = keyboard.app.frame_input().journey.branch.to_string();
+    let name = keyboard.app.frame_input().history_position.branch.to_string();
     let branch = story_row_texts(&keyboard);
     assert_eq!(branch[..5], main[..5]);
     assert!(branch.iter().any(|row| row == "x=1 is lost"), "{branch:#?}");

@@ -43,13 +43,13 @@ fn k_and_j_step_back_and_forth_through_the_lines() {
     let full_story = story_lines(&keyboard);
     for &expected in passed.iter().rev().skip(1) {
         assert_key_reaches_line(&mut keyboard, "k", expected);
-        assert!(keyboard.app.frame_input().journey.past.is_some());
+        assert!(keyboard.app.frame_input().history_position.past.is_some());
         assert_eq!(story_lines(&keyboard), full_story);
     }
     for &expected in &passed[1..] {
         assert_key_reaches_line(&mut keyboard, "j", expected);
     }
-    assert_eq!(keyboard.app.frame_input().journey.past, None);
+    assert_eq!(keyboard.app.frame_input().history_position.past, None);
     keyboard.press("↓").wait(5_000);
     assert_eq!(
         story_lines(&keyboard).len(),
@@ -77,7 +77,7 @@ fn running_from_the_past_replays_the_run_and_continues_past_its_end() {
     );
     assert!(keyboard.app.workspace.session.commands().is_empty());
     keyboard.press("Space").wait(200);
-    assert!(keyboard.app.frame_input().journey.past.is_some());
+    assert!(keyboard.app.frame_input().history_position.past.is_some());
     keyboard.type_command("speed 10");
     keyboard.wait(3_000).press("Space");
     assert!(keyboard.app.cluster().now > end);
@@ -98,7 +98,7 @@ fn a_command_in_the_past_starts_a_branch_and_keeps_the_old_one() {
     keyboard.press("c");
     let toast = "New branch b1. :branch main returns, :compare main shows both";
     assert_eq!(keyboard.toast(), toast);
-    assert_eq!(keyboard.app.frame_input().journey.past, None);
+    assert_eq!(keyboard.app.frame_input().history_position.past, None);
     assert_eq!(story_lines(&keyboard)[..=line], full_story[..=line]);
     assert_eq!(keyboard.last_story_line(), format!("you crash {lead}"));
     keyboard.press("Space").wait(8_000).press("Space");
@@ -124,7 +124,10 @@ fn a_command_in_the_past_starts_a_branch_and_keeps_the_old_one() {
     );
     // The second branch starts from the first one. Its story contains the lines of both.
     keyboard.press("Esc n");
-    assert_eq!(keyboard.app.frame_input().journey.branch.to_string(), "b2");
+    assert_eq!(
+        keyboard.app.frame_input().history_position.branch.to_string(),
+        "b2"
+    );
     let third = story_lines(&keyboard);
     keyboard.type_command("branch main");
     keyboard.type_command("branch b2");
@@ -150,7 +153,7 @@ fn an_action_can_be_undone_and_redone() {
     );
     keyboard.press("U");
     assert_eq!(trace_hash(&keyboard), after);
-    assert_eq!(keyboard.app.frame_input().journey.past, None);
+    assert_eq!(keyboard.app.frame_input().history_position.past, None);
     keyboard.press("U");
     assert_eq!(keyboard.toast(), "There is nothing to redo");
 }
@@ -177,13 +180,16 @@ fn running_after_undo_continues_without_the_command() {
             .iter()
             .all(raft_simulator::playground::NodeView::is_up)
     );
-    assert_eq!(keyboard.app.frame_input().journey.branches.len(), 2);
+    assert_eq!(keyboard.app.frame_input().history_position.branches.len(), 2);
     keyboard.type_command("branch main");
     assert_eq!(trace_hash(&keyboard), crashed);
     // If the user goes to another moment after the undo, running replays the known future instead.
     keyboard.press("u Home Space").wait(100).press("Space");
-    assert_eq!(keyboard.app.frame_input().journey.branch.to_string(), "main");
-    assert!(keyboard.app.frame_input().journey.past.is_some());
+    assert_eq!(
+        keyboard.app.frame_input().history_position.branch.to_string(),
+        "main"
+    );
+    assert!(keyboard.app.frame_input().history_position.past.is_some());
 }
 
 #[test]
@@ -196,7 +202,7 @@ fn keys_jump_to_marks_and_to_both_ends() {
     keyboard.press("< < < < < < <");
     assert_eq!(keyboard.app.cluster().now.nanos(), 0);
     let mut marks = 0;
-    while keyboard.app.frame_input().journey.past.is_some() {
+    while keyboard.app.frame_input().history_position.past.is_some() {
         keyboard.press(">");
         marks += 1;
         assert!(marks < 20);
@@ -362,7 +368,10 @@ fn two_branches_are_compared_side_by_side() {
     );
     keyboard.type_command("compare main");
     keyboard.press("Enter");
-    assert_eq!(keyboard.app.frame_input().journey.branch.to_string(), "main");
+    assert_eq!(
+        keyboard.app.frame_input().history_position.branch.to_string(),
+        "main"
+    );
     keyboard.type_command("compare main");
     assert!(
         keyboard.toast().contains("is the current branch"),
@@ -415,7 +424,7 @@ fn stopping_a_comparison_leaves_the_session_unchanged() {
             input.cluster.trace_hash,
             input.cluster.now,
             input.story.to_vec(),
-            input.journey.branch,
+            input.history_position.branch,
         )
     };
     let before = state(&keyboard);

@@ -123,7 +123,7 @@ fn a_command_acts_at_the_present_and_ends_the_explanation() {
     keyboard.press("Enter ↑ ↑").run_command("crash 1");
 
     let input = keyboard.app.frame_input();
-    assert!(input.view.overlay.is_none() && input.journey.branches.is_empty());
+    assert!(input.view.overlay.is_none() && input.history_position.branches.is_empty());
     assert_eq!(input.cluster.now, now);
 }
 

@@ -12,7 +12,11 @@ use crate::state::action::Action;
 /// Parses the target of `go`: `2`, `to 1.5s`, `300ms`, `back 2s` or the name of a bookmark.
 pub(super) fn parse_go_target(text: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
     // Bookmarks come first, because a name such as `5` or `back 2s` can look like a time.
-    let is_bookmark = scope.journey.bookmarks.iter().any(|(name, _)| name == text);
+    let is_bookmark = scope
+        .history_position
+        .bookmarks
+        .iter()
+        .any(|(name, _)| name == text);
     if is_bookmark {
         return Ok(Action::GoToBookmark(text.to_owned()));
     }
@@ -54,7 +58,7 @@ pub(super) fn parse_bookmark_name(text: &str, _: &CommandScope<'_>) -> Result<Ac
 }
 
 pub(super) fn suggest_bookmarks(scope: &CommandScope<'_>) -> Vec<Completion> {
-    let bookmarks = scope.journey.bookmarks.iter();
+    let bookmarks = scope.history_position.bookmarks.iter();
     bookmarks
         .map(|(name, time)| Completion::new(name, format!("at {time} s")))
         .collect()
@@ -72,15 +76,15 @@ pub(super) fn parse_branch_to_compare(text: &str, _: &CommandScope<'_>) -> Resul
 
 /// Suggests all branches except the current one.
 pub(super) fn suggest_other_branches(scope: &CommandScope<'_>) -> Vec<Completion> {
-    let branches = scope.journey.branches.iter();
+    let branches = scope.history_position.branches.iter();
     branches
-        .filter(|branch| branch.id != scope.journey.branch)
+        .filter(|branch| branch.id != scope.history_position.branch)
         .map(|branch| Completion::new(branch.id.to_string(), branch.words()))
         .collect()
 }
 
 pub(super) fn suggest_branches(scope: &CommandScope<'_>) -> Vec<Completion> {
-    let branches = scope.journey.branches.iter();
+    let branches = scope.history_position.branches.iter();
     branches
         .map(|branch| Completion::new(branch.id.to_string(), branch.words()))
         .collect()
