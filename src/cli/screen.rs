@@ -28,9 +28,9 @@ use raft_play_screen::state::action::Exit;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{self, ThemeName};
 use raft_play_screen::store::history::Slots;
-use raft_play_screen::store::observed::ObservedDesk;
+use raft_play_screen::store::observed::ObservedFiles;
 use raft_play_screen::store::open::OpenError;
-use raft_play_screen::store::simulated::Desk;
+use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::playground::{HostKind, MachineVtable, ProgramSource as _};
 use tempfile::TempDir;
@@ -89,11 +89,11 @@ pub(super) fn show_real_cluster(
     keymap::install(config.keys);
 
     let recording_end = world.known_until();
-    let desk = ObservedDesk {
+    let files = ObservedFiles {
         store: start::open_shelf(MachineVtable::key_value(), BYTES_MAX >> 20),
         farewell,
     };
-    let mut app = new_observer_app(world, desk, start_options);
+    let mut app = new_observer_app(world, files, start_options);
     warn_about_wide_symbols(&mut app);
 
     // A recording is played to its end once, so that the user can go to any moment.
@@ -245,10 +245,10 @@ fn run_app<M: Inspect + Default>(
 
     // Declared before `app`, so that the folder is deleted after the servers' files are closed.
     let temp_dir = args.data_dir.is_none().then(tempfile::tempdir);
-    let desk = build_desk(args, shelf.clone(), replayed);
+    let files = build_simulated_files(args, shelf.clone(), replayed);
     let slots: Arc<dyn Slots> = Arc::new(shelf);
     let mut app =
-        App::<NarratedWorld<M>>::showing(plan.opening, desk, Some(slots), plan.data_folder, start_options)
+        App::<NarratedWorld<M>>::showing(plan.opening, files, Some(slots), plan.data_folder, start_options)
             .map_err(convert_open_error)?;
 
     // Apply the options to the opened cluster.
@@ -400,20 +400,25 @@ fn validate_opening<M: Inspect + Default>(
     };
 
     // Open it in an app that is dropped at once.
-    let desk = build_desk(args, shelf, None);
-    App::<NarratedWorld<M>>::showing(opening, desk, None, None, start_options).map_err(convert_open_error)?;
+    let files = build_simulated_files(args, shelf, None);
+    App::<NarratedWorld<M>>::showing(opening, files, None, None, start_options)
+        .map_err(convert_open_error)?;
     Ok(())
 }
 
-/// Returns a desk on which nothing is open yet. Its servers follow `replayed` or `--program`.
-fn build_desk(args: &ScreenArgs, shelf: Shelf, replayed: Option<&ReplayedCluster>) -> Desk<Shelf> {
-    Desk {
+/// Returns the files of a screen on which nothing is open yet. Its servers follow `replayed` or `--program`.
+fn build_simulated_files(
+    args: &ScreenArgs,
+    shelf: Shelf,
+    replayed: Option<&ReplayedCluster>,
+) -> SimulatedFiles<Shelf> {
+    SimulatedFiles {
         student: args.student.clone(),
         programs: match replayed {
             Some(replayed) => Some(Arc::clone(&replayed.source)),
             None => programs_with_time_travel(&args.programs).into_source(),
         },
-        ..Desk::blank(shelf, HostKind::Threads)
+        ..SimulatedFiles::blank(shelf, HostKind::Threads)
     }
 }
 

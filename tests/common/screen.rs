@@ -11,7 +11,7 @@ use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::simulated::Desk;
+use raft_play_screen::store::simulated::SimulatedFiles;
 
 use super::learner::Learner;
 
@@ -41,9 +41,9 @@ impl Learner {
     fn showing(folder: &Path, opening: Opening) -> Self {
         let shelf = Shelf::new(folder, Some(folder.join("raft-play/last.ron"))).with_own_speaker_notes_file();
         let history = Arc::new(shelf.clone());
-        let desk = Desk {
+        let files = SimulatedFiles {
             student: Some("student-1".to_owned()),
-            ..Desk::blank(shelf, HostKind::Inline)
+            ..SimulatedFiles::blank(shelf, HostKind::Inline)
         };
         let start = Start {
             is_paused: true,
@@ -54,7 +54,7 @@ impl Learner {
             ..Start::default()
         };
 
-        let mut app = App::showing(opening, desk, Some(history), None, start).unwrap();
+        let mut app = App::showing(opening, files, Some(history), None, start).unwrap();
         app.save_automatically(Clock::STOPPED);
         Self { app }
     }

@@ -23,7 +23,7 @@ use raft_play_screen::hosts::terminal::Mouse;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::host::Refusal;
-use raft_play_screen::store::simulated::{Desk, Store};
+use raft_play_screen::store::simulated::{SimulatedFiles, Store};
 use tempfile::TempDir;
 use vt100::{MouseProtocolMode, Parser};
 
@@ -526,13 +526,13 @@ pub fn code_after_closing_the_window(home: &TempDir, arguments: &[&str], text: &
 
 /// Runs the real event loop with a store that panics.
 pub fn play_until_panic() {
-    let desk = Desk::blank(Collapsing, HostKind::Threads);
+    let files = SimulatedFiles::blank(Collapsing, HostKind::Threads);
     let start = Start {
         is_paused: true,
         ..Start::default()
     };
     let mut app =
-        App::<NarratedWorld<KeyValue>>::showing(Opening::New(Some(3), None), desk, None, None, start)
+        App::<NarratedWorld<KeyValue>>::showing(Opening::New(Some(3), None), files, None, None, start)
             .unwrap();
     let options = ScreenOptions {
         log: None,

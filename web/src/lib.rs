@@ -76,7 +76,7 @@ use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{Host, ThemeName};
 use raft_play_screen::store::begin::cluster_at;
 use raft_play_screen::store::history::Slots;
-use raft_play_screen::store::simulated::Desk;
+use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{HostKind, MachineVtable};
 use ratatui::Terminal;
@@ -218,9 +218,9 @@ impl Lab {
         };
 
         // Create the app.
-        let desk = Desk {
+        let files = SimulatedFiles {
             student: options.student.filter(|name| check_student(name).is_ok()),
-            ..Desk::blank(store, HostKind::Inline)
+            ..SimulatedFiles::blank(store, HostKind::Inline)
         };
         let start = Start {
             host: Host::Page,
@@ -236,7 +236,8 @@ impl Lab {
         } else {
             Some(Arc::new(BrowserHistorySlots))
         };
-        let mut app = App::showing(opening, desk, history, None, start).map_err(|error| error.to_string())?;
+        let mut app =
+            App::showing(opening, files, history, None, start).map_err(|error| error.to_string())?;
         if let Some(slide) = start_slide {
             app.show_slide(slide)?;
         }

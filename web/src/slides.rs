@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use raft_play_screen::app::handout::handout;
-use raft_play_screen::store::simulated::Desk;
+use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_simulator::playground::HostKind;
 use wasm_bindgen::prelude::*;
 
@@ -25,9 +25,9 @@ pub fn printable(lab: &Lab, page_url: &str) -> Result<String, String> {
         uploads: Rc::clone(&lab.uploads),
         ..BrowserStore::default()
     };
-    let desk = Desk::blank(store, HostKind::Inline);
+    let files = SimulatedFiles::blank(store, HostKind::Inline);
 
-    let document = handout(lecture, desk, page_url).map_err(|error| error.to_string())?;
+    let document = handout(lecture, files, page_url).map_err(|error| error.to_string())?;
     Ok(document.page())
 }
 

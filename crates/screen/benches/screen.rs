@@ -18,7 +18,7 @@ use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::simulated::Desk;
+use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
@@ -91,11 +91,11 @@ fn measure_lecture_opening() {
         std::fs::write(&path, lecture).expect("it can be written");
 
         let time_opening = |_| {
-            let desk = Desk::blank(Shelf::new(folder.path(), None), HostKind::Threads);
+            let files = SimulatedFiles::blank(Shelf::new(folder.path(), None), HostKind::Threads);
             let opening = Opening::Lecture(path.display().to_string(), last_slide);
 
             let started = Instant::now();
-            App::<NarratedWorld<KeyValue>>::showing(opening, desk, None, None, Start::default())
+            App::<NarratedWorld<KeyValue>>::showing(opening, files, None, None, Start::default())
                 .expect("the lecture plays");
             started.elapsed()
         };
@@ -238,13 +238,13 @@ fn read_resident_memory() -> Option<u64> {
 
 fn start_app() -> App<Playground> {
     // The benchmark saves nothing, so the folder stays as it is.
-    let desk = Desk::blank(Shelf::new(".", None), HostKind::Threads);
+    let files = SimulatedFiles::blank(Shelf::new(".", None), HostKind::Threads);
     let start = Start {
         speed: Some(NORMAL_SPEED),
         ..Start::default()
     };
     let opening = Opening::New(Some(5), Some(42));
-    let mut app = App::showing(opening, desk, None, None, start).expect("a world without files can start");
+    let mut app = App::showing(opening, files, None, None, start).expect("a world without files can start");
     app.update(Action::Resize(SIZE));
     app
 }

@@ -1,6 +1,6 @@
 //! Saving and opening clusters.
 //!
-//! The application sees only the traits in `files`. A [`Desk`](simulated::Desk) implements them for
+//! The application sees only the traits in `files`. [`SimulatedFiles`](simulated::SimulatedFiles) implements them for
 //! simulated clusters, and leaves reading and writing to the host's [`Store`](simulated::Store).
 
 pub(crate) mod autosaver;

@@ -17,7 +17,7 @@ use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::state::action::{Action, Place, Size};
 use crate::state::opening::Opening;
 use crate::state::view::Overlay;
-use crate::store::simulated::Desk;
+use crate::store::simulated::SimulatedFiles;
 
 /// Wall-clock time between two frames.
 const FRAME_MILLIS: u64 = 33;
@@ -69,7 +69,7 @@ impl Keyboard {
         let history = Arc::new(store.clone());
         let app = App::showing(
             opening,
-            Desk::blank(store.clone(), HostKind::Inline),
+            SimulatedFiles::blank(store.clone(), HostKind::Inline),
             Some(history),
             None,
             start,

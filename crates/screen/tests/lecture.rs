@@ -15,7 +15,7 @@ use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::host::Refusal;
-use raft_play_screen::store::simulated::{Desk, Store};
+use raft_play_screen::store::simulated::{SimulatedFiles, Store};
 use raft_play_syntax::shell::quote_for_shell;
 use raft_simulator::playground::HostKind;
 
@@ -131,7 +131,7 @@ fn start_lecture(lecture: &str) -> (Learner, SceneStore) {
 /// Starts the lecture at `from`: the number of a scene and the number of a note, both from 1.
 fn start_lecture_at(lecture: &str, from: (usize, usize)) -> Result<(Learner, SceneStore), String> {
     let store = SceneStore::default();
-    let desk = Desk::blank(store.clone(), HostKind::Inline);
+    let files = SimulatedFiles::blank(store.clone(), HostKind::Inline);
     let start = Start {
         // Faster than in a real lecture. The run must not depend on the speed.
         speed: Some(Speed::Times {
@@ -141,7 +141,7 @@ fn start_lecture_at(lecture: &str, from: (usize, usize)) -> Result<(Learner, Sce
         ..Start::default()
     };
     let opening = Opening::Lecture(lecture.to_owned(), from);
-    let app = App::showing(opening, desk, None, None, start).map_err(|error| error.to_string())?;
+    let app = App::showing(opening, files, None, None, start).map_err(|error| error.to_string())?;
     Ok((Learner { app }, store))
 }
 

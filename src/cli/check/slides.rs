@@ -13,7 +13,7 @@ use raft_play_screen::app::handout::handout;
 use raft_play_screen::draw::text::{fit, width};
 use raft_play_screen::export::handout::LectureHandout;
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::store::simulated::Desk;
+use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_simulator::explain::phrases::format_count;
 use raft_simulator::playground::HostKind;
 
@@ -135,8 +135,12 @@ impl<'a> SlideExport<'a> {
             folder,
             page_url,
         } = self;
-        let handout = handout(opening, Desk::blank(save_store, HostKind::Inline), page_url)
-            .map_err(|error| CliError::Usage(error.to_string()))?;
+        let handout = handout(
+            opening,
+            SimulatedFiles::blank(save_store, HostKind::Inline),
+            page_url,
+        )
+        .map_err(|error| CliError::Usage(error.to_string()))?;
 
         write_page_and_pictures(&handout, folder)?;
         let pictures = format_count(handout.pictures().len(), "picture", "pictures");

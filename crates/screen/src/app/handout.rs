@@ -15,7 +15,7 @@ use crate::state::opening::Opening;
 use crate::state::view::ThemeName;
 use crate::store::open::lecture::PreparedLecture;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
-use crate::store::simulated::{Desk, Store};
+use crate::store::simulated::{SimulatedFiles, Store};
 
 /// Builds the handout of a lecture by playing all its slides without a screen.
 ///
@@ -26,7 +26,7 @@ use crate::store::simulated::{Desk, Store};
 /// Fails if `opening` can't be opened, or is not a lecture.
 pub fn handout<S: Store + 'static>(
     opening: Opening,
-    desk: Desk<S>,
+    files: SimulatedFiles<S>,
     page_url: &str,
 ) -> Result<LectureHandout, OpenError> {
     // An application always has a cluster. This one-server placeholder is replaced by the lecture.
@@ -35,7 +35,7 @@ pub fn handout<S: Store + 'static>(
         theme: ThemeName::Light,
         ..Start::default()
     };
-    let mut app: App<NarratedWorld<KeyValue>> = App::showing(placeholder, desk, None, None, start)?;
+    let mut app: App<NarratedWorld<KeyValue>> = App::showing(placeholder, files, None, None, start)?;
 
     let cx = &mut app.workspace;
     let ResolvedOpenRequest {

@@ -29,7 +29,7 @@ use crate::store::files::{OpenedCluster, ScreenFiles};
 use crate::store::history::Slots;
 use crate::store::markdown::apply_view_command;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
-use crate::store::simulated::{Desk, Store};
+use crate::store::simulated::{SimulatedFiles, Store};
 use crate::workspace::Workspace;
 
 impl<M: Inspect + Default> App<NarratedWorld<M>> {
@@ -42,7 +42,7 @@ impl<M: Inspect + Default> App<NarratedWorld<M>> {
     /// Fails if `opening` or `data_dir` can't be opened.
     pub fn showing<S: Store + 'static>(
         opening: Opening,
-        desk: Desk<S>,
+        files: SimulatedFiles<S>,
         history: Option<Arc<dyn Slots>>,
         data_dir: Option<ClusterDataFolder>,
         mut start: Start,
@@ -52,7 +52,7 @@ impl<M: Inspect + Default> App<NarratedWorld<M>> {
             .and_then(|slots| find_autosave_hash(&opening, slots));
         let is_in_data_folder = data_dir.is_some();
 
-        let (mut files, resolved) = open_first_cluster(opening, desk, data_dir)?;
+        let (mut files, resolved) = open_first_cluster(opening, files, data_dir)?;
         let ResolvedOpenRequest {
             opened,
             opening,
@@ -216,26 +216,26 @@ type FirstCluster<W> = (Box<dyn ScreenFiles<W>>, ResolvedOpenRequest<W>);
 /// Opens the cluster that the application starts with. Only this cluster can have a data folder.
 fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
     opening: Opening,
-    mut desk: Desk<S>,
+    mut files: SimulatedFiles<S>,
     data_dir: Option<ClusterDataFolder>,
 ) -> Result<FirstCluster<NarratedWorld<M>>, OpenError> {
     // The folder may contain a cluster already, which then continues.
     if let (&Opening::New(nodes, seed), Some(folder)) = (&opening, &data_dir) {
-        let seed = seed.unwrap_or_else(|| desk.store.seed());
-        let opened = desk.open_or_create_cluster_in_folder(folder.clone(), nodes, seed)?;
+        let seed = seed.unwrap_or_else(|| files.store.seed());
+        let opened = files.open_or_create_cluster_in_folder(folder.clone(), nodes, seed)?;
         let resolved = ResolvedOpenRequest::for_play(opened, Opening::New(nodes, Some(seed)));
-        return Ok((Box::new(desk), resolved));
+        return Ok((Box::new(files), resolved));
     }
 
     // A quiz without a plan gets its seed from the store.
     let opening = match opening {
         Opening::Quiz(None, count) => {
-            Opening::Quiz(Some(Plan::with_latest_generator(desk.store.seed())), count)
+            Opening::Quiz(Some(Plan::with_latest_generator(files.store.seed())), count)
         }
         opening => opening,
     };
 
-    let mut files: Box<dyn ScreenFiles<NarratedWorld<M>>> = Box::new(desk);
+    let mut files: Box<dyn ScreenFiles<NarratedWorld<M>>> = Box::new(files);
     let mut resolved = files.open_cluster_and_choose_activity(opening)?;
     if let Some(folder) = data_dir {
         resolved.opened.world.move_to_data_folder(folder.path)?;
@@ -247,8 +247,8 @@ fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
 #[cfg(feature = "terminal")]
 pub fn new_observer_app<S: Store + 'static>(
     world: crate::cluster::observed::ObservedWorld,
-    desk: crate::store::observed::ObservedDesk<S>,
+    files: crate::store::observed::ObservedFiles<S>,
     start: Start,
 ) -> App<crate::cluster::observed::ObservedWorld> {
-    App::from_open_cluster(world, Box::new(desk), start)
+    App::from_open_cluster(world, Box::new(files), start)
 }

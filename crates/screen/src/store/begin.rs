@@ -15,7 +15,7 @@ use raft_simulator::playground::{HostKind, MachineVtable, Program, Settings, Wor
 use super::error::FileError;
 use super::files::OpenedCluster;
 use super::open::{DEFAULT_NODE_COUNT, OpenError};
-use super::simulated::Desk;
+use super::simulated::SimulatedFiles;
 use crate::cluster::progress::Watcher;
 use crate::cluster::simulated::NarratedWorld;
 
@@ -40,10 +40,10 @@ impl From<PathBuf> for ClusterDataFolder {
     }
 }
 
-impl<S> Desk<S> {
-    /// Returns a desk on which nothing is open yet.
+impl<S> SimulatedFiles<S> {
+    /// Returns the files of a screen on which nothing is open yet.
     pub fn blank(store: S, host: HostKind) -> Self {
-        Desk {
+        SimulatedFiles {
             store,
             host,
             title: None,

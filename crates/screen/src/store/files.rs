@@ -1,6 +1,6 @@
 //! The application's only interface to files: [`SaveFiles`], [`TaskFiles`] and [`ExportFiles`].
 //!
-//! A `Desk` implements all methods, for simulated clusters. The defaults are for real clusters, which
+//! `SimulatedFiles` implements all methods, for simulated clusters. The defaults are for real clusters, which
 //! have no tasks, no past and no automatic saves.
 //!
 //! A save is more than a cluster. Before saving, the application attaches the commands so far to the

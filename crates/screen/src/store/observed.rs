@@ -16,14 +16,14 @@ use crate::cluster::session::Recording;
 
 /// The files for real clusters. Saving writes a recording, and nothing can be opened.
 #[derive(Debug)]
-pub struct ObservedDesk<S> {
+pub struct ObservedFiles<S> {
     /// Stores the files.
     pub store: S,
     /// Printed when the user leaves the screen.
     pub farewell: String,
 }
 
-impl<S: Store> SaveFiles<ObservedWorld> for ObservedDesk<S> {
+impl<S: Store> SaveFiles<ObservedWorld> for ObservedFiles<S> {
     fn open_cluster(&mut self, source: ClusterSource) -> Result<OpenedCluster<ObservedWorld>, FileError> {
         let error = match source {
             ClusterSource::Name(name) => UnsupportedError::OpeningOverRealCluster(name),
@@ -63,9 +63,9 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedDesk<S> {
     }
 }
 
-impl<S> TaskFiles for ObservedDesk<S> {}
+impl<S> TaskFiles for ObservedFiles<S> {}
 
-impl<S: Store> ExportFiles<ObservedWorld> for ObservedDesk<S> {
+impl<S: Store> ExportFiles<ObservedWorld> for ObservedFiles<S> {
     fn share_commands(&mut self, _: Recording<'_>) -> Result<String, FileError> {
         Err(UnsupportedError::SharingRealCluster.into())
     }

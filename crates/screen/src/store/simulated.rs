@@ -29,7 +29,7 @@ use crate::cluster::simulated::NarratedWorld;
 /// Opens, saves and exports simulated clusters, in any [`Store`]. Remembers where the current cluster
 /// came from.
 #[derive(Debug)]
-pub struct Desk<S> {
+pub struct SimulatedFiles<S> {
     /// Stores the files.
     pub store: S,
     /// How the servers of opened saves are run.
@@ -63,7 +63,7 @@ fn recording_to_script(recording: Recording<'_>) -> Script {
     }
 }
 
-impl<S: Store> Desk<S> {
+impl<S: Store> SimulatedFiles<S> {
     fn machine_vtable(&self) -> &'static MachineVtable {
         self.store.machine_vtable()
     }

@@ -17,7 +17,7 @@ use raft_play_screen::state::action::Action;
 use raft_play_screen::state::course::Panel;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::store::begin::ClusterDataFolder;
-use raft_play_screen::store::simulated::Desk;
+use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
@@ -42,7 +42,7 @@ impl Learner {
     /// `data_dir`, if there is one.
     pub(crate) fn from_opening(folder: &Path, opening: Opening, data_dir: Option<PathBuf>) -> Self {
         let shelf = Shelf::new(folder, Some(folder.join("state/last.ron"))).with_own_speaker_notes_file();
-        let desk = Desk {
+        let files = SimulatedFiles {
             store: shelf.clone(),
             host: HostKind::Inline,
             title: None,
@@ -68,7 +68,7 @@ impl Learner {
 
         let app = App::showing(
             opening,
-            desk,
+            files,
             Some(Arc::new(shelf)),
             data_dir.map(ClusterDataFolder::from),
             start,

@@ -8,7 +8,7 @@ use raft_play_screen::app::NextTurn;
 use raft_play_screen::app::handout::handout;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::store::markdown::find_overflowing_slides;
-use raft_play_screen::store::simulated::Desk;
+use raft_play_screen::store::simulated::SimulatedFiles;
 use raft_simulator::playground::HostKind;
 
 use super::{compile_markdown, current_slide, go_to_next_slide, present_lecture, present_markdown};
@@ -193,12 +193,12 @@ fn the_first_lecture_ends_with_all_of_figure_2_in_one_printed_text() {
         Follower Candidate Leader";
 
     let folder = tempfile::tempdir().unwrap();
-    let desk = Desk::blank(
+    let files = SimulatedFiles::blank(
         Shelf::new(folder.path(), None).with_own_speaker_notes_file(),
         HostKind::Inline,
     );
     let opening = Opening::Lecture("raft-basics".to_owned(), (1, 1));
-    let page = handout(opening, desk, "page.html").unwrap().page();
+    let page = handout(opening, files, "page.html").unwrap().page();
 
     let (earlier_html, last_html) = page.rsplit_once("<div class=\"together\">").unwrap();
     assert!(earlier_html.contains("<h2>Raft and Paxos</h2>"));

@@ -15,7 +15,7 @@ use crate::input::keymap;
 use crate::state::action::{Action, DialogKind};
 use crate::state::servers::Servers;
 use crate::state::view::{Overlay, Pace};
-use crate::store::observed::ObservedDesk;
+use crate::store::observed::ObservedFiles;
 
 /// Longer than anything takes that does not hang.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -214,7 +214,7 @@ fn repeated_step_is_narrated_once() {
 /// The keys, the key bar and the commands must not offer what a real cluster refuses.
 #[test]
 fn the_screen_offers_only_what_is_possible() {
-    let desk = ObservedDesk {
+    let files = ObservedFiles {
         store: Shelf::here(),
         farewell: String::new(),
     };
@@ -223,7 +223,7 @@ fn the_screen_offers_only_what_is_possible() {
         ..Start::default()
     };
     let world = ObservedWorld::recorded(record_leader_change());
-    let mut app = crate::app::start::new_observer_app(world, desk, start);
+    let mut app = crate::app::start::new_observer_app(world, files, start);
 
     let all_keys = keymap::help();
     for (servers, proposes) in [(Servers::Live, true), (Servers::Recorded, false)] {

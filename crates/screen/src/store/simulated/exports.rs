@@ -1,4 +1,4 @@
-//! How a [`Desk`] makes share codes, scripts, lectures and pictures.
+//! How [`SimulatedFiles`] makes share codes, scripts, lectures and pictures.
 
 use std::path::{Path, PathBuf};
 
@@ -17,7 +17,7 @@ use raft_play_syntax::shell::quote_for_shell;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::HostKind;
 
-use super::{Desk, Store, recording_to_script};
+use super::{SimulatedFiles, Store, recording_to_script};
 use crate::cluster::session::{Playable as _, REPLAY_MOST, Recording, RewindableCluster};
 use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};
@@ -25,7 +25,7 @@ use crate::store::error::{FileError, UnsupportedError};
 use crate::store::files::{ExportFiles, OpenedCluster, RunToReplay, Screenshot};
 use crate::store::host::{check_replaceable, write_new_export};
 
-impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
+impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for SimulatedFiles<S> {
     fn share_run(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Option<String> {
         if self.runs_user_programs() {
             return None;
@@ -196,7 +196,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
     }
 }
 
-impl<S: Store> Desk<S> {
+impl<S: Store> SimulatedFiles<S> {
     /// Creates a second cluster at the start of the current run, in which `run` can be replayed.
     fn create_replay_cluster<M: Inspect + Default>(
         &self,

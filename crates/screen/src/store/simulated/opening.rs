@@ -1,4 +1,4 @@
-//! How a [`Desk`] opens a cluster and makes it the current one.
+//! How [`SimulatedFiles`] opens a cluster and makes it the current one.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use raft_server::machine::Inspect;
 use raft_simulator::playground::{Settings, World, WorldError, WorldOptions, stored_nodes_of};
 
 use super::runs::continued;
-use super::{Desk, Homework, Store};
+use super::{Homework, SimulatedFiles, Store};
 use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
 use crate::store::begin::{ClusterDataFolder, format_headless_command, restore_cluster};
@@ -25,7 +25,7 @@ use crate::store::typed_path::quote_typed_path;
 
 type OpenClusterResult<M> = Result<OpenedCluster<NarratedWorld<M>>, FileError>;
 
-impl<S: Store> Desk<S> {
+impl<S: Store> SimulatedFiles<S> {
     /// Opens a new cluster, an included scene or a save as the start of a run.
     pub(super) fn open_start<M: Inspect + Default>(&mut self, start: Begun) -> OpenClusterResult<M> {
         let opened = self.create_cluster(&start, self.host)?;
@@ -150,7 +150,7 @@ impl<S: Store> Desk<S> {
         Ok(opened)
     }
 
-    /// Restores the cluster in `save`, and records it as the current one. After a failure, the desk is
+    /// Restores the cluster in `save`, and records it as the current one. After a failure, `self` is
     /// unchanged. `headless` is the command that runs the cluster without a screen.
     fn restore_as_current<M: Inspect + Default>(
         &mut self,

@@ -5,7 +5,7 @@ use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 use raft_server::machine::Inspect;
 
-use super::{Desk, Homework, Store};
+use super::{Homework, SimulatedFiles, Store};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::store::error::FileError;
@@ -51,7 +51,7 @@ fn load_start_save(start: &Begun) -> Option<Save> {
     }
 }
 
-impl<S: Store> Desk<S> {
+impl<S: Store> SimulatedFiles<S> {
     /// Returns the state of the cluster, with its title, and with its notes or its solution.
     pub(super) fn build_save<M: Inspect + Default>(
         &self,

@@ -1,4 +1,4 @@
-//! How a [`Desk`] lists, opens and saves clusters.
+//! How [`SimulatedFiles`] lists, opens and saves clusters.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -19,7 +19,7 @@ use raft_server::machine::Inspect;
 use raft_simulator::playground::{HostKind, MachineVtable};
 
 use super::homework::build_task_notes;
-use super::{Desk, Homework, Store, recording_to_script};
+use super::{Homework, SimulatedFiles, Store, recording_to_script};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
@@ -32,7 +32,7 @@ use crate::store::lookup::{resolve_included_name_or_logs_file, unambiguous_save_
 use crate::store::markdown;
 use crate::store::preview::format_preview;
 
-impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
+impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for SimulatedFiles<S> {
     fn state_machine_vtable(&self) -> &'static MachineVtable {
         Self::machine_vtable(self)
     }
@@ -262,7 +262,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 }
 
-impl<S: Store> Desk<S> {
+impl<S: Store> SimulatedFiles<S> {
     /// Loads a save, or the start of an included task. A task gets the notes that the user will see.
     fn load_run_for_preview(&self, name: &str) -> Result<SavedRun, FileError> {
         if let Some(task_name) = name.strip_prefix(TASK_NAME_PREFIX) {

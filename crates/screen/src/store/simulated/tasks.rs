@@ -1,11 +1,11 @@
-//! How a [`Desk`] applies the rules of the current task.
+//! How [`SimulatedFiles`] applies the rules of the current task.
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::lesson::CommandKind;
 use raft_play_files::save::script::Script;
 use raft_play_files::teaching::homework::permit::AttemptedCommands;
 
-use super::{Desk, Homework, Store};
+use super::{Homework, SimulatedFiles, Store};
 use crate::cluster::session::Recording;
 use crate::describe::command_prefix::CommandPrefix;
 use crate::state::assignment::Assignment;
@@ -13,7 +13,7 @@ use crate::state::overlay::TaskProgress;
 use crate::store::error::{FileError, TaskActionError};
 use crate::store::files::{Repeat, TaskFiles};
 
-impl<S: Store> TaskFiles for Desk<S> {
+impl<S: Store> TaskFiles for SimulatedFiles<S> {
     fn task_end_time(&self) -> Option<VirtualTime> {
         let task = &self.task.as_ref()?.task;
         let start_time = task.start.image.now;

@@ -40,11 +40,11 @@ impl Home {
         self.0.path().join(name).display().to_string()
     }
 
-    /// Starts a screen without a history of work, so that the desk makes the automatic saves.
+    /// Starts a screen without a history of work, so that `SimulatedFiles` makes the automatic saves.
     fn start_screen(&self, opening: Opening, student: Option<&str>) -> Screen {
-        let desk = Desk {
+        let files = SimulatedFiles {
             student: student.map(str::to_owned),
-            ..Desk::blank(self.shelf(), HostKind::Inline)
+            ..SimulatedFiles::blank(self.shelf(), HostKind::Inline)
         };
         let start = Start {
             is_paused: true,
@@ -54,7 +54,7 @@ impl Home {
             }),
             ..Start::default()
         };
-        let mut app = App::showing(opening, desk, None, None, start).unwrap();
+        let mut app = App::showing(opening, files, None, None, start).unwrap();
         app.catch_up();
         app
     }
